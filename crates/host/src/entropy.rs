@@ -14,7 +14,7 @@ const STREAM_VERSION: u64 = 1;
 
 thread_local! {
     /// The number of times that this thread's world was reseeded, and the latest seed.
-    static RESEEDED: Cell<(u32, u64)> = const { Cell::new((0, 0)) };
+    static LAST_RESEED: Cell<(u32, u64)> = const { Cell::new((0, 0)) };
 }
 
 /// A stream of random numbers (ChaCha8). The same seed and name give the same stream on every machine.
@@ -24,12 +24,12 @@ pub struct Entropy {
     /// A hash of the seed and the name, from which the stream is derived again after a reseed.
     identity: u64,
     /// The number of the world's reseeds that this stream has applied.
-    reseeded: u32,
+    applied_reseeds: u32,
 }
 
 /// Switches all streams of this thread, existing and future, to new numbers determined by `seed`.
 pub(crate) fn reseed(seed: u64) {
-    RESEEDED.set((RESEEDED.get().0 + 1, seed));
+    LAST_RESEED.set((LAST_RESEED.get().0 + 1, seed));
 }
 
 impl Entropy {
@@ -40,18 +40,18 @@ impl Entropy {
             hasher.write(part.as_bytes());
             hasher.write_u8(0xff); // not valid in UTF-8, so ["a", "b"] differs from ["ab"]
         }
-        Entropy { rng: generator(hasher), identity: hasher.finish(), reseeded: 0 }
+        Entropy { rng: rng_from_hash(hasher), identity: hasher.finish(), applied_reseeds: 0 }
     }
 
     /// Returns the generator, after deriving it again if the world was reseeded since the last draw.
     fn rng(&mut self) -> &mut ChaCha8Rng {
-        let (count, seed) = RESEEDED.get();
-        if self.reseeded != count {
+        let (count, seed) = LAST_RESEED.get();
+        if self.applied_reseeds != count {
             let mut hasher = SipHasher24::new_with_keys(seed, STREAM_VERSION);
             hasher.write_u64(self.identity);
             hasher.write_u32(count);
-            self.rng = generator(hasher);
-            self.reseeded = count;
+            self.rng = rng_from_hash(hasher);
+            self.applied_reseeds = count;
         }
         &mut self.rng
     }
@@ -67,7 +67,7 @@ impl Entropy {
     }
 }
 
-fn generator(hasher: SipHasher24) -> ChaCha8Rng {
+fn rng_from_hash(hasher: SipHasher24) -> ChaCha8Rng {
     let mut key = [0; 32];
     for (index, bytes) in key.chunks_exact_mut(8).enumerate() {
         let mut part = hasher;
@@ -98,39 +98,43 @@ impl TryRng for Entropy {
 mod tests {
     use super::*;
 
-    fn first(seed: u64, name: &[&str]) -> u64 {
+    fn first_number(seed: u64, name: &[&str]) -> u64 {
         Entropy::new(seed, name).next_u64()
     }
 
     #[test]
     fn a_stream_depends_on_seed_and_name_only() {
-        assert_eq!(first(1, &["a", "b"]), first(1, &["a", "b"]));
-        assert_ne!(first(1, &["a", "b"]), first(1, &["ab"]));
-        assert_ne!(first(1, &["a"]), first(2, &["a"]));
+        assert_eq!(first_number(1, &["a", "b"]), first_number(1, &["a", "b"]));
+        assert_ne!(first_number(1, &["a", "b"]), first_number(1, &["ab"]));
+        assert_ne!(first_number(1, &["a"]), first_number(2, &["a"]));
     }
 
     #[test]
     fn reseed_changes_existing_and_new_streams() {
-        let after = |seed: u64| {
+        let numbers_after_reseed = |seed: u64| {
             std::thread::spawn(move || {
-                let mut old = Entropy::new(1, &["a"]);
-                old.next_u64();
+                let mut existing_stream = Entropy::new(1, &["a"]);
+                existing_stream.next_u64();
                 reseed(seed);
-                [old.next_u64(), first(1, &["b"]), first(1, &["a"])]
+                [existing_stream.next_u64(), first_number(1, &["b"]), first_number(1, &["a"])]
             })
             .join()
             .expect("the thread panicked")
         };
-        let [old, other, again] = after(7);
-        assert_eq!([old, other, again], after(7), "the same seed gives the same numbers");
-        assert_eq!(old, again, "a stream depends only on its seed and name");
-        assert_ne!(old, other);
-        assert!(after(8).iter().all(|number| !after(7).contains(number)));
-        assert_ne!(other, first(1, &["b"]), "a reseed does not affect other threads");
+        let [existing_stream, other_name, same_name] = numbers_after_reseed(7);
+        assert_eq!(
+            [existing_stream, other_name, same_name],
+            numbers_after_reseed(7),
+            "the same seed gives the same numbers"
+        );
+        assert_eq!(existing_stream, same_name, "a stream depends only on its seed and name");
+        assert_ne!(existing_stream, other_name);
+        assert!(numbers_after_reseed(8).iter().all(|number| !numbers_after_reseed(7).contains(number)));
+        assert_ne!(other_name, first_number(1, &["b"]), "a reseed does not affect other threads");
     }
 
     #[test]
     fn version_1_streams_keep_their_values() {
-        assert_eq!(first(42, &["odradek"]), 15_265_427_411_238_799_621);
+        assert_eq!(first_number(42, &["odradek"]), 15_265_427_411_238_799_621);
     }
 }

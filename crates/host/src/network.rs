@@ -208,6 +208,6 @@ pub(crate) fn assert_one_frame(framing: &Framing, frame: &[u8]) {
     );
 }
 
-pub(crate) fn in_use(port: u16) -> io::Error {
+pub(crate) fn port_in_use_error(port: u16) -> io::Error {
     io::Error::new(io::ErrorKind::AddrInUse, format!("port {port} is in use"))
 }

@@ -11,14 +11,14 @@ pub struct Notify {
     /// Set by a [`Notify::notify_one`] that found no waiter.
     permit: Cell<bool>,
     /// The number of calls to [`Notify::notify_waiters`].
-    round: Cell<u64>,
-    tickets: Cell<u64>,
+    broadcast_count: Cell<u64>,
+    next_waiter_id: Cell<u64>,
     /// Oldest first.
     waiters: RefCell<Vec<Waiter>>,
 }
 
 struct Waiter {
-    ticket: u64,
+    waiter_id: u64,
     /// `None` once [`Notify::notify_one`] has chosen this waiter.
     waker: Option<Waker>,
 }
@@ -33,7 +33,7 @@ impl Notify {
     /// its permit to the next waiter.
     #[inline]
     pub fn notified(&self) -> Notified<'_> {
-        Notified { notify: self, round: self.round.get(), state: State::New }
+        Notified { notify: self, broadcast_count: self.broadcast_count.get(), state: State::New }
     }
 
     /// Wakes the task that has waited longest. If no task waits, stores a permit for the next one.
@@ -48,13 +48,13 @@ impl Notify {
     /// Wakes all waiting tasks, without storing a permit.
     #[inline]
     pub fn notify_waiters(&self) {
-        self.round.set(self.round.get() + 1);
+        self.broadcast_count.set(self.broadcast_count.get() + 1);
         self.waiters.borrow_mut().retain_mut(|waiter| waiter.waker.take().map(Waker::wake).is_none());
     }
 
-    fn remove_waiter(&self, ticket: u64) {
-        let own = self.waiters.borrow_mut().extract_if(.., |waiter| waiter.ticket == ticket).next();
-        if own.is_some_and(|own| own.waker.is_none()) {
+    fn remove_waiter(&self, waiter_id: u64) {
+        let removed = self.waiters.borrow_mut().extract_if(.., |waiter| waiter.waiter_id == waiter_id).next();
+        if removed.is_some_and(|removed| removed.waker.is_none()) {
             self.notify_one();
         }
     }
@@ -63,7 +63,7 @@ impl Notify {
 /// The future of [`Notify::notified`].
 pub struct Notified<'a> {
     notify: &'a Notify,
-    round: u64,
+    broadcast_count: u64,
     state: State,
 }
 
@@ -81,14 +81,14 @@ impl Future for Notified<'_> {
         let notify = self.notify;
         let mut waiters = notify.waiters.borrow_mut();
         match self.state {
-            State::New if notify.round.get() == self.round && !notify.permit.take() => {
-                let ticket = notify.tickets.replace(notify.tickets.get() + 1);
-                waiters.push(Waiter { ticket, waker: Some(cx.waker().clone()) });
-                self.state = State::Waiting(ticket);
+            State::New if notify.broadcast_count.get() == self.broadcast_count && !notify.permit.take() => {
+                let waiter_id = notify.next_waiter_id.replace(notify.next_waiter_id.get() + 1);
+                waiters.push(Waiter { waiter_id, waker: Some(cx.waker().clone()) });
+                self.state = State::Waiting(waiter_id);
                 return Poll::Pending;
             }
-            State::Waiting(ticket) => {
-                if let Some(index) = waiters.iter().position(|waiter| waiter.ticket == ticket) {
+            State::Waiting(waiter_id) => {
+                if let Some(index) = waiters.iter().position(|waiter| waiter.waiter_id == waiter_id) {
                     if let Some(waker) = &mut waiters[index].waker {
                         waker.clone_from(cx.waker());
                         return Poll::Pending;
@@ -106,8 +106,8 @@ impl Future for Notified<'_> {
 impl Drop for Notified<'_> {
     #[inline]
     fn drop(&mut self) {
-        if let State::Waiting(ticket) = self.state {
-            self.notify.remove_waiter(ticket);
+        if let State::Waiting(waiter_id) = self.state {
+            self.notify.remove_waiter(waiter_id);
         }
     }
 }
@@ -122,9 +122,9 @@ mod tests {
     use crate::Entropy;
 
     #[derive(Default)]
-    struct Woken(AtomicBool);
+    struct WakeFlag(AtomicBool);
 
-    impl Wake for Woken {
+    impl Wake for WakeFlag {
         fn wake(self: Arc<Self>) {
             self.0.store(true, Ordering::Relaxed);
         }
@@ -137,7 +137,7 @@ mod tests {
             let (ours, tokios) = (Notify::new(), tokio::sync::Notify::new());
             let waiter = || {
                 let both: [crate::BoxFuture<'_, ()>; 2] = [Box::pin(ours.notified()), Box::pin(tokios.notified())];
-                both.map(|future| (future, Arc::new(Woken::default())))
+                both.map(|future| (future, Arc::new(WakeFlag::default())))
             };
             let mut waiters = [waiter(), waiter(), waiter()];
             for _ in 0..30 {

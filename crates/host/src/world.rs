@@ -141,10 +141,10 @@ impl World {
         match &self.0 {
             Kind::Simulated(world) => world.follow(callback),
             Kind::Real(world) => {
-                let watched = world.clone();
+                let watched_world = world.clone();
                 world.spawn(async move {
                     loop {
-                        watched.changed().await;
+                        watched_world.changed().await;
                         callback();
                     }
                 });

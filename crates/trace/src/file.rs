@@ -217,11 +217,11 @@ impl<'a> TraceReader<'a> {
     /// # Errors
     /// If `input` is not a trace that this build can read.
     pub fn new(input: impl Read + Send + 'a) -> Result<TraceReader<'a>, TraceError> {
-        let at_start = |source| TraceError::Read { line: 1, source };
+        let header_read_error = |source| TraceError::Read { line: 1, source };
         let mut input = BufReader::with_capacity(1 << 16, input);
-        let compressed = input.fill_buf().map_err(at_start)?.starts_with(&ZSTD_MAGIC);
+        let compressed = input.fill_buf().map_err(header_read_error)?.starts_with(&ZSTD_MAGIC);
         let mut input: Box<dyn BufRead + Send + 'a> = if compressed {
-            Box::new(BufReader::with_capacity(1 << 16, zstd::Decoder::with_buffer(input).map_err(at_start)?))
+            Box::new(BufReader::with_capacity(1 << 16, zstd::Decoder::with_buffer(input).map_err(header_read_error)?))
         } else {
             Box::new(input)
         };
@@ -260,9 +260,9 @@ impl<'a> TraceReader<'a> {
                 TraceError::Truncated { line, complete: self.complete }
             }
         })?;
-        let follows =
+        let is_next_id =
             if self.complete == 0 { event.id > self.last } else { Some(event.id.0) == self.last.0.checked_add(1) };
-        if !follows {
+        if !is_next_id {
             return Err(TraceError::OutOfOrder { line, found: event.id, last: self.last });
         }
         if event.cause >= event.id {
@@ -294,18 +294,18 @@ fn read_line(input: &mut dyn BufRead, text: &mut String, line: u64) -> Result<()
 }
 
 fn parse_header(text: &str) -> Result<Header, TraceError> {
-    let foreign = |reason: String| TraceError::Foreign { reason };
-    let value: serde_json::Value = serde_json::from_str(text).map_err(|error| foreign(error.to_string()))?;
+    let not_a_trace = |reason: String| TraceError::Foreign { reason };
+    let value: serde_json::Value = serde_json::from_str(text).map_err(|error| not_a_trace(error.to_string()))?;
     if value.get("format").and_then(|format| format.as_str()) != Some(Header::FORMAT) {
-        return Err(foreign("no \"format\":\"odradek-trace\"".into()));
+        return Err(not_a_trace("no \"format\":\"odradek-trace\"".into()));
     }
     // Check the schema version first, because a newer header may have different fields.
     match value.get("schema").and_then(serde_json::Value::as_u64) {
         Some(found) if found > u64::from(SCHEMA_VERSION) => {
             Err(TraceError::TooNew { found: u32::try_from(found).unwrap_or(u32::MAX) })
         }
-        Some(_) => serde_json::from_value(value).map_err(|error| foreign(error.to_string())),
-        None => Err(foreign("no \"schema\"".into())),
+        Some(_) => serde_json::from_value(value).map_err(|error| not_a_trace(error.to_string())),
+        None => Err(not_a_trace("no \"schema\"".into())),
     }
 }
 
@@ -434,8 +434,9 @@ mod tests {
     #[test]
     fn gap_in_event_ids_is_rejected() {
         let text = String::from_utf8(file(false)).unwrap();
-        let without: Vec<&str> = text.lines().enumerate().filter(|(i, _)| *i != 2).map(|(_, line)| line).collect();
-        let error = read((without.join("\n") + "\n").as_bytes()).unwrap_err();
+        let remaining_lines: Vec<&str> =
+            text.lines().enumerate().filter(|(i, _)| *i != 2).map(|(_, line)| line).collect();
+        let error = read((remaining_lines.join("\n") + "\n").as_bytes()).unwrap_err();
         assert!(matches!(error, TraceError::OutOfOrder { line: 3, .. }), "{error}");
     }
 }

@@ -37,7 +37,7 @@ impl FoldHasher {
                 self.record(2, partition, [sequence, offset as u64])
             }
             EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key } => {
-                self.record(3, partition, [sequence, offset as u64, producer.digest(), pair(leader_epoch, key)])
+                self.record(3, partition, [sequence, offset as u64, producer.digest(), pack_pair(leader_epoch, key)])
             }
             EventKind::RecordProcessed { partition, offset, sequence, producer, key } => {
                 self.record(4, partition, [sequence, offset as u64, producer.digest(), key.into()])
@@ -55,25 +55,30 @@ impl FoldHasher {
                 producer_epoch,
                 leading,
             } => {
-                let (size, producer) = (pair(leader_epoch, records), pair(producer_epoch.into(), leading.into()));
-                self.record(7, partition, [base_offset as u64, producer_id as u64, size, pair(sequence, crc), producer])
+                let (size, producer) =
+                    (pack_pair(leader_epoch, records), pack_pair(producer_epoch.into(), leading.into()));
+                self.record(
+                    7,
+                    partition,
+                    [base_offset as u64, producer_id as u64, size, pack_pair(sequence, crc), producer],
+                )
             }
             EventKind::Served { partition, base_offset, high_watermark, records, crc, leader_epoch, client } => {
-                let size = pair(leader_epoch, records);
+                let size = pack_pair(leader_epoch, records);
                 self.record(
                     8,
                     partition,
                     [base_offset as u64, high_watermark as u64, size, crc.into(), client.digest()],
                 )
             }
-            _ => self.other_kind(kind),
+            _ => self.hash_other_kind(kind),
         }
     }
 
     #[inline(always)]
     fn record<const N: usize>(mut self, tag: u32, partition: Partition, fields: [u64; N]) -> FoldHasher {
         // The high bit keeps this prefix distinct from the discriminant of any other kind.
-        self.write_u64(pair(partition.index, tag | 1 << 31));
+        self.write_u64(pack_pair(partition.index, tag | 1 << 31));
         partition.topic.hash(&mut self);
         fields.into_iter().for_each(|field| self.write_u64(field));
         self
@@ -83,20 +88,21 @@ impl FoldHasher {
     fn frame(mut self, tag: u32, info: FrameInfo) -> FoldHasher {
         let FrameInfo { connection, peer, api, correlation, bytes, protocol, response } = info;
         let tag = tag | (protocol as u32) << 8 | u32::from(response) << 16;
-        let fields = [pair(correlation, tag | 1 << 31), pair(connection as i32, bytes), peer.digest(), api.digest()];
+        let fields =
+            [pack_pair(correlation, tag | 1 << 31), pack_pair(connection as i32, bytes), peer.digest(), api.digest()];
         fields.into_iter().for_each(|field| self.write_u64(field));
         self
     }
 
     #[inline(never)]
-    fn other_kind(mut self, kind: &EventKind) -> FoldHasher {
+    fn hash_other_kind(mut self, kind: &EventKind) -> FoldHasher {
         kind.hash(&mut self);
         self
     }
 }
 
 #[inline]
-fn pair(high: i32, low: u32) -> u64 {
+fn pack_pair(high: i32, low: u32) -> u64 {
     u64::from(high as u32) << 32 | u64::from(low)
 }
 
@@ -157,12 +163,12 @@ impl Hasher for FoldHasher {
 impl Fingerprint {
     /// Hashes one event in full. A [`crate::Recorder`] hashes fewer fields of an event that continues a range.
     pub fn event(&mut self, event: &Event) {
-        self.parts(event.at, event.node, event.cause, &event.kind);
+        self.event_fields(event.at, event.node, event.cause, &event.kind);
     }
 
     /// Hashes the fields of an event that has not been constructed yet.
     #[inline(always)]
-    pub(crate) fn parts(&mut self, at: u64, node: Name, cause: EventId, kind: &EventKind) {
+    pub(crate) fn event_fields(&mut self, at: u64, node: Name, cause: EventId, kind: &EventKind) {
         // A local copy can stay in a register.
         let mut fold = self.0.clone();
         fold.write_u64(at);
@@ -201,7 +207,7 @@ mod tests {
     use crate::kind::Text;
     use crate::{EventId, EventKind, Name, Partition, Protocol, RecordText};
 
-    fn sent(text: Option<RecordText>) -> Event {
+    fn record_sent_event(text: Option<RecordText>) -> Event {
         let kind = EventKind::RecordSent {
             partition: Partition::new("email", 0),
             sequence: 7,
@@ -220,21 +226,28 @@ mod tests {
     #[test]
     fn record_text_does_not_change_the_fingerprint() {
         let text = RecordText { key: "k".into(), value: "v".into(), timestamp: 1 };
-        assert_eq!(fingerprint(&sent(None)), fingerprint(&sent(Some(text))));
+        assert_eq!(fingerprint(&record_sent_event(None)), fingerprint(&record_sent_event(Some(text))));
     }
 
     #[test]
     fn every_byte_and_the_length_change_the_fingerprint() {
-        let of = |bytes: &[u8]| {
+        let fingerprint_of = |bytes: &[u8]| {
             let mut fingerprint = Fingerprint::default();
             fingerprint.bytes(bytes);
             fingerprint.finish()
         };
-        let mut all = vec![of(b""), of(b"\0"), of(b"\0\0"), of(&[0; 8]), of(&[0; 9]), of(&[0; 16])];
+        let mut all = vec![
+            fingerprint_of(b""),
+            fingerprint_of(b"\0"),
+            fingerprint_of(b"\0\0"),
+            fingerprint_of(&[0; 8]),
+            fingerprint_of(&[0; 9]),
+            fingerprint_of(&[0; 16]),
+        ];
         all.extend((0..84).map(|index| {
             let mut bytes = [0; 84];
             bytes[index] = 1;
-            of(&bytes)
+            fingerprint_of(&bytes)
         }));
         let count = all.len();
         all.sort_unstable();
@@ -285,15 +298,15 @@ mod tests {
                 EventKind::RecordProcessed { partition, offset, sequence, producer, key },
             ]);
         }
-        let of = |kind: &EventKind| fingerprint(&Event { kind: kind.clone(), ..sent(None) });
+        let fingerprint_of = |kind: &EventKind| fingerprint(&Event { kind: kind.clone(), ..record_sent_event(None) });
         for (one, other) in kinds.iter().flat_map(|one| kinds.iter().map(move |other| (one, other))) {
-            assert_eq!(of(one) == of(other), one == other, "{one:?} and {other:?}");
+            assert_eq!(fingerprint_of(one) == fingerprint_of(other), one == other, "{one:?} and {other:?}");
         }
     }
 
     #[test]
     fn time_cause_node_and_kind_change_the_fingerprint() {
-        let base = sent(None);
+        let base = record_sent_event(None);
         let changed = [
             Event { at: 6, ..base.clone() },
             Event { cause: EventId(1), ..base.clone() },

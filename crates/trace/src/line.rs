@@ -52,8 +52,8 @@ impl<'a> Cursor<'a> {
     }
 
     fn until_quote(&mut self) -> Option<&'a str> {
-        let special = |byte: &u8| matches!(byte, b'"' | b'\\' | 0..0x20);
-        let end = self.0.iter().position(special)?;
+        let needs_escaping = |byte: &u8| matches!(byte, b'"' | b'\\' | 0..0x20);
+        let end = self.0.iter().position(needs_escaping)?;
         let text = std::str::from_utf8(&self.0[..end]).ok()?;
         self.0 = self.0[end..].strip_prefix(b"\"")?;
         Some(text)
@@ -70,8 +70,8 @@ impl<'a> Cursor<'a> {
         self.literal("\"")?;
         let mut text = Vec::new();
         loop {
-            let special = |byte: &u8| matches!(byte, b'"' | b'\\' | 0..0x20);
-            let end = self.0.iter().position(special)?;
+            let needs_escaping = |byte: &u8| matches!(byte, b'"' | b'\\' | 0..0x20);
+            let end = self.0.iter().position(needs_escaping)?;
             text.extend_from_slice(&self.0[..end]);
             match self.0[end..] {
                 [b'"', ref after @ ..] => {
@@ -115,7 +115,7 @@ impl Value for i64 {
     }
 }
 
-macro_rules! narrow {
+macro_rules! impl_value_by_narrowing {
     ($($number:ty: $wide:ty),*) => {
         $(impl Value for $number {
             fn read(cursor: &mut Cursor) -> Option<$number> {
@@ -125,7 +125,7 @@ macro_rules! narrow {
     };
 }
 
-narrow!(u32: u64, i32: i64, i16: i64);
+impl_value_by_narrowing!(u32: u64, i32: i64, i16: i64);
 
 impl Value for bool {
     fn read(cursor: &mut Cursor) -> Option<bool> {
@@ -177,7 +177,7 @@ impl Value for Text {
 }
 
 /// Parses the fields of a kind, which must be listed in their serialized order.
-macro_rules! fields {
+macro_rules! parse_fields {
     ($cursor:ident, $path:path, $first:ident $(, $field:ident)*) => {{
         let $first = $cursor.field(concat!("{\"", stringify!($first), "\":"))?;
         $(let $field = $cursor.field(concat!(",\"", stringify!($field), "\":"))?;)*
@@ -188,7 +188,7 @@ macro_rules! fields {
 
 impl Value for FrameInfo {
     fn read(cursor: &mut Cursor) -> Option<FrameInfo> {
-        Some(fields!(cursor, FrameInfo, connection, peer, api, correlation, bytes, protocol, response))
+        Some(parse_fields!(cursor, FrameInfo, connection, peer, api, correlation, bytes, protocol, response))
     }
 }
 
@@ -200,7 +200,7 @@ fn kind(cursor: &mut Cursor) -> Option<EventKind> {
     Some(match name {
         "FrameSent" => K::FrameSent(FrameInfo::read(cursor)?),
         "FrameDelivered" => K::FrameDelivered(FrameInfo::read(cursor)?),
-        "Appended" => fields!(
+        "Appended" => parse_fields!(
             cursor,
             K::Appended,
             partition,
@@ -213,18 +213,20 @@ fn kind(cursor: &mut Cursor) -> Option<EventKind> {
             producer_epoch,
             leading
         ),
-        "RecordPolled" => fields!(cursor, K::RecordPolled, partition, offset, sequence, producer, leader_epoch, key),
-        "HighWatermarkMoved" => fields!(cursor, K::HighWatermarkMoved, partition, to, leader_epoch, leading),
-        "Served" => {
-            fields!(cursor, K::Served, partition, base_offset, high_watermark, records, crc, leader_epoch, client)
+        "RecordPolled" => {
+            parse_fields!(cursor, K::RecordPolled, partition, offset, sequence, producer, leader_epoch, key)
         }
-        "RecordSent" => fields!(cursor, K::RecordSent, partition, sequence, key, text),
-        "RecordAcked" => fields!(cursor, K::RecordAcked, partition, offset, sequence),
-        "RecordProcessed" => fields!(cursor, K::RecordProcessed, partition, offset, sequence, producer, key),
-        "ProduceAcked" => fields!(cursor, K::ProduceAcked, partition, base_offset, records, leader_epoch, acks),
-        "Flushed" => fields!(cursor, K::Flushed, partition, to),
-        "SessionView" => fields!(cursor, K::SessionView, session, zxid),
-        "ZabDelivered" => fields!(cursor, K::ZabDelivered, zxid, digest, tree),
+        "HighWatermarkMoved" => parse_fields!(cursor, K::HighWatermarkMoved, partition, to, leader_epoch, leading),
+        "Served" => {
+            parse_fields!(cursor, K::Served, partition, base_offset, high_watermark, records, crc, leader_epoch, client)
+        }
+        "RecordSent" => parse_fields!(cursor, K::RecordSent, partition, sequence, key, text),
+        "RecordAcked" => parse_fields!(cursor, K::RecordAcked, partition, offset, sequence),
+        "RecordProcessed" => parse_fields!(cursor, K::RecordProcessed, partition, offset, sequence, producer, key),
+        "ProduceAcked" => parse_fields!(cursor, K::ProduceAcked, partition, base_offset, records, leader_epoch, acks),
+        "Flushed" => parse_fields!(cursor, K::Flushed, partition, to),
+        "SessionView" => parse_fields!(cursor, K::SessionView, session, zxid),
+        "ZabDelivered" => parse_fields!(cursor, K::ZabDelivered, zxid, digest, tree),
         _ => return None,
     })
 }
@@ -249,7 +251,7 @@ mod tests {
         Text(Some(Box::new(RecordText { key: key.into(), value: value.into(), timestamp: 1_700_000_000_003 })))
     }
 
-    fn frequent() -> Vec<EventKind> {
+    fn frequent_kinds() -> Vec<EventKind> {
         use EventKind as K;
         let partition = Partition::new("orders", 2);
         let sent = |text| K::RecordSent { partition, sequence: 9, key: 4_000_000_000, text };
@@ -304,7 +306,7 @@ mod tests {
 
     #[test]
     fn fast_path_matches_serde_for_frequent_kinds() {
-        for kind in frequent() {
+        for kind in frequent_kinds() {
             let line = line(kind);
             let read = parse_fast(line.as_bytes()).unwrap_or_else(|| panic!("the fast path did not parse {line}"));
             assert_eq!(read, serde_json::from_str(&line).unwrap());
@@ -314,7 +316,7 @@ mod tests {
     /// Replaces, removes or truncates at each byte of each line. The fast path must agree with serde or return `None`.
     #[test]
     fn fast_path_never_disagrees_with_serde_on_damaged_lines() {
-        for line in frequent().into_iter().map(|kind| line(kind).into_bytes()) {
+        for line in frequent_kinds().into_iter().map(|kind| line(kind).into_bytes()) {
             for index in 0..line.len() {
                 let mut damaged: Vec<Vec<u8>> = b"\" \\0-9{}x\n\x01\xff,e."
                     .iter()

@@ -105,14 +105,14 @@ impl<'a> EventRange<'a> {
 #[derive(Default)]
 pub struct EventRanges {
     /// The first event of each range. The ids in the gap before the next entry belong to that range's members.
-    pub(crate) firsts: Vec<Event>,
+    pub(crate) first_events: Vec<Event>,
     pub(crate) members: Vec<Member>,
 }
 
 /// Makes each event a separate range.
 impl From<Vec<Event>> for EventRanges {
     fn from(events: Vec<Event>) -> EventRanges {
-        EventRanges { firsts: events, members: Vec::new() }
+        EventRanges { first_events: events, members: Vec::new() }
     }
 }
 
@@ -120,23 +120,23 @@ impl EventRanges {
     /// Returns whether there are no events.
     #[inline]
     pub fn is_empty(&self) -> bool {
-        self.firsts.is_empty()
+        self.first_events.is_empty()
     }
 
     /// Returns the time of the last event, in nanoseconds.
     #[inline]
     pub fn last_at(&self) -> Option<u64> {
-        self.firsts.last().map(|event| event.at)
+        self.first_events.last().map(|event| event.at)
     }
 
     /// Iterates over the ranges in order.
     #[inline]
     pub fn iter(&self) -> impl Iterator<Item = EventRange<'_>> {
-        let (mut firsts, mut members) = (self.firsts.iter(), &self.members[..]);
+        let (mut first_events, mut members) = (self.first_events.iter(), &self.members[..]);
         std::iter::from_fn(move || {
-            let first = firsts.next()?;
+            let first = first_events.next()?;
             let gap = |next: &Event| next.id.0.wrapping_sub(first.id.0).wrapping_sub(1) as usize;
-            let count = firsts.as_slice().first().map_or(usize::MAX, gap).min(members.len());
+            let count = first_events.as_slice().first().map_or(usize::MAX, gap).min(members.len());
             Some(EventRange { first, rest: members.split_off(..count)? })
         })
     }
@@ -144,8 +144,9 @@ impl EventRanges {
     /// Moves the ranges that begin at or before `last` into `into`, which must be empty.
     pub(crate) fn move_until(&mut self, last: EventId, into: &mut EventRanges) {
         let taken = self.iter().take_while(|range| range.first.id <= last);
-        let (firsts, members) = taken.fold((0, 0), |(firsts, members), it| (firsts + 1, members + it.rest.len()));
-        into.firsts.extend(self.firsts.drain(..firsts));
+        let (first_events, members) =
+            taken.fold((0, 0), |(first_events, members), it| (first_events + 1, members + it.rest.len()));
+        into.first_events.extend(self.first_events.drain(..first_events));
         into.members.extend(self.members.drain(..members));
     }
 
@@ -160,11 +161,11 @@ impl EventRanges {
     #[inline(always)]
     pub(crate) fn push(&mut self, event: impl FnOnce() -> Event) {
         // Unlike `push`, this constructs the event in place.
-        self.firsts.extend(std::iter::once_with(event));
+        self.first_events.extend(std::iter::once_with(event));
     }
 
     pub(crate) fn clear(&mut self) {
-        self.firsts.clear();
+        self.first_events.clear();
         self.members.clear();
     }
 }

@@ -71,7 +71,7 @@ impl Recorder {
         let member = self.finder.observe(id.0, at, node, cause, &kind);
         match member {
             Some(member) => self.fingerprint.member(member),
-            None => self.fingerprint.parts(at, node, cause, &kind),
+            None => self.fingerprint.event_fields(at, node, cause, &kind),
         }
         let event = || Event { id, at, node, cause, kind: ManuallyDrop::into_inner(kind) };
         match member {
@@ -115,15 +115,15 @@ impl Recorder {
     pub fn take_fresh(&mut self, into: &mut Vec<Event>) {
         into.clear();
         self.pending.unpack();
-        std::mem::swap(&mut self.pending.firsts, into);
+        std::mem::swap(&mut self.pending.first_events, into);
     }
 
     /// Like [`Recorder::take_fresh`], but leaves the events after `last` for the next call.
     pub fn take_fresh_until(&mut self, last: EventId, into: &mut Vec<Event>) {
         into.clear();
         self.pending.unpack();
-        let count = self.pending.firsts.partition_point(|event| event.id <= last);
-        into.extend(self.pending.firsts.drain(..count));
+        let count = self.pending.first_events.partition_point(|event| event.id <= last);
+        into.extend(self.pending.first_events.drain(..count));
     }
 
     /// Returns the running fingerprint, to which the end of a run adds the disks and the last random number.

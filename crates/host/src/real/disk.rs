@@ -26,7 +26,7 @@ fn dead_process_error() -> io::Error {
 }
 
 /// Runs a blocking call on another thread, so that an fsync does not stall the node's other tasks.
-async fn blocking(work: impl FnOnce() -> io::Result<()> + Send + 'static) -> io::Result<()> {
+async fn run_blocking(work: impl FnOnce() -> io::Result<()> + Send + 'static) -> io::Result<()> {
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
 }
 
@@ -108,19 +108,19 @@ impl Disk {
 
     pub async fn sync_dir(&self, dir: &str) -> io::Result<()> {
         let path = self.resolve(dir)?;
-        blocking(move || fs::File::open(path)?.sync_all()).await
+        run_blocking(move || fs::File::open(path)?.sync_all()).await
     }
 
     pub async fn admit(&self, _: usize) {}
 }
 
 impl File {
-    fn check(&self) -> io::Result<()> {
+    fn check_alive(&self) -> io::Result<()> {
         if self.process.is_dead() { Err(dead_process_error()) } else { Ok(()) }
     }
 
     pub fn append(&self, bytes: &[u8]) -> io::Result<u64> {
-        self.check()?;
+        self.check_alive()?;
         // Read the length from the file, because other handles may have appended to it.
         let position = self.file.metadata()?.len();
         self.file.write_all_at(bytes, position)?;
@@ -128,12 +128,12 @@ impl File {
     }
 
     pub fn write_at(&self, position: u64, bytes: &[u8]) -> io::Result<()> {
-        self.check()?;
+        self.check_alive()?;
         self.file.write_all_at(bytes, position)
     }
 
     pub fn read_at(&self, position: u64, length: usize) -> io::Result<Bytes> {
-        self.check()?;
+        self.check_alive()?;
         let available = self.file.metadata()?.len().saturating_sub(position);
         let mut bytes = vec![0; length.min(usize::try_from(available).unwrap_or(usize::MAX))];
         let mut read = 0;
@@ -154,13 +154,13 @@ impl File {
     }
 
     pub fn set_len(&self, length: u64) -> io::Result<()> {
-        self.check()?;
+        self.check_alive()?;
         self.file.set_len(length)
     }
 
     pub async fn sync(&self) -> io::Result<()> {
-        self.check()?;
+        self.check_alive()?;
         let file = self.file.clone();
-        blocking(move || file.sync_all()).await
+        run_blocking(move || file.sync_all()).await
     }
 }

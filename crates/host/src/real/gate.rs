@@ -21,7 +21,7 @@ pub(super) struct ConnectionGate {
     /// Nodes that run as external processes.
     external: RefCell<BTreeSet<Name>>,
     /// Notified whenever an event is recorded.
-    recorded: Notify,
+    event_recorded: Notify,
 }
 
 impl ConnectionGate {
@@ -31,12 +31,12 @@ impl ConnectionGate {
             connections: RefCell::default(),
             links: Links::new(latencies),
             external: RefCell::default(),
-            recorded: Notify::new(),
+            event_recorded: Notify::new(),
         })
     }
 
-    pub fn recorded(&self) -> &Notify {
-        &self.recorded
+    pub fn event_recorded(&self) -> &Notify {
+        &self.event_recorded
     }
 
     /// The links between the world's nodes.
@@ -62,7 +62,7 @@ impl ConnectionGate {
 
     /// Removes all routes to `socket`.
     pub fn unlisten(&self, socket: SocketAddr) {
-        self.listening.borrow_mut().retain(|_, own| *own != socket);
+        self.listening.borrow_mut().retain(|_, routed_socket| *routed_socket != socket);
     }
 
     pub fn find(&self, address: Address) -> Option<SocketAddr> {
@@ -88,14 +88,14 @@ impl ConnectionGate {
 
     /// Resets all connections between two sets of nodes, whichever side opened them. Returns their number.
     pub fn reset(&self, fault: EventId, from: &[Name], to: &[Name]) -> usize {
-        let between = |a: Name, b: Name| from.contains(&a) && to.contains(&b);
+        let is_selected = |a: Name, b: Name| from.contains(&a) && to.contains(&b);
         let ends = self.ends();
-        let hit = ends.iter().filter(|end| {
-            let (own, peer) = end.link();
-            end.is_open() && (between(own, peer) || between(peer, own))
+        let affected = ends.iter().filter(|end| {
+            let (node, peer) = end.link();
+            end.is_open() && (is_selected(node, peer) || is_selected(peer, node))
         });
         let mut count = 0;
-        for end in hit {
+        for end in affected {
             count += usize::from(end.is_connector());
             end.fail(fault, CloseReason::Reset);
         }

@@ -128,7 +128,7 @@ impl Links {
 
     /// Draws the earliest time at which a frame sent now may arrive, or returns `None` if the link is not slow. If
     /// several faults overlap, the latest applies.
-    pub fn due(&self, link: Link) -> Option<Instant> {
+    pub fn draw_send_time(&self, link: Link) -> Option<Instant> {
         let rules = self.rules.borrow();
         let slow = |rule: &'_ &Rule| rule.latency.is_some() && rule.hit.contains(link);
         let rule = rules.iter().rev().find(slow)?;
@@ -156,7 +156,7 @@ impl Links {
     /// Waits for one round trip, as a TCP handshake would.
     pub async fn wait_for_handshake(&self, from: Name, to: Name) {
         for link in [(from, to), (to, from)] {
-            let due = self.due(link);
+            let due = self.draw_send_time(link);
             self.wait_until_open(link).await;
             if let Some(due) = due {
                 tokio::time::sleep_until(due).await;
@@ -173,24 +173,24 @@ impl Links {
         tokio::time::timeout(USER_TIMEOUT, self.wait_until_open(link)).await.is_ok()
     }
 
-    /// Notes that a frame is sent. If the reverse link is cut, no acknowledgement can arrive, and `since` records when
-    /// that began.
-    pub fn on_frame_sent(&self, (from, to): Link, since: &Cell<Option<Instant>>) {
+    /// Notes that a frame is sent. If the reverse link is cut, no acknowledgement can arrive, and `unacknowledged_since`
+    /// records when that began.
+    pub fn on_frame_sent(&self, (from, to): Link, unacknowledged_since: &Cell<Option<Instant>>) {
         let cuts = self.cuts((to, from));
         self.count_hits(&cuts);
-        if !cuts.is_empty() && since.get().is_none() {
-            since.set(Some(Instant::now()));
+        if !cuts.is_empty() && unacknowledged_since.get().is_none() {
+            unacknowledged_since.set(Some(Instant::now()));
         }
     }
 
     /// Completes once data sent over a link has been unacknowledged for [`USER_TIMEOUT`].
-    pub async fn unacknowledged(&self, (from, to): Link, since: &Cell<Option<Instant>>) {
+    pub async fn wait_for_ack_timeout(&self, (from, to): Link, unacknowledged_since: &Cell<Option<Instant>>) {
         loop {
             let changed = self.changed.notified();
             if self.cuts((to, from)).is_empty() {
-                since.set(None);
+                unacknowledged_since.set(None);
             }
-            let Some(first) = since.get() else { return pending().await };
+            let Some(first) = unacknowledged_since.get() else { return pending().await };
             if tokio::time::timeout_at(first + USER_TIMEOUT, changed).await.is_err() {
                 return;
             }

@@ -55,10 +55,11 @@ impl LocalConnections {
     }
 
     /// Looks up an accepted connection. Returns `None` unless a node of this process opened it.
-    pub fn find(&self, peer: SocketAddr, own: SocketAddr) -> Option<LocalHandle> {
+    pub fn find(&self, peer: SocketAddr, local_address: SocketAddr) -> Option<LocalHandle> {
         // On a connection within one machine, both ends have the same IP address.
         let connections = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let connection = connections.get(&(peer.port(), own.port())).filter(|_| peer.ip() == own.ip())?;
+        let connection =
+            connections.get(&(peer.port(), local_address.port())).filter(|_| peer.ip() == local_address.ip())?;
         Some(LocalHandle { connection: connection.clone(), registered: None })
     }
 }

@@ -180,9 +180,9 @@ impl NodeThread {
         boot: impl FnOnce(Host) -> LocalBoxFuture<()> + Send + 'static,
     ) -> io::Result<NodeThread> {
         let stopper = Stopper::default();
-        let own = stopper.clone();
+        let node_stopper = stopper.clone();
         let builder = std::thread::Builder::new().name(options.name.as_str().into());
-        let thread = builder.spawn(move || run_node(options, &own, boot))?;
+        let thread = builder.spawn(move || run_node(options, &node_stopper, boot))?;
         Ok(NodeThread { stopper, thread })
     }
 
@@ -256,7 +256,7 @@ impl Process {
 
     fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
         if let Some(gate) = &self.gate {
-            gate.recorded().notify_one();
+            gate.event_recorded().notify_one();
         }
         match &self.options.recorder {
             Some(recorder) if !self.is_dead() => recorder.record(self.options.name, cause, kind),
@@ -268,7 +268,7 @@ impl Process {
         if self.is_dead() {
             return RealTask(None);
         }
-        let guarded = GuardedFuture { process: self.clone(), kernel: false, future: Some(future) };
+        let guarded = GuardedFuture { process: self.clone(), is_kernel_task: false, future: Some(future) };
         let task = tokio::task::spawn_local(guarded).abort_handle();
         if self.gate.is_some() {
             let mut tasks = self.tasks.borrow_mut();
@@ -282,8 +282,8 @@ impl Process {
 
     /// Spawns a task that does the kernel's work. In a world, it keeps running while the process is paused or dead.
     fn spawn_kernel(self: &Rc<Self>, future: LocalBoxFuture<()>) {
-        let kernel = self.gate.is_some();
-        drop(tokio::task::spawn_local(GuardedFuture { process: self.clone(), kernel, future: Some(future) }));
+        let is_kernel_task = self.gate.is_some();
+        drop(tokio::task::spawn_local(GuardedFuture { process: self.clone(), is_kernel_task, future: Some(future) }));
     }
 
     /// Pauses or resumes the process's tasks.
@@ -321,7 +321,7 @@ impl Process {
 struct GuardedFuture {
     process: Rc<Process>,
     /// Whether the task does the kernel's work, and so keeps running while the process is paused or dead.
-    kernel: bool,
+    is_kernel_task: bool,
     future: Option<LocalBoxFuture<()>>,
 }
 
@@ -330,12 +330,12 @@ impl Future for GuardedFuture {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let process = self.process.clone();
-        let runs = self.kernel || !process.is_dead();
-        if !self.kernel && process.paused.get() {
+        let should_poll = self.is_kernel_task || !process.is_dead();
+        if !self.is_kernel_task && process.paused.get() {
             process.deferred_wakers.borrow_mut().push(cx.waker().clone());
             return Poll::Pending;
         }
-        let Some(future) = self.future.as_mut().filter(|_| runs) else {
+        let Some(future) = self.future.as_mut().filter(|_| should_poll) else {
             return Poll::Pending;
         };
         catch_poll(future.as_mut(), cx).unwrap_or_else(|message| {

@@ -36,18 +36,18 @@ pub(crate) struct Listener {
 
 impl Listener {
     pub async fn bind(process: &Rc<Process>, port: u16, framing: Framing) -> io::Result<Listener> {
-        let own = Address { host: process.options.name, port };
-        let address = process.options.addresses.get(&own).copied();
+        let node_address = Address { host: process.options.name, port };
+        let address = process.options.addresses.get(&node_address).copied();
         let mut address = address.unwrap_or_else(|| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
         if let Some(gate) = &process.gate {
-            if gate.find(own).is_some() {
-                return Err(crate::network::in_use(port));
+            if gate.find(node_address).is_some() {
+                return Err(crate::network::port_in_use_error(port));
             }
             address.set_port(0);
         }
         let listener = TcpListener::bind(address).await?;
         if let Some(gate) = &process.gate {
-            gate.listen(own, listener.local_addr()?);
+            gate.listen(node_address, listener.local_addr()?);
         }
         Ok(Listener { process: process.clone(), listener, framing, slots: Slots::default() })
     }
@@ -62,7 +62,7 @@ impl Listener {
                 Ok((stream, peer)) => {
                     // A connection over the limit is closed by dropping it.
                     if let Some(slot) = self.slots.take(self.process.options.limits.connections) {
-                        return self.accepted(stream, peer, slot);
+                        return self.open_accepted(stream, peer, slot);
                     }
                 }
                 Err(_) => tokio::time::sleep(ACCEPT_BACKOFF).await,
@@ -70,18 +70,18 @@ impl Listener {
         }
     }
 
-    fn accepted(&self, stream: TcpStream, peer: SocketAddr, slot: Slot) -> Connection {
+    fn open_accepted(&self, stream: TcpStream, peer: SocketAddr, slot: Slot) -> Connection {
         let process = &self.process;
         let recorder = process.options.recorder.as_ref();
         let local = recorder
             .zip(stream.local_addr().ok())
-            .and_then(|(recorder, own)| recorder.local_connections().find(peer, own));
+            .and_then(|(recorder, local_address)| recorder.local_connections().find(peer, local_address));
         let (peer, cause) = match &local {
             Some(handle) => (handle.connection.connector, handle.connection.cause),
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
-        let clients = self.framing.protocol != Protocol::Quorum;
-        let accepted = AcceptedLimits { idle: clients.then_some(process.options.limits.idle), _slot: slot };
+        let serves_clients = self.framing.protocol != Protocol::Quorum;
+        let accepted = AcceptedLimits { idle: serves_clients.then_some(process.options.limits.idle), _slot: slot };
         open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
     }
 }
@@ -115,7 +115,7 @@ async fn connect_in_world(
     gate: &ConnectionGate,
     to: Address,
     cause: EventId,
-) -> Result<Opened, ConnectFailure> {
+) -> Result<OutgoingStream, ConnectFailure> {
     process.links.wait_for_handshake(process.name(), to.host).await;
     let address = gate.find(to).ok_or(ConnectFailure::Refused)?;
     connect_to(process, address, cause).await.map_err(|_| ConnectFailure::Refused)
@@ -165,19 +165,19 @@ pub(super) async fn connect(
 }
 
 /// A new outgoing stream, and the registration by which an accepting end in this process finds it.
-type Opened = (TcpStream, Option<LocalHandle>);
+type OutgoingStream = (TcpStream, Option<LocalHandle>);
 
 /// Binds and registers the local port before connecting, so that the accepting end can identify this node.
-async fn connect_to(process: &Process, address: SocketAddr, cause: EventId) -> io::Result<Opened> {
-    let (socket, any) = match address {
+async fn connect_to(process: &Process, address: SocketAddr, cause: EventId) -> io::Result<OutgoingStream> {
+    let (socket, unspecified_ip) = match address {
         SocketAddr::V4(_) => (TcpSocket::new_v4()?, IpAddr::from(Ipv4Addr::UNSPECIFIED)),
         SocketAddr::V6(_) => (TcpSocket::new_v6()?, IpAddr::from(Ipv6Addr::UNSPECIFIED)),
     };
     let mut local = None;
     if let Some(recorder) = &process.options.recorder {
-        socket.bind(SocketAddr::new(any, 0))?;
-        let own = socket.local_addr()?.port();
-        local = Some(recorder.local_connections().open(own, address.port(), process.options.name, cause));
+        socket.bind(SocketAddr::new(unspecified_ip, 0))?;
+        let local_port = socket.local_addr()?.port();
+        local = Some(recorder.local_connections().open(local_port, address.port(), process.options.name, cause));
     }
     let stream = socket.connect(address).await?;
     // If nothing listens on the port, a socket that happens to be bound to that same port connects to itself.
@@ -194,9 +194,9 @@ pub(super) struct ConnectionShared {
     unknown_api: Name,
     state: RefCell<State>,
     /// Wakes the writer task when a frame is queued, or the connection is closed or broken.
-    work: Notify,
+    writer_wakeup: Notify,
     /// Notified when the send buffer has room again.
-    room: Notify,
+    buffer_has_room: Notify,
     /// Notified when this end is closed.
     closed: Notify,
     /// How long unsent data may wait after the close.
@@ -206,7 +206,7 @@ pub(super) struct ConnectionShared {
     /// Notified when the connection breaks.
     failed: Notify,
     /// The time since which sent data is unacknowledged because the reverse link is cut.
-    unacknowledged: Cell<Option<Instant>>,
+    unacknowledged_since: Cell<Option<Instant>>,
     last_event: Cell<EventId>,
 }
 
@@ -218,7 +218,7 @@ struct State {
     /// Whether to send FIN once the queue is empty.
     closing: bool,
     broken: Option<CloseReason>,
-    reported: bool,
+    close_reported: bool,
     labeler: FrameLabeler,
 }
 
@@ -242,13 +242,13 @@ fn open(
         end,
         unknown_api: Name::new("unknown"),
         state: RefCell::default(),
-        work: Notify::new(),
-        room: Notify::new(),
+        writer_wakeup: Notify::new(),
+        buffer_has_room: Notify::new(),
         closed: Notify::new(),
         linger: Cell::new(LINGER),
         last_activity: Cell::new(Instant::now()),
         failed: Notify::new(),
-        unacknowledged: Cell::new(None),
+        unacknowledged_since: Cell::new(None),
         last_event: Cell::new(opened),
     });
     if let Some(gate) = &process.gate {
@@ -289,14 +289,14 @@ async fn write_queued(shared: &ConnectionShared, mut write: OwnedWriteHalf) {
                     false => Err(io::ErrorKind::TimedOut.into()),
                 };
                 shared.state.borrow_mut().queued_bytes -= frame.len();
-                shared.room.notify_waiters();
+                shared.buffer_has_room.notify_waiters();
                 written
             }
             None if shared.is_closing() => return shared.wait_to_send_fin().await, // dropping the half sends FIN
             None => tokio::select! {
                 biased;
-                () = shared.work.notified() => Ok(()),
-                () = shared.unacknowledged() => Err(io::ErrorKind::TimedOut.into()),
+                () = shared.writer_wakeup.notified() => Ok(()),
+                () = shared.wait_for_ack_timeout() => Err(io::ErrorKind::TimedOut.into()),
             },
         };
         if let Err(error) = written {
@@ -333,7 +333,7 @@ impl ConnectionShared {
     }
 
     /// Completes when an accepted connection exceeds its idle timeout. Unsent data then does not linger.
-    async fn idle(&self) -> CloseReason {
+    async fn wait_for_idle_timeout(&self) -> CloseReason {
         let Some(limit) = self.end.accepted.as_ref().and_then(|accepted| accepted.idle) else {
             return std::future::pending().await;
         };
@@ -347,7 +347,7 @@ impl ConnectionShared {
         }
     }
 
-    fn info(&self, frame: &[u8], response: bool) -> FrameInfo {
+    fn frame_info(&self, frame: &[u8], response: bool) -> FrameInfo {
         let label = self.state.borrow_mut().labeler.label(&self.framing, frame, response);
         FrameInfo {
             connection: self.id,
@@ -372,7 +372,7 @@ impl ConnectionShared {
     /// Returns whether the process can still use the connection.
     pub fn is_open(&self) -> bool {
         let state = self.state.borrow();
-        !self.process.is_dead() && state.broken.is_none() && !state.reported
+        !self.process.is_dead() && state.broken.is_none() && !state.close_reported
     }
 
     /// Returns whether no more frames will be queued.
@@ -389,26 +389,26 @@ impl ConnectionShared {
             state.queue.clear();
             self.last_event.set(cause);
             self.failed.notify_one();
-            self.room.notify_waiters();
-            self.work.notify_one();
+            self.buffer_has_room.notify_waiters();
+            self.writer_wakeup.notify_one();
         }
     }
 
     /// Draws the earliest send time of a frame that is queued now, if the link is slow.
-    fn due(&self) -> Option<Instant> {
-        self.process.links.due(self.link())
+    fn draw_send_time(&self) -> Option<Instant> {
+        self.process.links.draw_send_time(self.link())
     }
 
     /// Waits until a frame may be sent. Returns false if the connection broke in the meantime.
     async fn admit(&self, due: Option<Instant>) -> bool {
         let links = &self.process.links;
         let admitted = links.admit(self.link(), due).await;
-        links.on_frame_sent(self.link(), &self.unacknowledged);
+        links.on_frame_sent(self.link(), &self.unacknowledged_since);
         admitted && self.state.borrow().broken.is_none()
     }
 
-    async fn unacknowledged(&self) {
-        self.process.links.unacknowledged(self.link(), &self.unacknowledged).await;
+    async fn wait_for_ack_timeout(&self) {
+        self.process.links.wait_for_ack_timeout(self.link(), &self.unacknowledged_since).await;
     }
 
     /// Holds back a frame from an external process while its link is cut. Our own nodes wait before sending instead.
@@ -431,7 +431,7 @@ impl ConnectionShared {
     }
 
     fn report_closed(&self, reason: CloseReason) -> CloseReason {
-        if !std::mem::replace(&mut self.state.borrow_mut().reported, true) {
+        if !std::mem::replace(&mut self.state.borrow_mut().close_reported, true) {
             let closed = EventKind::ConnectionClosed { connection: self.id, peer: self.peer, reason };
             self.emit(self.last_event.get(), closed);
         }
@@ -450,7 +450,7 @@ impl ConnectionShared {
 
     pub fn close(&self) {
         self.state.borrow_mut().closing = true;
-        self.work.notify_one();
+        self.writer_wakeup.notify_one();
         self.closed.notify_one();
     }
 }
@@ -476,24 +476,24 @@ impl Sender {
             if shared.process.is_dead() {
                 return std::future::pending().await;
             }
-            let room = shared.room.notified();
+            let buffer_has_room = shared.buffer_has_room.notified();
             if shared.has_room()? {
                 break;
             }
             tokio::select! {
                 biased;
-                () = room => {}
-                ended = shared.idle() => return Err(ended),
+                () = buffer_has_room => {}
+                reason = shared.wait_for_idle_timeout() => return Err(reason),
             }
         }
-        let sent = shared.emit(cause, EventKind::FrameSent(shared.info(&frame, !shared.is_connector())));
+        let sent = shared.emit(cause, EventKind::FrameSent(shared.frame_info(&frame, !shared.is_connector())));
         if let Some(handle) = &shared.end.local {
             handle.connection.on_frame_sent(shared.is_connector(), sent);
         }
         let mut state = shared.state.borrow_mut();
         state.queued_bytes += frame.len();
-        state.queue.push_back((frame, shared.due()));
-        shared.work.notify_one();
+        state.queue.push_back((frame, shared.draw_send_time()));
+        shared.writer_wakeup.notify_one();
         Ok(sent)
     }
 
@@ -528,7 +528,7 @@ impl Receiver {
                         .local
                         .as_ref()
                         .map(|handle| handle.connection.on_frame_arrived(!shared.is_connector()));
-                    let info = shared.info(&bytes, shared.is_connector());
+                    let info = shared.frame_info(&bytes, shared.is_connector());
                     let cause = shared.emit(sent.unwrap_or(EventId::ROOT), EventKind::FrameDelivered(info));
                     return Ok(Frame { bytes, cause });
                 }
@@ -545,7 +545,7 @@ impl Receiver {
                 tokio::select! {
                     biased;
                     read = reading => read,
-                    ended = shared.idle() => return Err(ended),
+                    ended = shared.wait_for_idle_timeout() => return Err(ended),
                     () = failed => {
                         let broken = shared.state.borrow().broken;
                         return Err(shared.report_closed(broken.unwrap_or(CloseReason::Reset)));

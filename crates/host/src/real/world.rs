@@ -66,7 +66,7 @@ pub trait ExternalFaults {
 struct Node {
     boot: Rc<Boot>,
     process: RefCell<Option<Rc<Process>>>,
-    starts: Cell<u32>,
+    start_count: Cell<u32>,
 }
 
 impl Node {
@@ -210,7 +210,7 @@ impl RealWorld {
     /// If a node with that name already exists.
     pub fn add_node(&self, name: impl Into<Name>, boot: impl Fn(Host) -> LocalBoxFuture<()> + 'static) {
         let name = name.into();
-        let node = Node { boot: Rc::new(boot), process: RefCell::new(None), starts: Cell::new(0) };
+        let node = Node { boot: Rc::new(boot), process: RefCell::new(None), start_count: Cell::new(0) };
         let previous = self.0.nodes.borrow_mut().insert(name, Rc::new(node));
         assert!(previous.is_none(), "duplicate node name {name}");
     }
@@ -248,7 +248,7 @@ impl RealWorld {
         std::fs::create_dir_all(&data).unwrap_or_else(|error| panic!("cannot create {}: {error}", data.display()));
         let options = NodeOptions {
             name,
-            incarnation: node.starts.replace(node.starts.get() + 1),
+            incarnation: node.start_count.replace(node.start_count.get() + 1),
             data,
             addresses: self.0.addresses.clone(),
             aliases: Arc::default(),
@@ -338,13 +338,13 @@ impl RealWorld {
     /// Records an event that was observed on a node that runs as an external process.
     pub fn emit_for(&self, node: Name, cause: EventId, kind: EventKind) -> EventId {
         let event = self.0.recorder.record(node, cause, kind);
-        self.0.gate.recorded().notify_one();
+        self.0.gate.event_recorded().notify_one();
         event
     }
 
     /// Waits until there may be events that [`RealWorld::take_events`] has not returned yet.
     pub async fn changed(&self) {
-        self.0.gate.recorded().notified().await;
+        self.0.gate.event_recorded().notified().await;
     }
 
     /// Returns the id of the most recent event on any node.
@@ -421,7 +421,7 @@ impl RealWorld {
     }
 }
 
-/// A read-only view of a node's files for the end-of-run checks, which bypasses the node's process.
+/// A read-only view of a node's files that bypasses the node's process, for the end-of-run checks.
 pub struct DiskView(PathBuf);
 
 impl DiskView {

@@ -34,12 +34,12 @@ impl NodeClock {
             // Fast path without a division: the clock is read very often and rarely drifts.
             return Time::from_nanos(self.local_base + (true_now - self.true_base));
         }
-        self.drifted(true_now)
+        self.now_with_drift(true_now)
     }
 
-    fn drifted(&self, true_now: u64) -> Time {
-        let passed = i128::from(true_now - self.true_base);
-        let local = i128::from(self.local_base) + passed * (MILLION + i128::from(self.setting.drift_ppm)) / MILLION;
+    fn now_with_drift(&self, true_now: u64) -> Time {
+        let elapsed = i128::from(true_now - self.true_base);
+        let local = i128::from(self.local_base) + elapsed * (MILLION + i128::from(self.setting.drift_ppm)) / MILLION;
         Time::from_nanos(local as u64)
     }
 
@@ -60,8 +60,8 @@ impl NodeClock {
             return self.true_base.saturating_add(wait);
         }
         let rate = MILLION + i128::from(self.setting.drift_ppm);
-        let passed = (i128::from(wait) * MILLION + rate - 1) / rate;
-        u64::try_from(i128::from(self.true_base) + passed).unwrap_or(u64::MAX)
+        let elapsed = (i128::from(wait) * MILLION + rate - 1) / rate;
+        u64::try_from(i128::from(self.true_base) + elapsed).unwrap_or(u64::MAX)
     }
 
     /// Changes the offset and the drift. The monotonic clock continues without a jump.

@@ -152,7 +152,7 @@ impl TimerHeap {
     }
 
     /// Returns whether the timer `key` wakes `task`.
-    fn wakes(&self, key: TimerKey, task: &Waker) -> bool {
+    fn timer_wakes_task(&self, key: TimerKey, task: &Waker) -> bool {
         match self.entries.borrow().get(key) {
             Some(Action::WakeTask(id)) => wake::task_of(task) == Some(*id),
             Some(Action::Wake(waker)) => waker.will_wake(task),
@@ -236,7 +236,7 @@ impl Future for Deadline<'_> {
                 self.entry = None;
                 return Poll::Ready(());
             }
-            if self.heap.wakes(*key, cx.waker()) {
+            if self.heap.timer_wakes_task(*key, cx.waker()) {
                 return Poll::Pending;
             }
             self.heap.cancel(*key);

@@ -8,13 +8,13 @@ use super::Latency;
 use crate::Entropy;
 
 /// The number of tabulated quantiles. Draws interpolate between them.
-const POINTS: usize = 257;
+const QUANTILE_COUNT: usize = 257;
 /// The standard normal distribution's 99th percentile.
 const Z99: f64 = 2.326_347_874_040_841;
 
 /// The tabulated quantiles of a latency distribution, in nanoseconds.
 #[derive(Clone, Debug)]
-pub(crate) struct LatencyTable(Box<[u64; POINTS]>);
+pub(crate) struct LatencyTable(Box<[u64; QUANTILE_COUNT]>);
 
 impl LatencyTable {
     pub fn new(latency: Latency) -> LatencyTable {
@@ -22,7 +22,7 @@ impl LatencyTable {
         let median = latency.p50_ns.max(1) as f64;
         // libm, not std: the C library picks CPU-specific variants, and the last bit would differ between machines.
         let sigma = libm::log(latency.p99_ns.max(1) as f64 / median) / Z99;
-        let mut table = Box::new([0; POINTS]);
+        let mut table = Box::new([0; QUANTILE_COUNT]);
         for (quantile, z) in table.iter_mut().zip(normal_quantiles()) {
             *quantile = (median * libm::exp(sigma * z)) as u64;
         }
@@ -39,18 +39,18 @@ impl LatencyTable {
     }
 }
 
-/// Returns the standard normal quantiles at the midpoints of `POINTS` equal intervals. The tails end at about 2.9
-/// sigma.
-fn normal_quantiles() -> &'static [f64; POINTS] {
-    static QUANTILES: OnceLock<[f64; POINTS]> = OnceLock::new();
+/// Returns the standard normal quantiles at the midpoints of `QUANTILE_COUNT` equal intervals. The tails end at
+/// about 2.9 sigma.
+fn normal_quantiles() -> &'static [f64; QUANTILE_COUNT] {
+    static QUANTILES: OnceLock<[f64; QUANTILE_COUNT]> = OnceLock::new();
     QUANTILES.get_or_init(|| {
         std::array::from_fn(|index| {
-            let wanted = (index as f64 + 0.5) / POINTS as f64;
+            let target_probability = (index as f64 + 0.5) / QUANTILE_COUNT as f64;
             let (mut low, mut high) = (-8.0, 8.0);
             for _ in 0..60 {
                 let middle = (low + high) / 2.0;
                 let probability = 0.5 * libm::erfc(-middle / std::f64::consts::SQRT_2);
-                if probability < wanted { low = middle } else { high = middle }
+                if probability < target_probability { low = middle } else { high = middle }
             }
             (low + high) / 2.0
         })

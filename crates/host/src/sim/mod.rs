@@ -63,7 +63,7 @@ impl Sleep<'_> {
 /// Returns the host of the running task, if that task belongs to a node.
 #[cfg(madsim)]
 pub(crate) fn current() -> Option<SimHost> {
-    let process = world::current(world::Inner::running).flatten()?;
+    let process = world::current(world::Inner::running_process).flatten()?;
     Some(SimHost(process))
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Node {
     #[cfg(madsim)]
     pub id: Cell<Option<NodeId>>,
     pub process: RefCell<Option<Rc<Process>>>,
-    starts: Cell<u32>,
+    start_count: Cell<u32>,
     pub paused: Cell<bool>,
     /// False after a power loss, when the machine responds to no packets.
     pub powered: Cell<bool>,
@@ -49,7 +49,7 @@ impl Node {
             #[cfg(madsim)]
             id: Cell::new(None),
             process: RefCell::new(None),
-            starts: Cell::new(0),
+            start_count: Cell::new(0),
             paused: Cell::new(false),
             powered: Cell::new(true),
             stopped: Cell::new(EventId::ROOT),
@@ -85,7 +85,7 @@ pub(crate) struct Process {
     #[cfg(madsim)]
     pub(super) current_cause: Cell<EventId>,
     dead: Cell<bool>,
-    spawned: RefCell<VecDeque<PendingSpawn>>,
+    pending_spawns: RefCell<VecDeque<PendingSpawn>>,
     root: RefCell<Option<Waker>>,
     /// One random stream per buggify mark, which decides whether the mark fires.
     marks: RefCell<Map<&'static str, Entropy>>,
@@ -124,7 +124,7 @@ impl Process {
         }
         let future = Rc::new(RefCell::new(Some(future)));
         let handle = Rc::new(RefCell::new(None));
-        self.spawned.borrow_mut().push_back((future.clone(), handle.clone()));
+        self.pending_spawns.borrow_mut().push_back((future.clone(), handle.clone()));
         if let Some(root) = &*self.root.borrow() {
             root.wake_by_ref();
         }
@@ -135,7 +135,7 @@ impl Process {
     async fn start_spawned(self: Rc<Self>) {
         poll_fn(|cx| {
             self.root.replace(Some(cx.waker().clone()));
-            while let Some((future, handle)) = { self.spawned.borrow_mut().pop_front() } {
+            while let Some((future, handle)) = { self.pending_spawns.borrow_mut().pop_front() } {
                 if let Some(future) = future.take() {
                     handle.replace(Some(self.world.executor.spawn(TaskFuture::for_node(self.clone(), future))));
                 }
@@ -148,7 +148,7 @@ impl Process {
     /// Marks the process as dead at the end of the run, without recording an event.
     pub fn mark_dead(&self) {
         self.dead.set(true);
-        drop((self.spawned.take(), self.root.take()));
+        drop((self.pending_spawns.take(), self.root.take()));
     }
 
     /// Records a task's panic as `NodePanicked`, and stops the process.
@@ -175,7 +175,7 @@ impl Process {
         node.powered.set(reason != StopReason::PowerLoss);
         let listeners = node.listeners.take();
         net::on_process_died(self, stopped, reason == StopReason::PowerLoss);
-        drop((listeners, self.spawned.take(), self.root.take()));
+        drop((listeners, self.pending_spawns.take(), self.root.take()));
         // This must come last, with no `RefCell` borrowed: killing a paused node drops its futures during the call.
         self.world.executor.kill(self);
         stopped
@@ -185,7 +185,7 @@ impl Process {
 /// Starts a node that is down.
 pub(super) fn start(world: &Rc<Inner>, node: &Rc<Node>, cause: EventId) -> EventId {
     assert!(!node.is_up(), "{} is up already", node.name);
-    let incarnation = node.starts.replace(node.starts.get() + 1);
+    let incarnation = node.start_count.replace(node.start_count.get() + 1);
     let started = world.record(node.name, cause, EventKind::NodeStarted { incarnation });
     node.powered.set(true);
     let process = Rc::new(Process {
@@ -196,7 +196,7 @@ pub(super) fn start(world: &Rc<Inner>, node: &Rc<Node>, cause: EventId) -> Event
         #[cfg(madsim)]
         current_cause: Cell::new(started),
         dead: Cell::new(false),
-        spawned: RefCell::default(),
+        pending_spawns: RefCell::default(),
         root: RefCell::default(),
         marks: RefCell::default(),
     });

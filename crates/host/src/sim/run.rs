@@ -29,7 +29,7 @@ pub fn run<T: Send + 'static>(
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
     #[cfg(madsim)]
-    return run_with(on_madsim, options, main);
+    return run_with(block_on_madsim, options, main);
     #[cfg(not(madsim))]
     run_on_scheduler(options, main)
 }
@@ -43,7 +43,7 @@ pub fn run_on_scheduler<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
-    run_with(on_scheduler, options, main)
+    run_with(block_on_scheduler, options, main)
 }
 
 /// Runs a world on the current thread.
@@ -85,7 +85,7 @@ fn run_boxed(runner: Runner, options: WorldOptions, main: Main) -> Result<(), Pa
 }
 
 #[cfg(madsim)]
-fn on_madsim(options: WorldOptions, main: Main) -> Result<(), String> {
+fn block_on_madsim(options: WorldOptions, main: Main) -> Result<(), String> {
     let runtime = madsim::runtime::Runtime::with_seed_and_config(options.schedule_seed, madsim::Config::default());
     let result = catch(|| {
         runtime.block_on(async {
@@ -99,14 +99,14 @@ fn on_madsim(options: WorldOptions, main: Main) -> Result<(), String> {
     result?
 }
 
-fn on_scheduler(options: WorldOptions, main: Main) -> Result<(), String> {
+fn block_on_scheduler(options: WorldOptions, main: Main) -> Result<(), String> {
     let result = catch(|| {
         let scheduler = Rc::new(Scheduler::new(options.schedule_seed));
         let inner = Rc::new(Inner::new(options, Executor::Scheduler(scheduler.clone())));
         world::enter(&inner);
-        let (whole, result) = (run_world(inner.clone(), main), Rc::new(Cell::new(None)));
+        let (world_future, result) = (run_world(inner.clone(), main), Rc::new(Cell::new(None)));
         let slot = result.clone();
-        scheduler.run(&inner.heap, TaskFuture::World(Box::pin(async move { slot.set(Some(whole.await)) })));
+        scheduler.run(&inner.heap, TaskFuture::World(Box::pin(async move { slot.set(Some(world_future.await)) })));
         result.take().expect("the main task has ended")
     });
     world::leave();

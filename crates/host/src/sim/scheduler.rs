@@ -29,7 +29,7 @@ pub(super) struct Scheduler {
     /// Indexed by [`TaskId::slot`].
     tasks: RefCell<Vec<Option<Rc<Task>>>>,
     /// Tasks that were chosen to run while their node was paused, in that order.
-    held: RefCell<Vec<Rc<Task>>>,
+    paused_tasks: RefCell<Vec<Rc<Task>>>,
     rng: RefCell<Xoshiro256PlusPlus>,
 }
 
@@ -49,7 +49,7 @@ impl Task {
     }
 
     fn belongs_to(&self, process: &Rc<Process>) -> bool {
-        self.process.as_ref().is_some_and(|own| Rc::ptr_eq(own, process))
+        self.process.as_ref().is_some_and(|owner| Rc::ptr_eq(owner, process))
     }
 }
 
@@ -61,7 +61,7 @@ impl Scheduler {
         // Before that poll madsim draws its start time within a year, and chooses among one task.
         rng.gen_range(0..60 * 60 * 24 * 365_u64);
         rng.gen_range(0..1_usize);
-        Scheduler { tasks: RefCell::default(), held: RefCell::default(), rng: RefCell::new(rng) }
+        Scheduler { tasks: RefCell::default(), paused_tasks: RefCell::default(), rng: RefCell::new(rng) }
     }
 
     /// Draws from the generator that decides the order of tasks.
@@ -82,21 +82,21 @@ impl Scheduler {
 
     /// Drops the tasks of a dead process: those held by a pause now, and the others when they are next chosen to run.
     pub fn kill(&self, process: &Rc<Process>) {
-        self.take_held(process).iter().for_each(|task| self.end(task));
+        self.take_paused_tasks(process).iter().for_each(|task| self.end(task));
         let tasks = self.tasks.borrow();
-        let mut own: Vec<TaskId> =
+        let mut task_ids: Vec<TaskId> =
             tasks.iter().flatten().filter(|task| task.belongs_to(process)).map(|it| it.id).collect();
-        own.sort_unstable();
-        own.into_iter().for_each(wake::wake);
+        task_ids.sort_unstable();
+        task_ids.into_iter().for_each(wake::wake);
     }
 
     /// Requeues the tasks that were held while the process was paused.
     pub fn resume(&self, process: &Rc<Process>) {
-        self.take_held(process).iter().for_each(|task| with_ready_queue(|queue| queue.release(task.id)));
+        self.take_paused_tasks(process).iter().for_each(|task| with_ready_queue(|queue| queue.release(task.id)));
     }
 
-    fn take_held(&self, process: &Rc<Process>) -> Vec<Rc<Task>> {
-        self.held.borrow_mut().extract_if(.., |task| task.belongs_to(process)).collect()
+    fn take_paused_tasks(&self, process: &Rc<Process>) -> Vec<Rc<Task>> {
+        self.paused_tasks.borrow_mut().extract_if(.., |task| task.belongs_to(process)).collect()
     }
 
     /// Runs tasks until `main` completes, and then drops the remaining ones.
@@ -138,7 +138,7 @@ impl Scheduler {
             self.end(&task);
         } else if process.is_some_and(|process| process.node.paused.get()) {
             queue.borrow_mut().hold(id);
-            return self.held.borrow_mut().push(task);
+            return self.paused_tasks.borrow_mut().push(task);
         } else if poll(&task).is_ready() {
             self.end(&task);
         } else {
@@ -157,7 +157,7 @@ impl Scheduler {
 
     /// Drops all tasks, which keep the world alive.
     fn clear(&self) {
-        self.held.take();
+        self.paused_tasks.take();
         let remaining: Vec<Rc<Task>> = self.tasks.borrow().iter().flatten().cloned().collect();
         remaining.iter().for_each(|task| self.end(task));
     }

@@ -6,9 +6,9 @@ use std::collections::BinaryHeap;
 
 /// Timers due within this many nanoseconds are few, and are kept in a sorted vector. In the heap, each would have to
 /// sift up past every timeout.
-const SOON: u64 = 20_000_000;
+const NEAR_HORIZON_NS: u64 = 20_000_000;
 /// The number of cancelled keys that may stay in the heap, in addition to two per slot.
-const SLACK: usize = 64;
+const MAX_EXTRA_CANCELLED_KEYS: usize = 64;
 
 /// Identifies a timer. Keys sort by deadline, then by order of insertion.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -40,8 +40,8 @@ type Slot<T> = Option<(u64, T)>;
 
 /// A priority queue of cancellable timers, each with a value.
 pub(super) struct Timers<T> {
-    /// The timers that were due within [`SOON`] when they were inserted, latest first.
-    soon: Vec<TimerKey>,
+    /// The timers that were due within [`NEAR_HORIZON_NS`] when they were inserted, latest first.
+    near: Vec<TimerKey>,
     /// All other timers. Cancelled keys are removed lazily, but the top key is always live.
     distant: BinaryHeap<Reverse<TimerKey>>,
     slots: Vec<Slot<T>>,
@@ -51,7 +51,7 @@ pub(super) struct Timers<T> {
 
 impl<T> Default for Timers<T> {
     fn default() -> Timers<T> {
-        Timers { soon: Vec::new(), distant: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
+        Timers { near: Vec::new(), distant: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
     }
 }
 
@@ -75,10 +75,10 @@ impl<T> Timers<T> {
         });
         self.sequence += 1 << SLOT_BITS;
         let key = TimerKey(u128::from(deadline) << 64 | u128::from(self.sequence | slot as u64));
-        if deadline.saturating_sub(now) > SOON {
+        if deadline.saturating_sub(now) > NEAR_HORIZON_NS {
             self.distant.push(Reverse(key));
         } else {
-            self.soon.insert(self.soon.partition_point(|other| *other > key), key);
+            self.near.insert(self.near.partition_point(|other| *other > key), key);
         }
         key
     }
@@ -94,11 +94,11 @@ impl<T> Timers<T> {
         let removed = self.release(key)?;
         if self.distant.peek() == Some(&Reverse(key)) {
             self.pop_distant();
-        } else if self.soon.first().is_some_and(|latest| key <= *latest)
-            && let Ok(index) = self.soon.binary_search_by(|other| key.cmp(other))
+        } else if self.near.first().is_some_and(|latest| key <= *latest)
+            && let Ok(index) = self.near.binary_search_by(|other| key.cmp(other))
         {
-            self.soon.remove(index);
-        } else if self.distant.len() > 2 * self.slots.len() + SLACK {
+            self.near.remove(index);
+        } else if self.distant.len() > 2 * self.slots.len() + MAX_EXTRA_CANCELLED_KEYS {
             self.distant.retain(|key| value(&self.slots, key.0).is_some());
         }
         Some(removed)
@@ -113,7 +113,7 @@ impl<T> Timers<T> {
     #[inline]
     pub fn pop_due(&mut self, now: u64) -> Option<T> {
         let key = self.first().filter(|key| key.deadline() <= now)?;
-        if self.soon.pop_if(|first| *first == key).is_none() {
+        if self.near.pop_if(|first| *first == key).is_none() {
             self.pop_distant();
         }
         self.release(key)
@@ -139,7 +139,7 @@ impl<T> Timers<T> {
     #[inline]
     fn first(&self) -> Option<TimerKey> {
         let distant = self.distant.peek().map_or(TimerKey::NONE, |key| key.0);
-        Some(self.soon.last().map_or(distant, |soon| distant.min(*soon))).filter(|key| *key != TimerKey::NONE)
+        Some(self.near.last().map_or(distant, |near| distant.min(*near))).filter(|key| *key != TimerKey::NONE)
     }
 }
 
@@ -161,12 +161,12 @@ mod tests {
         let (mut timers, mut model) = (Timers::default(), BTreeMap::new());
         let (mut keys, mut now) = (Vec::new(), 0);
         for number in 0..20_000_usize {
-            let key = timers.insert(now, now + entropy.below(40) * SOON / 8, number);
+            let key = timers.insert(now, now + entropy.below(40) * NEAR_HORIZON_NS / 8, number);
             model.insert(key, number);
             keys.push(key);
             let recent = keys[number.saturating_sub(entropy.below(100) as usize)];
             assert_eq!(timers.remove(recent), model.remove(&recent));
-            now += entropy.below(2) * SOON / 8;
+            now += entropy.below(2) * NEAR_HORIZON_NS / 8;
             while let Some(due) = model.first_entry().filter(|first| first.key().deadline() <= now) {
                 assert_eq!(timers.pop_due(now), Some(due.remove()));
             }
@@ -178,12 +178,12 @@ mod tests {
     #[test]
     fn cancelled_timeouts_do_not_pile_up() {
         let mut timers = Timers::default();
-        timers.insert(0, 2 * SOON, "stays");
+        timers.insert(0, 2 * NEAR_HORIZON_NS, "stays");
         for _ in 0..10_000 {
-            let key = timers.insert(0, 3 * SOON, "is cancelled");
+            let key = timers.insert(0, 3 * NEAR_HORIZON_NS, "is cancelled");
             timers.remove(key);
         }
-        assert!(timers.distant.len() <= 2 * timers.slots.len() + SLACK && timers.slots.len() == 2);
+        assert!(timers.distant.len() <= 2 * timers.slots.len() + MAX_EXTRA_CANCELLED_KEYS && timers.slots.len() == 2);
         assert_eq!(timers.pop_due(u64::MAX), Some("stays"));
     }
 }

@@ -77,8 +77,8 @@ pub(super) struct Inner {
     event_waiters: RefCell<Vec<Waker>>,
     has_event_waiters: Cell<bool>,
     /// The last event that those tasks have been notified of.
-    seen: Cell<EventId>,
-    spawned: RefCell<VecDeque<LocalBoxFuture<()>>>,
+    last_notified_event: Cell<EventId>,
+    pending_spawns: RefCell<VecDeque<LocalBoxFuture<()>>>,
     tasks: RefCell<Vec<TaskHandle>>,
     finished: Cell<bool>,
     /// Set when no buggify mark may fire.
@@ -98,8 +98,8 @@ impl Inner {
             nodes: RefCell::default(),
             event_waiters: RefCell::default(),
             has_event_waiters: Cell::new(false),
-            seen: Cell::default(),
-            spawned: RefCell::default(),
+            last_notified_event: Cell::default(),
+            pending_spawns: RefCell::default(),
             tasks: RefCell::default(),
             finished: Cell::new(false),
             buggify_disabled: Cell::new(options.buggify.is_empty()),
@@ -132,11 +132,11 @@ impl Inner {
         }
     }
 
-    /// Is ready if events were recorded since the last call. Otherwise the next event wakes the task.
+    /// Returns `Ready` if events were recorded since the last call. Otherwise the next event wakes the task.
     #[inline]
     fn poll_changed(&self, cx: &Context<'_>) -> Poll<()> {
         let last = EventId(self.recorder.borrow().count());
-        if self.seen.replace(last) < last {
+        if self.last_notified_event.replace(last) < last {
             return Poll::Ready(());
         }
         self.event_waiters.borrow_mut().push(cx.waker().clone());
@@ -146,7 +146,7 @@ impl Inner {
 
     #[inline]
     pub fn is_mark_enabled(&self, mark: &str) -> bool {
-        !self.buggify_disabled.get() && self.options.buggify.iter().any(|on| on.as_str() == mark)
+        !self.buggify_disabled.get() && self.options.buggify.iter().any(|enabled_mark| enabled_mark.as_str() == mark)
     }
 
     pub fn find(&self, name: Name) -> Option<Rc<Node>> {
@@ -155,7 +155,7 @@ impl Inner {
 
     /// The process whose task madsim is polling.
     #[cfg(madsim)]
-    pub fn running(&self) -> Option<Rc<node::Process>> {
+    pub fn running_process(&self) -> Option<Rc<node::Process>> {
         let id = matches!(self.executor, Executor::Madsim(_)).then(madsim::plugin::node)?;
         let nodes = self.nodes.borrow();
         let node = nodes.values().find(|node| node.id.get() == Some(id))?;
@@ -170,7 +170,7 @@ impl Inner {
     /// whichever task called `spawn`.
     #[inline]
     pub fn start_spawned(&self) {
-        while let Some(future) = { self.spawned.borrow_mut().pop_front() } {
+        while let Some(future) = { self.pending_spawns.borrow_mut().pop_front() } {
             let mut tasks = self.tasks.borrow_mut();
             tasks.retain(|task| !task.is_finished());
             tasks.push(self.executor.spawn(TaskFuture::World(future)));
@@ -195,7 +195,7 @@ impl Inner {
         }
         self.heap.clear();
         self.net.clear();
-        drop((self.spawned.take(), self.event_waiters.take(), self.failure.waker.take()));
+        drop((self.pending_spawns.take(), self.event_waiters.take(), self.failure.waker.take()));
     }
 }
 
@@ -230,7 +230,7 @@ impl World {
                 Poll::Ready(())
             }
         });
-        self.0.spawned.borrow_mut().push_back(Box::pin(guarded));
+        self.0.pending_spawns.borrow_mut().push_back(Box::pin(guarded));
         self.0.heap.wake_driver();
     }
 

@@ -10,14 +10,14 @@ use crate::support::*;
 
 const NODES: [&str; 3] = ["n-0", "n-1", "n-2"];
 
-fn pick(entropy: &mut Entropy) -> &'static str {
+fn random_node(entropy: &mut Entropy) -> &'static str {
     NODES[entropy.below(3) as usize]
 }
 
 /// Injects one random fault, and returns its id.
 fn inject_random_fault(world: &World, entropy: &mut Entropy) -> EventId {
     let fault = fault(world);
-    let (a, b) = (pick(entropy), pick(entropy));
+    let (a, b) = (random_node(entropy), random_node(entropy));
     let links = [link(a, b)];
     match entropy.below(13) {
         0 | 1 => world.cut(fault, &links),
@@ -48,7 +48,7 @@ fn inject_random_fault(world: &World, entropy: &mut Entropy) -> EventId {
 
 async fn run_with_random_faults(world: World, seed: u64) -> Vec<Event> {
     for name in NODES {
-        node(&world, name, peer);
+        node(&world, name, run_random_peer);
     }
     let mut entropy = Entropy::new(seed, &["storm"]);
     let mut faults = Vec::new();
@@ -103,18 +103,21 @@ fn assert_frame_guarantees(events: &[Event]) {
         EventKind::ConnectionClosed { connection, .. } => Some(connection),
         _ => None,
     };
-    let mut closings: BTreeMap<u32, u32> = BTreeMap::new();
+    let mut close_counts: BTreeMap<u32, u32> = BTreeMap::new();
     for connection in events.iter().filter_map(closed) {
-        *closings.entry(connection).or_default() += 1;
+        *close_counts.entry(connection).or_default() += 1;
     }
-    assert!(closings.values().all(|count| *count <= 2), "each end closes once");
+    assert!(close_counts.values().all(|count| *count <= 2), "each end closes once");
     for (direction, sent) in &sent {
         let delivered = delivered.get(direction).map_or(&[][..], Vec::as_slice);
         let dropped = dropped.get(direction).map_or(0, Vec::len);
         assert!(sent.starts_with(delivered), "in order, without gaps or repetitions: {direction:?}");
         assert!(delivered.len() + dropped <= sent.len(), "delivered or dropped, not both: {direction:?}");
-        let over = closings.get(&direction.0) == Some(&2);
-        assert!(!over || delivered.len() + dropped == sent.len(), "nothing vanishes silently: {direction:?}");
+        let both_ends_closed = close_counts.get(&direction.0) == Some(&2);
+        assert!(
+            !both_ends_closed || delivered.len() + dropped == sent.len(),
+            "nothing vanishes silently: {direction:?}"
+        );
     }
 }
 

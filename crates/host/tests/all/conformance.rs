@@ -19,29 +19,29 @@ use crate::support::*;
 /// Returns a free port, which stays reserved until the tests end.
 pub fn free_port() -> u16 {
     let port = odradek_host::real::ReservedPort::pick([127, 0, 0, 1].into()).unwrap();
-    let number = port.address().port();
+    let port_number = port.address().port();
     std::mem::forget(port.allow_listener());
-    number
+    port_number
 }
 
 /// A temporary directory that is removed on drop.
-pub struct Directory(std::path::PathBuf);
+pub struct TempDir(std::path::PathBuf);
 
-impl Directory {
-    pub fn new(name: &str) -> Directory {
+impl TempDir {
+    pub fn new(name: &str) -> TempDir {
         let directory = std::env::temp_dir().join(format!("odradek-host-{}-{name}", std::process::id()));
         let _ = std::fs::remove_dir_all(&directory);
-        Directory(directory)
+        TempDir(directory)
     }
 }
 
-impl Drop for Directory {
+impl Drop for TempDir {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
-pub fn real_options(directory: &Directory, addresses: Addresses, recorder: &SharedRecorder) -> NodeOptions {
+pub fn real_options(directory: &TempDir, addresses: Addresses, recorder: &SharedRecorder) -> NodeOptions {
     NodeOptions {
         name: Name::new("server"),
         incarnation: 0,
@@ -62,7 +62,7 @@ fn run_on_both_hosts<F: Future<Output = ()> + 'static>(name: &str, body: impl Fn
         world.sleep(100 * SECOND).await;
         assert_clean_exit(&events(&world), "simulated");
     });
-    let (directory, recorder) = (Directory::new(name), SharedRecorder::new(Mode::None));
+    let (directory, recorder) = (TempDir::new(name), SharedRecorder::new(Mode::None));
     let address = (server(), ([127, 0, 0, 1], free_port()).into());
     let options = real_options(&directory, Addresses::from([address]), &recorder);
     let thread = NodeThread::start(options, move |host| -> LocalBoxFuture<()> { Box::pin(body(host)) }).unwrap();
@@ -88,10 +88,10 @@ fn assert_clean_exit(events: &[trace::Event], host: &str) {
 }
 
 /// Connects the node to itself, and returns the connecting and the accepting end.
-async fn both_ends(host: &Host) -> (Connection, Connection) {
+async fn connect_to_self(host: &Host) -> (Connection, Connection) {
     let listener = host.listen(PORT, FRAMING).await.unwrap();
-    let near = host.connect(server(), FRAMING, ROOT).await.ok().unwrap();
-    (near, listener.accept().await)
+    let connector = host.connect(server(), FRAMING, ROOT).await.ok().unwrap();
+    (connector, listener.accept().await)
 }
 
 #[test]
@@ -134,18 +134,18 @@ fn tasks_run_in_deadline_order_unless_cancelled_or_timed_out() {
 #[test]
 fn frames_flow_both_ways_in_order() {
     run_on_both_hosts("frames", |host| async move {
-        let (mut near, mut far) = both_ends(&host).await;
-        assert_eq!(near.peer.as_str(), "server");
+        let (mut connector, mut acceptor) = connect_to_self(&host).await;
+        assert_eq!(connector.peer.as_str(), "server");
         for n in 0..100 {
-            near.sender.send(ROOT, frame(b'a', n, &vec![n as u8; n as usize * 100])).await.unwrap();
+            connector.sender.send(ROOT, frame(b'a', n, &vec![n as u8; n as usize * 100])).await.unwrap();
         }
         for n in 0..100 {
-            let request = far.receiver.next().await.unwrap();
+            let request = acceptor.receiver.next().await.unwrap();
             assert_eq!(request.bytes, frame(b'a', n, &vec![n as u8; n as usize * 100]));
-            far.sender.send(request.cause, frame(0, n, b"")).await.unwrap();
+            acceptor.sender.send(request.cause, frame(0, n, b"")).await.unwrap();
         }
         for n in 0..100 {
-            assert_eq!(number(&near.receiver.next().await.unwrap().bytes), n);
+            assert_eq!(correlation_id(&connector.receiver.next().await.unwrap().bytes), n);
         }
     });
 }
@@ -153,54 +153,58 @@ fn frames_flow_both_ways_in_order() {
 #[test]
 fn back_pressure_blocks_a_sender_until_the_receiver_reads() {
     run_on_both_hosts("pressure", |host| async move {
-        let (near, mut far) = both_ends(&host).await;
+        let (connector, mut acceptor) = connect_to_self(&host).await;
         let sending = async {
             for n in 0..100 {
-                near.sender.send(ROOT, frame(b'a', n, &[0; 1 << 20])).await.unwrap();
+                connector.sender.send(ROOT, frame(b'a', n, &[0; 1 << 20])).await.unwrap();
             }
         };
         assert!(host.timeout(Duration::from_millis(500), sending).await.is_err());
-        assert_eq!(number(&far.receiver.next().await.unwrap().bytes), 0);
-        assert_eq!(number(&far.receiver.next().await.unwrap().bytes), 1, "a cancelled send leaves no half frame");
+        assert_eq!(correlation_id(&acceptor.receiver.next().await.unwrap().bytes), 0);
+        assert_eq!(
+            correlation_id(&acceptor.receiver.next().await.unwrap().bytes),
+            1,
+            "a cancelled send leaves no half frame"
+        );
     });
 }
 
 #[test]
 fn peer_sees_the_close_after_all_sent_frames() {
     run_on_both_hosts("closing", |host| async move {
-        let (near, mut far) = both_ends(&host).await;
-        near.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
-        drop(near);
-        assert_eq!(number(&far.receiver.next().await.unwrap().bytes), 1);
-        assert_eq!(far.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
-        assert_eq!(far.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
+        let (connector, mut acceptor) = connect_to_self(&host).await;
+        connector.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
+        drop(connector);
+        assert_eq!(correlation_id(&acceptor.receiver.next().await.unwrap().bytes), 1);
+        assert_eq!(acceptor.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
+        assert_eq!(acceptor.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
     });
 }
 
 #[test]
 fn half_closing_leaves_the_other_direction_open() {
     run_on_both_hosts("half-closing", |host| async move {
-        let (mut near, mut far) = both_ends(&host).await;
-        near.sender.close();
-        assert_eq!(near.sender.send(ROOT, frame(b'a', 1, b"")).await, Err(CloseReason::Closed));
-        assert_eq!(far.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
-        far.sender.send(ROOT, frame(b'a', 2, b"")).await.unwrap();
-        assert_eq!(number(&near.receiver.next().await.unwrap().bytes), 2);
+        let (mut connector, mut acceptor) = connect_to_self(&host).await;
+        connector.sender.close();
+        assert_eq!(connector.sender.send(ROOT, frame(b'a', 1, b"")).await, Err(CloseReason::Closed));
+        assert_eq!(acceptor.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
+        acceptor.sender.send(ROOT, frame(b'a', 2, b"")).await.unwrap();
+        assert_eq!(correlation_id(&connector.receiver.next().await.unwrap().bytes), 2);
     });
 }
 
 #[test]
 fn sending_to_a_dropped_peer_fails_with_a_reset() {
     run_on_both_hosts("gone", |host| async move {
-        let (mut near, far) = both_ends(&host).await;
-        near.sender.send(ROOT, frame(b'a', 1, b"never read")).await.unwrap();
+        let (mut connector, acceptor) = connect_to_self(&host).await;
+        connector.sender.send(ROOT, frame(b'a', 1, b"never read")).await.unwrap();
         host.sleep(Duration::from_secs(1)).await;
-        drop(far);
-        let ended = host.timeout(Duration::from_secs(10), near.receiver.next()).await.unwrap().unwrap_err();
+        drop(acceptor);
+        let ended = host.timeout(Duration::from_secs(10), connector.receiver.next()).await.unwrap().unwrap_err();
         assert!(matches!(ended, CloseReason::Reset | CloseReason::PeerClosed), "{ended:?}");
         let sending = async {
             loop {
-                if let Err(ended) = near.sender.send(ROOT, frame(b'a', 2, b"")).await {
+                if let Err(ended) = connector.sender.send(ROOT, frame(b'a', 2, b"")).await {
                     return ended;
                 }
                 host.sleep(Duration::from_millis(10)).await;
@@ -213,27 +217,27 @@ fn sending_to_a_dropped_peer_fails_with_a_reset() {
 #[test]
 fn frame_larger_than_the_buffers_arrives_intact() {
     run_on_both_hosts("large", |host| async move {
-        let (near, mut far) = both_ends(&host).await;
+        let (connector, mut acceptor) = connect_to_self(&host).await;
         let large = frame(b'a', 1, &vec![7; 3 << 20]);
         let sent = large.clone();
         host.spawn("sender", async move {
-            near.sender.send(ROOT, sent).await.unwrap();
-            near.sender.send(ROOT, frame(b'a', 2, b"after")).await.unwrap();
-            drop(near);
+            connector.sender.send(ROOT, sent).await.unwrap();
+            connector.sender.send(ROOT, frame(b'a', 2, b"after")).await.unwrap();
+            drop(connector);
         });
-        assert!(far.receiver.next().await.unwrap().bytes == large);
-        assert_eq!(number(&far.receiver.next().await.unwrap().bytes), 2);
+        assert!(acceptor.receiver.next().await.unwrap().bytes == large);
+        assert_eq!(correlation_id(&acceptor.receiver.next().await.unwrap().bytes), 2);
     });
 }
 
 #[test]
 fn cancelled_receive_loses_no_frame() {
     run_on_both_hosts("waiting", |host| async move {
-        let (near, mut far) = both_ends(&host).await;
+        let (connector, mut acceptor) = connect_to_self(&host).await;
         for n in 0..3 {
-            assert!(host.timeout(Duration::from_millis(20), far.receiver.next()).await.is_err());
-            near.sender.send(ROOT, frame(b'a', n, b"late")).await.unwrap();
-            assert_eq!(number(&far.receiver.next().await.unwrap().bytes), n);
+            assert!(host.timeout(Duration::from_millis(20), acceptor.receiver.next()).await.is_err());
+            connector.sender.send(ROOT, frame(b'a', n, b"late")).await.unwrap();
+            assert_eq!(correlation_id(&acceptor.receiver.next().await.unwrap().bytes), n);
         }
     });
 }
@@ -241,9 +245,9 @@ fn cancelled_receive_loses_no_frame() {
 #[test]
 fn several_senders_of_one_connection_never_mix_their_frames() {
     run_on_both_hosts("senders", |host| async move {
-        let (near, mut far) = both_ends(&host).await;
+        let (connector, mut acceptor) = connect_to_self(&host).await;
         for sender in 0..4 {
-            let (host, connection) = (host.clone(), near.sender.clone());
+            let (host, connection) = (host.clone(), connector.sender.clone());
             host.clone().spawn("sender", async move {
                 for n in 0..50 {
                     let body = vec![sender as u8; 10_000];
@@ -254,8 +258,8 @@ fn several_senders_of_one_connection_never_mix_their_frames() {
         }
         let mut next = [0; 4];
         for _ in 0..200 {
-            let number = number(&far.receiver.next().await.unwrap().bytes);
-            let (sender, n) = ((number / 100) as usize, number % 100);
+            let correlation_id = correlation_id(&acceptor.receiver.next().await.unwrap().bytes);
+            let (sender, n) = ((correlation_id / 100) as usize, correlation_id % 100);
             assert_eq!(n, next[sender], "each sender's frames keep their order");
             next[sender] += 1;
         }
@@ -268,10 +272,10 @@ fn clocks_advance_and_timers_fire_in_order() {
         let (now, wall) = (host.now(), host.wall());
         let fired = Rc::new(RefCell::new(Vec::new()));
         for after in [90_u64, 30, 60] {
-            let (own, fired) = (host.clone(), fired.clone());
+            let (task_host, fired) = (host.clone(), fired.clone());
             host.spawn("timer", async move {
-                own.sleep_until(now + Duration::from_millis(after)).await;
-                assert!(own.now() >= now + Duration::from_millis(after), "no timer is early");
+                task_host.sleep_until(now + Duration::from_millis(after)).await;
+                assert!(task_host.now() >= now + Duration::from_millis(after), "no timer is early");
                 fired.borrow_mut().push(after);
             });
         }
@@ -340,11 +344,11 @@ fn directories_are_listed_renamed_and_deleted() {
         disk.sync_dir("logs").await.unwrap();
         assert!(disk.exists("logs/orders-0.deleted/2.log") && !disk.exists("logs/orders-0"));
         disk.create_dir_all("other").unwrap();
-        let taken = disk.rename("other", "logs").map_err(|error| error.kind());
-        assert_eq!(taken, Err(ErrorKind::AlreadyExists));
+        let rename_onto_directory = disk.rename("other", "logs").map_err(|error| error.kind());
+        assert_eq!(rename_onto_directory, Err(ErrorKind::AlreadyExists));
         disk.delete("logs/orders-0.deleted/2.log").unwrap();
-        let gone = disk.delete("logs/orders-0.deleted/2.log").map_err(|error| error.kind());
-        assert_eq!(gone, Err(ErrorKind::NotFound));
+        let second_delete = disk.delete("logs/orders-0.deleted/2.log").map_err(|error| error.kind());
+        assert_eq!(second_delete, Err(ErrorKind::NotFound));
         disk.delete_dir_all("logs").unwrap();
         assert_eq!(names(""), [("other".into(), true)]);
         assert_eq!(disk.list("logs").map_err(|error| error.kind()), Err(ErrorKind::NotFound));

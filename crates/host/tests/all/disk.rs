@@ -28,7 +28,7 @@ async fn run_once<F: Future<Output = ()> + 'static>(world: &World, first: impl F
 }
 
 /// Starts an idle node, and returns a handle to its disk.
-async fn borrowed_disk(world: &World) -> Disk {
+async fn idle_node_disk(world: &World) -> Disk {
     let disk = Rc::new(RefCell::new(None));
     let disk2 = disk.clone();
     idle_node(world, "a", move |host| {
@@ -77,7 +77,7 @@ fn power_loss_keeps_synced_data_and_reports_the_losses() {
 #[test]
 fn power_loss_after_a_crash_drops_the_page_cache() {
     simulate(|world| async move {
-        borrowed_disk(&world).await.open("log", Open::New).unwrap().append(b"unsynced").unwrap();
+        idle_node_disk(&world).await.open("log", Open::New).unwrap().append(b"unsynced").unwrap();
         world.kill("a", ROOT);
         assert_eq!(world.disk("a").files(), ["log"]);
         world.power_loss("a", ROOT, Keep::None);
@@ -147,7 +147,7 @@ fn an_unsynced_rename_survives_whole_or_not_at_all() {
 
 #[test]
 fn power_loss_result_does_not_depend_on_the_schedule() {
-    let after = |schedule_seed| {
+    let disk_hash = |schedule_seed| {
         simulate_with(WorldOptions { schedule_seed, ..options() }, |world| async move {
             run_once(&world, |host| async move {
                 let file = host.disk().open("log", Open::New).unwrap();
@@ -161,7 +161,7 @@ fn power_loss_result_does_not_depend_on_the_schedule() {
             world.disk("a").hash()
         })
     };
-    assert_eq!(after(1), after(2), "the schedule has no influence");
+    assert_eq!(disk_hash(1), disk_hash(2), "the schedule has no influence");
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn concurrent_fsyncs_complete_one_at_a_time() {
 #[test]
 fn a_full_disk_refuses_growth_and_nothing_else() {
     simulate(|world| async move {
-        let disk = borrowed_disk(&world).await;
+        let disk = idle_node_disk(&world).await;
         let file = disk.open("log", Open::New).unwrap();
         file.append(&[1; 100]).unwrap();
         let fault = fault(&world);
@@ -212,7 +212,7 @@ fn a_full_disk_refuses_growth_and_nothing_else() {
 #[test]
 fn writes_beyond_the_capacity_fail() {
     simulate_with(WorldOptions { disk_capacity: 10_000, ..options() }, |world| async move {
-        let disk = borrowed_disk(&world).await;
+        let disk = idle_node_disk(&world).await;
         let file = disk.open("log", Open::New).unwrap();
         file.append(&[1; 9_000]).unwrap();
         assert_eq!(disk.free_space(), 1_000);
@@ -227,7 +227,7 @@ fn writes_beyond_the_capacity_fail() {
 #[test]
 fn bit_rot_corrupts_reads_until_healed_but_not_the_stored_data() {
     simulate(|world| async move {
-        let disk = borrowed_disk(&world).await;
+        let disk = idle_node_disk(&world).await;
         let file = disk.open("log", Open::New).unwrap();
         file.append(&[0; 10_000]).unwrap();
         let (first, second) = (fault(&world), fault(&world));
@@ -248,7 +248,7 @@ fn bit_rot_corrupts_reads_until_healed_but_not_the_stored_data() {
 #[test]
 fn a_misdirected_write_happens_once() {
     simulate(|world| async move {
-        let disk = borrowed_disk(&world).await;
+        let disk = idle_node_disk(&world).await;
         let file = disk.open("log", Open::New).unwrap();
         file.append(&[1; 20_000]).unwrap();
         let fault = fault(&world);
@@ -269,7 +269,7 @@ fn a_misdirected_write_happens_once() {
 #[test]
 fn disk_error_fails_only_files_with_the_prefix() {
     simulate(|world| async move {
-        let disk = borrowed_disk(&world).await;
+        let disk = idle_node_disk(&world).await;
         let (bad, good) = (disk.open("bad-0", Open::New).unwrap(), disk.open("good-0", Open::New).unwrap());
         bad.append(b"x").unwrap();
         good.append(b"x").unwrap();
@@ -287,7 +287,7 @@ fn disk_error_fails_only_files_with_the_prefix() {
 #[test]
 fn a_replaced_disk_is_empty() {
     simulate(|world| async move {
-        borrowed_disk(&world).await.create_dir_all("data").unwrap();
+        idle_node_disk(&world).await.create_dir_all("data").unwrap();
         world.kill("a", ROOT);
         assert_eq!(world.disk("a").list("").unwrap().len(), 1);
         world.replace_disk("a");
@@ -296,12 +296,12 @@ fn a_replaced_disk_is_empty() {
 }
 
 /// Returns how many milliseconds a sync and then an admission of 1 MB take, under a fault that is healed after 10 s.
-fn delays(disk_fault: DiskFault) -> (u64, u64) {
+fn sync_and_admit_delays_ms(disk_fault: DiskFault) -> (u64, u64) {
     simulate(move |world| async move {
-        let taken = Rc::new(Cell::new((0, 0)));
-        let (taken2, world2) = (taken.clone(), world.clone());
+        let delays = Rc::new(Cell::new((0, 0)));
+        let (delays2, world2) = (delays.clone(), world.clone());
         idle_node(&world, "a", move |host| {
-            let (taken, world) = (taken2.clone(), world2.clone());
+            let (delays, world) = (delays2.clone(), world2.clone());
             async move {
                 let file = host.disk().open("log", Open::New).unwrap();
                 file.append(b"x").unwrap();
@@ -310,7 +310,7 @@ fn delays(disk_fault: DiskFault) -> (u64, u64) {
                 file.sync().await.unwrap();
                 let synced = world.now_ns();
                 host.disk().admit(1_000_000).await;
-                taken.set(((synced - start) / MS, (world.now_ns() - synced) / MS));
+                delays.set(((synced - start) / MS, (world.now_ns() - synced) / MS));
             }
         });
         world.sleep(SECOND / 2).await;
@@ -320,19 +320,19 @@ fn delays(disk_fault: DiskFault) -> (u64, u64) {
         world.heal(fault);
         world.sleep(10 * SECOND).await;
         assert!(world.disk_hit(fault, "a") > 0);
-        taken.get()
+        delays.get()
     })
 }
 
 #[test]
 fn slow_disk_delays_io_and_stalled_disk_blocks_until_healed() {
     let slow = Latency { p50_ns: 300 * MS, p99_ns: 300 * MS };
-    assert_eq!(delays(DiskFault::Slow { sync: slow, bandwidth: None }), (300, 0));
-    assert_eq!(delays(DiskFault::Slow { sync: slow, bandwidth: Some(500_000) }), (300, 2000));
+    assert_eq!(sync_and_admit_delays_ms(DiskFault::Slow { sync: slow, bandwidth: None }), (300, 0));
+    assert_eq!(sync_and_admit_delays_ms(DiskFault::Slow { sync: slow, bandwidth: Some(500_000) }), (300, 2000));
     // The admission would take 1000 s, but the fault is healed just under 9.2 s after it began to wait.
-    assert_eq!(delays(DiskFault::Slow { sync: slow, bandwidth: Some(1_000) }), (300, 9199));
+    assert_eq!(sync_and_admit_delays_ms(DiskFault::Slow { sync: slow, bandwidth: Some(1_000) }), (300, 9199));
     // The disk is stalled from 0.5 s to 10.5 s, and the sync begins at 1 s.
-    assert_eq!(delays(DiskFault::Stalled), (9502, 0));
+    assert_eq!(sync_and_admit_delays_ms(DiskFault::Stalled), (9502, 0));
 }
 
 #[test]

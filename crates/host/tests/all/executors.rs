@@ -26,7 +26,7 @@ impl SharedState {
     }
 
     /// Picks one of the six newest items at random.
-    fn recent<'a, T>(&self, all: &'a [T]) -> Option<&'a T> {
+    fn pick_recent<'a, T>(&self, all: &'a [T]) -> Option<&'a T> {
         all.iter().rev().nth(self.below(6))
     }
 }
@@ -37,23 +37,23 @@ fn random_task(host: Host, shared: Rc<SharedState>, steps: usize) -> LocalBoxFut
     Box::pin(async move {
         for _ in 0..steps {
             host.emit(ROOT, EventKind::Mark { mark: Name::new("step") });
-            let short = Duration::from_nanos(shared.below(600) as u64);
+            let short_delay = Duration::from_nanos(shared.below(600) as u64);
             match shared.below(200) {
                 0 => host.exit(ROOT),
                 1 => panic!("on purpose"),
                 2..20 => {
                     // The chosen host may belong to another node.
-                    let other = shared.recent(&shared.hosts.borrow()).unwrap_or(&host).clone();
+                    let other = shared.pick_recent(&shared.hosts.borrow()).unwrap_or(&host).clone();
                     let task = other.spawn("more", random_task(other.clone(), shared.clone(), 8));
                     shared.tasks.borrow_mut().push(task);
                 }
-                20..35 => shared.recent(&shared.tasks.borrow()).into_iter().for_each(Task::cancel),
+                20..35 => shared.pick_recent(&shared.tasks.borrow()).into_iter().for_each(Task::cancel),
                 35..50 => shared.notify.notify_one(),
                 50..60 => shared.notify.notify_waiters(),
-                60..90 => _ = host.timeout(10 * short, shared.notify.notified()).await,
+                60..90 => _ = host.timeout(10 * short_delay, shared.notify.notified()).await,
                 90..120 => host.yield_now().await,
                 120..130 => host.sleep_until(Time::ZERO).await,
-                _ => host.sleep(short).await,
+                _ => host.sleep(short_delay).await,
             }
         }
     })

@@ -19,7 +19,7 @@ fn sent(event: &Event) -> Option<&FrameInfo> {
 }
 
 /// Sends the numbers `0..count` in frames of `bytes` bytes, and returns the server's log of numbers and arrival times.
-fn stream(world: &World, count: i32, bytes: usize) -> Rc<RefCell<Vec<(i32, u64)>>> {
+fn start_streaming(world: &World, count: i32, bytes: usize) -> Rc<RefCell<Vec<(i32, u64)>>> {
     let arrivals = Rc::new(RefCell::new(Vec::new()));
     let (arrivals2, world2) = (arrivals.clone(), world.clone());
     node(world, "server", move |host| {
@@ -28,7 +28,7 @@ fn stream(world: &World, count: i32, bytes: usize) -> Rc<RefCell<Vec<(i32, u64)>
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
             while let Ok(frame) = connection.receiver.next().await {
-                arrivals.borrow_mut().push((number(&frame.bytes), world.now_ns()));
+                arrivals.borrow_mut().push((correlation_id(&frame.bytes), world.now_ns()));
             }
             std::future::pending::<()>().await;
         }
@@ -54,16 +54,16 @@ fn deliveries_are_caused_by_sends_and_responses_get_the_request_api() {
                 sender.send(ROOT, frame(api, n, b"")).await.unwrap();
             }
             for n in [1, 2] {
-                assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), n);
+                assert_eq!(correlation_id(&connection.receiver.next().await.unwrap().bytes), n);
             }
         });
         world.sleep(SECOND).await;
         let events = events(&world);
         let frames: Vec<_> = events.iter().filter_map(|event| Some((event.node.as_str(), sent(event)?))).collect();
         let apis: Vec<_> = frames.iter().map(|(node, info)| (*node, info.api.as_str(), info.response)).collect();
-        let alpha = [("client", "Alpha", false), ("client", "Beta", false)];
-        let beta = [("server", "Alpha", true), ("server", "Beta", true)];
-        assert_eq!(apis, [alpha, beta].concat());
+        let requests = [("client", "Alpha", false), ("client", "Beta", false)];
+        let responses = [("server", "Alpha", true), ("server", "Beta", true)];
+        assert_eq!(apis, [requests, responses].concat());
         for event in &events {
             if let EventKind::FrameDelivered(delivered) = &event.kind {
                 let cause = &events[event.cause.0 as usize - 1];
@@ -79,7 +79,7 @@ fn deliveries_are_caused_by_sends_and_responses_get_the_request_api() {
 fn frames_of_a_connection_keep_their_order_whatever_their_latencies() {
     let latency = Latency { p50_ns: MS, p99_ns: 200 * MS };
     simulate_with(WorldOptions { latency, ..options() }, |world| async move {
-        let arrivals = stream(&world, 500, 100);
+        let arrivals = start_streaming(&world, 500, 100);
         world.sleep(60 * SECOND).await;
         let numbers: Vec<i32> = arrivals.borrow().iter().map(|(n, _)| *n).collect();
         assert_eq!(numbers, (0..500).collect::<Vec<_>>());
@@ -89,24 +89,24 @@ fn frames_of_a_connection_keep_their_order_whatever_their_latencies() {
 #[test]
 fn bandwidth_spreads_frames_over_time() {
     simulate_with(WorldOptions { bandwidth: Some(1_000_000), ..options() }, |world| async move {
-        let arrivals = stream(&world, 10, 100_000);
+        let arrivals = start_streaming(&world, 10, 100_000);
         world.sleep(60 * SECOND).await;
         let arrivals = arrivals.borrow();
-        let took = arrivals[9].1 - arrivals[0].1;
-        assert!((890 * MS..910 * MS).contains(&took), "{took}");
+        let elapsed = arrivals[9].1 - arrivals[0].1;
+        assert!((890 * MS..910 * MS).contains(&elapsed), "{elapsed}");
     });
 }
 
 #[test]
 fn a_network_with_loss_delivers_every_frame_in_order_but_later() {
     simulate_with(WorldOptions { loss_ppm: 300_000, ..options() }, |world| async move {
-        let arrivals = stream(&world, 100, 100);
+        let arrivals = start_streaming(&world, 100, 100);
         world.sleep(60 * SECOND).await;
         let arrivals = arrivals.borrow();
         let numbers: Vec<i32> = arrivals.iter().map(|(n, _)| *n).collect();
         assert_eq!(numbers, (0..100).collect::<Vec<_>>());
-        let took = arrivals[99].1 - arrivals[0].1;
-        assert!(took >= 200 * MS, "a retransmission takes 200 ms, and all frames arrived within {took} ns");
+        let elapsed = arrivals[99].1 - arrivals[0].1;
+        assert!(elapsed >= 200 * MS, "a retransmission takes 200 ms, and all frames arrived within {elapsed} ns");
     });
 }
 
@@ -152,7 +152,7 @@ fn receiver_that_does_not_read_blocks_the_sender() {
             let mut connection = listener.accept().await;
             host.sleep(Duration::from_secs(100)).await;
             for n in 0..100 {
-                assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), n);
+                assert_eq!(correlation_id(&connection.receiver.next().await.unwrap().bytes), n);
             }
         });
         idle_node(&world, "client", move |host| {
@@ -182,7 +182,7 @@ fn closed_connection_delivers_all_sent_frames_and_then_ends() {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
             for n in 0..5 {
-                assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), n);
+                assert_eq!(correlation_id(&connection.receiver.next().await.unwrap().bytes), n);
             }
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
             std::future::pending::<()>().await;
@@ -214,7 +214,7 @@ fn responses_still_arrive_after_a_half_close() {
             connection.sender.close();
             let closed = connection.sender.send(ROOT, frame(b'a', 2, b"")).await;
             assert_eq!(closed, Err(CloseReason::Closed));
-            assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), 1);
+            assert_eq!(correlation_id(&connection.receiver.next().await.unwrap().bytes), 1);
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
         });
         world.sleep(SECOND).await;
@@ -289,11 +289,11 @@ fn next_and_accept_may_be_cancelled_and_lose_nothing() {
                     break connection;
                 }
             };
-            let mut wanted = 0;
-            while wanted < 20 {
+            let mut next_number = 0;
+            while next_number < 20 {
                 if let Ok(frame) = host.timeout(Duration::from_micros(700), connection.receiver.next()).await {
-                    assert_eq!(number(&frame.unwrap().bytes), wanted);
-                    wanted += 1;
+                    assert_eq!(correlation_id(&frame.unwrap().bytes), next_number);
+                    next_number += 1;
                 }
             }
         });
@@ -337,7 +337,6 @@ fn crash_closes_connections_and_refuses_new_ones() {
         idle_node(&world, "client", |host| async move {
             let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
-            assert_eq!((host.now() - host.now()).as_millis(), 0);
             assert_eq!(host.connect(server(), FRAMING, ROOT).await.err(), Some(ConnectFailure::Refused));
         });
         world.sleep(SECOND).await;
@@ -359,7 +358,7 @@ fn frames_sent_before_a_crash_still_arrive() {
         idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
-            assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), 7);
+            assert_eq!(correlation_id(&connection.receiver.next().await.unwrap().bytes), 7);
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
             host.exit(ROOT);
         });
@@ -380,7 +379,7 @@ fn frames_sent_before_a_crash_still_arrive() {
 
 /// Starts a client that connects, idles while the server loses power, and then sends. Reports how long after that, and
 /// why, the connection ended.
-fn surviving_client(world: &World) -> Rc<RefCell<Option<(u64, CloseReason)>>> {
+fn start_idle_client(world: &World) -> Rc<RefCell<Option<(u64, CloseReason)>>> {
     let result = Rc::new(RefCell::new(None));
     let (result2, world2) = (result.clone(), world.clone());
     idle_node(world, "client", move |host| {
@@ -402,7 +401,7 @@ fn surviving_client(world: &World) -> Rc<RefCell<Option<(u64, CloseReason)>>> {
 fn a_machine_without_power_is_silent_and_the_connection_times_out() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        let result = surviving_client(&world);
+        let result = start_idle_client(&world);
         world.sleep(SECOND).await;
         let stopped = world.power_loss("server", ROOT, host::sim::Keep::All);
         world.sleep(120 * SECOND).await;
@@ -419,7 +418,7 @@ fn a_machine_without_power_is_silent_and_the_connection_times_out() {
 fn restarted_machine_resets_a_half_open_connection() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        let result = surviving_client(&world);
+        let result = start_idle_client(&world);
         world.sleep(SECOND).await;
         world.power_loss("server", ROOT, host::sim::Keep::All);
         world.sleep(10 * SECOND).await;
@@ -518,22 +517,22 @@ fn reset_connections_ends_both_sides_at_once() {
 #[test]
 fn hold_rule_blocks_the_nth_and_later_frames_until_released() {
     simulate(|world| async move {
-        let arrivals = stream(&world, 0, 9);
+        let arrivals = start_streaming(&world, 0, 9);
         world.sleep(10 * MS).await;
         world.kill("client", ROOT);
         drop(arrivals);
         let fault = fault(&world);
         let (from, to) = link("client2", "server2");
         world.hold(fault, HoldRule { api: Name::new("Beta"), response: false, from: vec![from], to: vec![to], nth: 2 });
-        let got = Rc::new(RefCell::new(Vec::new()));
-        let got2 = got.clone();
+        let received = Rc::new(RefCell::new(Vec::new()));
+        let received2 = received.clone();
         idle_node(&world, "server2", move |host| {
-            let got = got2.clone();
+            let received = received2.clone();
             async move {
                 let listener = host.listen(PORT, FRAMING).await.unwrap();
                 let mut connection = listener.accept().await;
                 while let Ok(frame) = connection.receiver.next().await {
-                    got.borrow_mut().push(number(&frame.bytes));
+                    received.borrow_mut().push(correlation_id(&frame.bytes));
                 }
             }
         });
@@ -545,13 +544,13 @@ fn hold_rule_blocks_the_nth_and_later_frames_until_released() {
             host.sleep(Duration::from_secs(1000)).await;
         });
         world.sleep(100 * SECOND).await;
-        assert_eq!(*got.borrow(), [0, 1, 2], "the second Beta and all later frames are held");
+        assert_eq!(*received.borrow(), [0, 1, 2], "the second Beta and all later frames are held");
         assert!(world.hold_hit(fault));
         let held = |event: &&Event| matches!(event.kind, EventKind::FrameHeld(_)) && event.cause == fault;
         assert_eq!(events(&world).iter().filter(held).count(), 2);
         world.release(fault);
         world.sleep(SECOND).await;
-        assert_eq!(*got.borrow(), [0, 1, 2, 3, 4]);
+        assert_eq!(*received.borrow(), [0, 1, 2, 3, 4]);
     });
 }
 

@@ -12,7 +12,7 @@ use crate::support::*;
 
 /// The observations of both ends of a connection.
 #[derive(Default)]
-struct Seen {
+struct Observations {
     /// Numbers that arrived at the server, with the time in ms.
     arrived: RefCell<Vec<(i32, u64)>>,
     client_end: Cell<Option<(u64, CloseReason)>>,
@@ -20,26 +20,28 @@ struct Seen {
 }
 
 /// Starts a client that sends a number at each `interval`, and a server that never responds.
-fn start_periodic_sender(world: &World, interval: Duration) -> Rc<Seen> {
-    let seen = Rc::new(Seen::default());
-    let (seen2, world2) = (seen.clone(), world.clone());
+fn start_periodic_sender(world: &World, interval: Duration) -> Rc<Observations> {
+    let observed = Rc::new(Observations::default());
+    let (observed2, world2) = (observed.clone(), world.clone());
     idle_node(world, "server", move |host| {
-        let (seen, world) = (seen2.clone(), world2.clone());
+        let (observed, world) = (observed2.clone(), world2.clone());
         async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
             let reason = loop {
                 match connection.receiver.next().await {
-                    Ok(frame) => seen.arrived.borrow_mut().push((number(&frame.bytes), world.now_ns() / MS)),
+                    Ok(frame) => {
+                        observed.arrived.borrow_mut().push((correlation_id(&frame.bytes), world.now_ns() / MS))
+                    }
                     Err(reason) => break reason,
                 }
             };
-            seen.server_end.set(Some((world.now_ns(), reason)));
+            observed.server_end.set(Some((world.now_ns(), reason)));
         }
     });
-    let (seen2, world2) = (seen.clone(), world.clone());
+    let (observed2, world2) = (observed.clone(), world.clone());
     idle_node(world, "client", move |host| {
-        let (seen, world) = (seen2.clone(), world2.clone());
+        let (observed, world) = (observed2.clone(), world2.clone());
         async move {
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             let reason = 'ended: {
@@ -51,29 +53,29 @@ fn start_periodic_sender(world: &World, interval: Duration) -> Rc<Seen> {
                 }
                 unreachable!()
             };
-            seen.client_end.set(Some((world.now_ns(), reason)));
+            observed.client_end.set(Some((world.now_ns(), reason)));
         }
     });
-    seen
+    observed
 }
 
-fn arrived(seen: &Seen) -> usize {
-    seen.arrived.borrow().len()
+fn arrived_count(observed: &Observations) -> usize {
+    observed.arrived.borrow().len()
 }
 
 #[test]
 fn frames_sent_into_a_short_cut_arrive_in_order_after_it() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
-        assert_eq!(arrived(&seen), 2);
+        assert_eq!(arrived_count(&observed), 2);
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
         world.sleep(10 * SECOND).await;
-        assert_eq!(arrived(&seen), 2, "nothing passes a cut");
+        assert_eq!(arrived_count(&observed), 2, "nothing passes a cut");
         world.heal(fault);
         world.sleep(10 * SECOND).await;
-        let numbers: Vec<i32> = seen.arrived.borrow().iter().map(|(n, _)| *n).collect();
+        let numbers: Vec<i32> = observed.arrived.borrow().iter().map(|(n, _)| *n).collect();
         assert_eq!(numbers, (0..22).collect::<Vec<_>>());
         assert!(world.links_hit(fault) > 0);
         let held = events(&world).into_iter().filter(|event| matches!(event.kind, EventKind::FrameHeld(_)));
@@ -88,7 +90,7 @@ fn frames_sent_into_a_short_cut_arrive_in_order_after_it() {
 #[test]
 fn retransmissions_back_off_exponentially() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_millis(2900));
+        let observed = start_periodic_sender(&world, Duration::from_millis(2900));
         world.sleep(SECOND).await;
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
@@ -96,7 +98,7 @@ fn retransmissions_back_off_exponentially() {
         world.sleep(3402 * MS).await;
         world.heal(fault);
         world.sleep(3 * SECOND).await;
-        let first = seen.arrived.borrow()[0].1;
+        let first = observed.arrived.borrow()[0].1;
         assert!((5902..5910).contains(&first), "{first}");
     });
 }
@@ -104,15 +106,15 @@ fn retransmissions_back_off_exponentially() {
 #[test]
 fn long_cut_times_out_the_sender_but_not_the_idle_end() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server"), link("server", "client")]);
         world.sleep(60 * SECOND).await;
-        let (at, reason) = seen.client_end.get().expect("the sender noticed");
+        let (at, reason) = observed.client_end.get().expect("the sender noticed");
         assert_eq!(reason, CloseReason::TimedOut);
         assert!((18 * SECOND..24 * SECOND).contains(&at), "{at}");
-        assert_eq!(seen.server_end.get(), None, "the idle end notices nothing");
+        assert_eq!(observed.server_end.get(), None, "the idle end notices nothing");
         let events = events(&world);
         let dropped = events.iter().filter(|event| matches!(event.kind, EventKind::FrameDropped(_)));
         let dropped: Vec<_> = dropped.map(|event| event.cause).collect();
@@ -125,14 +127,14 @@ fn long_cut_times_out_the_sender_but_not_the_idle_end() {
 #[test]
 fn a_cut_of_the_acknowledgements_lets_frames_through_until_the_connection_times_out() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.cut(fault, &[link("server", "client")]);
         world.sleep(10 * SECOND).await;
-        assert_eq!(arrived(&seen), 12, "frames to the server still arrive");
+        assert_eq!(arrived_count(&observed), 12, "frames to the server still arrive");
         world.sleep(50 * SECOND).await;
-        let (at, reason) = seen.client_end.get().expect("nothing was acknowledged");
+        let (at, reason) = observed.client_end.get().expect("nothing was acknowledged");
         assert_eq!(reason, CloseReason::TimedOut);
         assert!((18 * SECOND..24 * SECOND).contains(&at), "{at}");
         assert!(world.links_hit(fault) > 0);
@@ -142,7 +144,7 @@ fn a_cut_of_the_acknowledgements_lets_frames_through_until_the_connection_times_
 #[test]
 fn short_cuts_of_acknowledgements_do_not_add_up_to_a_timeout() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(500 * MS).await;
         for _ in 0..5 {
             let fault = fault(&world);
@@ -151,15 +153,15 @@ fn short_cuts_of_acknowledgements_do_not_add_up_to_a_timeout() {
             world.heal(fault);
             world.sleep(10 * SECOND).await;
         }
-        assert_eq!(seen.client_end.get(), None);
-        assert_eq!(arrived(&seen), 100);
+        assert_eq!(observed.client_end.get(), None);
+        assert_eq!(arrived_count(&observed), 100);
     });
 }
 
 #[test]
 fn cuts_are_counted_by_fault_and_only_the_last_heal_opens_the_link() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         let (first, second) = (fault(&world), fault(&world));
         world.sleep(500 * MS).await;
         world.cut(first, &[link("client", "server")]);
@@ -167,10 +169,10 @@ fn cuts_are_counted_by_fault_and_only_the_last_heal_opens_the_link() {
         world.sleep(2 * SECOND).await;
         world.heal(first);
         world.sleep(4 * SECOND).await;
-        assert_eq!(arrived(&seen), 0);
+        assert_eq!(arrived_count(&observed), 0);
         world.heal(second);
         world.sleep(4 * SECOND).await;
-        assert!(arrived(&seen) >= 8);
+        assert!(arrived_count(&observed) >= 8);
         assert!(world.links_hit(first) > 0 && world.links_hit(second) > 0);
     });
 }
@@ -178,15 +180,15 @@ fn cuts_are_counted_by_fault_and_only_the_last_heal_opens_the_link() {
 #[test]
 fn frame_in_flight_is_blocked_by_a_new_cut() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_millis(100));
+        let observed = start_periodic_sender(&world, Duration::from_millis(100));
         world.sleep(102_500_000).await; // sent at about 102 ms, due at 103 ms
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
         world.sleep(100 * MS).await;
-        assert_eq!(arrived(&seen), 0);
+        assert_eq!(arrived_count(&observed), 0);
         world.heal(fault);
         world.sleep(SECOND).await;
-        assert!(arrived(&seen) > 5);
+        assert!(arrived_count(&observed) > 5);
     });
 }
 
@@ -197,18 +199,18 @@ fn connecting_across_a_cut_takes_the_syn_timeout_in_either_direction() {
             node(&world, "server", echo_server);
             let fault = fault(&world);
             world.cut(fault, &[cut]);
-            let took = Rc::new(Cell::new(0));
-            let took2 = took.clone();
+            let elapsed = Rc::new(Cell::new(0));
+            let elapsed2 = elapsed.clone();
             idle_node(&world, "client", move |host| {
-                let took = took2.clone();
+                let elapsed = elapsed2.clone();
                 async move {
                     let start = host.now();
                     assert_eq!(host.connect(server(), FRAMING, ROOT).await.err(), Some(ConnectFailure::TimedOut));
-                    took.set((host.now() - start).as_millis());
+                    elapsed.set((host.now() - start).as_millis());
                 }
             });
             world.sleep(30 * SECOND).await;
-            assert_eq!(took.get(), 10_000);
+            assert_eq!(elapsed.get(), 10_000);
             assert_eq!(world.links_hit(fault), 4, "one SYN and three retransmissions");
             let failed = events(&world).into_iter().find(|event| matches!(event.kind, EventKind::ConnectFailed { .. }));
             assert_eq!(failed.unwrap().cause, fault);
@@ -222,71 +224,71 @@ fn connect_succeeds_at_the_next_syn_retransmission_after_a_heal() {
         node(&world, "server", echo_server);
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
-        let took = Rc::new(Cell::new(0));
-        let took2 = took.clone();
+        let elapsed = Rc::new(Cell::new(0));
+        let elapsed2 = elapsed.clone();
         idle_node(&world, "client", move |host| {
-            let took = took2.clone();
+            let elapsed = elapsed2.clone();
             async move {
                 let start = host.now();
                 host.connect(server(), FRAMING, ROOT).await.unwrap();
-                took.set((host.now() - start).as_millis());
+                elapsed.set((host.now() - start).as_millis());
             }
         });
         world.sleep(1500 * MS).await;
         world.heal(fault);
         world.sleep(30 * SECOND).await;
-        assert_eq!(took.get(), 3002);
+        assert_eq!(elapsed.get(), 3002);
     });
 }
 
 #[test]
 fn crash_behind_a_cut_is_noticed_only_after_the_heal() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
         world.kill("client", ROOT);
         world.sleep(5 * SECOND).await;
-        assert_eq!(seen.server_end.get(), None, "the FIN obeys the partition");
+        assert_eq!(observed.server_end.get(), None, "the FIN obeys the partition");
         world.heal(fault);
         world.sleep(5 * SECOND).await;
-        assert_eq!(seen.server_end.get().unwrap().1, CloseReason::PeerClosed);
+        assert_eq!(observed.server_end.get().unwrap().1, CloseReason::PeerClosed);
     });
 }
 
 #[test]
 fn a_reset_does_not_cross_a_cut() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.kill("server", ROOT);
         world.cut(fault, &[link("server", "client")]);
         world.sleep(5 * SECOND).await;
-        assert_eq!(seen.client_end.get(), None);
+        assert_eq!(observed.client_end.get(), None);
         world.heal(fault);
         world.sleep(10 * SECOND).await;
-        assert_eq!(seen.client_end.get().unwrap().1, CloseReason::Reset);
+        assert_eq!(observed.client_end.get().unwrap().1, CloseReason::Reset);
     });
 }
 
 #[test]
 fn partial_loss_delays_frames_and_total_loss_times_out() {
     simulate(|world| async move {
-        let seen = start_periodic_sender(&world, Duration::from_secs(1));
+        let observed = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(500 * MS).await;
         let fault = fault(&world);
         world.lossy(fault, &[link("client", "server")], 300_000);
         world.sleep(100 * SECOND).await;
-        assert!(arrived(&seen) >= 95, "{}", arrived(&seen));
-        let late = seen.arrived.borrow().iter().filter(|(n, at)| *at > 1000 * (*n as u64 + 1) + 100).count();
+        assert!(arrived_count(&observed) >= 95, "{}", arrived_count(&observed));
+        let late = observed.arrived.borrow().iter().filter(|(n, at)| *at > 1000 * (*n as u64 + 1) + 100).count();
         assert!((10..60).contains(&late), "{late} of 100 were late");
-        assert_eq!(seen.client_end.get(), None);
+        assert_eq!(observed.client_end.get(), None);
         world.heal(fault);
         world.lossy(fault, &[link("client", "server")], 1_000_000);
         world.sleep(60 * SECOND).await;
-        assert_eq!(seen.client_end.get().unwrap().1, CloseReason::TimedOut);
+        assert_eq!(observed.client_end.get().unwrap().1, CloseReason::TimedOut);
     });
 }
 

@@ -11,7 +11,7 @@ use host::real::{Addresses, Limits, NodeExit, NodeOptions, NodeThread, SharedRec
 use host::{CloseReason, Host, LocalBoxFuture};
 use trace::{EventKind, Mode, Name, StopReason};
 
-use crate::conformance::{Directory, free_port, real_options};
+use crate::conformance::{TempDir, free_port, real_options};
 use crate::support::*;
 
 /// A node that echoes frames on a real port.
@@ -19,12 +19,12 @@ struct EchoNode {
     thread: NodeThread,
     port: u16,
     recorder: SharedRecorder,
-    _directory: Directory,
+    _directory: TempDir,
 }
 
 impl EchoNode {
     fn start(name: &str, limits: Limits) -> EchoNode {
-        let (directory, recorder, port) = (Directory::new(name), SharedRecorder::new(Mode::None), free_port());
+        let (directory, recorder, port) = (TempDir::new(name), SharedRecorder::new(Mode::None), free_port());
         let addresses = Addresses::from([(server(), ([127, 0, 0, 1], port).into())]);
         let options = NodeOptions { limits, ..real_options(&directory, addresses, &recorder) };
         let (ready, listening) = std::sync::mpsc::channel();
@@ -77,13 +77,13 @@ fn real_node_responds_to_an_external_client_and_ends_when_stopped() {
         _ => None,
     });
     assert_eq!(response_label, Some(("Alpha", 42, true)));
-    let bad =
+    let is_bad_frame_close =
         |event: &trace::Event| matches!(event.kind, EventKind::ConnectionClosed { reason: CloseReason::BadFrame, .. });
-    assert!(events.iter().any(bad));
+    assert!(events.iter().any(is_bad_frame_close));
 }
 
 /// Sends a request, and returns whether the node responded rather than closed the connection.
-fn responds(client: &mut TcpStream) -> bool {
+fn gets_response(client: &mut TcpStream) -> bool {
     let request = frame(b'a', 1, b"are you there?");
     let mut response = vec![0; request.len()];
     client.write_all(&request).and_then(|()| client.read_exact(&mut response)).is_ok()
@@ -94,13 +94,13 @@ fn connection_over_the_limit_is_closed_and_the_others_are_served() {
     let limits = Limits { connections: 2, ..Limits::default() };
     let node = EchoNode::start("many", limits);
     let (mut first, mut second) = (node.connect(), node.connect());
-    assert!(responds(&mut first) && responds(&mut second));
-    assert!(!responds(&mut node.connect()));
-    assert!(responds(&mut first));
+    assert!(gets_response(&mut first) && gets_response(&mut second));
+    assert!(!gets_response(&mut node.connect()));
+    assert!(gets_response(&mut first));
     drop(second);
-    let begun = std::time::Instant::now();
-    while !responds(&mut node.connect()) {
-        assert!(begun.elapsed() < Duration::from_secs(60), "the closed connection's slot was never freed");
+    let wait_start = std::time::Instant::now();
+    while !gets_response(&mut node.connect()) {
+        assert!(wait_start.elapsed() < Duration::from_secs(60), "the closed connection's slot was never freed");
     }
     node.stop();
 }
@@ -109,13 +109,13 @@ fn connection_over_the_limit_is_closed_and_the_others_are_served() {
 fn idle_connection_is_closed_even_in_the_middle_of_a_frame() {
     let limits = Limits { idle: Duration::from_millis(200), ..Limits::default() };
     let node = EchoNode::start("idle", limits);
-    let (mut silent, mut halting) = (node.connect(), node.connect());
-    assert!(responds(&mut silent));
-    halting.write_all(&frame(b'a', 1, b"whole")[..9]).unwrap();
+    let (mut silent, mut mid_frame) = (node.connect(), node.connect());
+    assert!(gets_response(&mut silent));
+    mid_frame.write_all(&frame(b'a', 1, b"whole")[..9]).unwrap();
     let mut byte = [0];
     assert_eq!(silent.read(&mut byte).unwrap(), 0);
-    assert_eq!(halting.read(&mut byte).unwrap(), 0);
-    assert!(responds(&mut node.connect()));
+    assert_eq!(mid_frame.read(&mut byte).unwrap(), 0);
+    assert!(gets_response(&mut node.connect()));
     node.stop();
 }
 
@@ -133,7 +133,7 @@ fn client_that_never_reads_is_closed_after_the_idle_timeout() {
 
 #[test]
 fn panic_on_the_real_host_is_recorded_and_ends_the_node() {
-    let (directory, recorder) = (Directory::new("panic"), SharedRecorder::new(Mode::None));
+    let (directory, recorder) = (TempDir::new("panic"), SharedRecorder::new(Mode::None));
     let options = real_options(&directory, Addresses::new(), &recorder);
     let boot = |host: Host| -> LocalBoxFuture<()> {
         Box::pin(async move {

@@ -31,10 +31,10 @@ fn node<F: Future<Output = ()> + 'static>(world: &RealWorld, name: &str, boot: i
 
 type Log = Rc<RefCell<Vec<i32>>>;
 
-/// Waits until `holds` returns true, for at most 20 s. Tests wait for conditions rather than for fixed times.
-async fn wait_until(world: &RealWorld, description: &str, mut holds: impl FnMut() -> bool) {
+/// Waits until `condition` returns true, for at most 20 s. Tests wait for conditions rather than for fixed times.
+async fn wait_until(world: &RealWorld, description: &str, mut condition: impl FnMut() -> bool) {
     let deadline = world.now_ns() + 20 * SECOND;
-    while !holds() {
+    while !condition() {
         assert!(world.now_ns() < deadline, "timed out waiting until {description}");
         world.sleep(MS).await;
     }
@@ -49,8 +49,8 @@ async fn serve(host: Host, log: Log) {
         let log = log.clone();
         host.spawn("connection", async move {
             while let Ok(request) = connection.receiver.next().await {
-                log.borrow_mut().push(number(&request.bytes));
-                let response = frame(0, number(&request.bytes), b"");
+                log.borrow_mut().push(correlation_id(&request.bytes));
+                let response = frame(0, correlation_id(&request.bytes), b"");
                 if connection.sender.send(request.cause, response).await.is_err() {
                     return;
                 }
@@ -94,10 +94,10 @@ fn is_in_order(log: &Log) -> bool {
 }
 
 /// Starts a server and a client that sends to it, and returns the server's log.
-fn pair(world: &RealWorld) -> Log {
+fn start_server_and_client(world: &RealWorld) -> Log {
     let log = Log::default();
-    let served = log.clone();
-    node(world, "server", move |host| serve(host, served.clone()));
+    let server_log = log.clone();
+    node(world, "server", move |host| serve(host, server_log.clone()));
     node(world, "client", send);
     log
 }
@@ -105,7 +105,7 @@ fn pair(world: &RealWorld) -> Log {
 #[test]
 fn a_cut_link_holds_frames_back_until_it_is_healed_and_they_arrive_in_order() {
     run_real_world("cut", |world| async move {
-        let log = pair(&world);
+        let log = start_server_and_client(&world);
         wait_until(&world, "frames flow", || log.borrow().len() > 5).await;
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.cut(fault, &links("client", "server"));
@@ -126,15 +126,15 @@ fn connect_waits_over_a_cut_link_and_is_refused_without_a_listener() {
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.cut(fault, &links("server", "client"));
         let results = Rc::new(RefCell::new(Vec::new()));
-        let got = results.clone();
+        let client_results = results.clone();
         node(&world, "server", |host| serve(host, Log::default()));
         node(&world, "client", move |host| {
-            let got = got.clone();
+            let client_results = client_results.clone();
             async move {
                 let no_listener = host.connect(Address::new("nobody", PORT), FRAMING, ROOT).await;
-                got.borrow_mut().push(no_listener.err());
+                client_results.borrow_mut().push(no_listener.err());
                 let connected = host.connect(Address::new("server", PORT), FRAMING, ROOT).await;
-                got.borrow_mut().push(connected.err());
+                client_results.borrow_mut().push(connected.err());
                 pending().await
             }
         });
@@ -150,32 +150,32 @@ fn connect_waits_over_a_cut_link_and_is_refused_without_a_listener() {
 #[test]
 fn slow_link_delays_frames_without_adding_up_the_delays() {
     run_real_world("slow", |world| async move {
-        let spent = Rc::new(RefCell::new(Vec::new()));
-        let noted = spent.clone();
+        let response_times = Rc::new(RefCell::new(Vec::new()));
+        let node_log = response_times.clone();
         node(&world, "server", |host| serve(host, Log::default()));
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.slow(fault, &links("client", "server"), Latency { p50_ns: 200 * MS, p99_ns: 200 * MS });
         node(&world, "client", move |host| {
-            let noted = noted.clone();
+            let node_log = node_log.clone();
             async move {
                 let mut connection = connect(&host).await;
-                let began = host.now();
+                let start = host.now();
                 for n in 0..50 {
                     connection.sender.send(ROOT, frame(b'a', n, b"")).await.unwrap();
                 }
                 for _ in 0..50 {
                     connection.receiver.next().await.unwrap();
-                    noted.borrow_mut().push(host.now() - began);
+                    node_log.borrow_mut().push(host.now() - start);
                 }
                 pending().await
             }
         });
-        wait_until(&world, "all responses arrive", || spent.borrow().len() == 50).await;
-        assert!(spent.borrow()[0] >= Duration::from_millis(199), "{:?}", spent.borrow());
+        wait_until(&world, "all responses arrive", || response_times.borrow().len() == 50).await;
+        assert!(response_times.borrow()[0] >= Duration::from_millis(199), "{:?}", response_times.borrow());
         assert!(
-            spent.borrow()[49] < Duration::from_secs(5),
+            response_times.borrow()[49] < Duration::from_secs(5),
             "fifty times the latency would be 10 s: {:?}",
-            spent.borrow()
+            response_times.borrow()
         );
         assert!(world.links_hit(fault) >= 50);
     });
@@ -184,7 +184,7 @@ fn slow_link_delays_frames_without_adding_up_the_delays() {
 #[test]
 fn frames_for_a_paused_process_are_buffered_until_it_resumes() {
     run_real_world("pause", |world| async move {
-        let log = pair(&world);
+        let log = start_server_and_client(&world);
         wait_until(&world, "frames flow", || log.borrow().len() > 5).await;
         world.pause("server", ROOT);
         assert!(world.is_up("server") && world.is_paused("server"));
@@ -206,17 +206,17 @@ fn frames_for_a_paused_process_are_buffered_until_it_resumes() {
 fn killing_a_process_closes_its_connections_and_listeners() {
     run_real_world("kill", |world| async move {
         let ends = Rc::new(RefCell::new(Vec::new()));
-        let seen = ends.clone();
+        let client_log = ends.clone();
         node(&world, "server", |host| serve(host, Log::default()));
         node(&world, "client", move |host| {
-            let seen = seen.clone();
+            let client_log = client_log.clone();
             async move {
                 let mut connection = connect(&host).await;
-                seen.borrow_mut().push("connected".to_owned());
+                client_log.borrow_mut().push("connected".to_owned());
                 let ended = connection.receiver.next().await.unwrap_err();
                 assert!(matches!(ended, CloseReason::PeerClosed | CloseReason::Reset));
                 let again = host.connect(Address::new("server", PORT), FRAMING, ROOT).await;
-                seen.borrow_mut().push(format!("{:?}", again.err()));
+                client_log.borrow_mut().push(format!("{:?}", again.err()));
                 pending().await
             }
         });
@@ -234,17 +234,17 @@ fn killing_a_process_closes_its_connections_and_listeners() {
 fn death_behind_a_cut_link_is_noticed_only_after_the_heal() {
     run_real_world("silent", |world| async move {
         let ended = Rc::new(RefCell::new(None));
-        let (seen, connected) = (ended.clone(), Rc::new(RefCell::new(false)));
-        let mark = connected.clone();
+        let (client_log, connected) = (ended.clone(), Rc::new(RefCell::new(false)));
+        let client_connected = connected.clone();
         node(&world, "server", |host| serve(host, Log::default()));
         node(&world, "client", move |host| {
-            let (seen, mark) = (seen.clone(), mark.clone());
+            let (client_log, client_connected) = (client_log.clone(), client_connected.clone());
             async move {
                 let mut connection = connect(&host).await;
                 connection.sender.send(ROOT, frame(b'a', 0, b"")).await.unwrap();
                 connection.receiver.next().await.unwrap();
-                *mark.borrow_mut() = true;
-                *seen.borrow_mut() = connection.receiver.next().await.err();
+                *client_connected.borrow_mut() = true;
+                *client_log.borrow_mut() = connection.receiver.next().await.err();
                 pending().await
             }
         });
@@ -263,16 +263,16 @@ fn death_behind_a_cut_link_is_noticed_only_after_the_heal() {
 fn reset_connections_end_at_both_ends_and_new_ones_succeed() {
     run_real_world("reset", |world| async move {
         let ends = Rc::new(RefCell::new(Vec::new()));
-        let seen = ends.clone();
+        let client_log = ends.clone();
         node(&world, "server", |host| serve(host, Log::default()));
         node(&world, "client", move |host| {
-            let seen = seen.clone();
+            let client_log = client_log.clone();
             async move {
                 loop {
                     let mut connection = connect(&host).await;
-                    seen.borrow_mut().push(None);
+                    client_log.borrow_mut().push(None);
                     let ended = connection.receiver.next().await.err();
-                    seen.borrow_mut().push(ended);
+                    client_log.borrow_mut().push(ended);
                 }
             }
         });
@@ -292,11 +292,11 @@ fn reset_connections_end_at_both_ends_and_new_ones_succeed() {
 fn a_restarted_node_finds_its_files_and_the_world_sees_them() {
     run_real_world("restart", |world| async move {
         let found = Rc::new(RefCell::new(Vec::new()));
-        let noted = found.clone();
+        let node_log = found.clone();
         node(&world, "server", move |host| {
-            let noted = noted.clone();
+            let node_log = node_log.clone();
             async move {
-                noted.borrow_mut().push((host.incarnation(), host.disk().read("file").ok()));
+                node_log.borrow_mut().push((host.incarnation(), host.disk().read("file").ok()));
                 host.disk().write_atomically("file", b"kept").await.unwrap();
                 pending().await
             }
@@ -316,7 +316,7 @@ fn a_restarted_node_finds_its_files_and_the_world_sees_them() {
 #[test]
 fn node_panic_is_recorded_and_world_panic_ends_the_run() {
     run_real_world("panic", |world| async move {
-        node(&world, "server", |_| async { panic!("oh") });
+        node(&world, "server", |_| async { panic!("on purpose") });
         wait_until(&world, "the server is down", || !world.is_up("server")).await;
         let panicked = |event: &&Event| matches!(event.kind, EventKind::NodePanicked { .. });
         assert_eq!(events(&world).iter().filter(panicked).count(), 1);

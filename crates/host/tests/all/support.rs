@@ -43,7 +43,7 @@ pub fn frame(api: u8, correlation: i32, payload: &[u8]) -> Bytes {
 }
 
 /// A frame's correlation id.
-pub fn number(frame: &[u8]) -> i32 {
+pub fn correlation_id(frame: &[u8]) -> i32 {
     i32::from_be_bytes(frame[5..9].try_into().unwrap())
 }
 
@@ -95,7 +95,7 @@ pub async fn echo_server(host: Host) {
 
 pub async fn echo(mut connection: Connection) {
     while let Ok(request) = connection.receiver.next().await {
-        let response = frame(0, number(&request.bytes), &request.bytes[9..]);
+        let response = frame(0, correlation_id(&request.bytes), &request.bytes[9..]);
         if connection.sender.send(request.cause, response).await.is_err() {
             return;
         }
@@ -128,7 +128,7 @@ pub fn fault(world: &World) -> EventId {
 }
 
 /// Runs one of the nodes `n-0` to `n-2`, which serves requests, and calls other nodes, writes and syncs at random.
-pub async fn peer(host: Host) {
+pub async fn run_random_peer(host: Host) {
     let listener = host.listen(PORT, FRAMING).await.unwrap();
     let (host2, host3) = (host.clone(), host.clone());
     host.spawn("accept", async move {

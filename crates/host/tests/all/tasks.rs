@@ -11,7 +11,7 @@ use trace::{EventKind, Name, StopReason};
 
 use crate::support::*;
 
-fn stopped(events: &[trace::Event]) -> Vec<StopReason> {
+fn stop_reasons(events: &[trace::Event]) -> Vec<StopReason> {
     let reason = |event: &trace::Event| match event.kind {
         EventKind::NodeStopped { reason } => Some(reason),
         _ => None,
@@ -60,7 +60,7 @@ fn dropped_sleep_neither_fires_nor_delays_the_run() {
             assert_eq!((host.now() - start).as_millis(), 100);
         });
         world.sleep(SECOND).await;
-        assert!(stopped(&events(&world)).is_empty());
+        assert!(stop_reasons(&events(&world)).is_empty());
     });
 }
 
@@ -77,13 +77,13 @@ fn panic_in_a_world_task_fails_the_run() {
             let world2 = world.clone();
             world.spawn(async move {
                 world2.sleep(MS).await;
-                panic!("the judge is wrong");
+                panic!("world task failed");
             });
             world.sleep(SECOND).await;
         })
     });
     let message = result.unwrap_err().message;
-    assert!(message.starts_with("the judge is wrong at ") && message.contains("tasks.rs:"), "{message}");
+    assert!(message.starts_with("world task failed at ") && message.contains("tasks.rs:"), "{message}");
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn panic_in_a_node_task_is_recorded_and_ends_only_that_node() {
         });
         let message = message.expect("the panic is recorded");
         assert!(message.starts_with("offset 7 out of range at ") && message.contains("tasks.rs:"), "{message}");
-        assert_eq!(stopped(&events), [StopReason::Panic]);
+        assert_eq!(stop_reasons(&events), [StopReason::Panic]);
         world.start("a", ROOT);
     });
 }
@@ -120,7 +120,7 @@ fn a_process_ends_when_its_main_function_returns_or_exits() {
         });
         world.sleep(SECOND).await;
         assert!(!world.is_up("returns") && !world.is_up("exits"));
-        assert_eq!(stopped(&events(&world)), [StopReason::Exit, StopReason::Exit]);
+        assert_eq!(stop_reasons(&events(&world)), [StopReason::Exit, StopReason::Exit]);
     });
 }
 
@@ -158,14 +158,14 @@ impl Drop for EffectsOnDrop {
     fn drop(&mut self) {
         let EffectsOnDrop { host, file, sender, dropped } = self;
         dropped.set(dropped.get() + 1);
-        let cause = host.emit(ROOT, EventKind::Mark { mark: Name::new("from the grave") });
+        let cause = host.emit(ROOT, EventKind::Mark { mark: Name::new("after the kill") });
         assert_eq!(cause, ROOT);
         let zombie = dropped.clone();
         host.spawn("zombie", async move { zombie.set(1000) });
-        let _ = file.append(b"from the grave");
+        let _ = file.append(b"after the kill");
         let _ = file.set_len(0);
-        let _ = host.disk().open("grave", Open::Create);
-        let _ = host.disk().rename("data", "grave");
+        let _ = host.disk().open("late-file", Open::Create);
+        let _ = host.disk().rename("data", "late-file");
         let _ = host.disk().delete("data");
         host.exit(ROOT);
         sender.close();
@@ -195,8 +195,8 @@ fn start_node_with_effects_on_drop(world: &host::sim::World, dropped: &Rc<Cell<u
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             let sender = connection.sender.clone();
             let effects = EffectsOnDrop { host: host.clone(), file, sender, dropped };
-            host.spawn("restless", async move {
-                let _both = (effects, connection);
+            host.spawn("holds-effects", async move {
+                let _owned = (effects, connection);
                 pending::<()>().await;
             });
         }
@@ -219,7 +219,7 @@ fn after_a_kill_no_call_of_the_dead_process_has_an_effect_not_even_from_a_drop()
         assert_eq!(world.disk("a").read("data").unwrap(), b"alive");
         let events = events(&world);
         assert!(!events.iter().any(|event| matches!(event.kind, EventKind::Mark { .. } | EventKind::FrameSent(_))));
-        assert_eq!(stopped(&events), [StopReason::Crash]);
+        assert_eq!(stop_reasons(&events), [StopReason::Crash]);
     });
 }
 
@@ -235,7 +235,7 @@ fn killing_a_paused_process_drops_it_without_effect() {
         world.power_loss("a", ROOT, Keep::All);
         world.sleep(SECOND).await;
         assert_eq!(dropped.get(), 1);
-        assert_eq!(stopped(&events(&world)), [StopReason::PowerLoss]);
+        assert_eq!(stop_reasons(&events(&world)), [StopReason::PowerLoss]);
         assert_eq!(world.disk("a").read("data").unwrap(), b"alive");
     });
 }

@@ -206,9 +206,9 @@ mod tests {
             let batches: Vec<Bytes> = (0..5).map(|n| batch(n * 2, 0, b"some value")).collect();
             let all = batches.concat();
             let at = at.min(all.len());
-            let whole = at / batches[0].len();
-            let expected: Vec<i64> = (0..whole as i64).map(|n| n * 2).collect();
-            prop_assert_eq!(read_offsets(&all[..at], verify), (expected, (whole * batches[0].len()) as u64));
+            let complete_batches = at / batches[0].len();
+            let expected: Vec<i64> = (0..complete_batches as i64).map(|n| n * 2).collect();
+            prop_assert_eq!(read_offsets(&all[..at], verify), (expected, (complete_batches * batches[0].len()) as u64));
         }
     }
 }

@@ -55,7 +55,7 @@ pub struct CleaningJob {
     groups: VecDeque<Vec<SourceSegment>>,
     rules: CleaningRules,
     truncations: u64,
-    cleaned: CleanerStats,
+    stats: CleanerStats,
 }
 
 /// The offset range and record counts of a finished cleaning.
@@ -106,7 +106,7 @@ impl CleaningJob {
     /// # Errors
     /// See [`CleanError`].
     pub async fn read_keys(&mut self) -> Result<(), CleanError> {
-        for source in self.groups.iter().flatten().filter(|source| source.end > self.cleaned.from) {
+        for source in self.groups.iter().flatten().filter(|source| source.end > self.stats.from) {
             self.disk.admit(usize::try_from(source.size).unwrap_or(usize::MAX)).await;
             source.for_each_batch(&self.directory, |batch, _| self.rules.add_batch(batch))?;
         }
@@ -134,8 +134,8 @@ impl CleaningJob {
                 Ok(())
             })?;
         }
-        self.cleaned.kept += kept;
-        self.cleaned.removed += removed;
+        self.stats.kept += kept;
+        self.stats.removed += removed;
         self.disk.admit(content.len()).await;
         let path = path(&self.directory, group[0].base, CLEANED_SUFFIX);
         let file = segment::overwrite(&self.disk, &path, &content)?;
@@ -214,11 +214,11 @@ impl Log {
 
     fn cleanable_segments(&self, now_ms: i64) -> usize {
         let lag = self.config.min_compaction_lag_ms;
-        let old = |segment: &Segment| lag <= 0 || segment.max_timestamp <= now_ms.saturating_sub(lag);
+        let is_old_enough = |segment: &Segment| lag <= 0 || segment.max_timestamp <= now_ms.saturating_sub(lag);
         let sealed = &self.segments[..self.segments.len() - 1];
         // Records of open transactions are not cleaned, because they may still be committed or aborted.
         let last_stable = self.last_stable_offset();
-        sealed.iter().take_while(|segment| segment.end <= last_stable && old(segment)).count()
+        sealed.iter().take_while(|segment| segment.end <= last_stable && is_old_enough(segment)).count()
     }
 
     /// Starts cleaning the whole cleanable range. Returns `None` if nothing in it is dirty.
@@ -238,8 +238,8 @@ impl Log {
         let rules = CleaningRules {
             latest: OffsetMap::default(),
             aborted: self.all_aborted(),
-            sequences: last_batches.map(|batch| batch.last_offset).collect(),
-            epochs: self.epochs.entries().iter().map(|entry| entry.start_offset).collect(),
+            producer_last_offsets: last_batches.map(|batch| batch.last_offset).collect(),
+            epoch_start_offsets: self.epochs.entries().iter().map(|entry| entry.start_offset).collect(),
             now_ms,
             delete_retention_ms: self.config.delete_retention_ms,
         };
@@ -250,7 +250,7 @@ impl Log {
             groups,
             rules,
             truncations: self.truncations,
-            cleaned: CleanerStats { from, to, removed: 0, kept: 0 },
+            stats: CleanerStats { from, to, removed: 0, kept: 0 },
         })
     }
 
@@ -314,8 +314,8 @@ impl Log {
     pub fn end_clean(&mut self, clean: CleaningJob) -> Option<CleanerStats> {
         assert!(clean.groups.is_empty(), "the cleaning ended before all its groups were rewritten");
         (clean.truncations == self.truncations).then(|| {
-            self.first_dirty = clean.cleaned.to;
-            clean.cleaned
+            self.first_dirty = clean.stats.to;
+            clean.stats
         })
     }
 
@@ -337,22 +337,23 @@ impl Log {
 /// Deletes leftover `.cleaned` files and completes interrupted swaps. Returns whether it found any.
 pub(crate) fn recover(disk: &Disk, directory: &str) -> Result<bool, LogError> {
     let entries = disk.list(directory).map_err(LogError::at(directory))?;
-    let numbered = |suffix: &'static str| entries.iter().filter_map(move |it| segment::base_offset(&it.name, suffix));
-    let start = numbered("start").max().unwrap_or(0);
+    let offsets_with_suffix =
+        |suffix: &'static str| entries.iter().filter_map(move |it| segment::base_offset(&it.name, suffix));
+    let start = offsets_with_suffix("start").max().unwrap_or(0);
     let mut found = false;
-    for base in numbered(CLEANED_SUFFIX) {
+    for base in offsets_with_suffix(CLEANED_SUFFIX) {
         let cleaned = path(directory, base, CLEANED_SUFFIX);
         disk.delete(&cleaned).map_err(LogError::at(&cleaned))?;
         found = true;
     }
-    for base in numbered(SWAP_SUFFIX) {
+    for base in offsets_with_suffix(SWAP_SUFFIX) {
         found = true;
         let swap = path(directory, base, SWAP_SUFFIX);
         match verified_end_offset(disk, &swap)?.filter(|_| base >= start) {
             None => disk.delete(&swap).map_err(LogError::at(&swap))?,
             Some(end) => {
                 disk.rename(&swap, &path(directory, base, "log")).map_err(LogError::at(&swap))?;
-                for replaced in numbered("log").filter(|other| (base + 1..end).contains(other)) {
+                for replaced in offsets_with_suffix("log").filter(|other| (base + 1..end).contains(other)) {
                     segment::delete_files(disk, directory, replaced)?;
                 }
             }

@@ -72,10 +72,10 @@ pub(crate) struct CleaningRules {
     /// The records of these transactions are removed.
     pub aborted: AbortedTransactions,
     /// The last offset of each producer's last batch. These batches are retained to preserve the sequence numbers.
-    pub sequences: BTreeSet<i64>,
+    pub producer_last_offsets: BTreeSet<i64>,
     /// The first offset of each leader epoch. These batches are retained because recovery rebuilds the epoch cache from
     /// the log: if an epoch's start moved up, a follower would mistake its divergent tail for replicated data.
-    pub epochs: BTreeSet<i64>,
+    pub epoch_start_offsets: BTreeSet<i64>,
     pub now_ms: i64,
     pub delete_retention_ms: i64,
 }
@@ -109,18 +109,18 @@ impl CleaningRules {
         let is_retained = |record: &Record| {
             not_aborted && self.latest.is_latest(record) && (record.value.is_some() || !tombstones_expired)
         };
-        let (mut kept, mut tombstones) = (0, false);
+        let (mut kept, mut has_tombstones) = (0, false);
         for record in batch::record_iterator(bytes)? {
             let record = record?;
             if is_retained(&record) {
                 kept += 1;
-                tombstones |= record.value.is_none();
+                has_tombstones |= record.value.is_none();
             }
         }
         let horizon = self.now_ms.saturating_add(self.delete_retention_ms);
-        let horizon = (tombstones && !header.has_delete_horizon()).then_some(horizon);
-        let preserves_state =
-            self.sequences.contains(&header.last_offset()) || self.epochs.contains(&header.base_offset);
+        let horizon = (has_tombstones && !header.has_delete_horizon()).then_some(horizon);
+        let preserves_state = self.producer_last_offsets.contains(&header.last_offset())
+            || self.epoch_start_offsets.contains(&header.base_offset);
         let needed = kept > 0 || last || preserves_state;
         let batch = match (kept == records && horizon.is_none(), needed) {
             (_, false) => None,
@@ -184,16 +184,18 @@ mod tests {
     fn clean(log: &[Bytes], now_ms: i64, delete_retention_ms: i64) -> Vec<Bytes> {
         let mut latest = OffsetMap::default();
         log.iter().for_each(|batch| latest.add_batch(batch).expect("a valid batch"));
-        let of_seven = |batch: &&Bytes| BatchHeader::parse(batch).expect("a valid batch").producer_id == 7;
-        let last_of_seven =
-            log.iter().rfind(of_seven).map(|batch| BatchHeader::parse(batch).expect("a valid batch").last_offset());
-        let epochs = [0].into();
-        let sequences = last_of_seven.into_iter().collect();
+        let is_from_producer_7 = |batch: &&Bytes| BatchHeader::parse(batch).expect("a valid batch").producer_id == 7;
+        let last_offset_of_producer_7 = log
+            .iter()
+            .rfind(is_from_producer_7)
+            .map(|batch| BatchHeader::parse(batch).expect("a valid batch").last_offset());
+        let epoch_start_offsets = [0].into();
+        let producer_last_offsets = last_offset_of_producer_7.into_iter().collect();
         let rules = CleaningRules {
             latest,
             aborted: AbortedTransactions::default(),
-            sequences,
-            epochs,
+            producer_last_offsets,
+            epoch_start_offsets,
             now_ms,
             delete_retention_ms,
         };
@@ -202,7 +204,7 @@ mod tests {
         log.iter().enumerate().filter_map(cleaned).collect()
     }
 
-    fn all(log: &[Bytes]) -> Vec<Record> {
+    fn all_records(log: &[Bytes]) -> Vec<Record> {
         log.iter().flat_map(|batch| records(batch).expect("a valid batch")).collect()
     }
 
@@ -215,12 +217,12 @@ mod tests {
         fn cleaning_retains_only_the_latest_record_of_each_key_at_its_offset(content in batches()) {
             let log = log_of(&content);
             let mut latest = BTreeMap::new();
-            for record in all(&log) {
+            for record in all_records(&log) {
                 latest.insert(record.key.clone(), record);
             }
             let mut expected: Vec<Record> = latest.into_values().collect();
             expected.sort_by_key(|record| record.offset);
-            prop_assert_eq!(all(&clean(&log, 100, 50)), expected);
+            prop_assert_eq!(all_records(&clean(&log, 100, 50)), expected);
         }
 
         #[test]
@@ -233,8 +235,8 @@ mod tests {
         fn tombstones_are_removed_at_their_delete_horizon_and_not_before(content in batches()) {
             let once = clean(&log_of(&content), 100, 50);
             prop_assert_eq!(&clean(&once, 149, 50), &once);
-            let values: Vec<Record> = all(&once).into_iter().filter(|record| record.value.is_some()).collect();
-            prop_assert_eq!(all(&clean(&once, 150, 50)), values);
+            let values: Vec<Record> = all_records(&once).into_iter().filter(|record| record.value.is_some()).collect();
+            prop_assert_eq!(all_records(&clean(&once, 150, 50)), values);
         }
 
         #[test]
@@ -243,8 +245,8 @@ mod tests {
             let cleaned = clean(&clean(&log, 100, 0), 100, 0);
             let summary = |log: &[Bytes]| {
                 let headers: Vec<_> = log.iter().map(|batch| validate_batch(batch).expect("a valid batch")).collect();
-                let of_seven = headers.iter().rfind(|batch| batch.producer_id == 7);
-                (headers.last().map(|batch| batch.last_offset), of_seven.map(|batch| batch.last_sequence()))
+                let last_of_producer_7 = headers.iter().rfind(|batch| batch.producer_id == 7);
+                (headers.last().map(|batch| batch.last_offset), last_of_producer_7.map(|batch| batch.last_sequence()))
             };
             prop_assert_eq!(summary(&cleaned), summary(&log));
         }
@@ -254,7 +256,7 @@ mod tests {
     fn cleaning_removes_a_record_without_a_key() {
         let mut builder = BatchBuilder::default();
         builder.append(5, None, Some(b"1"), &[]);
-        assert_eq!(all(&clean(&[builder.build(0, 0)], 100, 0)), []);
+        assert_eq!(all_records(&clean(&[builder.build(0, 0)], 100, 0)), []);
     }
 
     #[test]

@@ -52,17 +52,17 @@ impl EpochCache {
     ///
     /// Conflicting entries are removed, such as an epoch whose leader never appended.
     pub fn assign(&mut self, epoch: i32, start_offset: i64) -> bool {
-        let contradicts = |last: &EpochStart| last.epoch > epoch || last.start_offset > start_offset;
-        let replaces = |last: &EpochStart| last.epoch != epoch && last.start_offset == start_offset;
+        let conflicts_with = |last: &EpochStart| last.epoch > epoch || last.start_offset > start_offset;
+        let is_empty_epoch = |last: &EpochStart| last.epoch != epoch && last.start_offset == start_offset;
         let before = self.entries.len();
-        while self.entries.last().is_some_and(|last| contradicts(last) || replaces(last)) {
+        while self.entries.last().is_some_and(|last| conflicts_with(last) || is_empty_epoch(last)) {
             self.entries.pop();
         }
-        let continues = self.entries.last().is_some_and(|last| last.epoch == epoch);
-        if !continues {
+        let is_same_epoch = self.entries.last().is_some_and(|last| last.epoch == epoch);
+        if !is_same_epoch {
             self.entries.push(EpochStart { epoch, start_offset });
         }
-        !continues || self.entries.len() < before
+        !is_same_epoch || self.entries.len() < before
     }
 
     /// Returns the largest epoch not above `epoch`, and its end offset. The latest epoch ends at `log_end`.

@@ -73,8 +73,8 @@ impl Log {
         if self.flush_interval_reached(now_ms) {
             return Some(self.begin_flush());
         }
-        let sealed = self.active().base;
-        let due = sealed > self.recovery_point || self.directory_needs_sync();
+        let active_base = self.active().base;
+        let due = active_base > self.recovery_point || self.directory_needs_sync();
         due.then(|| self.begin_flush_of(self.segments.len() - 1))
     }
 

@@ -72,15 +72,15 @@ fn delete_marker(disk: &Disk, directory: &str, offset: i64) -> Result<(), LogErr
 impl Listing {
     pub fn read(disk: &Disk, directory: &str) -> Result<Listing, LogError> {
         let entries = disk.list(directory).map_err(LogError::at(directory))?;
-        let numbered = |suffix| {
+        let offsets_with_suffix = |suffix| {
             let offsets = entries.iter().filter_map(move |entry| segment::base_offset(&entry.name, suffix));
             let mut offsets: Vec<i64> = offsets.collect();
             offsets.sort_unstable();
             offsets
         };
-        let mut obsolete_markers = numbered("start");
+        let mut obsolete_markers = offsets_with_suffix("start");
         let offset = obsolete_markers.pop().unwrap_or(0);
-        let (obsolete_segments, segments) = numbered("log").into_iter().partition(|base| *base < offset);
+        let (obsolete_segments, segments) = offsets_with_suffix("log").into_iter().partition(|base| *base < offset);
         Ok(Listing { segments, start: LogStart { offset, obsolete_segments, obsolete_markers, required_sync: 1 } })
     }
 }
@@ -101,8 +101,8 @@ impl Log {
     /// The first segment's base offset after deleting the leading segments whose records are all older than
     /// `oldest_kept` (`retention.ms`). A segment without timestamps expires only together with a later one.
     pub fn offset_for_age(&self, oldest_kept: i64) -> i64 {
-        let old = self.segments.iter().take_while(|segment| segment.max_timestamp < oldest_kept);
-        old.filter(|segment| segment.max_timestamp >= 0).last().map_or(self.segments[0].base, |segment| segment.end)
+        let expired = self.segments.iter().take_while(|segment| segment.max_timestamp < oldest_kept);
+        expired.filter(|segment| segment.max_timestamp >= 0).last().map_or(self.segments[0].base, |segment| segment.end)
     }
 
     /// The log start offset after deleting the segments that are entirely below `offset`. A follower's segment

@@ -106,9 +106,9 @@ impl ProducerStates {
         }
         let mut last = -1;
         if producer_epoch == state.epoch {
-            let repeated =
+            let is_same_batch =
                 |old: &&SequencedBatch| old.first_sequence == sequence && old.last_sequence == batch.last_sequence();
-            if let Some(old) = state.batches().iter().find(repeated) {
+            if let Some(old) = state.batches().iter().find(is_same_batch) {
                 return Ok(SequenceCheck::Duplicate(*old));
             }
             last = state.last_sequence();
@@ -224,22 +224,22 @@ mod tests {
         AppendedBatch { control: true, transactional: true, ..batch(epoch, -1, 1, 500) }
     }
 
-    /// Applies the `written` batches and checks `then`. Each tuple is (epoch, sequence, records).
-    fn check(written: &[(i16, i32, i32)], then: (i16, i32, i32)) -> Result<SequenceCheck, ProducerError> {
+    /// Applies the `written` batches and checks `incoming`. Each tuple is (epoch, sequence, records).
+    fn check(written: &[(i16, i32, i32)], incoming: (i16, i32, i32)) -> Result<SequenceCheck, ProducerError> {
         let mut producers = ProducerStates::default();
         let mut offset = 0;
         for (epoch, sequence, records) in written {
             producers.apply(&batch(*epoch, *sequence, *records, offset));
             offset += i64::from(*records);
         }
-        producers.check(&batch(then.0, then.1, then.2, offset))
+        producers.check(&batch(incoming.0, incoming.1, incoming.2, offset))
     }
 
     fn out_of_order(last: i32, found: i32) -> Result<SequenceCheck, ProducerError> {
         Err(ProducerError::OutOfOrderSequence { producer_id: PRODUCER, last, found })
     }
 
-    fn base_of(result: Result<SequenceCheck, ProducerError>) -> i64 {
+    fn duplicate_base_offset(result: Result<SequenceCheck, ProducerError>) -> i64 {
         match result {
             Ok(SequenceCheck::Duplicate(old)) => old.base_offset,
             other => panic!("expected a duplicate: {other:?}"),
@@ -261,7 +261,7 @@ mod tests {
     fn a_retry_of_any_of_the_last_five_batches_is_a_duplicate() {
         let written: Vec<_> = (0..7).map(|n| (0, n * 10, 10)).collect();
         for n in 2..7 {
-            assert_eq!(base_of(check(&written, (0, n * 10, 10))), i64::from(n * 10));
+            assert_eq!(duplicate_base_offset(check(&written, (0, n * 10, 10))), i64::from(n * 10));
         }
         assert_eq!(check(&written, (0, 10, 10)), out_of_order(69, 10));
     }
@@ -272,7 +272,7 @@ mod tests {
         (0..3).for_each(|n| producers.apply(&batch(0, n * 10, 10, i64::from(n) * 10)));
         producers.keep_last_batches();
         assert_eq!(producers.check(&batch(0, 10, 10, 30)), out_of_order(29, 10));
-        assert_eq!(base_of(producers.check(&batch(0, 20, 10, 30))), 20);
+        assert_eq!(duplicate_base_offset(producers.check(&batch(0, 20, 10, 30))), 20);
         assert_eq!(producers.check(&batch(0, 30, 10, 30)), Ok(SequenceCheck::Append));
     }
 
@@ -285,7 +285,7 @@ mod tests {
     fn sequences_wrap_from_the_largest_number_to_zero() {
         assert_eq!(check(&[(0, i32::MAX, 1)], (0, 0, 4)), Ok(SequenceCheck::Append));
         assert_eq!(check(&[(0, i32::MAX - 1, 4)], (0, 2, 4)), Ok(SequenceCheck::Append));
-        assert_eq!(base_of(check(&[(0, i32::MAX - 1, 4), (0, 2, 4)], (0, i32::MAX - 1, 4))), 0);
+        assert_eq!(duplicate_base_offset(check(&[(0, i32::MAX - 1, 4), (0, 2, 4)], (0, i32::MAX - 1, 4))), 0);
     }
 
     #[test]

@@ -53,7 +53,9 @@ impl Log {
     /// If a segment is corrupt or the disk fails.
     pub fn offset_of_max_timestamp(&self) -> Result<Option<(i64, i64)>, ReadError> {
         match self.segments.iter().map(|segment| segment.max_timestamp).max() {
-            Some(greatest) if self.start_offset() < self.end_offset() => self.offset_for_timestamp(greatest),
+            Some(largest_timestamp) if self.start_offset() < self.end_offset() => {
+                self.offset_for_timestamp(largest_timestamp)
+            }
             _ => Ok(None),
         }
     }

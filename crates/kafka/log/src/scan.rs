@@ -67,16 +67,16 @@ pub fn scan(files: &[(String, Vec<u8>)], compacted: bool) -> ScannedLog {
 
 /// Whether a scan reads the file with this name.
 pub fn is_scanned(name: &str) -> bool {
-    numbered(name, "log").or(numbered(name, "start")).is_some()
+    offset_in_name(name, "log").or(offset_in_name(name, "start")).is_some()
 }
 
 /// Like [`scan`], for borrowed names and contents.
 pub fn scan_borrowed(files: &[(&str, &[u8])], compacted: bool) -> ScannedLog {
     // Segments below the log start are awaiting deletion.
-    let log_start = files.iter().filter_map(|(name, _)| numbered(name, "start")).max().unwrap_or(0);
+    let log_start = files.iter().filter_map(|(name, _)| offset_in_name(name, "start")).max().unwrap_or(0);
     let mut segments: Vec<(i64, &str, &[u8])> = files
         .iter()
-        .filter_map(|(name, content)| Some((numbered(name, "log")?, *name, *content)))
+        .filter_map(|(name, content)| Some((offset_in_name(name, "log")?, *name, *content)))
         .filter(|(base, ..)| *base >= log_start)
         .collect();
     segments.sort_unstable();
@@ -91,9 +91,9 @@ pub fn scan_borrowed(files: &[(&str, &[u8])], compacted: bool) -> ScannedLog {
 }
 
 /// Parses the offset in a name such as `00000000000000000031.log`.
-fn numbered(name: &str, wanted: &str) -> Option<i64> {
+fn offset_in_name(name: &str, expected_suffix: &str) -> Option<i64> {
     let (digits, suffix) = name.split_once('.')?;
-    if suffix != wanted || digits.len() != 20 {
+    if suffix != expected_suffix || digits.len() != 20 {
         return None;
     }
     digits.parse().ok()
@@ -122,8 +122,8 @@ impl ScannedLog {
         if !batch.crc_ok {
             self.report(name, at, format!("CRC of the batch at offset {} is wrong", batch.base_offset));
         }
-        let follows = batch.base_offset == self.log_end || (compacted && batch.base_offset > self.log_end);
-        if !follows {
+        let continues_log = batch.base_offset == self.log_end || (compacted && batch.base_offset > self.log_end);
+        if !continues_log {
             self.report(name, at, format!("offset {} where {} should follow", batch.base_offset, self.log_end));
         }
         let latest = self.batches.last().map_or(0, |last| last.leader_epoch);

@@ -43,9 +43,9 @@ pub(crate) struct Segment {
     pub producers_before: ProducerStates,
     pub(crate) first_timestamp: Option<i64>,
     index: OffsetIndex,
-    times: TimeIndex,
+    time_index: TimeIndex,
     /// The segment's size when its index files were last written.
-    indexed: Option<u64>,
+    indexed_size: Option<u64>,
 }
 
 impl Segment {
@@ -75,8 +75,8 @@ impl Segment {
             producers_before,
             first_timestamp: None,
             index: OffsetIndex::new(base, config.index_interval_bytes),
-            times: TimeIndex::default(),
-            indexed: None,
+            time_index: TimeIndex::default(),
+            indexed_size: None,
         }
     }
 
@@ -146,7 +146,7 @@ impl Segment {
         let position = u32::try_from(self.size).expect("a segment is rolled before 4 GiB");
         let indexed = self.index.on_append(batch.last_offset, position, batch.bytes);
         let offset = u32::try_from(batch.last_offset - self.base).expect("a segment is rolled before 2^31 offsets");
-        self.times.on_append(batch.max_timestamp, offset, indexed);
+        self.time_index.on_append(batch.max_timestamp, offset, indexed);
         self.size += u64::from(batch.bytes);
         self.end = batch.next_offset();
         self.max_timestamp = self.max_timestamp.max(batch.max_timestamp);
@@ -160,10 +160,10 @@ impl Segment {
 
     /// Whether a batch that would be written at byte `position` must go into a new segment.
     pub fn must_roll_before(&self, batch: &AppendedBatch, position: u64, config: &LogConfig) -> bool {
-        let full = position + u64::from(batch.bytes) > u64::from(config.segment_bytes);
+        let is_full = position + u64::from(batch.bytes) > u64::from(config.segment_bytes);
         let first_timestamp = self.first_timestamp.unwrap_or(batch.max_timestamp);
-        let old = batch.max_timestamp.saturating_sub(first_timestamp) > config.segment_ms;
-        position > 0 && (full || old || !self.can_index(batch, position))
+        let is_too_old = batch.max_timestamp.saturating_sub(first_timestamp) > config.segment_ms;
+        position > 0 && (is_full || is_too_old || !self.can_index(batch, position))
     }
 
     /// Finds the position and header of the first batch that ends at or after `offset`.
@@ -215,15 +215,15 @@ impl Segment {
     pub fn write_index(&mut self, disk: &Disk, directory: &str) -> Result<(), LogError> {
         overwrite(disk, &path(directory, self.base, "index"), &self.index.to_bytes())?;
         if disk.has_other_readers() {
-            overwrite(disk, &path(directory, self.base, "timeindex"), &self.times.to_bytes())?;
+            overwrite(disk, &path(directory, self.base, "timeindex"), &self.time_index.to_bytes())?;
         }
-        self.indexed = Some(self.size);
+        self.indexed_size = Some(self.size);
         Ok(())
     }
 
     /// Whether the index files are missing or do not cover the last batch.
     pub fn has_stale_index(&self) -> bool {
-        self.indexed != Some(self.size)
+        self.indexed_size != Some(self.size)
     }
 
     /// Writes the producer state before the first batch, which recovery needs once earlier segments are deleted.

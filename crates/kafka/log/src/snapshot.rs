@@ -34,14 +34,14 @@ pub(crate) fn encode(producers: &ProducerStates) -> Vec<u8> {
         }
     }
     if version == VERSION_WITH_TRANSACTIONS {
-        let (open, coordinators) = producers.transactions.parts();
+        let (open, coordinator_epochs) = producers.transactions.parts();
         bytes.extend_from_slice(&(open.len() as u32).to_be_bytes());
         for (first, producer) in open {
             bytes.extend_from_slice(&first.to_be_bytes());
             bytes.extend_from_slice(&producer.to_be_bytes());
         }
-        bytes.extend_from_slice(&(coordinators.len() as u32).to_be_bytes());
-        for (producer, epoch) in coordinators {
+        bytes.extend_from_slice(&(coordinator_epochs.len() as u32).to_be_bytes());
+        for (producer, epoch) in coordinator_epochs {
             bytes.extend_from_slice(&producer.to_be_bytes());
             bytes.extend_from_slice(&epoch.to_be_bytes());
         }
@@ -76,14 +76,14 @@ pub(crate) fn decode(bytes: &[u8]) -> Option<ProducerStates> {
         producers.insert(id, state);
     }
     if version == VERSION_WITH_TRANSACTIONS {
-        let (mut open, mut coordinators) = (BTreeMap::new(), BTreeMap::new());
+        let (mut open, mut coordinator_epochs) = (BTreeMap::new(), BTreeMap::new());
         for _ in 0..u32::from_be_bytes(reader.take()?) {
             open.insert(i64::from_be_bytes(reader.take()?), i64::from_be_bytes(reader.take()?));
         }
         for _ in 0..u32::from_be_bytes(reader.take()?) {
-            coordinators.insert(i64::from_be_bytes(reader.take()?), i32::from_be_bytes(reader.take()?));
+            coordinator_epochs.insert(i64::from_be_bytes(reader.take()?), i32::from_be_bytes(reader.take()?));
         }
-        producers.transactions = Transactions::from_parts(open, coordinators);
+        producers.transactions = Transactions::from_parts(open, coordinator_epochs);
     }
     reader.0.is_empty().then_some(producers)
 }
@@ -137,15 +137,15 @@ mod tests {
 
     #[test]
     fn a_torn_or_corrupt_snapshot_is_ignored() {
-        let whole = encode(&some_producers());
-        for length in 0..whole.len() {
-            assert_eq!(decode(&whole[..length]), None, "cut at {length}");
-            let mut zeroed = whole.clone();
+        let encoded = encode(&some_producers());
+        for length in 0..encoded.len() {
+            assert_eq!(decode(&encoded[..length]), None, "cut at {length}");
+            let mut zeroed = encoded.clone();
             zeroed[length..].fill(0);
-            if zeroed != whole {
+            if zeroed != encoded {
                 assert_eq!(decode(&zeroed), None, "zeros from {length}");
             }
-            let mut flipped = whole.clone();
+            let mut flipped = encoded.clone();
             flipped[length] ^= 1;
             assert_eq!(decode(&flipped), None, "bit flipped at {length}");
         }

@@ -30,8 +30,8 @@ impl TimeIndex {
     /// Encodes the `.timeindex` file as Kafka does: timestamp in eight bytes, relative offset in four. The last entry
     /// has the segment's largest timestamp.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let rest = self.max_entry.filter(|max_entry| self.entries.last() != Some(max_entry));
-        let entries = self.entries.iter().copied().chain(rest);
+        let final_entry = self.max_entry.filter(|max_entry| self.entries.last() != Some(max_entry));
+        let entries = self.entries.iter().copied().chain(final_entry);
         entries.flat_map(|entry| entry.timestamp.to_be_bytes().into_iter().chain(entry.offset.to_be_bytes())).collect()
     }
 }

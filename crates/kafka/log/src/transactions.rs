@@ -31,14 +31,14 @@ pub(crate) struct Transactions {
     /// Aborted transactions, sorted by marker offset.
     aborted: Vec<EndedTransaction>,
     /// The epoch of the coordinator that wrote each producer's last marker.
-    coordinators: BTreeMap<i64, i32>,
+    coordinator_epochs: BTreeMap<i64, i32>,
 }
 
 impl Transactions {
     /// Opens or ends a transaction for a producer's batch.
     pub fn apply(&mut self, batch: &AppendedBatch) {
         if let Some(marker) = batch.marker {
-            self.coordinators.insert(batch.producer_id, marker.coordinator_epoch);
+            self.coordinator_epochs.insert(batch.producer_id, marker.coordinator_epoch);
             self.end(batch, marker.kind);
         } else if batch.transactional && !batch.control && !self.is_open(batch.producer_id) {
             self.open.insert(batch.base_offset, batch.producer_id);
@@ -87,22 +87,22 @@ impl Transactions {
 
     /// Removes the coordinator epoch of an expired producer.
     pub fn remove_producer(&mut self, producer_id: i64) {
-        self.coordinators.remove(&producer_id);
+        self.coordinator_epochs.remove(&producer_id);
     }
 
     /// Whether there is nothing to store in a snapshot.
     pub fn is_empty(&self) -> bool {
-        self.open.is_empty() && self.coordinators.is_empty()
+        self.open.is_empty() && self.coordinator_epochs.is_empty()
     }
 
     /// The state for a snapshot: open transactions by first offset, and coordinator epochs by producer id.
     pub fn parts(&self) -> (&BTreeMap<i64, i64>, &BTreeMap<i64, i32>) {
-        (&self.open, &self.coordinators)
+        (&self.open, &self.coordinator_epochs)
     }
 
     /// Restores the state from a snapshot.
-    pub fn from_parts(open: BTreeMap<i64, i64>, coordinators: BTreeMap<i64, i32>) -> Transactions {
-        Transactions { open, coordinators, ..Transactions::default() }
+    pub fn from_parts(open: BTreeMap<i64, i64>, coordinator_epochs: BTreeMap<i64, i32>) -> Transactions {
+        Transactions { open, coordinator_epochs, ..Transactions::default() }
     }
 }
 
@@ -148,9 +148,9 @@ impl Log {
 
     /// The first offset of the producer's open transaction, and the coordinator epoch of its last marker.
     pub fn transaction_of(&self, producer_id: i64) -> (Option<i64>, Option<i32>) {
-        let (open, coordinators) = self.producers.transactions.parts();
+        let (open, coordinator_epochs) = self.producers.transactions.parts();
         let first = open.iter().find(|(_, producer)| **producer == producer_id).map(|(first, _)| *first);
-        (first, coordinators.get(&producer_id).copied())
+        (first, coordinator_epochs.get(&producer_id).copied())
     }
 
     /// Whether the producer has an open transaction in this partition and `epoch` is its current epoch.
@@ -173,8 +173,8 @@ impl Log {
         leader_epoch: i32,
         now_ms: i64,
     ) -> Result<AppendedBatch, AppendError> {
-        let (_, coordinator) = self.transaction_of(producer_id);
-        if let Some(current) = coordinator.filter(|current| marker.coordinator_epoch < *current) {
+        let (_, last_coordinator_epoch) = self.transaction_of(producer_id);
+        if let Some(current) = last_coordinator_epoch.filter(|current| marker.coordinator_epoch < *current) {
             let found = marker.coordinator_epoch;
             return Err(ProducerError::CoordinatorFenced { producer_id, current, found }.into());
         }

@@ -64,8 +64,9 @@ impl LeaderState {
     }
 
     fn resign_deadline(&self, flaws: Flaws) -> Option<Duration> {
-        let resigns = if self.end_offsets.len() > 1 { !flaws.isolated_leader_stays } else { flaws.lone_voter_resigns };
-        resigns.then_some(self.check_quorum_deadline)
+        let can_resign =
+            if self.end_offsets.len() > 1 { !flaws.isolated_leader_stays } else { flaws.lone_voter_resigns };
+        can_resign.then_some(self.check_quorum_deadline)
     }
 
     /// Returns the voters that have not acknowledged the epoch if BeginQuorumEpoch is due, and schedules the next round
@@ -100,8 +101,8 @@ impl LeaderState {
         check_quorum_timeout: Duration,
     ) -> bool {
         let majority = self.end_offsets.len() / 2 + 1;
-        let Some(known) = self.end_offsets.get_mut(&replica) else { return false };
-        *known = end_offset;
+        let Some(stored_offset) = self.end_offsets.get_mut(&replica) else { return false };
+        *stored_offset = end_offset;
         if replica != self.id {
             self.acknowledged_voters.insert(replica);
             self.fetched_voters.insert(replica);

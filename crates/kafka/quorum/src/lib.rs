@@ -15,8 +15,8 @@ use std::time::Duration;
 pub use compat::{Answer, Ballot, End, Now, Stored};
 pub use replica::{ElectionState, LeaderConflict, Replica, ReplicaContext, Role, VoteRequest, VoteResponse};
 
-/// The end of a log. Ordered by epoch, then by offset: a log that ends in a later epoch is more up to date, even if it
-/// is shorter.
+/// A log's end offset and last epoch. Ordered by epoch, then by offset: a log that ends in a later epoch is more up to
+/// date, even if it is shorter.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct OffsetAndEpoch {
     /// The epoch of the last record, 0 if there is none.

@@ -13,7 +13,7 @@ use crate::{Flaws, OffsetAndEpoch, Timing};
 pub struct ReplicaContext {
     /// The current time on the replica's local clock.
     pub time: Duration,
-    /// The end of the replica's log.
+    /// The end offset and the last epoch of the replica's log.
     pub end: OffsetAndEpoch,
     /// The election timeout for an election that starts now. Randomized to make repeated split votes unlikely.
     pub patience: Duration,
@@ -37,7 +37,7 @@ pub struct VoteRequest {
     pub candidate: i32,
     /// The epoch of the election. A pre-vote carries the sender's current epoch, not the next one.
     pub epoch: i32,
-    /// The end of the candidate's log.
+    /// The end offset and the last epoch of the candidate's log.
     pub end: OffsetAndEpoch,
     /// Whether this is a pre-vote (KIP-996).
     pub pre: bool,

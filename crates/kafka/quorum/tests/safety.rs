@@ -92,8 +92,8 @@ impl World {
         ReplicaContext { time: self.now, end: log_end(log), patience: election_timeout }
     }
 
-    /// Runs `act` on a node if it is up, then checks the safety properties and sends its vote requests.
-    fn with_node<T>(&mut self, id: i32, act: impl FnOnce(&mut Node, ReplicaContext) -> T) -> Option<T> {
+    /// Runs `action` on a node if it is up, then checks the safety properties and sends its vote requests.
+    fn with_node<T>(&mut self, id: i32, action: impl FnOnce(&mut Node, ReplicaContext) -> T) -> Option<T> {
         let log = self.nodes[&id].log.clone();
         let now = self.context(&log);
         let node = self.nodes.get_mut(&id).expect("the node exists");
@@ -101,7 +101,7 @@ impl World {
             return None;
         }
         let led_epoch = node.replica.is_leader().then(|| node.replica.epoch());
-        let result = act(node, now);
+        let result = action(node, now);
         assert_eq!(node.replica.conflict(), None);
         node.disk = node.replica.election_state();
         let epoch = node.replica.epoch();
@@ -143,12 +143,13 @@ impl World {
             Message::Fetch(from, to, epoch, log) => {
                 let copy = self.with_node(to, |node, now| {
                     let is_stale = node.replica.observe_epoch(epoch, None, now);
-                    let leads = node.replica.is_leader() && !is_stale;
+                    let is_current_leader = node.replica.is_leader() && !is_stale;
                     // The follower's offset counts only if its log is a prefix of the leader's.
-                    if leads && node.log.starts_with(&log) {
+                    if is_current_leader && node.log.starts_with(&log) {
                         node.replica.update_end_offset(from, log.len() as i64, now.time);
                     }
-                    (leads || is_stale).then(|| (node.replica.epoch(), node.replica.leader(), node.log.clone()))
+                    (is_current_leader || is_stale)
+                        .then(|| (node.replica.epoch(), node.replica.leader(), node.log.clone()))
                 });
                 if let Some(Some((epoch, leader, log))) = copy
                     && leader == Some(to)

@@ -34,11 +34,11 @@ pub struct Label {
 #[inline]
 pub(crate) fn total_length(buffered: &[u8], maximum: usize) -> Result<Option<usize>, FrameError> {
     let Some(length) = read_i32(buffered, 0) else { return Ok(None) };
-    let positive = usize::try_from(length).map_err(|_| FrameError::Negative(length))?;
-    if positive > maximum {
-        return Err(FrameError::TooLarge { length: positive, maximum });
+    let body_length = usize::try_from(length).map_err(|_| FrameError::Negative(length))?;
+    if body_length > maximum {
+        return Err(FrameError::TooLarge { length: body_length, maximum });
     }
-    Ok(Some(PREFIX + positive))
+    Ok(Some(PREFIX + body_length))
 }
 
 /// The big-endian `i16` at `position`, if there is one.

@@ -30,12 +30,12 @@ pub(super) struct Content {
     /// The most recently dirtied page, cached because appends hit it repeatedly.
     last_dirty: Option<usize>,
     /// The pages and the length that the sync in progress covers.
-    syncing: Option<Syncing>,
+    syncing: Option<SyncInProgress>,
     /// The corruptions that faults apply to reads.
     masks: Vec<Mask>,
 }
 
-struct Syncing {
+struct SyncInProgress {
     pages: Map<usize, PageImage>,
     length: usize,
 }
@@ -85,14 +85,14 @@ impl Content {
 
     pub fn append(&mut self, bytes: &[u8]) -> usize {
         let position = self.data.len();
-        self.touch(position, bytes.len());
+        self.prepare_write(position, bytes.len());
         self.data.append(bytes);
         position
     }
 
     pub fn write(&mut self, position: usize, bytes: &[u8]) {
         let end = position + bytes.len();
-        self.touch(position, bytes.len());
+        self.prepare_write(position, bytes.len());
         if end > self.data.len() {
             self.data.resize(end);
         }
@@ -101,7 +101,7 @@ impl Content {
 
     pub fn set_len(&mut self, length: usize) {
         if length < self.data.len() {
-            self.touch(length, self.data.len() - length);
+            self.prepare_write(length, self.data.len() - length);
         }
         self.data.resize(length);
     }
@@ -114,21 +114,21 @@ impl Content {
         if self.masks.is_empty() {
             return (Bytes::copy_from_slice(pristine), Vec::new());
         }
-        let (mut shown, mut faults) = (pristine.to_vec(), Vec::new());
+        let (mut corrupted, mut faults) = (pristine.to_vec(), Vec::new());
         for mask in &self.masks {
             let mut hit = false;
             for (offset, byte) in overlap(mask, from, to) {
-                shown[offset - from] ^= byte;
+                corrupted[offset - from] ^= byte;
                 hit |= *byte != 0;
             }
             faults.extend(hit.then_some(mask.fault));
         }
-        (shown.into(), faults)
+        (corrupted.into(), faults)
     }
 
     /// Prepares a write: saves the durable state of the affected pages, and clears corruptions of the overwritten
     /// bytes.
-    fn touch(&mut self, position: usize, length: usize) {
+    fn prepare_write(&mut self, position: usize, length: usize) {
         if length == 0 {
             return;
         }
@@ -159,7 +159,7 @@ impl Content {
         assert!(self.syncing.is_none(), "a device syncs one at a time");
         self.last_dirty = None;
         let pages = std::mem::take(&mut self.dirty);
-        self.syncing = Some(Syncing { pages, length: self.data.len() });
+        self.syncing = Some(SyncInProgress { pages, length: self.data.len() });
     }
 
     /// Completes the sync. If it failed, none of the data that it covered becomes durable.
@@ -194,8 +194,8 @@ impl Content {
         for page in pages {
             let durable = captured.get(&page).or(dirty.get(&page)).expect("the page is captured or dirty");
             let versions = [Some(durable), dirty.get(&page)];
-            let whole = restore_page(&mut data, &current, page, versions, keep, entropy);
-            if whole { counts.kept += 1 } else { counts.lost += 1 }
+            let is_intact = restore_page(&mut data, &current, page, versions, keep, entropy);
+            if is_intact { counts.kept += 1 } else { counts.lost += 1 }
         }
         data.truncate(length);
         // A file that only lost its tail keeps sharing its buffer.
@@ -231,8 +231,8 @@ impl Content {
     pub fn write_misdirected(&mut self, fault: EventId, position: usize, bytes: &[u8], entropy: &mut Entropy) -> bool {
         let before = self.data.len();
         let Some(room) = before.checked_sub(bytes.len()).filter(|room| *room > 0) else { return false };
-        let wrong = entropy.below(room as u64) as usize / SECTOR * SECTOR;
-        if wrong == position || bytes.is_empty() {
+        let wrong_position = entropy.below(room as u64) as usize / SECTOR * SECTOR;
+        if wrong_position == position || bytes.is_empty() {
             return false;
         }
         let intended_mask: Vec<u8> = bytes
@@ -241,10 +241,13 @@ impl Content {
             .map(|(offset, byte)| byte ^ self.pristine().get(position + offset).unwrap_or(&0))
             .collect();
         self.write(position, bytes);
-        let wrong_mask: Vec<u8> =
-            self.pristine()[wrong..wrong + bytes.len()].iter().zip(bytes).map(|(old, new)| old ^ new).collect();
+        let wrong_mask: Vec<u8> = self.pristine()[wrong_position..wrong_position + bytes.len()]
+            .iter()
+            .zip(bytes)
+            .map(|(old, new)| old ^ new)
+            .collect();
         self.masks.push(Mask { fault, position, bytes: intended_mask });
-        self.masks.push(Mask { fault, position: wrong, bytes: wrong_mask });
+        self.masks.push(Mask { fault, position: wrong_position, bytes: wrong_mask });
         true
     }
 
@@ -311,7 +314,7 @@ mod tests {
         Entropy::new(seed, &["test"])
     }
 
-    fn synced(bytes: &[u8]) -> Content {
+    fn synced_content(bytes: &[u8]) -> Content {
         let mut content = Content::default();
         content.append(bytes);
         content.begin_sync();
@@ -322,7 +325,7 @@ mod tests {
     #[test]
     fn synced_data_survives_every_power_loss() {
         for keep in [Keep::None, Keep::All, Keep::Random] {
-            let mut content = synced(&[7; 10_000]);
+            let mut content = synced_content(&[7; 10_000]);
             assert_eq!(content.power_loss(keep, &mut entropy(1)), PageCounts::default());
             assert_eq!(*content.pristine(), [7; 10_000]);
         }
@@ -330,7 +333,7 @@ mod tests {
 
     #[test]
     fn power_loss_that_keeps_nothing_restores_the_synced_content() {
-        let mut content = synced(&[1; 9000]);
+        let mut content = synced_content(&[1; 9000]);
         content.write(4000, &[2; 300]);
         content.append(&[3; 5000]);
         content.set_len(100);
@@ -341,7 +344,7 @@ mod tests {
 
     #[test]
     fn writes_during_a_sync_are_not_made_durable() {
-        let mut content = synced(&[1; 100]);
+        let mut content = synced_content(&[1; 100]);
         content.write(0, &[2; 100]);
         content.begin_sync();
         content.write(50, &[3; 50]);
@@ -353,7 +356,7 @@ mod tests {
 
     #[test]
     fn a_failed_sync_makes_nothing_durable() {
-        let mut content = synced(&[1; 100]);
+        let mut content = synced_content(&[1; 100]);
         content.write(0, &[2; 100]);
         content.begin_sync();
         content.write(0, &[3; 100]);
@@ -366,7 +369,7 @@ mod tests {
     fn a_random_power_loss_tears_pages_and_loses_any_subset() {
         let (mut torn, mut holes, mut zeros) = (false, false, false);
         for seed in 0..200 {
-            let mut content = synced(&[1; 4 * PAGE]);
+            let mut content = synced_content(&[1; 4 * PAGE]);
             content.write(0, &[2; 4 * PAGE]);
             content.append(&[2; PAGE]);
             content.power_loss(Keep::Random, &mut entropy(seed));
@@ -384,7 +387,7 @@ mod tests {
     #[test]
     fn bit_rot_corrupts_reads_until_overwritten() {
         let fault = EventId(9);
-        let mut content = synced(&[0; 1000]);
+        let mut content = synced_content(&[0; 1000]);
         content.flip_bits(fault, 100, 10, 3, &mut entropy(1));
         let (read, faults) = content.read(0, 1000);
         assert_ne!(read, vec![0; 1000]);
@@ -397,7 +400,7 @@ mod tests {
     #[test]
     fn misdirected_write_appears_at_the_wrong_position_until_healed() {
         let fault = EventId(9);
-        let mut content = synced(&[1; 10_000]);
+        let mut content = synced_content(&[1; 10_000]);
         assert!(content.write_misdirected(fault, 9_000, &[2; 100], &mut entropy(1)));
         let (read, _) = content.read(0, 10_000);
         assert!(read[9_000..9_100].iter().all(|byte| *byte == 1), "the old bytes are still there");

@@ -45,11 +45,11 @@ impl FileData {
     }
 
     pub fn append(&mut self, bytes: &[u8]) {
-        let agrees = {
+        let matches_buffer = {
             let ahead = &self.buffer.borrow()[self.length..];
             ahead.starts_with(bytes) || bytes.starts_with(ahead)
         };
-        if !agrees {
+        if !matches_buffer {
             self.unshare();
         }
         let mut buffer = self.buffer.borrow_mut();
@@ -81,8 +81,8 @@ impl FileData {
         if Rc::strong_count(&self.buffer) == 1 {
             self.buffer.borrow_mut().truncate(self.length);
         } else {
-            let own = self.bytes().to_vec();
-            *self = own.into();
+            let copy = self.bytes().to_vec();
+            *self = copy.into();
         }
     }
 }
@@ -92,7 +92,7 @@ impl FileData {
 pub(crate) struct HashCache(BTreeMap<(*const RefCell<Vec<u8>>, usize), u64>);
 
 impl HashCache {
-    pub(super) fn of(&mut self, data: &FileData) -> u64 {
+    pub(super) fn hash(&mut self, data: &FileData) -> u64 {
         *self.0.entry((Rc::as_ptr(&data.buffer), data.length)).or_insert_with(|| {
             let mut fingerprint = Fingerprint::default();
             fingerprint.bytes(&data.bytes());

@@ -28,7 +28,7 @@ pub(super) struct Device {
     waiting: VecDeque<SyncJob>,
     current: Option<SyncJob>,
     /// Set if the current sync is due to complete, but the disk is stalled.
-    parked: bool,
+    completion_stalled: bool,
     /// The tasks that wait in [`admit`] on a stalled or slow disk.
     admissions: Vec<Waker>,
     /// With limited bandwidth, the time at which all admitted bytes will have been written.
@@ -62,7 +62,7 @@ impl Device {
             entropy,
             waiting: VecDeque::new(),
             current: None,
-            parked: false,
+            completion_stalled: false,
             admissions: Vec::new(),
             busy_until: 0,
         }
@@ -73,7 +73,7 @@ impl Device {
             job.completion.abandoned.set(true);
             job.completion.waker.take();
         }
-        self.parked = false;
+        self.completion_stalled = false;
         self.admissions.clear();
         self.busy_until = 0;
     }
@@ -81,10 +81,10 @@ impl Device {
 
 impl SimDisk {
     fn is_stalled(&self) -> bool {
-        self.fault(|fault| matches!(fault, DiskFault::Stalled)).is_some()
+        self.hit_fault(|fault| matches!(fault, DiskFault::Stalled)).is_some()
     }
 
-    fn is_limited(&self) -> bool {
+    fn is_bandwidth_limited(&self) -> bool {
         self.faults.borrow().iter().any(|(_, fault)| matches!(fault.kind, DiskFault::Slow { bandwidth: Some(_), .. }))
     }
 
@@ -93,7 +93,7 @@ impl SimDisk {
         let slow = faults.iter().rev().find_map(|(id, fault)| Some((*id, fault.latency.as_ref()?)));
         let table = match slow {
             Some((id, table)) => {
-                self.hit(id);
+                self.count_hit(id);
                 table
             }
             None => &device.latency,
@@ -109,7 +109,7 @@ impl SimDisk {
             DiskFault::Slow { bandwidth: Some(rate), .. } => Some((*id, rate)),
             _ => None,
         })?;
-        self.hit(id);
+        self.count_hit(id);
         let duration = bytes as u128 * 1_000_000_000 / u128::from(rate.max(1));
         let mut device = self.device.borrow_mut();
         device.busy_until = device.busy_until.max(now) + duration as u64;
@@ -139,7 +139,7 @@ pub(in super::super) fn fire(world: &Rc<Inner>, timer: Timer) {
     let disk = &timer.disk;
     if timer.power_losses == disk.power_losses.get() {
         if disk.is_stalled() {
-            disk.device.borrow_mut().parked = true;
+            disk.device.borrow_mut().completion_stalled = true;
         } else {
             complete(world, disk);
         }
@@ -148,7 +148,7 @@ pub(in super::super) fn fire(world: &Rc<Inner>, timer: Timer) {
 
 fn complete(world: &Rc<Inner>, disk: &Rc<SimDisk>) {
     let Some(job) = disk.device.borrow_mut().current.take() else { return };
-    let result = disk.check(&job.path);
+    let result = disk.check_io(&job.path);
     match &job.target {
         SyncTarget::File(file) => file.content.borrow_mut().end_sync(result.is_ok()),
         SyncTarget::Directory(directory, count) if result.is_ok() => directory.end_sync(*count),
@@ -166,13 +166,13 @@ pub(super) fn resume(world: &Rc<Inner>, disk: &Rc<SimDisk>) {
     if disk.is_stalled() {
         return;
     }
-    if !disk.is_limited() {
+    if !disk.is_bandwidth_limited() {
         disk.device.borrow_mut().busy_until = 0;
     }
     let admissions = std::mem::take(&mut disk.device.borrow_mut().admissions);
     admissions.into_iter().for_each(Waker::wake);
-    let parked = std::mem::take(&mut disk.device.borrow_mut().parked);
-    if parked { complete(world, disk) } else { start_next(world, disk) }
+    let completion_stalled = std::mem::take(&mut disk.device.borrow_mut().completion_stalled);
+    if completion_stalled { complete(world, disk) } else { start_next(world, disk) }
 }
 
 /// Queues a sync of `target`, and waits until it completes.
@@ -206,7 +206,7 @@ pub(super) async fn admit(world: &Rc<Inner>, disk: &Rc<SimDisk>, bytes: usize) {
     let mut deadline = pin!(Deadline::new(&world.heap, until));
     poll_fn(|cx| {
         // Once the fault is healed, the device accepts the remaining bytes immediately.
-        if !disk.is_limited() || deadline.as_mut().poll(cx).is_ready() {
+        if !disk.is_bandwidth_limited() || deadline.as_mut().poll(cx).is_ready() {
             return Poll::Ready(());
         }
         disk.device.borrow_mut().admissions.push(cx.waker().clone());

@@ -45,8 +45,8 @@ impl DiskHandle {
         DiskHandle { process, disk }
     }
 
-    fn check(&self, path: &str) -> io::Result<()> {
-        if self.process.is_dead() { Err(dead_process_error()) } else { self.disk.check(path) }
+    fn check_io(&self, path: &str) -> io::Result<()> {
+        if self.process.is_dead() { Err(dead_process_error()) } else { self.disk.check_io(path) }
     }
 
     fn parent(&self, path: &str) -> io::Result<Rc<Directory>> {
@@ -57,7 +57,7 @@ impl DiskHandle {
     }
 
     pub fn create_dir_all(&self, path: &str) -> io::Result<()> {
-        self.check(path)?;
+        self.check_io(path)?;
         let mut directory = self.disk.root.clone();
         for part in path.split('/').filter(|part| !part.is_empty()) {
             directory = match directory.get(part) {
@@ -75,7 +75,7 @@ impl DiskHandle {
     }
 
     pub fn open(&self, path: &str, open: Open) -> io::Result<FileHandle> {
-        self.check(path)?;
+        self.check_io(path)?;
         let directory = self.parent(path)?;
         let name = file_name(path);
         let file = match (directory.get(name), open) {
@@ -95,7 +95,7 @@ impl DiskHandle {
     }
 
     pub fn list(&self, dir: &str) -> io::Result<Vec<Entry>> {
-        self.check(dir)?;
+        self.check_io(dir)?;
         Ok(self.disk.root.find_directory(dir)?.entries())
     }
 
@@ -104,8 +104,8 @@ impl DiskHandle {
     }
 
     pub fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.check(from)?;
-        self.check(to)?;
+        self.check_io(from)?;
+        self.check_io(to)?;
         let (source, target) = (self.parent(from)?, self.parent(to)?);
         let moved = source.get(file_name(from)).ok_or_else(|| error(ErrorKind::NotFound, from))?;
         if from == to {
@@ -123,7 +123,7 @@ impl DiskHandle {
     }
 
     pub fn delete(&self, path: &str) -> io::Result<()> {
-        self.check(path)?;
+        self.check_io(path)?;
         let directory = self.parent(path)?;
         match directory.get(file_name(path)) {
             None => Err(error(ErrorKind::NotFound, path)),
@@ -137,7 +137,7 @@ impl DiskHandle {
     }
 
     pub fn delete_dir_all(&self, path: &str) -> io::Result<()> {
-        self.check(path)?;
+        self.check_io(path)?;
         let directory = self.parent(path)?;
         match directory.get(file_name(path)) {
             None => Err(error(ErrorKind::NotFound, path)),
@@ -165,7 +165,7 @@ impl DiskHandle {
         if self.process.is_dead() {
             return std::future::pending().await;
         }
-        self.disk.check(dir)?;
+        self.disk.check_io(dir)?;
         let directory = self.disk.root.find_directory(dir)?;
         if directory.is_dirty() {
             device::sync(&self.process.world, &self.disk, SyncTarget::Directory(directory, 0), dir).await?;
@@ -184,8 +184,8 @@ impl DiskHandle {
 }
 
 impl FileHandle {
-    fn check(&self) -> io::Result<()> {
-        if self.process.is_dead() { Err(dead_process_error()) } else { self.disk.check(&self.path) }
+    fn check_io(&self) -> io::Result<()> {
+        if self.process.is_dead() { Err(dead_process_error()) } else { self.disk.check_io(&self.path) }
     }
 
     pub fn append(&self, bytes: &[u8]) -> io::Result<u64> {
@@ -195,7 +195,7 @@ impl FileHandle {
     }
 
     pub fn write_at(&self, position: u64, bytes: &[u8]) -> io::Result<()> {
-        self.check()?;
+        self.check_io()?;
         let position = usize::try_from(position).map_err(io::Error::other)?;
         let before = self.len() as usize;
         let after =
@@ -209,7 +209,7 @@ impl FileHandle {
             content.write_misdirected(fault, position, bytes, &mut self.disk.stream("misdirected", fault.0))
         });
         match misdirected {
-            Some(fault) if was_misdirected => self.disk.hit(fault),
+            Some(fault) if was_misdirected => self.disk.count_hit(fault),
             _ if position == before => drop(content.append(bytes)),
             _ => content.write(position, bytes),
         }
@@ -218,9 +218,9 @@ impl FileHandle {
     }
 
     pub fn read_at(&self, position: u64, length: usize) -> io::Result<Bytes> {
-        self.check()?;
+        self.check_io()?;
         let (bytes, faults) = self.file.content.borrow().read(position, length);
-        faults.into_iter().for_each(|fault| self.disk.hit(fault));
+        faults.into_iter().for_each(|fault| self.disk.count_hit(fault));
         Ok(bytes)
     }
 
@@ -229,7 +229,7 @@ impl FileHandle {
         if content.is_masked() {
             return Ok(inspect(&self.read_at(position, length)?));
         }
-        self.check()?;
+        self.check_io()?;
         let bytes = content.pristine();
         let rest = usize::try_from(position).ok().and_then(|from| bytes.get(from..)).unwrap_or_default();
         Ok(inspect(&rest[..length.min(rest.len())]))
@@ -240,7 +240,7 @@ impl FileHandle {
     }
 
     pub fn set_len(&self, length: u64) -> io::Result<()> {
-        self.check()?;
+        self.check_io()?;
         let (before, after) = (self.len() as usize, usize::try_from(length).map_err(io::Error::other)?);
         if after > before {
             self.disk.check_space(&self.path, (after - before) as u64)?;
@@ -254,7 +254,7 @@ impl FileHandle {
         if self.process.is_dead() {
             return std::future::pending().await;
         }
-        self.disk.check(&self.path)?;
+        self.disk.check_io(&self.path)?;
         if self.file.content.borrow().is_dirty() {
             device::sync(&self.process.world, &self.disk, SyncTarget::File(self.file.clone()), &self.path).await?;
         }

@@ -123,7 +123,7 @@ impl SimDisk {
         }
     }
 
-    fn hit(&self, fault: EventId) {
+    fn count_hit(&self, fault: EventId) {
         *self.hits.borrow_mut().entry(fault).or_insert(0) += 1;
     }
 
@@ -132,18 +132,18 @@ impl SimDisk {
     }
 
     /// Returns the first fault for which `matches` is true, and counts a hit for it.
-    fn fault(&self, matches: impl Fn(&DiskFault) -> bool) -> Option<EventId> {
+    fn hit_fault(&self, matches: impl Fn(&DiskFault) -> bool) -> Option<EventId> {
         let faults = self.faults.borrow();
         let (id, _) = faults.iter().find(|(_, fault)| matches(&fault.kind))?;
-        self.hit(*id);
+        self.count_hit(*id);
         Some(*id)
     }
 
     /// Fails with EIO if an error fault covers `path`.
-    fn check(&self, path: &str) -> io::Result<()> {
-        let failing =
+    fn check_io(&self, path: &str) -> io::Result<()> {
+        let is_io_error =
             |fault: &DiskFault| matches!(fault, DiskFault::Error { prefix } if path.starts_with(prefix.as_str()));
-        match self.fault(failing) {
+        match self.hit_fault(is_io_error) {
             Some(_) => Err(io::Error::other(format!("{path}: input/output error"))),
             None => Ok(()),
         }
@@ -158,7 +158,7 @@ impl SimDisk {
     }
 
     fn is_full(&self) -> bool {
-        self.fault(|fault| matches!(fault, DiskFault::Full)).is_some()
+        self.hit_fault(|fault| matches!(fault, DiskFault::Full)).is_some()
     }
 
     /// Returns the fault that misdirects a write to `path`, if any. Each such fault fires only once.
@@ -200,7 +200,7 @@ impl SimDisk {
         let mut fingerprint = Fingerprint::default();
         self.root.walk("", &mut |path, file| {
             fingerprint.bytes(path.as_bytes());
-            fingerprint.number(hashes.of(file.content.borrow().data()));
+            fingerprint.number(hashes.hash(file.content.borrow().data()));
         });
         fingerprint.finish()
     }

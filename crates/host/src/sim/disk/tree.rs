@@ -184,13 +184,13 @@ impl Directory {
         }
     }
 
-    /// Calls `each` for every file in this subtree, in path order.
-    pub fn walk(&self, path: &str, each: &mut dyn FnMut(&str, &Rc<File>)) {
+    /// Calls `visit` for every file in this subtree, in path order.
+    pub fn walk(&self, path: &str, visit: &mut dyn FnMut(&str, &Rc<File>)) {
         for (name, item) in &*self.live.borrow() {
             let path = if path.is_empty() { name.clone() } else { format!("{path}/{name}") };
             match item {
-                Item::File(file) => each(&path, file),
-                Item::Directory(directory) => directory.walk(&path, each),
+                Item::File(file) => visit(&path, file),
+                Item::Directory(directory) => directory.walk(&path, visit),
             }
         }
     }

@@ -15,7 +15,7 @@ use super::super::world::Inner;
 use super::connection::{Connection as Established, End};
 use super::link::Link;
 use super::{NetAction, Timer};
-use crate::network::in_use;
+use crate::network::port_in_use_error;
 use crate::{Address, Connection, Framing};
 
 /// The times of SYN retransmissions, in nanoseconds after the first SYN. Linux doubles the interval from one second.
@@ -30,7 +30,7 @@ pub(crate) struct ListenSocket {
     process: Rc<Process>,
     port: u16,
     framing: Framing,
-    waiting: RefCell<VecDeque<End>>,
+    backlog: RefCell<VecDeque<End>>,
     acceptor: RefCell<Option<Waker>>,
 }
 
@@ -41,13 +41,13 @@ impl Listener {
     pub fn new(process: &Rc<Process>, port: u16, framing: Framing) -> io::Result<Listener> {
         let mut listeners = process.node.listeners.borrow_mut();
         if listeners.contains_key(&port) {
-            return Err(in_use(port));
+            return Err(port_in_use_error(port));
         }
         let socket = Rc::new(ListenSocket {
             process: process.clone(),
             port,
             framing,
-            waiting: RefCell::default(),
+            backlog: RefCell::default(),
             acceptor: RefCell::default(),
         });
         listeners.insert(port, socket.clone());
@@ -57,7 +57,7 @@ impl Listener {
     pub async fn accept(&self) -> Connection {
         poll_fn(|cx| {
             if !self.0.process.is_dead() {
-                if let Some(end) = self.0.waiting.borrow_mut().pop_front() {
+                if let Some(end) = self.0.backlog.borrow_mut().pop_front() {
                     return Poll::Ready(end.into_connection());
                 }
                 self.0.acceptor.replace(Some(cx.waker().clone()));
@@ -73,8 +73,8 @@ impl Drop for Listener {
         if !self.0.process.is_dead() {
             self.0.process.node.listeners.borrow_mut().remove(&self.0.port);
         }
-        let waiting = self.0.waiting.take();
-        drop((waiting, self.0.acceptor.take()));
+        let backlog = self.0.backlog.take();
+        drop((backlog, self.0.acceptor.take()));
     }
 }
 
@@ -145,7 +145,7 @@ impl Attempt {
     }
 
     fn on_syn(self: &Rc<Self>, world: &Rc<Inner>) {
-        if let Some(cut) = self.forward.cut(&world.net) {
+        if let Some(cut) = self.forward.cut_by(&world.net) {
             return self.on_lost(cut);
         }
         if !self.node.powered.get() {
@@ -153,7 +153,7 @@ impl Attempt {
         }
         let listeners = self.node.listeners.borrow();
         let accepted = match listeners.get(&self.to.port) {
-            Some(socket) if socket.waiting.borrow().len() >= BACKLOG => return,
+            Some(socket) if socket.backlog.borrow().len() >= BACKLOG => return,
             socket => socket.is_some(),
         };
         match self.back.transmit_segment(&world.net, world.heap.now()) {
@@ -163,7 +163,7 @@ impl Attempt {
     }
 
     fn on_response(self: &Rc<Self>, world: &Rc<Inner>, accepted: bool) {
-        if let Some(cut) = self.back.cut(&world.net) {
+        if let Some(cut) = self.back.cut_by(&world.net) {
             return self.on_lost(cut);
         }
         let socket = self.node.listeners.borrow().get(&self.to.port).filter(|_| accepted).cloned();
@@ -172,12 +172,12 @@ impl Attempt {
         };
         let sides = [(self.process.clone(), self.framing), (socket.process.clone(), socket.framing)];
         let links = [self.forward.clone(), self.back.clone()];
-        let [near, far] = Established::open(world, sides, links, self.cause);
-        socket.waiting.borrow_mut().push_back(far);
+        let [connecting_end, accepting_end] = Established::open(world, sides, links, self.cause);
+        socket.backlog.borrow_mut().push_back(accepting_end);
         if let Some(acceptor) = socket.acceptor.take() {
             acceptor.wake();
         }
-        self.finish(world, Ok(near));
+        self.finish(world, Ok(connecting_end));
     }
 
     fn finish(&self, world: &Rc<Inner>, result: Result<End, ConnectFailure>) {
@@ -229,7 +229,7 @@ pub(crate) async fn connect(
         return std::future::pending().await;
     }
     let world = &process.world;
-    let here = process.node.name;
+    let local_node = process.node.name;
     let Some(node) = world.find(to.host) else {
         let reason = ConnectFailure::Unknown;
         process.emit(cause, EventKind::ConnectFailed { peer: to.host, reason });
@@ -241,8 +241,8 @@ pub(crate) async fn connect(
         to,
         framing,
         cause,
-        forward: world.net.link(here, to.host),
-        back: world.net.link(to.host, here),
+        forward: world.net.link(local_node, to.host),
+        back: world.net.link(to.host, local_node),
         state: RefCell::default(),
     });
     let now = world.heap.now();

@@ -87,20 +87,20 @@ impl Link {
     }
 
     /// Returns the fault that cuts this link, if any, and counts a hit for it.
-    pub fn cut(&self, net: &Net) -> Option<EventId> {
+    pub fn cut_by(&self, net: &Net) -> Option<EventId> {
         let faults = self.faults.borrow();
         let cut = faults.iter().find(|(_, fault)| matches!(fault, LinkFault::Cut))?.0;
-        net.hit(cut);
+        net.count_hit(cut);
         Some(cut)
     }
 
     /// Returns the arrival time of a frame that is sent now. Random losses are retransmitted, and appear as extra
     /// delay.
     pub fn transmit_frame(&self, net: &Net, now: u64, bytes: usize) -> Result<u64, Lost> {
-        if let Some(by) = self.cut(net) {
+        if let Some(by) = self.cut_by(net) {
             return Err(Lost { by, retry_at: None });
         }
-        let mut arrival = self.departure(net, now, bytes) + self.delay(net);
+        let mut arrival = self.reserve_bandwidth(net, now, bytes) + self.draw_latency(net);
         let mut by = EventId::ROOT;
         for attempt in 0..MAX_LOSSES {
             let Some(cause) = self.draw_loss(net) else { return Ok(arrival) };
@@ -112,39 +112,39 @@ impl Link {
 
     /// Returns the arrival time of a control segment (SYN, RST, window update), which the link does not retransmit.
     pub fn transmit_segment(&self, net: &Net, now: u64) -> Result<u64, Lost> {
-        if let Some(by) = self.cut(net) {
+        if let Some(by) = self.cut_by(net) {
             return Err(Lost { by, retry_at: None });
         }
         match self.draw_loss(net) {
             Some(by) => Err(Lost { by, retry_at: None }),
-            None => Ok(now + self.delay(net)),
+            None => Ok(now + self.draw_latency(net)),
         }
     }
 
     /// Draws whether one transmission is lost, and returns the cause. A fault and the link itself lose independently.
     fn draw_loss(&self, net: &Net) -> Option<EventId> {
         let is_lost = |ppm| self.losses.borrow_mut().chance(ppm);
-        if let Some((fault, _)) = self.lossy().filter(|(_, ppm)| is_lost(*ppm)) {
-            net.hit(fault);
+        if let Some((fault, _)) = self.worst_loss_fault().filter(|(_, ppm)| is_lost(*ppm)) {
+            net.count_hit(fault);
             return Some(fault);
         }
         (self.loss_ppm > 0 && is_lost(self.loss_ppm)).then_some(EventId::ROOT)
     }
 
-    fn delay(&self, net: &Net) -> u64 {
+    fn draw_latency(&self, net: &Net) -> u64 {
         let faults = self.faults.borrow();
         let slow = faults.iter().rev().find_map(|(id, fault)| match fault {
             LinkFault::Slow(table) => Some((*id, table)),
             _ => None,
         });
         let table = slow.map_or(&self.latency, |(id, table)| {
-            net.hit(id);
+            net.count_hit(id);
             table
         });
         table.draw(&mut self.delays.borrow_mut())
     }
 
-    fn lossy(&self) -> Option<(EventId, u32)> {
+    fn worst_loss_fault(&self) -> Option<(EventId, u32)> {
         let faults = self.faults.borrow();
         let losses = faults.iter().filter_map(|(id, fault)| match fault {
             LinkFault::Lossy(ppm) => Some((*id, *ppm)),
@@ -154,7 +154,7 @@ impl Link {
     }
 
     /// Reserves bandwidth for a frame, and returns the time at which its last byte is sent.
-    fn departure(&self, net: &Net, now: u64, bytes: usize) -> u64 {
+    fn reserve_bandwidth(&self, net: &Net, now: u64, bytes: usize) -> u64 {
         let faults = self.faults.borrow();
         let limits = faults.iter().filter_map(|(id, fault)| match fault {
             LinkFault::Bandwidth(rate) => Some((*rate, Some(*id))),
@@ -162,7 +162,7 @@ impl Link {
         });
         let Some((rate, fault)) = limits.chain(self.bandwidth.map(|rate| (rate, None))).min() else { return now };
         if let Some(fault) = fault {
-            net.hit(fault);
+            net.count_hit(fault);
         }
         // A rate below 8 bits per second has been rounded down to 0 bytes.
         let duration = u128::from(bytes as u64) * 1_000_000_000 / u128::from(rate.max(1));

@@ -87,7 +87,7 @@ pub(super) struct Net {
 
 struct ActiveHold {
     rule: HoldRule,
-    seen: u64,
+    matched_frames: u64,
 }
 
 impl Net {
@@ -130,7 +130,7 @@ impl Net {
         }
     }
 
-    fn hit(&self, fault: EventId) {
+    fn count_hit(&self, fault: EventId) {
         *self.hits.borrow_mut().entry(fault).or_insert(0) += 1;
     }
 
@@ -140,7 +140,7 @@ impl Net {
 
     pub fn hold(&self, fault: EventId, rule: HoldRule) {
         assert!(rule.nth > 0, "held frames are counted from 1");
-        self.holds.borrow_mut().insert(fault, ActiveHold { rule, seen: 0 });
+        self.holds.borrow_mut().insert(fault, ActiveHold { rule, matched_frames: 0 });
     }
 
     /// Counts a frame against the hold rules, and returns the fault whose rule holds it back, if any.
@@ -149,16 +149,16 @@ impl Net {
             return None;
         }
         let mut matching_hold = None;
-        for (fault, ActiveHold { rule, seen }) in self.holds.borrow_mut().iter_mut() {
-            let same = rule.api == info.api && rule.response == info.response;
-            if same && rule.from.contains(&from) && rule.to.contains(&info.peer) {
-                *seen += 1;
-                if *seen == rule.nth {
+        for (fault, ActiveHold { rule, matched_frames }) in self.holds.borrow_mut().iter_mut() {
+            let is_same_api = rule.api == info.api && rule.response == info.response;
+            if is_same_api && rule.from.contains(&from) && rule.to.contains(&info.peer) {
+                *matched_frames += 1;
+                if *matched_frames == rule.nth {
                     matching_hold = Some(*fault);
                 }
             }
         }
-        matching_hold.inspect(|fault| self.hit(*fault))
+        matching_hold.inspect(|fault| self.count_hit(*fault))
     }
 
     fn all_connections(&self) -> Vec<Rc<Connection>> {
@@ -191,9 +191,9 @@ pub(super) fn reset_connections(world: &Rc<Inner>, fault: EventId, from: &[Name]
     let mut count = 0;
     for connection in world.net.all_connections() {
         let [a, b] = connection.names();
-        let between = (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a));
-        if between && connection.break_both(world, CloseReason::Reset, fault) {
-            world.net.hit(fault);
+        let is_selected = (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a));
+        if is_selected && connection.break_both(world, CloseReason::Reset, fault) {
+            world.net.count_hit(fault);
             count += 1;
         }
     }

@@ -57,8 +57,8 @@ pub fn decode_epochs(bytes: &[u8]) -> Result<Vec<EpochStart>, CheckpointError> {
         let entry =
             EpochStart { epoch: parse_field(line, fields.next())?, start_offset: parse_field(line, fields.next())? };
         expect_end(line, fields.next())?;
-        let increases = |last: &EpochStart| last.epoch < entry.epoch && last.start_offset < entry.start_offset;
-        if !entries.last().is_none_or(increases) {
+        let is_increasing = |last: &EpochStart| last.epoch < entry.epoch && last.start_offset < entry.start_offset;
+        if !entries.last().is_none_or(is_increasing) {
             return Err(CheckpointError { line, problem: "epochs and offsets must increase" });
         }
         entries.push(entry);
@@ -115,12 +115,12 @@ mod tests {
 
     #[test]
     fn a_torn_epoch_checkpoint_is_rejected() {
-        let whole =
+        let encoded =
             encode_epochs(&[EpochStart { epoch: 1, start_offset: 5 }, EpochStart { epoch: 12, start_offset: 170 }]);
-        for length in 0..whole.len() {
-            assert!(decode_epochs(&whole[..length]).is_err(), "cut at {length}");
+        for length in 0..encoded.len() {
+            assert!(decode_epochs(&encoded[..length]).is_err(), "cut at {length}");
         }
-        assert!(decode_epochs(&vec![0; whole.len()]).is_err());
+        assert!(decode_epochs(&vec![0; encoded.len()]).is_err());
     }
 
     #[test]

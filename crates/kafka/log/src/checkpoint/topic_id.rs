@@ -14,7 +14,7 @@ pub const PARTITION_METADATA: &str = "partition.metadata";
 /// The URL-safe base64 alphabet (RFC 4648), which Kafka uses for ids.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 /// Length of an encoded id: 128 bits at six bits per character.
-const CHARACTERS: usize = 22;
+const ENCODED_LENGTH: usize = 22;
 
 /// Encodes a `partition.metadata` file.
 pub fn encode_topic_id(topic_id: Uuid) -> Vec<u8> {
@@ -59,18 +59,18 @@ pub async fn write_topic_id(disk: &Disk, directory: &str, topic_id: Uuid) -> io:
 /// The first 120 bits fill twenty characters, the last eight two more, padded with zeros at the end.
 fn to_base64(id: Uuid) -> String {
     let bits = id.as_u128();
-    let sextet = |n: usize| if n + 1 < CHARACTERS { bits >> (122 - 6 * n) } else { bits << 4 };
-    (0..CHARACTERS).map(|n| char::from(ALPHABET[sextet(n) as usize % 64])).collect()
+    let sextet = |n: usize| if n + 1 < ENCODED_LENGTH { bits >> (122 - 6 * n) } else { bits << 4 };
+    (0..ENCODED_LENGTH).map(|n| char::from(ALPHABET[sextet(n) as usize % 64])).collect()
 }
 
 fn from_base64(text: &str) -> Option<Uuid> {
-    if text.len() != CHARACTERS {
+    if text.len() != ENCODED_LENGTH {
         return None;
     }
     let mut bits: u128 = 0;
     for (n, character) in text.bytes().enumerate() {
         let sextet = ALPHABET.iter().position(|known| *known == character)? as u128;
-        bits = if n + 1 < CHARACTERS { bits << 6 | sextet } else { bits << 2 | sextet >> 4 };
+        bits = if n + 1 < ENCODED_LENGTH { bits << 6 | sextet } else { bits << 2 | sextet >> 4 };
     }
     Some(Uuid::from_u128(bits))
 }

@@ -36,9 +36,9 @@ fn a_leader_rejects_anything_but_one_valid_batch() {
         let valid = batch(3);
         let mut corrupt = valid.to_vec();
         *corrupt.last_mut().unwrap() ^= 1;
-        let mut old = valid.to_vec();
-        old[16] = 1;
-        let two = [valid.clone(), valid.clone()].concat();
+        let mut old_magic = valid.to_vec();
+        old_magic[16] = 1;
+        let two_batches = [valid.clone(), valid.clone()].concat();
         let mut negative_count = batch(0).to_vec();
         negative_count[57..61].copy_from_slice(&i32::MIN.to_be_bytes());
         let crc = crc32c::crc32c(&negative_count[21..]);
@@ -52,13 +52,13 @@ fn a_leader_rejects_anything_but_one_valid_batch() {
             (ErrorCode::CorruptMessage, default(), corrupt.into()),
             (ErrorCode::CorruptMessage, default(), valid.slice(..valid.len() - 1)),
             (ErrorCode::CorruptMessage, default(), Bytes::new()),
-            (ErrorCode::UnsupportedForMessageFormat, default(), old.into()),
-            (ErrorCode::InvalidRecord, default(), two.into()),
+            (ErrorCode::UnsupportedForMessageFormat, default(), old_magic.into()),
+            (ErrorCode::InvalidRecord, default(), two_batches.into()),
             (ErrorCode::InvalidRecord, default(), batch(0)),
             (ErrorCode::InvalidRecord, default(), negative_count.into()),
             (ErrorCode::InvalidRecord, default(), with_gap.build(0, -1)),
-            (ErrorCode::InvalidRecord, default(), produced(5, 0, -1, 1)),
-            (ErrorCode::InvalidRecord, default(), produced(5, -1, 0, 1)),
+            (ErrorCode::InvalidRecord, default(), producer_batch(5, 0, -1, 1)),
+            (ErrorCode::InvalidRecord, default(), producer_batch(5, -1, 0, 1)),
             (ErrorCode::InvalidRecord, default(), marker.to_batch(0, -1, 5, 0, 0)),
             (ErrorCode::MessageTooLarge, LogConfig { max_message_bytes: 80, ..default() }, valid.clone()),
             (ErrorCode::RecordListTooLarge, LogConfig { segment_bytes: 80, ..default() }, valid.clone()),
@@ -73,7 +73,7 @@ fn a_leader_recompresses_to_the_topics_codec_and_still_detects_retries() {
     on_disk(async |disk| {
         let gzip = LogConfig { compression: Some(Compression::Gzip), ..LogConfig::default() };
         let mut log = open(&disk, gzip.clone());
-        let sent = produced(5, 0, 0, 200);
+        let sent = producer_batch(5, 0, 0, 200);
         let appended = append(&mut log, 0, sent.clone());
         let stored = log.read(0, 100_000, 200, true).unwrap().bytes;
         assert!(stored.len() < sent.len() / 2, "{} bytes of {}", stored.len(), sent.len());
@@ -93,8 +93,8 @@ fn a_leader_recompresses_to_the_topics_codec_and_still_detects_retries() {
             ..LogConfig::default()
         };
         log.set_config(plain);
-        let again = recompressed(&produced(5, 0, 200, 200), Compression::Zstd).unwrap();
-        let rejected = log.append_as_leader(again, 0, NOW_MS).expect_err("the batch is too large");
+        let next_batch = recompressed(&producer_batch(5, 0, 200, 200), Compression::Zstd).unwrap();
+        let rejected = log.append_as_leader(next_batch, 0, NOW_MS).expect_err("the batch is too large");
         assert_eq!((rejected.code(), log.end_offset()), (ErrorCode::MessageTooLarge, 200));
     });
 }
@@ -113,9 +113,9 @@ fn a_retry_returns_the_original_offsets_and_is_not_appended() {
     on_disk(async |disk| {
         let mut log = open(&disk, LogConfig::default());
         append(&mut log, 0, batch(7));
-        append(&mut log, 0, produced(42, 1, 0, 3));
-        append(&mut log, 0, produced(42, 1, 3, 2));
-        let again = log.append_as_leader(produced(42, 1, 0, 3), 0, NOW_MS).unwrap();
+        append(&mut log, 0, producer_batch(42, 1, 0, 3));
+        append(&mut log, 0, producer_batch(42, 1, 3, 2));
+        let retry = log.append_as_leader(producer_batch(42, 1, 0, 3), 0, NOW_MS).unwrap();
         let expected = AppendOutcome::Duplicate {
             base_offset: 7,
             last_offset: 9,
@@ -124,7 +124,7 @@ fn a_retry_returns_the_original_offsets_and_is_not_appended() {
             producer_epoch: 1,
             sequence: 0,
         };
-        assert_eq!(again, expected);
+        assert_eq!(retry, expected);
         assert_eq!(log.end_offset(), 12);
     });
 }
@@ -135,9 +135,9 @@ fn with_no_dedup_a_retry_is_rejected_as_out_of_order() {
     on_disk(async |disk| {
         let flaws = LogFlaws { no_dedup: true, ..LogFlaws::default() };
         let mut log = open(&disk, LogConfig { flaws, ..LogConfig::default() });
-        append(&mut log, 0, produced(42, 1, 0, 3));
-        let again = log.append_as_leader(produced(42, 1, 0, 3), 0, NOW_MS).unwrap_err();
-        assert_eq!(again.code(), ErrorCode::OutOfOrderSequenceNumber);
+        append(&mut log, 0, producer_batch(42, 1, 0, 3));
+        let retry = log.append_as_leader(producer_batch(42, 1, 0, 3), 0, NOW_MS).unwrap_err();
+        assert_eq!(retry.code(), ErrorCode::OutOfOrderSequenceNumber);
         assert_eq!(log.end_offset(), 3);
     });
 }
@@ -146,10 +146,10 @@ fn with_no_dedup_a_retry_is_rejected_as_out_of_order() {
 fn sequence_gaps_and_fenced_epochs_are_rejected_with_kafkas_codes() {
     on_disk(async |disk| {
         let mut log = open(&disk, LogConfig::default());
-        append(&mut log, 0, produced(42, 1, 0, 3));
-        let gap = log.append_as_leader(produced(42, 1, 4, 1), 0, NOW_MS).unwrap_err();
+        append(&mut log, 0, producer_batch(42, 1, 0, 3));
+        let gap = log.append_as_leader(producer_batch(42, 1, 4, 1), 0, NOW_MS).unwrap_err();
         assert_eq!(gap.code(), ErrorCode::OutOfOrderSequenceNumber);
-        let fenced = log.append_as_leader(produced(42, 0, 3, 1), 0, NOW_MS).unwrap_err();
+        let fenced = log.append_as_leader(producer_batch(42, 0, 3, 1), 0, NOW_MS).unwrap_err();
         assert_eq!(fenced.code(), ErrorCode::InvalidProducerEpoch);
         assert!(matches!(fenced, AppendError::Producer(ProducerError::InvalidProducerEpoch { current: 1, .. })));
     });
@@ -159,11 +159,11 @@ fn sequence_gaps_and_fenced_epochs_are_rejected_with_kafkas_codes() {
 fn a_follower_ends_up_with_the_leaders_bytes_and_state() {
     on_machine(0, async |machine: Machine| {
         let disk = machine.start().await;
-        let mut leader = open(&disk, small());
+        let mut leader = open(&disk, small_segments());
         for n in 0..20 {
-            append(&mut leader, n / 6, produced(9, 0, n * 4, 4));
+            append(&mut leader, n / 6, producer_batch(9, 0, n * 4, 4));
         }
-        let config = LogConfig { segment_bytes: 300, ..small() };
+        let config = LogConfig { segment_bytes: 300, ..small_segments() };
         let mut follower = log::Log::open(&disk, "data/other-0", config, false, 0, 0, NOW_MS).unwrap();
         while follower.end_offset() < leader.end_offset() {
             let read = leader.read(follower.end_offset(), 600, i64::MAX, true).unwrap();
@@ -238,10 +238,10 @@ fn with_log_append_time_the_leaders_clock_stamps_the_batch() {
 fn coordinators_may_append_markers() {
     on_disk(async |disk| {
         let mut log = open(&disk, LogConfig::default());
-        append(&mut log, 0, produced(5, 0, 0, 1));
+        append(&mut log, 0, producer_batch(5, 0, 0, 1));
         let marker = EndTransactionMarker { kind: MarkerKind::Abort, coordinator_epoch: 3 };
         let appended = log.append_as_coordinator(marker.to_batch(0, -1, 5, 1, NOW_MS), 0, NOW_MS).unwrap();
         assert!(appended.control && appended.transactional);
-        assert!(log.append_as_leader(produced(5, 0, 1, 1), 0, NOW_MS).is_err(), "the marker's epoch fences");
+        assert!(log.append_as_leader(producer_batch(5, 0, 1, 1), 0, NOW_MS).is_err(), "the marker's epoch fences");
     });
 }

@@ -47,7 +47,7 @@ fn taking_the_clean_shutdown_marker_deletes_it_durably() {
 fn the_epoch_checkpoint_follows_the_cache() {
     on_disk(async |disk| {
         let stored = |disk: &host::Disk| disk.read(&format!("{DIRECTORY}/{LEADER_EPOCH_CHECKPOINT}")).unwrap();
-        let mut log = open(&disk, small());
+        let mut log = open(&disk, small_segments());
         append(&mut log, 0, batch(10));
         log.start_epoch(4).unwrap();
         assert_eq!(stored(&disk), b"0\n2\n0 0\n4 10\n");

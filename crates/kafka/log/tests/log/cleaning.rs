@@ -8,12 +8,12 @@ use wire::batch::{BatchBuilder, Record, records};
 
 use crate::support::*;
 
-fn compact() -> LogConfig {
-    LogConfig { compact: true, delete_retention_ms: 0, ..small() }
+fn compacted_config() -> LogConfig {
+    LogConfig { compact: true, delete_retention_ms: 0, ..small_segments() }
 }
 
 /// A batch of three records from producer 7, with five keys and unique values. Every ninth record is a tombstone.
-fn keyed(number: i32) -> Bytes {
+fn keyed_batch(number: i32) -> Bytes {
     let mut builder = BatchBuilder::default();
     builder.producer(7, 0, number * 3);
     for n in number * 3..number * 3 + 3 {
@@ -25,9 +25,9 @@ fn keyed(number: i32) -> Bytes {
 
 /// A flushed log of thirty batches in five epochs, all committed.
 async fn thirty_batches(disk: &Disk) -> Log {
-    let mut log = open(disk, compact());
+    let mut log = open(disk, compacted_config());
     for number in 0..30 {
-        append(&mut log, number / 6, keyed(number));
+        append(&mut log, number / 6, keyed_batch(number));
     }
     flush(&mut log).await;
     log.set_high_watermark(log.end_offset());
@@ -49,7 +49,7 @@ fn all_records(log: &Log) -> Vec<Record> {
 }
 
 /// The last record of each key, sorted by offset.
-fn latest(records: &[Record]) -> Vec<Record> {
+fn latest_per_key(records: &[Record]) -> Vec<Record> {
     let by_key: BTreeMap<_, _> = records.iter().map(|record| (record.key.clone(), record.clone())).collect();
     let mut latest: Vec<Record> = by_key.into_values().collect();
     latest.sort_by_key(|record| record.offset);
@@ -90,12 +90,12 @@ fn cleaning_keeps_the_latest_record_of_each_key_and_the_active_segment() {
         let cleaned = clean_all(&mut log, NOW_MS).await;
         assert_eq!((cleaned.from, cleaned.to, log.first_dirty_offset()), (0, to, to));
         let (below, above): (Vec<_>, Vec<_>) = before.into_iter().partition(|record| record.offset < to);
-        let expected = [latest(&below), above].concat();
+        let expected = [latest_per_key(&below), above].concat();
         assert_eq!(all_records(&log), expected);
         assert_eq!(i64::from(cleaned.kept + cleaned.removed), to);
         assert_eq!((log.epochs().latest(), log.end_offset(), log.start_offset()), (epochs, end, 0));
         // Offsets and sequence numbers continue after the cleaning.
-        assert_eq!(append(&mut log, 9, keyed(30)).base_offset, end);
+        assert_eq!(append(&mut log, 9, keyed_batch(30)).base_offset, end);
     });
 }
 
@@ -104,14 +104,14 @@ fn a_cleaned_log_is_the_same_when_it_is_opened_again() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
         clean_all(&mut log, NOW_MS).await;
-        for (clean, point) in [(true, 0), (false, 0), (false, log.recovery_point())] {
-            let again = reopen(&disk, compact(), clean, point);
-            assert_eq!((again.recovery().cut.clone(), again.recovery().deleted_segments), (None, 0));
-            assert_eq!(all_records(&again), all_records(&log));
-            assert_eq!(again.end_offset(), log.end_offset());
-            assert_eq!(again.epochs(), log.epochs(), "epochs keep their start offsets after compaction");
+        for (clean, recovery_point) in [(true, 0), (false, 0), (false, log.recovery_point())] {
+            let reopened = reopen(&disk, compacted_config(), clean, recovery_point);
+            assert_eq!((reopened.recovery().cut.clone(), reopened.recovery().deleted_segments), (None, 0));
+            assert_eq!(all_records(&reopened), all_records(&log));
+            assert_eq!(reopened.end_offset(), log.end_offset());
+            assert_eq!(reopened.epochs(), log.epochs(), "epochs keep their start offsets after compaction");
             let last = |log: &Log| log.producers().get(7).expect("known").last_sequence();
-            assert_eq!(last(&again), last(&log));
+            assert_eq!(last(&reopened), last(&log));
         }
     });
 }
@@ -119,9 +119,9 @@ fn a_cleaned_log_is_the_same_when_it_is_opened_again() {
 #[test]
 fn cleaning_again_removes_only_expired_tombstones() {
     on_disk(async |disk| {
-        let mut log = open(&disk, LogConfig { delete_retention_ms: 50, ..compact() });
+        let mut log = open(&disk, LogConfig { delete_retention_ms: 50, ..compacted_config() });
         for number in 0..30 {
-            append(&mut log, 0, keyed(number));
+            append(&mut log, 0, keyed_batch(number));
         }
         log.set_high_watermark(log.end_offset());
         let to = clean_all(&mut log, NOW_MS).await.to;
@@ -129,8 +129,11 @@ fn cleaning_again_removes_only_expired_tombstones() {
         for (now_ms, tombstones) in [(NOW_MS + 49, true), (NOW_MS + 50, false)] {
             log.set_first_dirty_offset(0);
             clean_all(&mut log, now_ms).await;
-            let gone = |record: &Record| record.value.is_none() && record.offset < to && !tombstones;
-            assert_eq!(all_records(&log), once.iter().filter(|record| !gone(record)).cloned().collect::<Vec<_>>());
+            let is_removed = |record: &Record| record.value.is_none() && record.offset < to && !tombstones;
+            assert_eq!(
+                all_records(&log),
+                once.iter().filter(|record| !is_removed(record)).cloned().collect::<Vec<_>>()
+            );
         }
         assert!(
             once.iter().any(|record| record.value.is_none() && record.offset < to),
@@ -145,21 +148,21 @@ fn a_cleaned_log_stays_valid_after_compaction_is_disabled() {
         let mut log = thirty_batches(&disk).await;
         clean_all(&mut log, NOW_MS).await;
         let expected = all_records(&log);
-        let deleted = LogConfig { compact: false, ..compact() };
-        for (clean, point) in [(true, 0), (false, log.recovery_point())] {
-            let mut again = reopen(&disk, deleted.clone(), clean, point);
-            assert_eq!((again.recovery().cut.clone(), all_records(&again)), (None, expected.clone()));
+        let delete_policy = LogConfig { compact: false, ..compacted_config() };
+        for (clean, recovery_point) in [(true, 0), (false, log.recovery_point())] {
+            let mut reopened = reopen(&disk, delete_policy.clone(), clean, recovery_point);
+            assert_eq!((reopened.recovery().cut.clone(), all_records(&reopened)), (None, expected.clone()));
             let mut follower =
-                Log::open(&disk, &format!("data/copy-{clean}"), deleted.clone(), true, 0, 0, NOW_MS).unwrap();
+                Log::open(&disk, &format!("data/copy-{clean}"), delete_policy.clone(), true, 0, 0, NOW_MS).unwrap();
             while follower.end_offset() < log.end_offset() {
                 let read = log.read(follower.end_offset(), 500, i64::MAX, true).unwrap();
                 follower.append_as_follower(read.bytes).unwrap();
             }
             assert_eq!(all_records(&follower), expected);
             let last = log.read(log.end_offset() - 1, usize::MAX, i64::MAX, true).unwrap();
-            again.truncate_to(log.end_offset() - 1).unwrap();
-            again.append_as_follower(last.bytes).unwrap();
-            assert_eq!(all_records(&again), expected, "truncation keeps the earlier records");
+            reopened.truncate_to(log.end_offset() - 1).unwrap();
+            reopened.append_as_follower(last.bytes).unwrap();
+            assert_eq!(all_records(&reopened), expected, "truncation keeps the earlier records");
         }
     });
 }
@@ -180,21 +183,21 @@ fn latest_records_survive_a_crash_or_power_loss_at_any_cleaning_step() {
                     2 => machine.lose_power(Keep::All).await,
                     _ => machine.lose_power(Keep::Random).await,
                 };
-                let mut again = reopen(&disk, compact(), false, end);
+                let mut reopened = reopen(&disk, compacted_config(), false, end);
                 let context = format!("seed {seed} after {steps} steps");
-                assert_eq!((again.recovery().cut.clone(), again.end_offset()), (None, end), "{context}");
-                let found = all_records(&again);
+                assert_eq!((reopened.recovery().cut.clone(), reopened.end_offset()), (None, end), "{context}");
+                let found = all_records(&reopened);
                 assert!(found.iter().all(|record| before.contains(record)), "{context}");
-                assert_eq!(latest(&found), latest(&before), "{context}");
+                assert_eq!(latest_per_key(&found), latest_per_key(&before), "{context}");
                 let names: Vec<String> = disk.list(DIRECTORY).unwrap().into_iter().map(|entry| entry.name).collect();
                 assert!(
                     !names.iter().any(|name| name.ends_with("swap") || name.ends_with("cleaned")),
                     "{context}: {names:?}"
                 );
                 // The next cleaning completes the interrupted one.
-                again.set_high_watermark(end);
-                clean_all(&mut again, NOW_MS).await;
-                assert_eq!(latest(&all_records(&again)), latest(&before), "{context}");
+                reopened.set_high_watermark(end);
+                clean_all(&mut reopened, NOW_MS).await;
+                assert_eq!(latest_per_key(&all_records(&reopened)), latest_per_key(&before), "{context}");
                 finished
             });
         }
@@ -229,7 +232,7 @@ fn truncation_aborts_a_cleaning_and_recovery_does_not_undo_the_truncation() {
                     false => Some(rewritten),
                 };
                 log.truncate_to(2).unwrap();
-                let other = append(&mut log, 7, keyed(50));
+                let other = append(&mut log, 7, keyed_batch(50));
                 if let Some(rewritten) = rewritten {
                     let swapped = if steps > 0 { log.finish_swap(rewritten) } else { log.begin_swap(&rewritten) };
                     assert!(!swapped.unwrap(), "the truncation aborts the swap");
@@ -237,9 +240,9 @@ fn truncation_aborts_a_cleaning_and_recovery_does_not_undo_the_truncation() {
                 flush(&mut log).await;
                 let expected = all_records(&log);
                 let disk = if crash { machine.crash().await } else { machine.lose_power(Keep::Random).await };
-                let again = reopen(&disk, compact(), false, log.recovery_point());
-                assert_eq!(contents(&again).last(), Some(&other));
-                assert_eq!(all_records(&again), expected);
+                let reopened = reopen(&disk, compacted_config(), false, log.recovery_point());
+                assert_eq!(contents(&reopened).last(), Some(&other));
+                assert_eq!(all_records(&reopened), expected);
             });
         }
     }
@@ -251,15 +254,15 @@ fn a_follower_of_a_cleaned_log_ends_with_the_same_records() {
         let mut leader = thirty_batches(&disk).await;
         clean_all(&mut leader, NOW_MS).await;
         let other = "data/copy-0";
-        let mut follower = Log::open(&disk, other, compact(), false, 0, 0, NOW_MS).unwrap();
+        let mut follower = Log::open(&disk, other, compacted_config(), false, 0, 0, NOW_MS).unwrap();
         while follower.end_offset() < leader.end_offset() {
             let read = leader.read(follower.end_offset(), 500, i64::MAX, true).unwrap();
             follower.append_as_follower(read.bytes).unwrap();
         }
         assert_eq!(all_records(&follower), all_records(&leader));
         assert_eq!(follower.epochs().latest(), leader.epochs().latest());
-        let again = Log::open(&disk, other, compact(), false, 0, 0, NOW_MS).unwrap();
-        assert_eq!((again.recovery().cut.clone(), all_records(&again)), (None, all_records(&leader)));
+        let reopened = Log::open(&disk, other, compacted_config(), false, 0, 0, NOW_MS).unwrap();
+        assert_eq!((reopened.recovery().cut.clone(), all_records(&reopened)), (None, all_records(&leader)));
     });
 }
 
@@ -308,10 +311,10 @@ fn uncommitted_active_and_recent_segments_are_not_cleanable() {
         log.set_high_watermark(sealed / 2);
         assert!(log.cleanable(NOW_MS).unwrap().to <= sealed / 2);
         log.set_high_watermark(log.end_offset());
-        log.set_config(LogConfig { min_compaction_lag_ms: 1000, ..compact() });
+        log.set_config(LogConfig { min_compaction_lag_ms: 1000, ..compacted_config() });
         assert_eq!(log.cleanable(NOW_MS + 999), None);
         assert_eq!(log.cleanable(NOW_MS + 1000).unwrap().to, sealed);
-        log.set_config(LogConfig { compact: false, ..compact() });
+        log.set_config(LogConfig { compact: false, ..compacted_config() });
         assert_eq!(log.cleanable(NOW_MS), None);
     });
 }
@@ -320,7 +323,7 @@ fn uncommitted_active_and_recent_segments_are_not_cleanable() {
 fn dirty_records_are_overdue_after_the_max_compaction_lag() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
-        log.set_config(LogConfig { max_compaction_lag_ms: 1000, ..compact() });
+        log.set_config(LogConfig { max_compaction_lag_ms: 1000, ..compacted_config() });
         let overdue = |log: &Log, now_ms| log.cleanable(now_ms).unwrap().overdue;
         assert_eq!((overdue(&log, NOW_MS + 1000), overdue(&log, NOW_MS + 1001)), (false, true));
         clean_all(&mut log, NOW_MS).await;
@@ -343,8 +346,8 @@ fn a_damaged_segment_is_not_cleaned() {
 #[test]
 fn a_compacted_log_rejects_missing_keys_empty_batches_and_overflowing_offsets() {
     on_disk(async |disk| {
-        let mut log = open(&disk, compact());
-        let mut max_offset = keyed(0).to_vec();
+        let mut log = open(&disk, compacted_config());
+        let mut max_offset = keyed_batch(0).to_vec();
         wire::batch::set_base_offset(&mut max_offset, i64::MAX);
         let mut keyless = BatchBuilder::default();
         keyless.append(NOW_MS, None, Some(b"value"), &[]);

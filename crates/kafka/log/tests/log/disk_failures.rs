@@ -23,9 +23,9 @@ fn after_a_failed_write_the_log_is_offline_until_it_is_opened_again() {
             assert!(matches!(log.start_epoch(7), Err(LogError::Offline)));
             assert_eq!((log.end_offset(), log.latest_epoch()), (before, Some(n as i32)), "the state did not move");
             assert_eq!(contents(&log).last().unwrap().next_offset(), before, "reads still work");
-            let mut again = open(&disk, LogConfig::default());
-            assert_eq!(again.end_offset(), before);
-            append(&mut again, n as i32, batch(1));
+            let mut reopened = open(&disk, LogConfig::default());
+            assert_eq!(reopened.end_offset(), before);
+            append(&mut reopened, n as i32, batch(1));
         }
     });
 }
@@ -36,9 +36,9 @@ fn a_disk_that_cannot_be_read_is_an_error_not_an_empty_log() {
         let disk = machine.start().await;
         drop(ten_batches(&disk));
         machine.break_disk(DiskFault::Error { prefix: DIRECTORY.to_owned() });
-        assert!(log::Log::open(&disk, DIRECTORY, small(), false, 0, 0, NOW_MS).is_err());
+        assert!(log::Log::open(&disk, DIRECTORY, small_segments(), false, 0, 0, NOW_MS).is_err());
         machine.heal_disk();
-        assert_eq!(open(&disk, small()).end_offset(), 100);
+        assert_eq!(open(&disk, small_segments()).end_offset(), 100);
     });
 }
 

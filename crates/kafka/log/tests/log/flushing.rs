@@ -62,7 +62,7 @@ fn truncation_lowers_the_recovery_point() {
 fn end_after_power_loss(flaws: LogFlaws) -> i64 {
     on_machine(0, async move |machine: Machine| {
         let disk = machine.start().await;
-        let config = LogConfig { flaws, ..small() };
+        let config = LogConfig { flaws, ..small_segments() };
         let mut log = open(&disk, config.clone());
         for _ in 0..10 {
             append(&mut log, 0, batch(10));
@@ -91,9 +91,9 @@ fn unflushed_records_survive_a_crash_but_not_a_power_loss() {
         let disk = machine.start().await;
         drop(ten_batches(&disk));
         let disk = machine.crash().await;
-        assert_eq!(open(&disk, small()).end_offset(), 100);
+        assert_eq!(open(&disk, small_segments()).end_offset(), 100);
         let disk = machine.lose_power(Keep::None).await;
-        assert_eq!(open(&disk, small()).end_offset(), 0);
+        assert_eq!(open(&disk, small_segments()).end_offset(), 0);
     });
 }
 
@@ -109,6 +109,6 @@ fn appends_succeed_during_a_flush() {
         let flushed = flush.run().await.unwrap();
         assert_eq!(log.finish_flush(flushed, NOW_MS), Some(100));
         let disk = machine.lose_power(Keep::None).await;
-        assert!(reopen(&disk, small(), false, 100).end_offset() >= 100);
+        assert!(reopen(&disk, small_segments(), false, 100).end_offset() >= 100);
     });
 }

@@ -15,7 +15,7 @@ fn bytes() -> impl Strategy<Value = Vec<u8>> {
     let mutated = (1usize..4, any::<prop::sample::Index>(), changes).prop_map(|(batches, cut, changes)| {
         let mut bytes: Vec<u8> = Vec::new();
         for n in 0..batches {
-            let mut one = produced(3, 0, n as i32 * 2, 2).to_vec();
+            let mut one = producer_batch(3, 0, n as i32 * 2, 2).to_vec();
             wire::batch::set_base_offset(&mut one, n as i64 * 2);
             wire::batch::set_leader_epoch(&mut one, 1);
             bytes.extend(one);
@@ -47,7 +47,7 @@ fn any_segment_file_recovers_to_a_valid_log() {
         let file = disk.open(&format!("{directory}/{:020}.log", 0), Open::New).unwrap();
         file.append(&content).unwrap();
         for clean in [true, false] {
-            let mut log = log::Log::open(disk, &directory, small(), clean, 0, 9, NOW_MS).unwrap();
+            let mut log = log::Log::open(disk, &directory, small_segments(), clean, 0, 9, NOW_MS).unwrap();
             let batches = contents(&log);
             assert_eq!(batches.last().map_or(0, |batch| batch.next_offset()), log.end_offset());
             let _ = log.offset_for_timestamp(NOW_MS);
@@ -77,8 +77,8 @@ fn any_append_is_valid_or_leaves_the_log_unchanged() {
             };
             assert!(!rejected || (log.size(), log.end_offset()) == (size, end));
         }
-        let again = log::Log::open(disk, &directory, LogConfig::default(), false, 0, 0, NOW_MS).unwrap();
-        assert_eq!(again.recovery().cut, None, "accepted batches must pass recovery");
-        assert_eq!(contents(&again), contents(&log));
+        let reopened = log::Log::open(disk, &directory, LogConfig::default(), false, 0, 0, NOW_MS).unwrap();
+        assert_eq!(reopened.recovery().cut, None, "accepted batches must pass recovery");
+        assert_eq!(contents(&reopened), contents(&log));
     });
 }

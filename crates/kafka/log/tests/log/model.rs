@@ -19,7 +19,7 @@ enum Step {
     /// The producer resends one of its retained batches.
     Retry {
         producer: i64,
-        back: usize,
+        batches_ago: usize,
     },
     /// This replica becomes the leader of a new epoch, in which it may or may not append.
     Elect,
@@ -53,7 +53,7 @@ enum Step {
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         12 => (0i64..4, 1usize..12).prop_map(|(producer, records)| Step::Produce { producer, records }),
-        2 => (1i64..4, 0usize..5).prop_map(|(producer, back)| Step::Retry { producer, back }),
+        2 => (1i64..4, 0usize..5).prop_map(|(producer, batches_ago)| Step::Retry { producer, batches_ago }),
         2 => Just(Step::Elect),
         2 => any::<prop::sample::Index>().prop_map(|position| Step::Truncate { position }),
         1 => (0i64..30).prop_map(|gap| Step::TruncateFully { gap }),
@@ -85,7 +85,7 @@ struct Model {
     epoch: i32,
     /// The content of the recovery-point checkpoint.
     checkpoint: i64,
-    values: u64,
+    last_value: u64,
 }
 
 struct Run {
@@ -109,7 +109,7 @@ impl Run {
             history: Vec::new(),
             epoch: 0,
             checkpoint: 0,
-            values: 0,
+            last_value: 0,
         };
         Run { machine, disk, log, flush: None, model }
     }
@@ -117,7 +117,7 @@ impl Run {
     async fn step(&mut self, step: &Step) {
         match step {
             Step::Produce { producer, records } => self.produce(*producer, *records),
-            Step::Retry { producer, back } => self.retry(*producer, *back),
+            Step::Retry { producer, batches_ago } => self.retry(*producer, *batches_ago),
             Step::Elect => {
                 self.model.epoch += 1;
                 self.log.start_epoch(self.model.epoch).unwrap();
@@ -171,8 +171,8 @@ impl Run {
     fn produce(&mut self, producer: i64, records: usize) {
         let state = self.log.producers().get(producer);
         let sequence = state.map_or(0, |state| state.last_sequence() + 1);
-        self.model.values += 1;
-        let bytes = unique_batch(producer, sequence, records, self.model.values);
+        self.model.last_value += 1;
+        let bytes = unique_batch(producer, sequence, records, self.model.last_value);
         let appended = self.log.append_as_leader(bytes, self.model.epoch, NOW_MS).unwrap();
         let AppendOutcome::New(batch) = appended else { panic!("expected a new batch: {appended:?}") };
         assert_eq!(batch.base_offset, self.model.end);
@@ -181,9 +181,9 @@ impl Run {
         self.model.history.push(batch);
     }
 
-    fn retry(&mut self, producer: i64, back: usize) {
+    fn retry(&mut self, producer: i64, batches_ago: usize) {
         let state = self.log.producers().get(producer);
-        let Some(old) = state.and_then(|state| state.batches().iter().rev().nth(back)).copied() else { return };
+        let Some(old) = state.and_then(|state| state.batches().iter().rev().nth(batches_ago)).copied() else { return };
         let records = (old.last_offset - old.base_offset + 1) as usize;
         let bytes = unique_batch(producer, old.first_sequence, records, 0);
         let appended = self.log.append_as_leader(bytes, self.model.epoch, NOW_MS).unwrap();
@@ -278,14 +278,15 @@ impl Run {
         let start = self.log.start_offset();
         assert!(start <= self.model.start, "the log starts at {start}, so undeleted records were lost");
         let deleted = self.model.batches.iter().filter(|batch| batch.last_offset < start);
-        let whole: Vec<AppendedBatch> = deleted.chain(&found).copied().collect();
-        let same = whole.iter().zip(&self.model.batches).take_while(|(found, expected)| found == expected).count();
-        let survived = whole[..same].last().map_or(start, AppendedBatch::next_offset);
+        let recovered: Vec<AppendedBatch> = deleted.chain(&found).copied().collect();
+        let common_prefix =
+            recovered.iter().zip(&self.model.batches).take_while(|(found, expected)| found == expected).count();
+        let survived = recovered[..common_prefix].last().map_or(start, AppendedBatch::next_offset);
         assert!(survived >= self.model.flushed, "{survived} of {} flushed", self.model.flushed);
         if !self.model.truncation_unsynced {
-            assert_eq!(same, whole.len(), "the recovered log must be a prefix of the original");
+            assert_eq!(common_prefix, recovered.len(), "the recovered log must be a prefix of the original");
         }
-        for batch in &whole[same..] {
+        for batch in &recovered[common_prefix..] {
             // The CRC does not cover the leader epoch. If a batch overwrote one of the same size and only its first
             // bytes reached the disk, the old records appear under the new epoch. Kafka cannot detect this either.
             let is_known =
@@ -295,14 +296,14 @@ impl Run {
         self.model.truncation_unsynced |= self.log.recovery().cut.is_some();
         self.model.start = start;
         self.model.end = self.log.end_offset();
-        self.model.batches = whole;
+        self.model.batches = recovered;
         // The recovered records are from an older leader. The next leader has a higher epoch.
         self.model.epoch += 1;
     }
 }
 
 fn config() -> LogConfig {
-    LogConfig { segment_bytes: 700, flush_messages: 60, ..small() }
+    LogConfig { segment_bytes: 700, flush_messages: 60, ..small_segments() }
 }
 
 fn unique_batch(producer: i64, sequence: i32, records: usize, value: u64) -> Bytes {

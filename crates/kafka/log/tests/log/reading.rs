@@ -61,7 +61,7 @@ fn offsets_outside_the_log_are_out_of_range() {
 #[test]
 fn timestamp_lookup_returns_the_first_record_at_or_after_it() {
     on_disk(async |disk| {
-        let mut log = open(&disk, small());
+        let mut log = open(&disk, small_segments());
         for n in 0..10 {
             let mut builder = BatchBuilder::default();
             for m in 0..10 {

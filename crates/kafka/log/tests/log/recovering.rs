@@ -7,7 +7,7 @@ fn path(name: &str) -> String {
     format!("{DIRECTORY}/{name}")
 }
 
-fn active(disk: &host::Disk) -> String {
+fn active_segment_path(disk: &host::Disk) -> String {
     let entries = disk.list(DIRECTORY).unwrap();
     let last = entries.iter().rfind(|entry| entry.name.ends_with(".log"));
     path(&last.expect("a segment").name)
@@ -26,19 +26,19 @@ fn an_empty_directory_is_an_empty_log() {
 fn reopening_restores_batches_epochs_and_producers() {
     on_disk(async |disk| {
         for clean in [false, true] {
-            let mut log = open(&disk, small());
+            let mut log = open(&disk, small_segments());
             for n in 0..5 {
                 let epoch = n + 10 * i32::from(clean);
-                append(&mut log, epoch, produced(n.into(), 0, 0, 5 * n as usize + 1));
+                append(&mut log, epoch, producer_batch(n.into(), 0, 0, 5 * n as usize + 1));
             }
             log.close().unwrap();
-            let again = reopen(&disk, small(), clean, 0);
-            assert_eq!(contents(&again), contents(&log));
-            assert_eq!(again.epochs(), log.epochs());
-            assert_eq!(again.producers(), log.producers());
-            assert_eq!((again.size(), again.segment_count()), (log.size(), log.segment_count()));
-            assert_eq!(again.recovery().cut, None);
-            assert_eq!(again.recovery_point(), if clean { log.end_offset() } else { 0 });
+            let reopened = reopen(&disk, small_segments(), clean, 0);
+            assert_eq!(contents(&reopened), contents(&log));
+            assert_eq!(reopened.epochs(), log.epochs());
+            assert_eq!(reopened.producers(), log.producers());
+            assert_eq!((reopened.size(), reopened.segment_count()), (log.size(), log.segment_count()));
+            assert_eq!(reopened.recovery().cut, None);
+            assert_eq!(reopened.recovery_point(), if clean { log.end_offset() } else { 0 });
             log.truncate_to(0).unwrap();
         }
     });
@@ -48,7 +48,7 @@ fn reopening_restores_batches_epochs_and_producers() {
 fn epochs_after_reopening(flaws: LogFlaws) -> Vec<i32> {
     on_machine(0, async move |machine: Machine| {
         let disk = machine.start().await;
-        let config = LogConfig { flaws, ..small() };
+        let config = LogConfig { flaws, ..small_segments() };
         let mut log = open(&disk, config.clone());
         append(&mut log, 0, batch(10));
         append(&mut log, 1, batch(10));
@@ -72,12 +72,12 @@ fn recovery_truncates_a_torn_or_zeroed_tail() {
         {
             let mut log = open(&disk, LogConfig::default());
             append(&mut log, 0, batch(10));
-            disk.open(&active(&disk), Open::Existing).unwrap().append(&tail).unwrap();
-            let mut again = reopen(&disk, LogConfig::default(), false, 0);
-            let cut = again.recovery().cut.clone().expect(description);
-            assert_eq!((cut.offset, cut.bytes, again.end_offset()), (10, tail.len() as u64, 10), "{description}");
-            assert_eq!(append(&mut again, 0, batch(5)).base_offset, 10);
-            again.truncate_to(0).unwrap();
+            disk.open(&active_segment_path(&disk), Open::Existing).unwrap().append(&tail).unwrap();
+            let mut reopened = reopen(&disk, LogConfig::default(), false, 0);
+            let cut = reopened.recovery().cut.clone().expect(description);
+            assert_eq!((cut.offset, cut.bytes, reopened.end_offset()), (10, tail.len() as u64, 10), "{description}");
+            assert_eq!(append(&mut reopened, 0, batch(5)).base_offset, 10);
+            reopened.truncate_to(0).unwrap();
         }
     });
 }
@@ -92,12 +92,12 @@ fn corruption_above_the_recovery_point_truncates_the_log_and_later_segments() {
         let byte = file.read_at(position, 1).unwrap()[0];
         file.write_at(position, &[byte ^ 1]).unwrap();
         // Recovery does not check the CRCs of segments below the recovery point.
-        assert_eq!(reopen(&disk, small(), false, 100).end_offset(), 100);
-        assert_eq!(reopen(&disk, small(), true, 0).end_offset(), 100);
-        let again = reopen(&disk, small(), false, 0);
-        assert_eq!(again.end_offset(), 10);
-        assert_eq!(again.recovery().deleted_segments, 4);
-        assert_eq!(again.segment_count(), 1);
+        assert_eq!(reopen(&disk, small_segments(), false, 100).end_offset(), 100);
+        assert_eq!(reopen(&disk, small_segments(), true, 0).end_offset(), 100);
+        let reopened = reopen(&disk, small_segments(), false, 0);
+        assert_eq!(reopened.end_offset(), 10);
+        assert_eq!(reopened.recovery().deleted_segments, 4);
+        assert_eq!(reopened.segment_count(), 1);
     });
 }
 
@@ -111,10 +111,14 @@ fn a_corrupt_header_in_a_flushed_segment_does_not_truncate_the_log() {
             let valid = file.read_at(byte, 1).unwrap()[0];
             file.write_at(byte, &[valid ^ 1 << bit]).unwrap();
             for (clean, recovery_point) in [(true, 0), (false, 90)] {
-                let again = reopen(&disk, small(), clean, recovery_point);
-                assert_eq!((again.start_offset(), again.end_offset()), (0, 100), "byte {byte}");
-                assert_eq!((again.segment_count(), again.epochs()), (log.segment_count(), log.epochs()), "byte {byte}");
-                assert!(again.read(20, 1000, 100, true).is_ok(), "later segments are readable");
+                let reopened = reopen(&disk, small_segments(), clean, recovery_point);
+                assert_eq!((reopened.start_offset(), reopened.end_offset()), (0, 100), "byte {byte}");
+                assert_eq!(
+                    (reopened.segment_count(), reopened.epochs()),
+                    (log.segment_count(), log.epochs()),
+                    "byte {byte}"
+                );
+                assert!(reopened.read(20, 1000, 100, true).is_ok(), "later segments are readable");
             }
             file.write_at(byte, &[valid]).unwrap();
             log.truncate_to(0).unwrap();
@@ -125,12 +129,12 @@ fn a_corrupt_header_in_a_flushed_segment_does_not_truncate_the_log() {
 #[test]
 fn recovery_trims_trailing_bytes_from_a_flushed_segment() {
     on_disk(async |disk| {
-        let whole = contents(&ten_batches(&disk));
+        let original = contents(&ten_batches(&disk));
         let first = disk.open(&path(&format!("{:020}.log", 0)), Open::Existing).unwrap();
         let length = first.len();
         first.append(&[0; 34]).unwrap();
-        let again = reopen(&disk, small(), false, 100);
-        assert_eq!((contents(&again), again.recovery().damaged_segments, first.len()), (whole, 0, length));
+        let reopened = reopen(&disk, small_segments(), false, 100);
+        assert_eq!((contents(&reopened), reopened.recovery().damaged_segments, first.len()), (original, 0, length));
     });
 }
 
@@ -138,12 +142,12 @@ fn recovery_trims_trailing_bytes_from_a_flushed_segment() {
 fn the_last_segment_is_verified_regardless_of_the_recovery_point() {
     on_disk(async |disk| {
         drop(ten_batches(&disk));
-        let file = disk.open(&active(&disk), Open::Existing).unwrap();
+        let file = disk.open(&active_segment_path(&disk), Open::Existing).unwrap();
         let byte = file.read_at(file.len() - 1, 1).unwrap()[0];
         file.write_at(file.len() - 1, &[byte ^ 1]).unwrap();
-        let again = reopen(&disk, small(), false, 100);
-        assert_eq!(again.end_offset(), 90);
-        assert_eq!(again.recovery_point(), 90);
+        let reopened = reopen(&disk, small_segments(), false, 100);
+        assert_eq!(reopened.end_offset(), 90);
+        assert_eq!(reopened.recovery_point(), 90);
     });
 }
 
@@ -154,10 +158,10 @@ fn recovery_truncates_the_log_at_a_missing_segment() {
         let second =
             disk.list(DIRECTORY).unwrap().into_iter().filter(|entry| entry.name.ends_with(".log")).nth(1).unwrap();
         disk.delete(&path(&second.name)).unwrap();
-        let again = reopen(&disk, small(), false, 0);
-        assert_eq!(again.segment_count(), 1);
-        assert_eq!(again.end_offset(), 20);
-        assert_eq!(again.recovery().deleted_segments, 3);
+        let reopened = reopen(&disk, small_segments(), false, 0);
+        assert_eq!(reopened.segment_count(), 1);
+        assert_eq!(reopened.end_offset(), 20);
+        assert_eq!(reopened.recovery().deleted_segments, 3);
     });
 }
 
@@ -167,8 +171,8 @@ fn a_resurrected_segment_inside_the_log_is_dropped() {
         let log = ten_batches(&disk);
         let stale = path(&format!("{:020}.log", 7));
         disk.open(&stale, Open::New).unwrap().append(&batch(9)).unwrap();
-        let again = reopen(&disk, small(), false, 0);
-        assert_eq!(contents(&again), contents(&log));
+        let reopened = reopen(&disk, small_segments(), false, 0);
+        assert_eq!(contents(&reopened), contents(&log));
         assert!(!disk.exists(&stale));
     });
 }
@@ -176,7 +180,7 @@ fn a_resurrected_segment_inside_the_log_is_dropped() {
 #[test]
 fn refresh_index_updates_the_active_segments_index_file() {
     on_disk(async |disk| {
-        let mut log = open(&disk, small());
+        let mut log = open(&disk, small_segments());
         let index = |disk: &host::Disk| {
             let mut names = disk.list(DIRECTORY).unwrap().into_iter().map(|entry| entry.name);
             names.rfind(|name| name.ends_with(".index")).map(|name| disk.read(&path(&name)).unwrap())
@@ -186,9 +190,9 @@ fn refresh_index_updates_the_active_segments_index_file() {
         assert_eq!(index(&disk), Some(Vec::new()));
         while index(&disk).is_some_and(|bytes| bytes.is_empty()) {
             let next = log.end_offset() as i32;
-            append(&mut log, 0, produced(7, 0, next, 1));
+            append(&mut log, 0, producer_batch(7, 0, next, 1));
             log.refresh_index().unwrap();
-            assert!(log.end_offset() < 1_000, "an entry every {} bytes", small().index_interval_bytes);
+            assert!(log.end_offset() < 1_000, "an entry every {} bytes", small_segments().index_interval_bytes);
         }
     });
 }
@@ -196,9 +200,9 @@ fn refresh_index_updates_the_active_segments_index_file() {
 #[test]
 fn recovery_tolerates_torn_or_missing_indexes_checkpoints_and_snapshots() {
     on_disk(async |disk| {
-        let mut log = open(&disk, small());
+        let mut log = open(&disk, small_segments());
         for n in 0..10 {
-            append(&mut log, n / 3, produced(7, 0, n * 10, 10));
+            append(&mut log, n / 3, producer_batch(7, 0, n * 10, 10));
         }
         log.close().unwrap();
         let corrupt: [fn(&host::Disk, &str); 3] = [
@@ -217,13 +221,13 @@ fn recovery_tolerates_torn_or_missing_indexes_checkpoints_and_snapshots() {
                 for name in names.iter().filter(|name| !name.ends_with(".log")) {
                     corrupt(&disk, &path(name));
                 }
-                let mut again = reopen(&disk, small(), clean, 0);
-                assert_eq!(contents(&again), contents(&log));
-                assert_eq!(again.epochs(), log.epochs());
-                assert_eq!(last_batches(again.producers()), last_batches(log.producers()));
+                let mut reopened = reopen(&disk, small_segments(), clean, 0);
+                assert_eq!(contents(&reopened), contents(&log));
+                assert_eq!(reopened.epochs(), log.epochs());
+                assert_eq!(last_batches(reopened.producers()), last_batches(log.producers()));
                 let stored = log::checkpoint::decode_epochs(&disk.read(&path("leader-epoch-checkpoint")).unwrap());
                 assert_eq!(stored.unwrap(), log.epochs().entries());
-                again.close().unwrap();
+                reopened.close().unwrap();
             }
         }
     });
@@ -234,7 +238,7 @@ fn the_checkpointed_high_watermark_is_clamped_to_the_log() {
     on_disk(async |disk| {
         drop(ten_batches(&disk));
         for (checkpoint, expected) in [(0, 0), (40, 40), (400, 100), (-1, 0)] {
-            let log = log::Log::open(&disk, DIRECTORY, small(), false, 0, checkpoint, NOW_MS).unwrap();
+            let log = log::Log::open(&disk, DIRECTORY, small_segments(), false, 0, checkpoint, NOW_MS).unwrap();
             assert_eq!(log.high_watermark(), expected);
         }
     });
@@ -243,11 +247,11 @@ fn the_checkpointed_high_watermark_is_clamped_to_the_log() {
 #[test]
 fn expired_producers_are_not_loaded() {
     on_disk(async |disk| {
-        let mut log = open(&disk, small());
-        append(&mut log, 0, produced(7, 0, 0, 1));
+        let mut log = open(&disk, small_segments());
+        append(&mut log, 0, producer_batch(7, 0, 0, 1));
         let later = NOW_MS + log.config().producer_id_expiration_ms;
-        let again = log::Log::open(&disk, DIRECTORY, small(), false, 0, 0, later).unwrap();
-        assert_eq!(again.producers().iter().len(), 0);
-        assert_eq!(reopen(&disk, small(), false, 0).producers().iter().len(), 1);
+        let reopened = log::Log::open(&disk, DIRECTORY, small_segments(), false, 0, 0, later).unwrap();
+        assert_eq!(reopened.producers().iter().len(), 0);
+        assert_eq!(reopen(&disk, small_segments(), false, 0).producers().iter().len(), 1);
     });
 }

@@ -37,7 +37,7 @@ fn deleting_all_sealed_segments_preserves_the_end_offset() {
         assert_eq!((log.segment_count(), log.size()), (1, 0), "an empty segment is not sealed");
         flush(&mut log).await;
         drop(log);
-        let mut log = reopen(&disk, small(), false, 100);
+        let mut log = reopen(&disk, small_segments(), false, 100);
         assert_eq!((log.start_offset(), log.end_offset()), (100, 100));
         assert_eq!(append(&mut log, 3, batch(1)).base_offset, 100);
     });
@@ -61,7 +61,7 @@ fn time_retention_uses_the_largest_timestamp_and_keeps_segments_without_one() {
         assert_eq!((log.offset_for_age(NOW_MS), log.offset_for_age(NOW_MS + 1)), (0, 100));
         let mut no_timestamp = BatchBuilder::default();
         no_timestamp.append(-1, None, Some(b"a"), &[]);
-        let mut log = Log::open(&disk, "data/timeless", small(), false, 0, 0, NOW_MS).unwrap();
+        let mut log = Log::open(&disk, "data/timeless", small_segments(), false, 0, 0, NOW_MS).unwrap();
         append(&mut log, 0, no_timestamp.build(0, -1));
         assert_eq!(log.offset_for_age(NOW_MS + 1), 0);
     });
@@ -81,8 +81,8 @@ fn producer_state_survives_segment_deletion() {
     // KAFKA-7190: a retry is deduplicated even after retention has deleted the batch.
     on_machine(3, async |machine: Machine| {
         let disk = machine.start().await;
-        let mut log = open(&disk, small());
-        append(&mut log, 0, produced(42, 0, 0, 10));
+        let mut log = open(&disk, small_segments());
+        append(&mut log, 0, producer_batch(42, 0, 0, 10));
         for _ in 0..9 {
             append(&mut log, 0, batch(10));
         }
@@ -95,7 +95,7 @@ fn producer_state_survives_segment_deletion() {
         let producers = log.producers().clone();
         assert_eq!(producers.iter().len(), 1);
         let disk = machine.lose_power(Keep::None).await;
-        let log = reopen(&disk, small(), false, 100);
+        let log = reopen(&disk, small_segments(), false, 100);
         assert!(log.start_offset() >= 10);
         assert_eq!(log.producers(), &producers);
     });
@@ -114,7 +114,7 @@ fn a_power_loss_between_deletions_leaves_no_gap() {
             }
             let start = log.start_offset();
             let disk = machine.lose_power(Keep::Random).await;
-            let log = reopen(&disk, small(), false, 0);
+            let log = reopen(&disk, small_segments(), false, 0);
             assert_eq!((log.end_offset(), &log.recovery().cut), (100, &None));
             assert!(log.start_offset() <= start);
         });
@@ -139,7 +139,7 @@ fn deleted_records_are_unreadable_and_the_start_offset_is_restored_after_a_resta
         assert_eq!(log.delete_segments_before(30).unwrap(), 30, "only whole segments are deleted");
         assert!(!log.has_segment_before(30));
         flush(&mut log).await;
-        let mut log = reopen(&disk, small(), false, 100);
+        let mut log = reopen(&disk, small_segments(), false, 100);
         log.restore_start(30).unwrap();
         assert_eq!((log.start_offset(), log.end_offset()), (30, 100));
         log.restore_start(120).unwrap();
@@ -157,7 +157,7 @@ fn a_followers_log_may_start_inside_a_batch() {
         let leader = ten_batches(&disk);
         let copied = leader.read(25, 1_000, 100, true).unwrap();
         assert_eq!(copied.batches[0].base_offset, 20);
-        let mut log = Log::open(&disk, "data/copied", small(), false, 0, 0, NOW_MS).unwrap();
+        let mut log = Log::open(&disk, "data/copied", small_segments(), false, 0, 0, NOW_MS).unwrap();
         log.truncate_fully_and_start_at(25).unwrap();
         let appended = log.append_as_follower(copied.bytes.clone()).unwrap();
         assert_eq!(appended, copied.batches);

@@ -84,7 +84,7 @@ pub fn on_disk(test: impl AsyncFnOnce(Disk) + Send + 'static) {
 }
 
 /// Small segments, and an index entry every few batches.
-pub fn small() -> LogConfig {
+pub fn small_segments() -> LogConfig {
     LogConfig { segment_bytes: 600, index_interval_bytes: 200, ..LogConfig::default() }
 }
 
@@ -97,11 +97,11 @@ pub fn reopen(disk: &Disk, config: LogConfig, clean: bool, recovery_point: i64) 
 }
 
 pub fn batch(records: usize) -> Bytes {
-    produced(-1, -1, -1, records)
+    producer_batch(-1, -1, -1, records)
 }
 
 /// A batch from producer `id`, with all timestamps set to `NOW_MS`.
-pub fn produced(id: i64, epoch: i16, sequence: i32, records: usize) -> Bytes {
+pub fn producer_batch(id: i64, epoch: i16, sequence: i32, records: usize) -> Bytes {
     let mut builder = BatchBuilder::default();
     builder.producer(id, epoch, sequence);
     for n in 0..records {
@@ -119,7 +119,7 @@ pub fn append(log: &mut Log, leader_epoch: i32, bytes: Bytes) -> AppendedBatch {
 
 /// A log of ten batches of ten records, with two batches per segment.
 pub fn ten_batches(disk: &Disk) -> Log {
-    let mut log = open(disk, small());
+    let mut log = open(disk, small_segments());
     for _ in 0..10 {
         append(&mut log, 0, batch(10));
     }

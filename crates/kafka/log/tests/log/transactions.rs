@@ -10,7 +10,7 @@ fn send(log: &mut Log, producer: i64, sequence: i32, key: &[u8]) -> i64 {
     log.append_as_leader(batch.build(0, -1), 1, NOW_MS).expect("the sequence continues").base_offset()
 }
 
-fn end(log: &mut Log, producer: i64, kind: MarkerKind, coordinator_epoch: i32) -> Result<i64, AppendError> {
+fn end_transaction(log: &mut Log, producer: i64, kind: MarkerKind, coordinator_epoch: i32) -> Result<i64, AppendError> {
     let marker = EndTransactionMarker { kind, coordinator_epoch };
     log.append_marker((producer, 0), marker, 1, NOW_MS).map(|batch| batch.base_offset)
 }
@@ -18,10 +18,10 @@ fn end(log: &mut Log, producer: i64, kind: MarkerKind, coordinator_epoch: i32) -
 #[test]
 fn transaction_state_is_correct_after_replication_restart_and_truncation() {
     on_disk(async |disk| {
-        let mut log = open(&disk, small());
+        let mut log = open(&disk, small_segments());
         send(&mut log, 1, 0, b"a");
         send(&mut log, 2, 0, b"b");
-        end(&mut log, 1, MarkerKind::Abort, 0).unwrap();
+        end_transaction(&mut log, 1, MarkerKind::Abort, 0).unwrap();
         log.set_high_watermark(3);
         let assert_transactions = |log: &Log, stable: i64, aborted: &[i64]| {
             let found: Vec<i64> = log.aborted_transactions(0, 100).iter().map(|it| it.producer_id).collect();
@@ -29,16 +29,16 @@ fn transaction_state_is_correct_after_replication_restart_and_truncation() {
         };
         assert_transactions(&log, 1, &[1]);
         let copied = log.read(0, usize::MAX, i64::MAX, true).unwrap().bytes;
-        let mut follower = Log::open(&disk, "data/copy-0", small(), true, 0, 0, NOW_MS).unwrap();
+        let mut follower = Log::open(&disk, "data/copy-0", small_segments(), true, 0, 0, NOW_MS).unwrap();
         follower.append_as_follower(copied).unwrap();
         follower.set_high_watermark(3);
         assert_transactions(&follower, 1, &[1]);
         flush(&mut log).await;
         drop(log);
-        let mut log = reopen(&disk, small(), false, 3);
+        let mut log = reopen(&disk, small_segments(), false, 3);
         log.set_high_watermark(3);
         assert_transactions(&log, 1, &[1]);
-        end(&mut log, 2, MarkerKind::Commit, 0).unwrap();
+        end_transaction(&mut log, 2, MarkerKind::Commit, 0).unwrap();
         log.set_high_watermark(4);
         assert_transactions(&log, 4, &[1]);
         log.truncate_to(2).unwrap();
@@ -49,11 +49,11 @@ fn transaction_state_is_correct_after_replication_restart_and_truncation() {
 #[test]
 fn a_marker_from_a_fenced_coordinator_is_rejected() {
     on_disk(async |disk| {
-        let mut log = open(&disk, small());
+        let mut log = open(&disk, small_segments());
         send(&mut log, 1, 0, b"a");
-        end(&mut log, 1, MarkerKind::Commit, 5).unwrap();
+        end_transaction(&mut log, 1, MarkerKind::Commit, 5).unwrap();
         send(&mut log, 1, 1, b"b");
-        let rejected = end(&mut log, 1, MarkerKind::Abort, 4).unwrap_err();
+        let rejected = end_transaction(&mut log, 1, MarkerKind::Abort, 4).unwrap_err();
         let fenced = ProducerError::CoordinatorFenced { producer_id: 1, current: 5, found: 4 };
         assert!(matches!(rejected, AppendError::Producer(error) if error == fenced), "{rejected}");
         log.set_high_watermark(log.end_offset());

@@ -66,7 +66,7 @@ mod tests {
         builder.build(50, 4)
     }
 
-    fn kept(delete_horizon: Option<i64>, offsets: &[i64]) -> Bytes {
+    fn compact_keeping(delete_horizon: Option<i64>, offsets: &[i64]) -> Bytes {
         compacted(&three_records(), delete_horizon, |record| offsets.contains(&record.offset)).expect("a valid batch")
     }
 
@@ -74,7 +74,7 @@ mod tests {
     fn retained_records_and_the_offset_range_are_unchanged() {
         for horizon in [None, Some(9_000)] {
             let before = records(&three_records()).expect("a valid batch");
-            let bytes = kept(horizon, &[50, 51]);
+            let bytes = compact_keeping(horizon, &[50, 51]);
             assert_eq!(records(&bytes).expect("a valid batch"), before[..2]);
             let header = verify_crc(&bytes).expect("a valid CRC");
             assert_eq!((header.base_offset, header.last_offset(), header.partition_leader_epoch), (50, 52, 4));
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn an_emptied_batch_keeps_its_last_offset_and_sequence() {
-        let bytes = kept(None, &[]);
+        let bytes = compact_keeping(None, &[]);
         let header = verify_crc(&bytes).expect("a valid CRC");
         assert_eq!((header.record_count, header.last_offset(), header.last_sequence()), (0, 52, 42));
         assert_eq!((header.max_timestamp, bytes.len()), (130, HEADER_LENGTH));
@@ -126,7 +126,7 @@ mod tests {
 
     #[test]
     fn a_delete_horizon_survives_the_next_compaction() {
-        let first = kept(Some(9_000), &[50, 51]);
+        let first = compact_keeping(Some(9_000), &[50, 51]);
         let second = compacted(&first, None, |record| record.offset == 51).expect("a valid batch");
         let header = verify_crc(&second).expect("a valid CRC");
         assert!(header.has_delete_horizon());

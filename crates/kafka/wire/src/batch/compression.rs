@@ -84,7 +84,7 @@ impl Compression {
         match self {
             Self::None => Ok(records),
             Self::Gzip => read_all(flate2::read::MultiGzDecoder::new(records.reader())),
-            Self::Snappy => snappy(&records),
+            Self::Snappy => decompress_snappy(&records),
             Self::Lz4 => read_all(lz4::Decoder::new(records.reader()).map_err(|_| CORRUPT)?),
             Self::Zstd => read_all(zstd::stream::read::Decoder::new(records.reader()).map_err(|_| CORRUPT)?),
         }
@@ -109,23 +109,23 @@ fn read_all(decoder: impl Read) -> Result<Bytes, BatchError> {
 const SNAPPY_JAVA: &[u8] = b"\x82SNAPPY\0";
 const SNAPPY_JAVA_HEADER: usize = 16;
 
-fn snappy(records: &[u8]) -> Result<Bytes, BatchError> {
+fn decompress_snappy(records: &[u8]) -> Result<Bytes, BatchError> {
     let mut decompressed = Vec::new();
     if !records.starts_with(SNAPPY_JAVA) {
-        snappy_block(records, &mut decompressed)?;
+        decompress_snappy_block(records, &mut decompressed)?;
         return Ok(decompressed.into());
     }
     let mut rest = records.get(SNAPPY_JAVA_HEADER..).ok_or(CORRUPT)?;
     while let Some((length, after)) = rest.split_first_chunk::<4>() {
         let length = usize::try_from(i32::from_be_bytes(*length)).map_err(|_| CORRUPT)?;
         let (block, after) = after.split_at_checked(length).ok_or(CORRUPT)?;
-        snappy_block(block, &mut decompressed)?;
+        decompress_snappy_block(block, &mut decompressed)?;
         rest = after;
     }
     if rest.is_empty() { Ok(decompressed.into()) } else { Err(CORRUPT) }
 }
 
-fn snappy_block(block: &[u8], decompressed: &mut Vec<u8>) -> Result<(), BatchError> {
+fn decompress_snappy_block(block: &[u8], decompressed: &mut Vec<u8>) -> Result<(), BatchError> {
     let length = snap::raw::decompress_len(block).map_err(|_| CORRUPT)?;
     // Reject an impossible declared size: no Snappy element expands by more than 64 bytes from 2.
     if length > block.len().saturating_mul(32) {

@@ -12,11 +12,11 @@ use super::{BatchError, BatchHeader, Compression};
 pub fn recompressed(batch: &Bytes, compression: Compression) -> Result<Bytes, BatchError> {
     let mut header = BatchHeader::parse(batch)?;
     let length = batch_bytes(&header, batch)?.len();
-    let before = header.compression()?;
-    if before == compression || header.record_count == 0 {
+    let old_compression = header.compression()?;
+    if old_compression == compression || header.record_count == 0 {
         return Ok(batch.slice(..length));
     }
-    let records = compression.compress(&before.decompress(batch.slice(HEADER_LENGTH..length))?);
+    let records = compression.compress(&old_compression.decompress(batch.slice(HEADER_LENGTH..length))?);
     header.attributes = header.attributes & !Compression::ATTRIBUTES | compression as i16;
     header.batch_length =
         i32::try_from(HEADER_LENGTH - LOG_OVERHEAD + records.len()).map_err(|_| BatchError::Length(i32::MAX))?;

@@ -147,13 +147,13 @@ impl<'a> RecordView<'a> {
     /// The headers, in order.
     pub fn headers(&self) -> Vec<Header> {
         let shared = |bytes: &[u8]| self.body.slice_ref(bytes);
-        self.borrowed_headers().map(|(key, value)| (text(shared(key)), value.map(shared))).collect()
+        self.borrowed_headers().map(|(key, value)| (to_str_lossy(shared(key)), value.map(shared))).collect()
     }
 
     /// The value of the last header with this key.
     #[inline(always)]
-    pub fn last_header(&self, wanted: &str) -> Option<&'a [u8]> {
-        let is_wanted = |(key, _): &BorrowedHeader| *key == wanted.as_bytes();
+    pub fn last_header(&self, wanted_key: &str) -> Option<&'a [u8]> {
+        let is_wanted = |(key, _): &BorrowedHeader| *key == wanted_key.as_bytes();
         match self.last? {
             last if is_wanted(&last) => last.1,
             _ => self.borrowed_headers().filter(is_wanted).last()?.1,
@@ -210,9 +210,9 @@ fn header<'a>(rest: &mut Cursor<'a>) -> Result<BorrowedHeader<'a>, BatchError> {
     Ok((rest.varint_bytes()?.ok_or(BatchError::Records("null header key"))?, rest.varint_bytes()?))
 }
 
-fn text(bytes: Bytes) -> StrBytes {
+fn to_str_lossy(bytes: Bytes) -> StrBytes {
     match StrBytes::from_utf8(bytes.clone()) {
-        Ok(text) => text,
+        Ok(to_str_lossy) => to_str_lossy,
         Err(_) => StrBytes::from_string(String::from_utf8_lossy(&bytes).into_owned()),
     }
 }

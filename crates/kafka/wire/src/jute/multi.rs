@@ -171,7 +171,7 @@ pub(super) fn put_operations(encoder: &mut Encoder, operations: &[Operation]) {
 }
 
 pub(super) fn get_operations(decoder: &mut Decoder) -> Result<Vec<Operation>, JuteError> {
-    until_done(decoder, Operation::get)
+    read_until_done(decoder, Operation::get)
 }
 
 pub(super) fn put_results(encoder: &mut Encoder, results: &[OperationResult]) {
@@ -184,10 +184,10 @@ pub(super) fn put_results(encoder: &mut Encoder, results: &[OperationResult]) {
 }
 
 pub(super) fn get_results(decoder: &mut Decoder) -> Result<Vec<OperationResult>, JuteError> {
-    until_done(decoder, OperationResult::get)
+    read_until_done(decoder, OperationResult::get)
 }
 
-fn until_done<T>(
+fn read_until_done<T>(
     decoder: &mut Decoder,
     get: impl Fn(i32, &mut Decoder) -> Result<T, JuteError>,
 ) -> Result<Vec<T>, JuteError> {

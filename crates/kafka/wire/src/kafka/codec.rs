@@ -169,7 +169,7 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
     let unparseable = |label| move |reason| RequestError::Unparseable { label, reason };
     let message = strip_prefix(frame).map_err(unparseable("frame"))?;
     let mut reader = Reader::new(message);
-    let mut header = fixed_header(&mut reader).map_err(unparseable("header"))?;
+    let mut header = read_fixed_header(&mut reader).map_err(unparseable("header"))?;
     let Some(api) = Api::from_key(header.api_key) else {
         return Err(RequestError::UnknownApi(header));
     };
@@ -212,7 +212,7 @@ fn body_version(api: Api, api_version: i16, body: &[u8]) -> i16 {
     if api == Api::ApiVersions && unsupported { 0 } else { api_version }
 }
 
-fn fixed_header(reader: &mut Reader) -> Result<RequestHeader, Malformed> {
+fn read_fixed_header(reader: &mut Reader) -> Result<RequestHeader, Malformed> {
     Ok(RequestHeader {
         api_key: reader.i16()?,
         api_version: reader.i16()?,

@@ -20,10 +20,10 @@ use crate::codec::Malformed;
 pub(crate) fn decode<T: Decodable>(bytes: Bytes, version: i16, flexible: bool) -> Result<T, Malformed> {
     const UNREADABLE: Malformed = Malformed("the body does not match its schema");
     if !flexible {
-        let mut probe = GuardedBuf { whole: &bytes, bytes: &bytes, probing: true };
+        let mut probe = GuardedBuf { input: &bytes, bytes: &bytes, probing: true };
         T::decode(&mut probe, version).map_err(|_| UNREADABLE)?;
     }
-    T::decode(&mut GuardedBuf { whole: &bytes, bytes: &bytes, probing: false }, version).map_err(|_| UNREADABLE)
+    T::decode(&mut GuardedBuf { input: &bytes, bytes: &bytes, probing: false }, version).map_err(|_| UNREADABLE)
 }
 
 /// Slack for tags, which may exceed the remaining bytes: `[100, 0]` is an empty field with tag 100. All tags in use are
@@ -31,8 +31,8 @@ pub(crate) fn decode<T: Decodable>(bytes: Bytes, version: i16, flexible: bool) -
 const MAX_TAG: usize = 128;
 
 struct GuardedBuf<'a> {
-    whole: &'a Bytes,
-    /// The unread part of `whole`.
+    input: &'a Bytes,
+    /// The unread part of `input`.
     bytes: &'a [u8],
     probing: bool,
 }
@@ -101,7 +101,7 @@ impl Buf for GuardedBuf<'_> {
 impl ByteBuf for GuardedBuf<'_> {
     #[inline]
     fn peek_bytes(&mut self, range: std::ops::Range<usize>) -> Bytes {
-        self.whole.slice_ref(&self.bytes[range])
+        self.input.slice_ref(&self.bytes[range])
     }
 
     #[inline]

@@ -251,7 +251,7 @@ mod tests {
         };
         let partition =
             Partition { index: 1, topic, replicas: vec![1, 2, 3], isr: vec![2, 3], leader: 2, ..Partition::default() };
-        let moving = Partition { removing: vec![3], adding: vec![1], ..partition.clone() };
+        let reassigning = Partition { removing: vec![3], adding: vec![1], ..partition.clone() };
         let recovering = Partition { recovering: true, eligible: vec![1], last_known: vec![3], ..partition.clone() };
         let lost = Partition { directories: vec![LOST, UNASSIGNED, id], ..partition.clone() };
         let change = PartitionChange { index: 1, topic, ..PartitionChange::default() };
@@ -273,7 +273,7 @@ mod tests {
             name: "producer_byte_rate".into(),
             value,
         };
-        let change_of = |fenced, stopping| MetadataRecord::BrokerRegistrationChange {
+        let registration_change = |fenced, stopping| MetadataRecord::BrokerRegistrationChange {
             broker: 2,
             broker_epoch: 17,
             fenced,
@@ -284,7 +284,7 @@ mod tests {
             MetadataRecord::RegisterBroker(RegisterBroker { rack: None, fenced: false, stopping: true, ..broker }),
             MetadataRecord::Topic { name: "orders".into(), id: topic },
             MetadataRecord::Partition(partition),
-            MetadataRecord::Partition(moving),
+            MetadataRecord::Partition(reassigning),
             MetadataRecord::Partition(recovering),
             MetadataRecord::Partition(lost),
             MetadataRecord::Config {
@@ -308,9 +308,9 @@ mod tests {
             quota(Some(1_048_576.5)),
             quota(None),
             MetadataRecord::ProducerIds { broker: 2, broker_epoch: 17, next: 1_000 },
-            change_of(Some(true), false),
-            change_of(Some(false), false),
-            change_of(None, true),
+            registration_change(Some(true), false),
+            registration_change(Some(false), false),
+            registration_change(None, true),
             MetadataRecord::NoOp,
         ]
     }
@@ -345,11 +345,11 @@ mod tests {
     #[test]
     fn truncated_records_do_not_panic_and_unknown_types_decode_as_other() {
         for record in samples() {
-            let whole = Bytes::from(record.encode());
-            for length in 0..whole.len() {
+            let encoded = Bytes::from(record.encode());
+            for length in 0..encoded.len() {
                 // Decoding may succeed if only trailing tagged fields are missing, so check only that it does not
                 // panic.
-                let _ = MetadataRecord::decode(whole.slice(..length));
+                let _ = MetadataRecord::decode(encoded.slice(..length));
             }
         }
         assert_eq!(MetadataRecord::decode(vec![1, 27, 0, 7].into()), Ok(MetadataRecord::Other { key: 27 }));

@@ -86,8 +86,8 @@ fn put_directories(writer: &mut Writer, replicas: &[i32], assigned: &[Uuid]) {
 /// Returns an empty list if no replica has an assigned directory. A list of only [`LOST`] counts as unassigned too,
 /// because logs from older releases have it in every record. Brokers report the directories that really are lost again.
 fn assigned_directories(directories: Vec<Uuid>) -> Vec<Uuid> {
-    let are_all = |id: Uuid| directories.iter().all(|it| *it == id);
-    if are_all(UNASSIGNED) || are_all(LOST) { Vec::new() } else { directories }
+    let all_equal = |id: Uuid| directories.iter().all(|it| *it == id);
+    if all_equal(UNASSIGNED) || all_equal(LOST) { Vec::new() } else { directories }
 }
 
 fn get_ids(reader: &mut Reader) -> Result<Vec<i32>, Malformed> {

@@ -3,26 +3,26 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 
-struct Counting;
+struct CountingAllocator;
 
 #[global_allocator]
-static ALLOCATOR: Counting = Counting;
+static ALLOCATOR: CountingAllocator = CountingAllocator;
 
 thread_local! {
-    static LIVE: Cell<isize> = const { Cell::new(0) };
-    static PEAK: Cell<isize> = const { Cell::new(0) };
+    static LIVE_BYTES: Cell<isize> = const { Cell::new(0) };
+    static PEAK_BYTES: Cell<isize> = const { Cell::new(0) };
 }
 
 fn count(bytes: isize) {
     // Thread-locals no longer exist while a thread is exiting, so nothing is counted then.
-    let _ = LIVE.try_with(|live| {
+    let _ = LIVE_BYTES.try_with(|live| {
         live.set(live.get() + bytes);
-        let _ = PEAK.try_with(|peak| peak.set(peak.get().max(live.get())));
+        let _ = PEAK_BYTES.try_with(|peak| peak.set(peak.get().max(live.get())));
     });
 }
 
 // SAFETY: every call is forwarded to the system allocator, which upholds the contract.
-unsafe impl GlobalAlloc for Counting {
+unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
         unsafe { System.alloc(layout) }
@@ -35,11 +35,11 @@ unsafe impl GlobalAlloc for Counting {
 }
 
 /// Runs `work` and returns the peak number of additional bytes that the thread allocated.
-pub fn peak<T>(work: impl FnOnce() -> T) -> usize {
-    let before = LIVE.get();
-    PEAK.set(before);
+pub fn peak_allocation<T>(work: impl FnOnce() -> T) -> usize {
+    let before = LIVE_BYTES.get();
+    PEAK_BYTES.set(before);
     drop(work());
-    (PEAK.get() - before) as usize
+    (PEAK_BYTES.get() - before) as usize
 }
 
 #[test]
@@ -48,8 +48,9 @@ fn the_allocator_measures_an_unguarded_decoders_huge_allocation() {
     // Produce 3: no transactional id, acks, timeout, and a declared count of a million topics without any data.
     let mut body = vec![0xff, 0xff, 0, 1, 0, 0, 0, 1];
     body.extend_from_slice(&1_000_000_i32.to_be_bytes());
-    let reserved =
-        peak(|| odradek_wire::kafka::messages::ProduceRequest::decode(&mut bytes::Bytes::from(body), 3).is_err());
+    let reserved = peak_allocation(|| {
+        odradek_wire::kafka::messages::ProduceRequest::decode(&mut bytes::Bytes::from(body), 3).is_err()
+    });
     assert!(
         reserved > 50_000_000,
         "only {reserved} bytes: the allocator does not count, or kafka-protocol has been fixed"

@@ -2,13 +2,13 @@
 
 use bytes::{Bytes, BytesMut};
 use indexmap::IndexMap;
-use kafka_protocol::records as theirs;
+use kafka_protocol::records as reference;
 use odradek_wire::batch::*;
 use proptest::prelude::*;
 
 use crate::{cases, samples};
 
-fn plain(count: usize) -> Bytes {
+fn plain_batch(count: usize) -> Bytes {
     let mut builder = BatchBuilder::default();
     for index in 0..count {
         builder.append(1_000 + index as i64, Some(b"key"), Some(b"value"), &[]);
@@ -46,7 +46,7 @@ fn sequence_numbers_wrap_within_a_batch() {
     }
     let header = BatchHeader::parse(&builder.build(0, 0)).expect("a valid batch");
     assert_eq!(header.last_sequence(), 1);
-    let header = BatchHeader::parse(&plain(4)).expect("a valid batch");
+    let header = BatchHeader::parse(&plain_batch(4)).expect("a valid batch");
     assert_eq!(header.last_sequence(), NO_SEQUENCE);
 }
 
@@ -108,10 +108,10 @@ fn a_cleaned_batch_keeps_its_gaps_and_its_end() {
 
 #[test]
 fn a_partial_trailing_batch_ends_the_split_and_is_left_over() {
-    let whole = [relocated(&plain(2), 0, 1), relocated(&plain(3), 2, 1)].concat();
-    let last = relocated(&plain(1), 5, 1);
+    let complete_batches = [relocated(&plain_batch(2), 0, 1), relocated(&plain_batch(3), 2, 1)].concat();
+    let last = relocated(&plain_batch(1), 5, 1);
     for cut in 0..last.len() {
-        let mut split = batches([&whole, &last[..cut]].concat().into());
+        let mut split = batches([&complete_batches, &last[..cut]].concat().into());
         let found: Vec<_> = split.by_ref().map(|batch| batch.expect("a valid batch").header.base_offset).collect();
         assert_eq!(found, [0, 2]);
         assert_eq!(split.remainder(), &last[..cut]);
@@ -120,7 +120,7 @@ fn a_partial_trailing_batch_ends_the_split_and_is_left_over() {
 
 #[test]
 fn a_malformed_batch_ends_the_split_with_an_error() {
-    let good = plain(1);
+    let good = plain_batch(1);
     let mut bad = good.to_vec();
     bad[16] = 1;
     let mut split = batches([&good[..], &bad].concat().into());
@@ -143,15 +143,15 @@ fn transaction_markers_round_trip() {
     }
 }
 
-fn their_record(offset: i64, transactional: bool) -> theirs::Record {
-    theirs::Record {
+fn reference_record(offset: i64, transactional: bool) -> reference::Record {
+    reference::Record {
         transactional,
         control: false,
         delete_horizon: false,
         partition_leader_epoch: 4,
         producer_id: 7,
         producer_epoch: 1,
-        timestamp_type: theirs::TimestampType::Creation,
+        timestamp_type: reference::TimestampType::Creation,
         offset,
         sequence: offset as i32,
         timestamp: 1_000 + offset,
@@ -163,20 +163,20 @@ fn their_record(offset: i64, transactional: bool) -> theirs::Record {
 
 #[test]
 fn batches_of_kafka_protocol_are_read_in_every_compression() {
-    use theirs::Compression::*;
-    let written: Vec<_> = (0..50).map(|offset| their_record(offset, true)).collect();
+    use reference::Compression::*;
+    let written: Vec<_> = (0..50).map(|offset| reference_record(offset, true)).collect();
     for compression in [None, Gzip, Snappy, Lz4, Zstd] {
         let mut bytes = BytesMut::new();
-        let options = theirs::RecordEncodeOptions { version: 2, compression };
-        theirs::RecordBatchEncoder::encode(&mut bytes, &written, &options).expect("encodes");
+        let options = reference::RecordEncodeOptions { version: 2, compression };
+        reference::RecordBatchEncoder::encode(&mut bytes, &written, &options).expect("encodes");
         let bytes = bytes.freeze();
         let header = verify_crc(&bytes).expect("a valid batch");
         assert_eq!(header.compression().expect("known") as i16, compression as i16);
         assert_eq!((header.record_count, header.producer_id, header.last_offset()), (50, 7, 49));
         let read = records(&bytes).unwrap_or_else(|error| panic!("{compression:?}: {error}"));
-        for (ours, theirs) in read.iter().zip(&written) {
-            assert_eq!((ours.offset, ours.timestamp), (theirs.offset, theirs.timestamp));
-            assert_eq!((&ours.key, &ours.value), (&theirs.key, &theirs.value));
+        for (ours, reference) in read.iter().zip(&written) {
+            assert_eq!((ours.offset, ours.timestamp), (reference.offset, reference.timestamp));
+            assert_eq!((&ours.key, &ours.value), (&reference.key, &reference.value));
             assert_eq!(ours.headers.len(), 1);
         }
         assert_eq!(read.len(), 50);
@@ -185,12 +185,12 @@ fn batches_of_kafka_protocol_are_read_in_every_compression() {
 
 #[test]
 fn truncated_compressed_records_are_an_error() {
-    use theirs::Compression::*;
-    let written: Vec<_> = (0..50).map(|offset| their_record(offset, false)).collect();
+    use reference::Compression::*;
+    let written: Vec<_> = (0..50).map(|offset| reference_record(offset, false)).collect();
     for compression in [Gzip, Snappy, Lz4, Zstd] {
         let mut bytes = BytesMut::new();
-        let options = theirs::RecordEncodeOptions { version: 2, compression };
-        theirs::RecordBatchEncoder::encode(&mut bytes, &written, &options).expect("encodes");
+        let options = reference::RecordEncodeOptions { version: 2, compression };
+        reference::RecordBatchEncoder::encode(&mut bytes, &written, &options).expect("encodes");
         bytes.truncate(bytes.len() - 20);
         let length = (bytes.len() - 12) as i32;
         bytes[8..12].copy_from_slice(&length.to_be_bytes());
@@ -242,7 +242,7 @@ proptest! {
             builder.append(1_000 + index as i64, key.as_deref(), value.as_deref(), &[("h", None)]);
         }
         let mut bytes = builder.build(77, 2);
-        let read = theirs::RecordBatchDecoder::decode(&mut bytes).expect("decodes").records;
+        let read = reference::RecordBatchDecoder::decode(&mut bytes).expect("decodes").records;
         prop_assert_eq!(read.len(), samples.len());
         for (index, (record, (_, key, value, _))) in read.iter().zip(&samples).enumerate() {
             prop_assert_eq!((record.offset, record.timestamp), (77 + index as i64, 1_000 + index as i64));

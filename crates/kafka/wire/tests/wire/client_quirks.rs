@@ -14,8 +14,8 @@ fn frame(message: &[u8]) -> Bytes {
 }
 
 /// Adds bytes after the body, and includes them in the length prefix.
-fn with_trailing(whole: &Bytes, extra: &[u8]) -> Bytes {
-    frame(&[&whole[4..], extra].concat())
+fn with_trailing(encoded: &Bytes, extra: &[u8]) -> Bytes {
+    frame(&[&encoded[4..], extra].concat())
 }
 
 #[test]
@@ -44,13 +44,13 @@ fn bytes_after_a_body_are_ignored() {
     for (api, version) in all_versions() {
         let header = RequestHeader::new(api, version, 5, None);
         let sample = request(api, version);
-        let whole = encode_request(&header, &sample).expect("encodes");
+        let encoded = encode_request(&header, &sample).expect("encodes");
         for extra in [&[0, 0, 0][..], &[0xff; 3], b"anything at all"] {
-            assert_eq!(decode_request(with_trailing(&whole, extra)), Ok((header.clone(), sample.clone())));
+            assert_eq!(decode_request(with_trailing(&encoded, extra)), Ok((header.clone(), sample.clone())));
         }
         let sample = response(api, version);
-        let whole = encode_response(api.key(), version, 5, &sample).expect("encodes");
-        assert_eq!(decode_response(api.key(), version, with_trailing(&whole, &[0, 0, 0])), Ok((5, sample)));
+        let encoded = encode_response(api.key(), version, 5, &sample).expect("encodes");
+        assert_eq!(decode_response(api.key(), version, with_trailing(&encoded, &[0, 0, 0])), Ok((5, sample)));
     }
 }
 
@@ -154,8 +154,8 @@ fn encoding_with_a_wrong_api_key_or_unsupported_version_fails() {
 
 #[test]
 fn a_frame_shorter_than_its_declared_length_is_unparseable() {
-    let whole = encode_request(&RequestHeader::new(Api::Metadata, 9, 1, None), &MetadataRequest::default().into())
+    let encoded = encode_request(&RequestHeader::new(Api::Metadata, 9, 1, None), &MetadataRequest::default().into())
         .expect("encodes");
-    let short = whole.slice(..whole.len() - 1);
+    let short = encoded.slice(..encoded.len() - 1);
     assert!(matches!(decode_request(short), Err(RequestError::Unparseable { .. })));
 }

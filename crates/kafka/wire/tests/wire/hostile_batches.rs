@@ -6,7 +6,7 @@ use odradek_wire::batch::{
 };
 use proptest::prelude::*;
 
-use crate::allocation::peak;
+use crate::allocation::peak_allocation;
 use crate::{cases, samples};
 
 fn decode_all(bytes: &Bytes) {
@@ -32,7 +32,7 @@ proptest! {
             bytes[57..59].copy_from_slice(&[0, 0]);
         }
         let bytes = Bytes::from(bytes);
-        let allocated = peak(|| decode_all(&bytes));
+        let allocated = peak_allocation(|| decode_all(&bytes));
         prop_assert!(allocated < 1 << 20, "{allocated} bytes");
     }
 
@@ -43,13 +43,13 @@ proptest! {
         bytes[at] = new;
         bytes.truncate(bytes.len() - cut % 4);
         let bytes = Bytes::from(bytes);
-        let allocated = peak(|| decode_all(&bytes));
+        let allocated = peak_allocation(|| decode_all(&bytes));
         prop_assert!(allocated < 1 << 20, "{allocated} bytes");
     }
 }
 
 /// Builds a batch with this record count, compression type and body, and a valid CRC.
-fn forged(record_count: i32, compression: u8, body: &[u8]) -> Bytes {
+fn forged_batch(record_count: i32, compression: u8, body: &[u8]) -> Bytes {
     let mut bytes = BatchBuilder::default().build(0, 0).to_vec();
     bytes.extend_from_slice(body);
     let length = (bytes.len() - 12) as i32;
@@ -70,38 +70,39 @@ fn crc32c(bytes: &[u8]) -> u32 {
 #[test]
 fn a_huge_record_count_is_rejected_without_allocating() {
     for record_count in [i32::MAX, 1_000_000] {
-        let batch = forged(record_count, 0, b"junk");
+        let batch = forged_batch(record_count, 0, b"junk");
         verify_crc(&batch).expect("the CRC is valid");
-        let allocated = peak(|| assert!(matches!(records(&batch), Err(BatchError::Records(_)))));
+        let allocated = peak_allocation(|| assert!(matches!(records(&batch), Err(BatchError::Records(_)))));
         assert!(allocated < 4_096, "{allocated} bytes");
     }
 }
 
 #[test]
 fn a_negative_record_count_is_an_error() {
-    assert_eq!(records(&forged(-1, 0, b"")), Err(BatchError::Records("negative record count")));
+    assert_eq!(records(&forged_batch(-1, 0, b"")), Err(BatchError::Records("negative record count")));
 }
 
 #[test]
 fn bytes_after_the_last_record_are_an_error() {
-    assert_eq!(records(&forged(0, 0, b"x")), Err(BatchError::Records("bytes after the last record")));
-    assert_eq!(records(&forged(0, 0, b"")), Ok(vec![]));
+    assert_eq!(records(&forged_batch(0, 0, b"x")), Err(BatchError::Records("bytes after the last record")));
+    assert_eq!(records(&forged_batch(0, 0, b"")), Ok(vec![]));
 }
 
 #[test]
 fn a_huge_header_count_is_rejected_without_allocating() {
     // Length 11, attributes, deltas, null key and value, then i32::MAX headers.
     let record = [22, 0, 0, 0, 1, 1, 0xfe, 0xff, 0xff, 0xff, 0x0f, 0];
-    let batch = forged(1, 0, &record);
-    let allocated = peak(|| assert_eq!(records(&batch), Err(BatchError::Records("more headers than bytes"))));
+    let batch = forged_batch(1, 0, &record);
+    let allocated =
+        peak_allocation(|| assert_eq!(records(&batch), Err(BatchError::Records("more headers than bytes"))));
     assert!(allocated < 4_096, "{allocated} bytes");
 }
 
 #[test]
 fn a_huge_snappy_block_size_is_rejected_without_allocating() {
     // Raw snappy: the size comes first, as a varint of 2 GiB.
-    let batch = forged(1, 2, &[0xff, 0xff, 0xff, 0xff, 0x07, 0, 0]);
-    let allocated = peak(|| assert!(matches!(records(&batch), Err(BatchError::Compression(_)))));
+    let batch = forged_batch(1, 2, &[0xff, 0xff, 0xff, 0xff, 0x07, 0, 0]);
+    let allocated = peak_allocation(|| assert!(matches!(records(&batch), Err(BatchError::Compression(_)))));
     assert!(allocated < 4_096, "{allocated} bytes");
 }
 
@@ -111,11 +112,11 @@ fn a_compression_bomb_stops_at_the_limit() {
     let bomb = zstd::bulk::compress(&zeros, 1).expect("compresses");
     drop(zeros);
     assert!(bomb.len() < 1 << 20, "a bomb is small");
-    let error = records(&forged(1, 4, &bomb)).expect_err("too large");
+    let error = records(&forged_batch(1, 4, &bomb)).expect_err("too large");
     assert_eq!(error, BatchError::Compression("decompressed size exceeds the maximum frame size"));
 }
 
 #[test]
 fn an_unknown_compression_type_is_an_error() {
-    assert_eq!(records(&forged(1, 5, b"")), Err(BatchError::CompressionType(5)));
+    assert_eq!(records(&forged_batch(1, 5, b"")), Err(BatchError::CompressionType(5)));
 }

@@ -9,7 +9,7 @@ use odradek_wire::{FrameError, jute};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use crate::allocation::peak;
+use crate::allocation::peak_allocation;
 use crate::{cases, jute_samples, samples};
 
 /// The most bytes that a decoder may allocate for a frame. A valid element of a few bytes decodes to a few hundred, and
@@ -71,7 +71,7 @@ fn mutate(frame: &[u8], skip: usize, mutations: &[Mutation]) -> Bytes {
     bytes.into()
 }
 
-fn pick(index: &Index) -> (Api, i16) {
+fn pick_api_version(index: &Index) -> (Api, i16) {
     let all: Vec<_> = samples::all_versions().collect();
     *index.get(&all)
 }
@@ -84,11 +84,11 @@ proptest! {
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
-        let (api, version) = pick(&index);
+        let (api, version) = pick_api_version(&index);
         let header = RequestHeader::new(api, version, 1, None);
         let frame = encode_request(&header, &samples::request(api, version)).expect("encodes");
         let frame = mutate(&frame, 12, &mutations);
-        let allocated = peak(|| decode_request(frame.clone()));
+        let allocated = peak_allocation(|| decode_request(frame.clone()));
         prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated} bytes for a frame of {}", frame.len());
     }
 
@@ -97,23 +97,23 @@ proptest! {
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
-        let (api, version) = pick(&index);
+        let (api, version) = pick_api_version(&index);
         let frame = encode_response(api.key(), version, 1, &samples::response(api, version)).expect("encodes");
         let frame = mutate(&frame, 4, &mutations);
-        let allocated = peak(|| decode_response(api.key(), version, frame.clone()));
+        let allocated = peak_allocation(|| decode_response(api.key(), version, frame.clone()));
         prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated} bytes for a frame of {}", frame.len());
     }
 
     #[test]
     fn a_random_body_does_not_panic_or_overallocate(index in any::<Index>(), body in prop::collection::vec(any::<u8>(), 0..200)) {
-        let (api, version) = pick(&index);
+        let (api, version) = pick_api_version(&index);
         let header = [&api.key().to_be_bytes()[..], &version.to_be_bytes(), &[0, 0, 0, 1, 0xff, 0xff, 0]].concat();
         let message = [&header[..], &body].concat();
         let frame = Bytes::from([&(message.len() as i32).to_be_bytes(), &message[..]].concat());
-        let allocated = peak(|| decode_request(frame.clone()));
+        let allocated = peak_allocation(|| decode_request(frame.clone()));
         prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated}");
         let frame = frame.slice(8..);
-        let allocated = peak(|| decode_response(api.key(), version, frame.clone()));
+        let allocated = peak_allocation(|| decode_response(api.key(), version, frame.clone()));
         prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated}");
     }
 
@@ -123,9 +123,9 @@ proptest! {
         let _ = frame_length(&bytes);
         let _ = (describe_request(&bytes), describe_response(&bytes));
         let _ = (jute::describe(&bytes, true), jute::describe(&bytes, false), jute::four_letter_word(&bytes), jute::text_length(&bytes));
-        let allocated = peak(|| (decode_request(bytes.clone()), decode_response(key, version, bytes.clone()).is_ok()));
+        let allocated = peak_allocation(|| (decode_request(bytes.clone()), decode_response(key, version, bytes.clone()).is_ok()));
         prop_assert!(allocated <= allocation_limit(&bytes));
-        let allocated = peak(|| decode_all_jute(&bytes));
+        let allocated = peak_allocation(|| decode_all_jute(&bytes));
         prop_assert!(allocated <= allocation_limit(&bytes));
     }
 
@@ -135,7 +135,7 @@ proptest! {
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
         let frame = mutate(index.get::<Bytes>(&jute_samples::frames()), 8, &mutations);
-        let allocated = peak(|| decode_all_jute(&frame));
+        let allocated = peak_allocation(|| decode_all_jute(&frame));
         prop_assert!(allocated <= allocation_limit(&frame), "{allocated} bytes for a frame of {}", frame.len());
     }
 }
@@ -163,7 +163,7 @@ fn a_huge_length_at_any_position_does_not_overallocate() {
             for at in 12..request.len() - 4 {
                 let mut bytes = request.to_vec();
                 bytes[at..at + 4].copy_from_slice(&length);
-                let allocated = peak(|| decode_request(bytes.clone().into()));
+                let allocated = peak_allocation(|| decode_request(bytes.clone().into()));
                 assert!(
                     allocated <= 2 * bytes.len() + allocation_limit(&bytes),
                     "{api:?} {version} at {at}: {allocated}"
@@ -172,7 +172,7 @@ fn a_huge_length_at_any_position_does_not_overallocate() {
             for at in 8..response.len() - 4 {
                 let mut bytes = response.to_vec();
                 bytes[at..at + 4].copy_from_slice(&length);
-                let allocated = peak(|| decode_response(api.key(), version, bytes.clone().into()));
+                let allocated = peak_allocation(|| decode_response(api.key(), version, bytes.clone().into()));
                 assert!(
                     allocated <= 2 * bytes.len() + allocation_limit(&bytes),
                     "{api:?} {version} at {at}: {allocated}"

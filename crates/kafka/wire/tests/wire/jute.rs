@@ -108,8 +108,11 @@ fn a_watch_event_round_trips_with_the_notification_xid() {
 
 #[test]
 fn replies_with_reserved_xids_are_labelled_with_their_operation() {
-    let named = |xid| describe(&encode_reply(xid, 0, &Response::Empty), false).api;
-    assert_eq!([named(xid::PING), named(xid::AUTH), named(xid::SET_WATCHES)], [Some(11), Some(100), Some(101)]);
+    let labelled_api = |xid| describe(&encode_reply(xid, 0, &Response::Empty), false).api;
+    assert_eq!(
+        [labelled_api(xid::PING), labelled_api(xid::AUTH), labelled_api(xid::SET_WATCHES)],
+        [Some(11), Some(100), Some(101)]
+    );
 }
 
 #[test]

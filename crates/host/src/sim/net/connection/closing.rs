@@ -30,15 +30,15 @@ impl Connection {
     /// Breaks both ends at once. Returns whether either was still open.
     pub fn break_both(&self, world: &Rc<Inner>, reason: CloseReason, cause: EventId) -> bool {
         let state = &mut *self.state.borrow_mut();
-        let mut any = false;
+        let mut was_open = false;
         for side in [0, 1] {
             if state.ends[side].discarded.is_none() {
                 self.break_end(world, state, side, reason, cause);
-                any |= state.ends[side].closed.is_none();
+                was_open |= state.ends[side].closed.is_none();
             }
         }
         self.remove_if_done(world, state);
-        any
+        was_open
     }
 
     pub(super) fn report_closed(

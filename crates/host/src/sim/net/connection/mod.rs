@@ -106,26 +106,26 @@ impl Connection {
     /// Establishes a connection and returns both processes' handles.
     pub fn open(
         world: &Rc<Inner>,
-        [(near, near_framing), (far, far_framing)]: [(Rc<Process>, Framing); 2],
+        [(connector, connector_framing), (acceptor, acceptor_framing)]: [(Rc<Process>, Framing); 2],
         [forward, back]: [Rc<Link>; 2],
         cause: EventId,
     ) -> [End; 2] {
         let id = world.net.last_connection.get() + 1;
         world.net.last_connection.set(id);
-        let opened = |here: Name, peer: Name, cause: EventId| {
-            world.record(here, cause, EventKind::ConnectionOpened { connection: id, peer })
+        let opened = |local_node: Name, peer: Name, cause: EventId| {
+            world.record(local_node, cause, EventKind::ConnectionOpened { connection: id, peer })
         };
-        let (near_name, far_name) = (near.node.name, far.node.name);
-        let near_opened = opened(near_name, far_name, cause);
-        let far_opened = opened(far_name, near_name, near_opened);
+        let (connector_name, acceptor_name) = (connector.node.name, acceptor.node.name);
+        let connector_opened = opened(connector_name, acceptor_name, cause);
+        let acceptor_opened = opened(acceptor_name, connector_name, connector_opened);
         let state = State {
-            ends: [EndState::new(near_opened), EndState::new(far_opened)],
+            ends: [EndState::new(connector_opened), EndState::new(acceptor_opened)],
             pipes: [Pipe::new(), Pipe::new()],
             labeler: FrameLabeler::default(),
         };
         let sides = [
-            Side { process: near, framing: near_framing, link: forward },
-            Side { process: far, framing: far_framing, link: back },
+            Side { process: connector, framing: connector_framing, link: forward },
+            Side { process: acceptor, framing: acceptor_framing, link: back },
         ];
         let connection = Rc::new(Connection { id, sides, state: RefCell::new(state) });
         world.net.connections.borrow_mut().insert(id, connection.clone());

@@ -17,7 +17,7 @@ impl Connection {
             return;
         }
         assert_eq!(sequence, state.pipes[sender].delivered, "frames arrive in order");
-        if let Some(cut) = self.sides[sender].link.cut(&world.net) {
+        if let Some(cut) = self.sides[sender].link.cut_by(&world.net) {
             self.on_loss(world, state, sender, (cut, true), None);
             return self.remove_if_done(world, state);
         }
@@ -29,8 +29,8 @@ impl Connection {
         let (end, pipe) = (&mut state.ends[1 - sender], &mut state.pipes[sender]);
         let index = pipe.index_of(pipe.delivered);
         let segment = &pipe.frames[index];
-        let unwanted = end.closed.filter(|_| segment.frame.is_some());
-        if let Some(cause) = end.discarded.or(unwanted) {
+        let closed_before_data = end.closed.filter(|_| segment.frame.is_some());
+        if let Some(cause) = end.discarded.or(closed_before_data) {
             self.on_loss(world, state, sender, (cause, false), None);
             self.send_reset(world, state, sender, cause);
             return self.remove_if_done(world, state);
@@ -44,7 +44,7 @@ impl Connection {
         }
         end.wake_receiver();
         pipe.delivered += 1;
-        match self.sides[1 - sender].link.cut(&world.net) {
+        match self.sides[1 - sender].link.cut_by(&world.net) {
             Some(cut) => {
                 pipe.lost_by = Some((cut, true));
                 if state.ends[sender].discarded.is_none() {
@@ -70,9 +70,9 @@ impl Connection {
         let receiver = &state.ends[1 - sender];
         let pipe = &mut state.pipes[sender];
         // Wait until half of the window is free, to avoid the silly window syndrome (RFC 813).
-        let room = receiver.queue.is_empty()
+        let window_reopened = receiver.queue.is_empty()
             || pipe.unacknowledged_bytes + receiver.queued_bytes < world.options.socket_buffer / 2;
-        if pipe.blocked && room {
+        if pipe.blocked && window_reopened {
             pipe.blocked = false;
             let now = world.heap.now();
             let at = self.sides[1 - sender].link.transmit_segment(&world.net, now);
@@ -84,7 +84,7 @@ impl Connection {
 
     pub fn on_window_update(self: &Rc<Self>, world: &Rc<Inner>, sender: usize) {
         let state = &mut *self.state.borrow_mut();
-        if self.sides[1 - sender].link.cut(&world.net).is_some() {
+        if self.sides[1 - sender].link.cut_by(&world.net).is_some() {
             let at = world.heap.now() + retransmission_timeout(0); // the sender's window probe retries
             let action = NetAction::Window { connection: self.clone(), sender };
             world.heap.insert(at, Action::Net(Timer(action)));
@@ -107,7 +107,7 @@ impl Connection {
     pub fn on_reset(self: &Rc<Self>, world: &Rc<Inner>, to: usize, cause: EventId) {
         let state = &mut *self.state.borrow_mut();
         let reachable = self.sides[to].process.node.powered.get();
-        if reachable && self.sides[1 - to].link.cut(&world.net).is_none() && state.ends[to].discarded.is_none() {
+        if reachable && self.sides[1 - to].link.cut_by(&world.net).is_none() && state.ends[to].discarded.is_none() {
             self.break_end(world, state, to, CloseReason::Reset, cause);
             self.remove_if_done(world, state);
         }

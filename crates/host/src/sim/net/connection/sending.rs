@@ -156,7 +156,8 @@ impl Connection {
         pipe.lost = false;
         if pipe.base < pipe.delivered {
             // The frame arrived but its acknowledgement was lost. The retransmission triggers a new acknowledgement.
-            let cut = self.sides[sender].link.cut(&world.net).or_else(|| self.sides[1 - sender].link.cut(&world.net));
+            let cut =
+                self.sides[sender].link.cut_by(&world.net).or_else(|| self.sides[1 - sender].link.cut_by(&world.net));
             match cut {
                 Some(cut) => {
                     pipe.lost_by = Some((cut, true));
