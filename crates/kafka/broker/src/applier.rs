@@ -150,8 +150,9 @@ impl MetadataApplier {
         // A topic recreated under the same name may have other settings.
         deleted.iter().for_each(|partition| self.view.remove_topic_settings(partition.topic.as_str()));
         if !deleted.is_empty() {
-            let forget = timers::remove_deleted_partitions(self.groups.clone(), deleted.into_iter().collect(), cause);
-            self.local.host.spawn("group-forget", forget);
+            let remove_offsets =
+                timers::remove_deleted_partitions(self.groups.clone(), deleted.into_iter().collect(), cause);
+            self.local.host.spawn("group-forget", remove_offsets);
         }
     }
 

@@ -204,12 +204,12 @@ async fn run_with_quorum(
         broker.stopping.set(Some(cause));
         broker.notify_changed();
         // Kafka waits five minutes for the controller to allow the shutdown.
-        let released = async {
-            while !broker.released.get() {
+        let shutdown_allowed = async {
+            while !broker.shutdown_allowed.get() {
                 broker.change_notify.notified().await;
             }
         };
-        let _ = host.timeout(Duration::from_secs(300), released).await;
+        let _ = host.timeout(Duration::from_secs(300), shutdown_allowed).await;
     }
     applier.stop_following();
     if partitions.close(cause).await.is_ok() {

@@ -110,7 +110,7 @@ pub fn is_legal_topic(name: &str) -> bool {
 pub fn check_topic_name(name: &str) -> Result<(), ApiError> {
     const MAX_LENGTH: usize = 249;
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
-    let why = match name {
+    let reason = match name {
         "" => "the empty string is not allowed".to_owned(),
         "." | ".." => format!("'{name}' is not allowed"),
         _ if name.len() > MAX_LENGTH => {
@@ -121,7 +121,7 @@ pub fn check_topic_name(name: &str) -> Result<(), ApiError> {
         }
         _ => return Ok(()),
     };
-    Err(ApiError::new(ErrorCode::InvalidTopic, format!("Topic name is invalid: {why}")))
+    Err(ApiError::new(ErrorCode::InvalidTopic, format!("Topic name is invalid: {reason}")))
 }
 
 /// Whether a topic is internal: clients may read it but not write to it.

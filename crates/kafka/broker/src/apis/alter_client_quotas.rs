@@ -16,16 +16,16 @@ pub async fn handle(store: &dyn MetadataStore, context: Context, request: &Alter
     let mut cause = context.cause;
     let (mut seen, mut entries) = (BTreeSet::new(), Vec::new());
     for entry in &request.entries {
-        let changed = match check(entry, &mut seen) {
+        let changed = match validate_entry(entry, &mut seen) {
             Ok((entity, changes)) if !request.validate_only => {
                 store.change_quotas(&entity, &changes, context.cause).await.map(|event| cause = event)
             }
             checked => checked.map(drop),
         };
-        let named = entry.entity.iter().map(|it| {
+        let entity_parts = entry.entity.iter().map(|it| {
             EntityData::default().with_entity_type(it.entity_type.clone()).with_entity_name(it.entity_name.clone())
         });
-        let response = EntryResponse::default().with_entity(named.collect());
+        let response = EntryResponse::default().with_entity(entity_parts.collect());
         entries.push(match changed {
             Ok(()) => response,
             Err(ApiError { error, message }) => {
@@ -36,12 +36,12 @@ pub async fn handle(store: &dyn MetadataStore, context: Context, request: &Alter
     (AlterClientQuotasResponse::default().with_entries(entries).into(), cause)
 }
 
-type Checked = (Entity, Vec<(String, Option<f64>)>);
+type EntityChanges = (Entity, Vec<(String, Option<f64>)>);
 
-fn check(entry: &EntryData, seen: &mut BTreeSet<Entity>) -> Result<Checked, ApiError> {
-    let named =
+fn validate_entry(entry: &EntryData, seen: &mut BTreeSet<Entity>) -> Result<EntityChanges, ApiError> {
+    let entity_parts =
         entry.entity.iter().map(|it| (it.entity_type.to_string(), it.entity_name.as_ref().map(ToString::to_string)));
-    let entity: Entity = named.collect();
+    let entity: Entity = entity_parts.collect();
     if entity.len() < entry.entity.len() || !seen.insert(entity.clone()) {
         return Err(ApiError::new(ErrorCode::InvalidRequest, "it is named twice"));
     }

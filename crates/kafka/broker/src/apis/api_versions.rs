@@ -19,16 +19,16 @@ const ZOOKEEPER_MAX_VERSIONS: [(Api, i16); 2] =
     [(Api::DescribeGroups, GROUP_NOT_FOUND_VERSION - 1), (Api::ListGroups, 4)];
 
 /// The feature that allows clients to use transactions version 2 (KIP-890).
-const TRANSACTIONS: &str = "transaction.version";
+const TRANSACTION_VERSION_FEATURE: &str = "transaction.version";
 /// The highest level of `transaction.version` in Kafka.
 const TRANSACTIONS_V2: i16 = 2;
 
 /// The feature that versions the metadata log's records, and its range of levels in Kafka 4.3.2.
-const METADATA: &str = "metadata.version";
+const METADATA_VERSION_FEATURE: &str = "metadata.version";
 const METADATA_LEVELS: (i16, i16) = (7, 30);
 
 /// The first ApiVersions version in which a feature's minimum level may be 0.
-const FEATURES_FROM_0: i16 = 4;
+const MIN_LEVEL_ZERO_VERSION: i16 = 4;
 
 /// Responds with the APIs and features of a ZooKeeper or KRaft cluster.
 pub fn handle(context: Context, has_quorum: bool, has_transactions_v2: bool) -> ApiVersionsResponse {
@@ -50,10 +50,10 @@ pub fn handle(context: Context, has_quorum: bool, has_transactions_v2: bool) -> 
     if !has_quorum {
         return response;
     }
-    let features = [(METADATA, METADATA_LEVELS), (TRANSACTIONS, (0, TRANSACTIONS_V2))];
+    let features = [(METADATA_VERSION_FEATURE, METADATA_LEVELS), (TRANSACTION_VERSION_FEATURE, (0, TRANSACTIONS_V2))];
     let features = &features[..if has_transactions_v2 { 2 } else { 1 }];
     // Clients that use an older version crash on a feature with minimum level 0 (KAFKA-17011).
-    let supported = features.iter().filter(|(_, (min, _))| *min > 0 || context.version >= FEATURES_FROM_0);
+    let supported = features.iter().filter(|(_, (min, _))| *min > 0 || context.version >= MIN_LEVEL_ZERO_VERSION);
     let supported = supported.map(|(name, (min, max))| {
         let feature = SupportedFeatureKey::default().with_name(StrBytes::from_static_str(name));
         feature.with_min_version(*min).with_max_version(*max)
@@ -76,11 +76,11 @@ mod tests {
 
     #[test]
     fn features_with_minimum_level_0_are_omitted_before_version_4() {
-        let at = |version| {
+        let feature_counts = |version| {
             let context = Context { version, cause: EventId::ROOT, peer: Name::new("a") };
             let response = handle(context, true, true);
             (response.supported_features.len(), response.finalized_features.len())
         };
-        assert_eq!((at(3), at(4)), ((1, 2), (2, 2)));
+        assert_eq!((feature_counts(3), feature_counts(4)), ((1, 2), (2, 2)));
     }
 }

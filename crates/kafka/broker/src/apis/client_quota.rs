@@ -94,11 +94,11 @@ mod tests {
     #[test]
     fn a_client_id_quota_is_per_client_and_a_user_quota_is_shared() {
         let now = Time::from_millis(50_000);
-        for (kind, waits) in [(CLIENT_ID, Duration::ZERO), (USER, Duration::from_secs(2))] {
+        for (kind, throttle_time_of_b) in [(CLIENT_ID, Duration::ZERO), (USER, Duration::from_secs(2))] {
             let (quota_manager, view) = (ClientQuotaManager::default(), view(kind));
             let quota = |client| quota_manager.quota(&view, QuotaType::Produce, client, now).unwrap();
             assert_eq!(quota("a").record(1_100, now), Duration::from_secs(1));
-            assert_eq!(quota("b").record(100, now), waits, "{kind}");
+            assert_eq!(quota("b").record(100, now), throttle_time_of_b, "{kind}");
         }
         let none = MetadataView::new(Rc::new(Settings::default()));
         assert!(ClientQuotaManager::default().quota(&none, QuotaType::Fetch, "a", now).is_none());

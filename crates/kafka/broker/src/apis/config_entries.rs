@@ -21,7 +21,7 @@ const DYNAMIC_BROKER_LOGGER_CONFIG: i8 = 6;
 
 /// The optional fields to include in each entry.
 #[derive(Clone, Copy, Debug)]
-pub struct Detail {
+pub struct DescribeOptions {
     /// Whether to list the overridden values too.
     pub synonyms: bool,
     /// Whether to include the value's type (version 3 and later).
@@ -81,50 +81,63 @@ impl BrokerSettings<'_> {
     pub fn describe_topic_setting(
         &self,
         overrides: &ConfigOverrides,
-        known: &ConfigKey,
-        detail: Detail,
+        definition: &ConfigKey,
+        describe_options: DescribeOptions,
     ) -> DescribeConfigsResourceResult {
-        let same_name = format!("log.{}", known.name);
-        let inherited = TOPIC_SYNONYMS.iter().find(|(topics, _)| *topics == known.name);
+        let same_name = format!("log.{}", definition.name);
+        let inherited = TOPIC_SYNONYMS.iter().find(|(topics, _)| *topics == definition.name);
         let mut sources = self.sources(inherited.map_or(same_name.as_str(), |(_, brokers)| brokers));
-        let typed = if TopicSettings::NAMES.contains(&known.name) {
-            self.view.resolve_topic_settings(overrides).get(known.name)
+        let effective_value = if TopicSettings::NAMES.contains(&definition.name) {
+            self.view.resolve_topic_settings(overrides).get(definition.name)
         } else {
             None
         };
-        let set = overrides.get(known.name).cloned();
-        let value = typed.or_else(|| set.clone()).or_else(|| sources.first().map(|(_, value, _)| value.clone()));
-        let value = value.or(known.default.map(str::to_owned));
-        if let Some(value) = value.clone().filter(|_| set.is_some()) {
-            sources.insert(0, (known.name.to_owned(), value, DYNAMIC_TOPIC_CONFIG));
+        let topic_override = overrides.get(definition.name).cloned();
+        let value = effective_value
+            .or_else(|| topic_override.clone())
+            .or_else(|| sources.first().map(|(_, value, _)| value.clone()));
+        let value = value.or(definition.default.map(str::to_owned));
+        if let Some(value) = value.clone().filter(|_| topic_override.is_some()) {
+            sources.insert(0, (definition.name.to_owned(), value, DYNAMIC_TOPIC_CONFIG));
         }
-        result(known.name, value, sources, known.kind, false, detail)
+        config_entry(definition.name, value, sources, definition.kind, false, describe_options)
     }
 
     /// Describes a broker's setting.
-    pub fn describe_broker_setting(&self, name: &str, detail: Detail) -> DescribeConfigsResourceResult {
-        let known = self.catalogue.brokers.get(name);
+    pub fn describe_broker_setting(
+        &self,
+        name: &str,
+        describe_options: DescribeOptions,
+    ) -> DescribeConfigsResourceResult {
+        let definition = self.catalogue.brokers.get(name);
         let sources = self.sources(name);
         let value = sources.first().map(|(_, value, _)| value.clone());
-        let is_fixed = known.is_some_and(|known| !known.is_dynamic);
-        result(name, value, sources, known.map_or(ConfigType::Text, |known| known.kind), is_fixed, detail)
+        let is_read_only = definition.is_some_and(|definition| !definition.is_dynamic);
+        config_entry(
+            name,
+            value,
+            sources,
+            definition.map_or(ConfigType::Text, |definition| definition.kind),
+            is_read_only,
+            describe_options,
+        )
     }
 
     /// Describes the dynamic cluster-wide defaults.
-    pub fn describe_cluster_defaults(&self, detail: Detail) -> Vec<DescribeConfigsResourceResult> {
-        let changed = self.view.broker_overrides();
-        let one = |(name, value): (&String, &String)| {
-            let kind = self.catalogue.brokers.get(name.as_str()).map_or(ConfigType::Text, |known| known.kind);
+    pub fn describe_cluster_defaults(&self, describe_options: DescribeOptions) -> Vec<DescribeConfigsResourceResult> {
+        let dynamic = self.view.broker_overrides();
+        let describe_default = |(name, value): (&String, &String)| {
+            let kind = self.catalogue.brokers.get(name.as_str()).map_or(ConfigType::Text, |definition| definition.kind);
             let sources = vec![(name.clone(), value.clone(), DYNAMIC_DEFAULT_BROKER_CONFIG)];
-            result(name, Some(value.clone()), sources, kind, false, detail)
+            config_entry(name, Some(value.clone()), sources, kind, false, describe_options)
         };
-        changed.0.iter().map(one).collect()
+        dynamic.0.iter().map(describe_default).collect()
     }
 
     /// The names of all visible broker settings, sorted.
     pub fn names(&self) -> Vec<String> {
-        let changed = self.view.broker_overrides();
-        let set = self.configured.keys().chain(changed.0.keys()).chain(changed.1.keys()).cloned();
+        let dynamic = self.view.broker_overrides();
+        let set = self.configured.keys().chain(dynamic.0.keys()).chain(dynamic.1.keys()).cloned();
         let mut names: Vec<String> = self.catalogue.brokers.keys().map(|name| (*name).to_owned()).chain(set).collect();
         names.retain(|name| self.catalogue.is_visible(name));
         names.sort_unstable();
@@ -136,10 +149,10 @@ impl BrokerSettings<'_> {
     /// the setting's own first value.
     fn sources(&self, name: &str) -> Vec<Source> {
         let names = BROKER_SYNONYMS.iter().find(|same| same.contains(&name)).map_or(vec![name], |same| same.to_vec());
-        let changed = self.view.broker_overrides();
+        let dynamic = self.view.broker_overrides();
         let set = [
-            (&changed.1, DYNAMIC_BROKER_CONFIG),
-            (&changed.0, DYNAMIC_DEFAULT_BROKER_CONFIG),
+            (&dynamic.1, DYNAMIC_BROKER_CONFIG),
+            (&dynamic.0, DYNAMIC_DEFAULT_BROKER_CONFIG),
             (self.configured, STATIC_BROKER_CONFIG),
         ];
         let set = set.into_iter().flat_map(|(values, source)| {
@@ -149,46 +162,46 @@ impl BrokerSettings<'_> {
             let value = self.catalogue.brokers.get(name)?.default?;
             Some(((*name).to_owned(), value.to_owned(), DEFAULT_CONFIG))
         };
-        set.chain(names.iter().filter_map(default)).skip_while(|(of, ..)| of != name).collect()
+        set.chain(names.iter().filter_map(default)).skip_while(|(source_name, ..)| source_name != name).collect()
     }
 }
 
 /// Describes a logger's level as a setting. Kafka lists no synonyms for loggers.
-pub fn logger(name: &str, level: &str, detail: Detail) -> DescribeConfigsResourceResult {
-    let detail = Detail { synonyms: false, ..detail };
-    result(
+pub fn describe_logger(name: &str, level: &str, describe_options: DescribeOptions) -> DescribeConfigsResourceResult {
+    let describe_options = DescribeOptions { synonyms: false, ..describe_options };
+    config_entry(
         name,
         Some(level.to_owned()),
         vec![(name.to_owned(), level.to_owned(), DYNAMIC_BROKER_LOGGER_CONFIG)],
         ConfigType::Text,
         false,
-        detail,
+        describe_options,
     )
 }
 
-fn result(
+fn config_entry(
     name: &str,
     value: Option<String>,
     sources: Vec<Source>,
     kind: ConfigType,
     read_only: bool,
-    detail: Detail,
+    describe_options: DescribeOptions,
 ) -> DescribeConfigsResourceResult {
     let is_sensitive = kind == ConfigType::Password;
     let text = |text: String| StrBytes::from_string(text);
-    let shown = |value: String| if is_sensitive { None } else { Some(text(value)) };
+    let redact = |value: String| if is_sensitive { None } else { Some(text(value)) };
     let described = DescribeConfigsResourceResult::default()
         .with_name(text(name.to_owned()))
-        .with_value(value.and_then(shown))
+        .with_value(value.and_then(redact))
         .with_is_sensitive(is_sensitive)
         .with_read_only(read_only)
         .with_config_source(sources.first().map_or(DEFAULT_CONFIG, |(_, _, source)| *source));
-    let described = if detail.types { described.with_config_type(kind.code()) } else { described };
-    if !detail.synonyms {
+    let described = if describe_options.types { described.with_config_type(kind.code()) } else { described };
+    if !describe_options.synonyms {
         return described;
     }
     let synonyms = sources.into_iter().map(|(name, value, source)| {
-        DescribeConfigsSynonym::default().with_name(text(name)).with_value(shown(value)).with_source(source)
+        DescribeConfigsSynonym::default().with_name(text(name)).with_value(redact(value)).with_source(source)
     });
     described.with_synonyms(synonyms.collect())
 }
@@ -202,7 +215,7 @@ mod tests {
     use crate::config::definitions::catalogue;
     use crate::metadata::store::ConfigResource;
 
-    const ALL: Detail = Detail { synonyms: true, types: true };
+    const ALL: DescribeOptions = DescribeOptions { synonyms: true, types: true };
 
     fn map(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
         pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()

@@ -20,7 +20,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &CreatePartition
     let mut cause = context.cause;
     let deadline = topics.local.host.now() + Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
     let mut results = Vec::new();
-    let mut left = MAX_PARTITIONS_PER_REQUEST;
+    let mut remaining_partitions = MAX_PARTITIONS_PER_REQUEST;
     let repeated = duplicates(request.topics.iter().map(|topic| topic.name.as_str()));
     for topic in &request.topics {
         let outcome = if !topics.store.accepts_topic_changes() {
@@ -28,8 +28,8 @@ pub async fn handle(topics: &Topics, context: Context, request: &CreatePartition
         } else if repeated.contains(topic.name.as_str()) {
             Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named twice"))
         } else {
-            let added = assign_new_partitions(topics, topic, left);
-            left -= added.as_ref().map_or(0, Map::len);
+            let added = assign_new_partitions(topics, topic, remaining_partitions);
+            remaining_partitions -= added.as_ref().map_or(0, Map::len);
             match added {
                 Ok(added) if !request.validate_only => {
                     add_partitions_and_wait(topics, topic, added, deadline, &mut cause).await
@@ -48,11 +48,11 @@ pub async fn handle(topics: &Topics, context: Context, request: &CreatePartition
     (CreatePartitionsResponse::default().with_results(results).into(), cause)
 }
 
-/// Assigns replicas to the new partitions. The request may create at most `left` more partitions.
+/// Assigns replicas to the new partitions. The request may create at most `remaining_partitions` more partitions.
 fn assign_new_partitions(
     topics: &Topics,
     topic: &CreatePartitionsTopic,
-    left: usize,
+    remaining_partitions: usize,
 ) -> Result<Map<i32, Vec<i32>>, ApiError> {
     let name = topic.name.as_str();
     let cache = topics.view.cache();
@@ -64,7 +64,7 @@ fn assign_new_partitions(
         let message = no_increase_message(name, existing, topic.count, topics.store.has_quorum());
         return Err(ApiError::new(ErrorCode::InvalidPartitions, message));
     }
-    check_partition_limit(count - existing, left)?;
+    check_partition_limit(count - existing, remaining_partitions)?;
     let first = view.partitions.values().next().ok_or_else(unknown)?;
     let brokers: Vec<i32> = cache.alive().keys().copied().collect();
     let replicas = match &topic.assignments {

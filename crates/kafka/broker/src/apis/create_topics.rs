@@ -11,16 +11,16 @@ use wire::kafka::messages::create_topics_response::{CreatableTopicConfigs, Creat
 use wire::kafka::messages::{CreateTopicsRequest, CreateTopicsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::config_entries::{BrokerSettings, Detail};
+use super::config_entries::{BrokerSettings, DescribeOptions};
 use super::topics::{MAX_PARTITIONS_PER_REQUEST, Topics, check_partition_limit};
 use crate::metadata::store::{ConfigOverrides, ConfigResource, NewTopic, ReplicaAssignment, StoreError};
 use crate::request::{ApiError, Context, Reply};
 use crate::util::{check_topic_name, duplicates, join_all};
 
 /// The result for one topic.
-type Outcome = Result<Created, ApiError>;
+type Outcome = Result<CreatedTopic, ApiError>;
 
-struct Created {
+struct CreatedTopic {
     id: Uuid,
     partitions: usize,
     replication: usize,
@@ -30,7 +30,10 @@ struct Created {
 
 /// Creates topics, and waits until their leaders are in the local metadata cache.
 pub async fn handle(topics: &Topics, context: Context, request: CreateTopicsRequest) -> Reply {
-    let progress = Progress { left: Cell::new(MAX_PARTITIONS_PER_REQUEST), cause: Cell::new(context.cause) };
+    let progress = RequestProgress {
+        remaining_partitions: Cell::new(MAX_PARTITIONS_PER_REQUEST),
+        cause: Cell::new(context.cause),
+    };
     let repeated = duplicates(request.topics.iter().map(|topic| topic.name.as_str()));
     let create = async |topic: &CreatableTopic| {
         if !topics.store.accepts_topic_changes() {
@@ -59,15 +62,15 @@ pub async fn handle(topics: &Topics, context: Context, request: CreateTopicsRequ
 }
 
 /// State shared by the topics of one request.
-struct Progress {
+struct RequestProgress {
     /// How many more partitions the request may create.
-    left: Cell<usize>,
+    remaining_partitions: Cell<usize>,
     /// The event of the last created topic.
     cause: Cell<EventId>,
 }
 
 /// Validates and creates one topic, within the request's partition limit.
-async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, progress: &Progress) -> Outcome {
+async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, progress: &RequestProgress) -> Outcome {
     let (name, cause) = (topic.name.as_str(), progress.cause.get());
     check_topic_name(name)?;
     // Checked first, because applications that create their topic at each start ignore only this error.
@@ -76,17 +79,20 @@ async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, pr
     }
     topics.check_collisions(name)?;
     let settings = settings(topics, topic)?;
-    let left = progress.left.get();
-    check_partition_limit(usize::try_from(topic.num_partitions).unwrap_or(0).max(topic.assignments.len()), left)?;
+    let remaining_partitions = progress.remaining_partitions.get();
+    check_partition_limit(
+        usize::try_from(topic.num_partitions).unwrap_or(0).max(topic.assignments.len()),
+        remaining_partitions,
+    )?;
     let partitions = assignment(topics, topic)?;
-    check_partition_limit(partitions.len(), left)?;
-    let created = Created {
+    check_partition_limit(partitions.len(), remaining_partitions)?;
+    let created = CreatedTopic {
         id: topics.local.new_id("topic-ids"),
         partitions: partitions.len(),
         replication: partitions.values().next().map_or(0, Vec::len),
         settings: settings.clone(),
     };
-    progress.left.set(left - created.partitions);
+    progress.remaining_partitions.set(remaining_partitions - created.partitions);
     if validate_only {
         return Ok(created);
     }
@@ -97,7 +103,7 @@ async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, pr
             Ok(created)
         }
         Err(error) => {
-            progress.left.set(progress.left.get() + created.partitions);
+            progress.remaining_partitions.set(progress.remaining_partitions.get() + created.partitions);
             Err(store_error(name, error))
         }
     }
@@ -107,7 +113,7 @@ async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, pr
 fn store_error(topic: &str, error: StoreError) -> ApiError {
     match error {
         StoreError::Exists => ApiError::new(ErrorCode::TopicAlreadyExists, format!("Topic '{topic}' already exists.")),
-        StoreError::Failed(why) => ApiError::new(ErrorCode::UnknownServerError, why),
+        StoreError::Failed(reason) => ApiError::new(ErrorCode::UnknownServerError, reason),
     }
 }
 
@@ -195,7 +201,7 @@ fn respond(topics: &Topics, context: Context, topic: &CreatableTopic, outcome: O
             .with_topic_id(created.id)
             .with_num_partitions(created.partitions as i32)
             .with_replication_factor(created.replication as i16)
-            .with_configs(Some(described(topics, &created.settings))),
+            .with_configs(Some(describe_topic_configs(topics, &created.settings))),
         Ok(_) => result,
         Err(ApiError { error, message }) => {
             result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
@@ -204,11 +210,14 @@ fn respond(topics: &Topics, context: Context, topic: &CreatableTopic, outcome: O
 }
 
 /// All settings of a new topic, as DescribeConfigs reports them.
-fn described(topics: &Topics, overrides: &ConfigOverrides) -> Vec<CreatableTopicConfigs> {
-    let detail = Detail { synonyms: false, types: false };
+fn describe_topic_configs(topics: &Topics, overrides: &ConfigOverrides) -> Vec<CreatableTopicConfigs> {
+    let describe_options = DescribeOptions { synonyms: false, types: false };
     let brokers = BrokerSettings::of(topics);
-    let settings =
-        topics.catalogue().topics.values().map(|known| brokers.describe_topic_setting(overrides, known, detail));
+    let settings = topics
+        .catalogue()
+        .topics
+        .values()
+        .map(|known| brokers.describe_topic_setting(overrides, known, describe_options));
     let configs = settings.map(|it| {
         CreatableTopicConfigs::default()
             .with_name(it.name)

@@ -25,8 +25,9 @@ pub async fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &D
 
 async fn delete(groups: &Rc<GroupCoordinator>, group: &str, cause: &mut EventId) -> Result<(), ErrorCode> {
     let index = groups.shard_of(group)?;
-    let decided = update_group(groups, index, group, *cause, |group, group_context| group.delete(group_context));
-    let (partitions, event) = decided.ok_or(ErrorCode::GroupIdNotFound)?;
+    let result_and_event =
+        update_group(groups, index, group, *cause, |group, group_context| group.delete(group_context));
+    let (partitions, event) = result_and_event.ok_or(ErrorCode::GroupIdNotFound)?;
     *cause = event;
     delete_from_log(groups, index, group, &partitions?, event).await
 }

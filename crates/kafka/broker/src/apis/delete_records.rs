@@ -16,13 +16,13 @@ use crate::request::{Context, Reply};
 use crate::util::is_internal;
 
 /// One partition of the request, with the log start offset that every replica must reach.
-struct Part<'a> {
+struct PartitionDeletion<'a> {
     topic: &'a TopicName,
     index: i32,
     deleted: Result<(Rc<Replica>, i64), ErrorCode>,
 }
 
-impl Part<'_> {
+impl PartitionDeletion<'_> {
     /// The partition's low watermark once it has reached that offset, or its error. `None` while followers are behind.
     fn outcome(&self, partitions: &Partitions) -> Option<Result<i64, ErrorCode>> {
         match &self.deleted {
@@ -38,13 +38,13 @@ impl Part<'_> {
 pub async fn handle(partitions: &Partitions, context: Context, request: &DeleteRecordsRequest) -> Reply {
     let requested =
         request.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |part| (&topic.name, part)));
-    let parts: Vec<Part> = requested
+    let parts: Vec<PartitionDeletion> = requested
         .map(|(topic, part)| {
             let deleted = delete(partitions, topic, (part.partition_index, part.offset), context.cause);
-            Part { topic, index: part.partition_index, deleted }
+            PartitionDeletion { topic, index: part.partition_index, deleted }
         })
         .collect();
-    let (outcomes, cause) = wait(partitions, &parts, request.timeout_ms, context.cause).await;
+    let (outcomes, cause) = await_low_watermarks(partitions, &parts, request.timeout_ms, context.cause).await;
     let mut topics: BTreeMap<&TopicName, Vec<DeleteRecordsPartitionResult>> = BTreeMap::new();
     for (part, outcome) in parts.iter().zip(outcomes) {
         let result = DeleteRecordsPartitionResult::default().with_partition_index(part.index);
@@ -74,9 +74,9 @@ fn delete(
 }
 
 /// Waits until every partition has an outcome or the request times out. Also returns the event that ended the wait.
-async fn wait(
+async fn await_low_watermarks(
     partitions: &Partitions,
-    parts: &[Part<'_>],
+    parts: &[PartitionDeletion<'_>],
     timeout_ms: i32,
     mut cause: EventId,
 ) -> (Vec<Result<i64, ErrorCode>>, EventId) {

@@ -34,14 +34,14 @@ pub async fn handle(topics: &Topics, context: Context, request: DeleteTopicsRequ
 }
 
 async fn delete(topics: &Topics, name: &TopicName, deadline: host::Time, cause: &mut EventId) -> ErrorCode {
-    let known = || topics.view.cache().topic(name.as_str()).is_some();
+    let topic_exists = || topics.view.cache().topic(name.as_str()).is_some();
     if !topics.store.accepts_topic_changes() {
         return ErrorCode::NotController;
     }
     if !topics.local.settings.delete_topic_enable {
         return ErrorCode::TopicDeletionDisabled;
     }
-    if !known() {
+    if !topic_exists() {
         return ErrorCode::UnknownTopicOrPartition;
     }
     match topics.store.delete_topic(name.as_str(), *cause).await {
@@ -49,7 +49,7 @@ async fn delete(topics: &Topics, name: &TopicName, deadline: host::Time, cause: 
         Err(_) => return ErrorCode::UnknownServerError,
     }
     let host = &topics.local.host;
-    while known() {
+    while topic_exists() {
         match host.timeout(deadline - host.now(), topics.view.changed()).await {
             Ok(changed) => *cause = changed,
             Err(_elapsed) => return ErrorCode::RequestTimedOut,

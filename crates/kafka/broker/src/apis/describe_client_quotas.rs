@@ -20,7 +20,7 @@ const ANY: i8 = 2;
 /// Responds with the quotas of all entities that match the filter.
 pub async fn handle(store: &dyn MetadataStore, context: Context, request: &DescribeClientQuotasRequest) -> Reply {
     let response = DescribeClientQuotasResponse::default();
-    let described = match check(&request.components) {
+    let described = match validate_filter(&request.components) {
         Ok(()) => store.quotas(context.cause).await,
         Err(refused) => Err(refused),
     };
@@ -37,7 +37,7 @@ pub async fn handle(store: &dyn MetadataStore, context: Context, request: &Descr
     (response.into(), context.cause)
 }
 
-fn check(components: &[ComponentData]) -> Result<(), ApiError> {
+fn validate_filter(components: &[ComponentData]) -> Result<(), ApiError> {
     if let Some(kind) = duplicates(components.iter().map(|it| it.entity_type.as_str())).first() {
         return Err(ApiError::new(ErrorCode::InvalidRequest, format!("{kind} is named twice")));
     }

@@ -5,7 +5,7 @@ use wire::kafka::messages::describe_configs_response::{DescribeConfigsResourceRe
 use wire::kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::config_entries::{BrokerSettings, Detail};
+use super::config_entries::{BrokerSettings, DescribeOptions};
 use super::loggers::{LOGGER_RESOURCE, Loggers};
 use super::topics::Topics;
 use crate::metadata::store::ConfigResource;
@@ -14,13 +14,13 @@ use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
 
 /// Describes each resource. The broker also applies the topic settings that it reads from the store.
 pub async fn handle(topics: &Topics, loggers: &Loggers, context: Context, request: &DescribeConfigsRequest) -> Reply {
-    let detail = Detail { synonyms: request.include_synonyms, types: context.version >= 3 };
+    let describe_options = DescribeOptions { synonyms: request.include_synonyms, types: context.version >= 3 };
     let mut results = Vec::new();
     for resource in &request.resources {
         let result = DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
-        results.push(match describe(topics, loggers, context, resource, detail).await {
+        results.push(match describe(topics, loggers, context, resource, describe_options).await {
             Ok(configs) => result.with_configs(configs),
             Err(ApiError { error, message }) => {
                 result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
@@ -35,12 +35,12 @@ async fn describe(
     loggers: &Loggers,
     context: Context,
     resource: &DescribeConfigsResource,
-    detail: Detail,
+    describe_options: DescribeOptions,
 ) -> Result<Vec<DescribeConfigsResourceResult>, ApiError> {
     let keys = resource.configuration_keys.as_ref();
     let is_requested = |name: &str| keys.is_none_or(|keys| keys.iter().any(|key| key.as_str() == name));
     if resource.resource_type == LOGGER_RESOURCE {
-        return loggers.describe((&resource.resource_name, topics.local.id), is_requested, detail);
+        return loggers.describe((&resource.resource_name, topics.local.id), is_requested, describe_options);
     }
     let brokers = BrokerSettings::of(topics);
     let owner = parse_resource(resource.resource_type, &resource.resource_name, Some(topics.local.id))?;
@@ -48,17 +48,19 @@ async fn describe(
     Ok(match owner {
         ConfigResource::Topic(_) => {
             let known = topics.catalogue().topics.values().filter(|known| is_requested(known.name));
-            known.map(|known| brokers.describe_topic_setting(&overrides, known, detail)).collect()
+            known.map(|known| brokers.describe_topic_setting(&overrides, known, describe_options)).collect()
         }
-        ConfigResource::AllBrokers => {
-            brokers.describe_cluster_defaults(detail).into_iter().filter(|it| is_requested(&it.name)).collect()
-        }
+        ConfigResource::AllBrokers => brokers
+            .describe_cluster_defaults(describe_options)
+            .into_iter()
+            .filter(|it| is_requested(&it.name))
+            .collect(),
         ConfigResource::Broker(_) => {
             let names = brokers.names();
             names
                 .iter()
                 .filter(|name| is_requested(name))
-                .map(|name| brokers.describe_broker_setting(name, detail))
+                .map(|name| brokers.describe_broker_setting(name, describe_options))
                 .collect()
         }
     })

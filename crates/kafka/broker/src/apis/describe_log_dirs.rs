@@ -17,9 +17,11 @@ use crate::util::topic_name;
 /// Describes the requested partitions, or all if the request lists none.
 pub fn handle(partitions: &Partitions, request: &DescribeLogDirsRequest) -> DescribeLogDirsResponse {
     let is_requested = |replica: &Rc<Replica>| {
-        let of = replica.partition;
+        let partition = replica.partition;
         request.topics.as_ref().is_none_or(|topics| {
-            topics.iter().any(|it| it.topic.as_str() == of.topic.as_str() && it.partitions.contains(&of.index))
+            topics
+                .iter()
+                .any(|it| it.topic.as_str() == partition.topic.as_str() && it.partitions.contains(&partition.index))
         })
     };
     let failed = partitions.directories.failed();

@@ -24,7 +24,7 @@ pub fn handle(partitions: &Partitions, request: &DescribeProducersRequest) -> De
 
 fn producers(replica: &Replica) -> Vec<ProducerState> {
     let log = &replica.state().log;
-    let one = |(id, state): (i64, &log::ProducerState)| {
+    let describe_producer = |(id, state): (i64, &log::ProducerState)| {
         let (first, coordinator) = log.transaction_of(id);
         ProducerState::default()
             .with_producer_id(ProducerId(id))
@@ -34,5 +34,5 @@ fn producers(replica: &Replica) -> Vec<ProducerState> {
             .with_coordinator_epoch(coordinator.unwrap_or(-1))
             .with_current_txn_start_offset(first.unwrap_or(-1))
     };
-    log.producers().iter().map(one).collect()
+    log.producers().iter().map(describe_producer).collect()
 }

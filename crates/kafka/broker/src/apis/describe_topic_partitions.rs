@@ -14,7 +14,8 @@ const MAX_PARTITIONS_PER_RESPONSE: usize = 2_000;
 
 /// Responds from the metadata cache, sorted by topic name. A full response has a cursor to the next partition.
 pub fn handle(cache: &MetadataCache, request: &DescribeTopicPartitionsRequest) -> DescribeTopicPartitionsResponse {
-    let mut left = usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, MAX_PARTITIONS_PER_RESPONSE);
+    let mut remaining_partitions =
+        usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, MAX_PARTITIONS_PER_RESPONSE);
     let (from, first) = request.cursor.as_ref().map_or(("", 0), |it| (it.topic_name.as_str(), it.partition_index));
     let mut names: Vec<&str> = match request.topics.is_empty() {
         true => cache.topics().keys().map(String::as_str).collect(),
@@ -26,14 +27,15 @@ pub fn handle(cache: &MetadataCache, request: &DescribeTopicPartitionsRequest) -
     let mut response = DescribeTopicPartitionsResponse::default();
     for name in names {
         let Some(view) = cache.topic(name) else {
-            response.topics.push(unknown(name));
+            response.topics.push(unknown_topic_response(name));
             continue;
         };
         let first = if name == from { first } else { 0 };
         let mut rest = view.partitions.range(first..);
-        let shown = rest.by_ref().take(left).map(|(index, it)| partition(*index, it)).collect::<Vec<_>>();
-        left -= shown.len();
-        response.topics.push(topic(view).with_partitions(shown));
+        let page =
+            rest.by_ref().take(remaining_partitions).map(|(index, it)| partition(*index, it)).collect::<Vec<_>>();
+        remaining_partitions -= page.len();
+        response.topics.push(topic(view).with_partitions(page));
         if let Some((next, _)) = rest.next() {
             let cursor = Cursor::default().with_topic_name(topic_name(name)).with_partition_index(*next);
             return response.with_next_cursor(Some(cursor));
@@ -42,7 +44,7 @@ pub fn handle(cache: &MetadataCache, request: &DescribeTopicPartitionsRequest) -
     response
 }
 
-fn unknown(name: &str) -> DescribeTopicPartitionsResponseTopic {
+fn unknown_topic_response(name: &str) -> DescribeTopicPartitionsResponseTopic {
     let error = if is_legal_topic(name) { ErrorCode::UnknownTopicOrPartition } else { ErrorCode::InvalidTopic };
     DescribeTopicPartitionsResponseTopic::default().with_name(Some(topic_name(name))).with_error_code(error.code())
 }
@@ -73,7 +75,7 @@ fn partition(index: i32, view: &PartitionView) -> DescribeTopicPartitionsRespons
 #[cfg(test)]
 mod tests {
     use uuid::Uuid;
-    use wire::kafka::messages::describe_topic_partitions_request::{Cursor as Begin, TopicRequest};
+    use wire::kafka::messages::describe_topic_partitions_request::{Cursor as RequestCursor, TopicRequest};
 
     use super::*;
 
@@ -96,13 +98,13 @@ mod tests {
         cache
     }
 
-    fn shown(response: &DescribeTopicPartitionsResponse) -> Vec<(String, i32)> {
+    fn listed_partitions(response: &DescribeTopicPartitionsResponse) -> Vec<(String, i32)> {
         let topics = response.topics.iter();
-        let of = |topic: &DescribeTopicPartitionsResponseTopic| {
+        let partitions_of = |topic: &DescribeTopicPartitionsResponseTopic| {
             let name = topic.name.as_ref().unwrap().to_string();
             topic.partitions.iter().map(|it| (name.clone(), it.partition_index)).collect::<Vec<_>>()
         };
-        topics.flat_map(of).collect()
+        topics.flat_map(partitions_of).collect()
     }
 
     #[test]
@@ -112,10 +114,11 @@ mod tests {
         let mut all = Vec::new();
         loop {
             let response = handle(&cache, &request);
-            assert!(shown(&response).len() <= 2);
-            all.extend(shown(&response));
+            assert!(listed_partitions(&response).len() <= 2);
+            all.extend(listed_partitions(&response));
             let Some(next) = response.next_cursor else { break };
-            let from = Begin::default().with_topic_name(next.topic_name).with_partition_index(next.partition_index);
+            let from =
+                RequestCursor::default().with_topic_name(next.topic_name).with_partition_index(next.partition_index);
             request.cursor = Some(from);
         }
         let expected = [("a", 0), ("a", 1), ("a", 2), ("b", 0), ("b", 1)].map(|(name, index)| (name.to_owned(), index));

@@ -29,7 +29,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
     if !matches!(request.election_type, PREFERRED | UNCLEAN) {
         return refused(ErrorCode::InvalidRequest);
     }
-    let all = request.topic_partitions.is_none();
+    let is_for_all_partitions = request.topic_partitions.is_none();
     let (known, unknown) = requested_partitions(topics, request);
     let unclean = request.election_type == UNCLEAN;
     let elected = topics.store.elect_leaders(known.clone(), unclean, context.cause).await;
@@ -42,7 +42,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
         let result = PartitionResult::default().with_partition_id(partition.index);
         let result = match outcome {
             // A request for all partitions omits those that need no election.
-            Err(ApiError { error: ErrorCode::ElectionNotNeeded, .. }) if all => continue,
+            Err(ApiError { error: ErrorCode::ElectionNotNeeded, .. }) if is_for_all_partitions => continue,
             Ok(()) => result,
             Err(ApiError { error, message }) => {
                 result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
@@ -51,14 +51,14 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
         results.entry(partition.topic.to_string()).or_default().push(result);
     }
     for (topic, index) in unknown {
-        let why = match topics.store.has_quorum() {
+        let reason = match topics.store.has_quorum() {
             true => format!("No such topic as {topic}"),
             false => "The partition does not exist.".to_owned(),
         };
         let result = PartitionResult::default()
             .with_partition_id(index)
             .with_error_code(ErrorCode::UnknownTopicOrPartition.code())
-            .with_error_message(Some(StrBytes::from_string(why)));
+            .with_error_message(Some(StrBytes::from_string(reason)));
         results.entry(topic).or_default().push(result);
     }
     let results = results.into_iter().map(|(topic, results)| {
@@ -71,11 +71,11 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
 fn requested_partitions(topics: &Topics, request: &ElectLeadersRequest) -> (Vec<Partition>, Vec<(String, i32)>) {
     let cache = topics.view.cache();
     let Some(requested) = &request.topic_partitions else {
-        let of = |topic: &TopicView| {
+        let partitions_of = |topic: &TopicView| {
             let name = topic.name;
             topic.partitions.keys().map(move |index| Partition { topic: name, index: *index }).collect::<Vec<_>>()
         };
-        return (cache.topics().values().flat_map(of).collect(), Vec::new());
+        return (cache.topics().values().flat_map(partitions_of).collect(), Vec::new());
     };
     let (mut known, mut unknown) = (Vec::new(), Vec::new());
     for topic in requested {

@@ -24,14 +24,14 @@ pub async fn handle(
     context: Context,
     request: &EndTxnRequest,
 ) -> Reply {
-    let gives_epoch = uses_transactions_v2(Api::EndTxn, context);
-    let ended = match gives_epoch {
+    let bumps_epoch = uses_transactions_v2(Api::EndTxn, context);
+    let ended = match bumps_epoch {
         true => end_with_epoch(ids, store, transactions, request, context.cause).await,
         false => end(transactions, request, context.cause).await,
     };
     let response = EndTxnResponse::default();
     match ended {
-        Ok(TxnTransition { current, event, .. }) if gives_epoch => {
+        Ok(TxnTransition { current, event, .. }) if bumps_epoch => {
             let (id, epoch) = current.next_producer();
             (response.with_producer_id(ProducerId(id)).with_producer_epoch(epoch).into(), event)
         }
@@ -68,9 +68,14 @@ async fn end_with_epoch(
         _ => producer,
     };
     let is_exhausted = known.is_some_and(|known| known.is_exhausted() && known.producer == producer);
-    let fresh = if is_exhausted { Some(next_id(ids, store, &mut cause).await?) } else { None };
+    let new_producer_id = if is_exhausted { Some(next_id(ids, store, &mut cause).await?) } else { None };
     transition(transactions, &request.transactional_id, cause, |current| {
-        current.ok_or(ErrorCode::InvalidProducerIdMapping)?.end_with_epoch(producer, request.committed, fresh, wall)
+        current.ok_or(ErrorCode::InvalidProducerIdMapping)?.end_with_epoch(
+            producer,
+            request.committed,
+            new_producer_id,
+            wall,
+        )
     })
     .await
 }

@@ -32,7 +32,7 @@ use crate::util::{throttle_time_ms, topic_name};
 pub(super) const READ_COMMITTED: i8 = 1;
 
 /// The result of reading one partition.
-struct Read {
+struct PartitionRead {
     replica: Option<Rc<Replica>>,
     error: ErrorCode,
     offsets: Option<Offsets>,
@@ -46,7 +46,7 @@ struct Read {
 }
 
 /// Read results with their positions in the request.
-type Reads = Vec<(Position, Read)>;
+type PartitionReads = Vec<(Position, PartitionRead)>;
 
 /// The parameters of one pass over a request's partitions.
 #[derive(Clone, Copy)]
@@ -106,11 +106,11 @@ pub async fn handle(
     while let Some(watch) = watch.as_ref().filter(|watch| watch.has_partitions())
         && !summarize(&reads).satisfies(min_bytes)
     {
-        let left = deadline - partitions.local.host.now();
-        if left.is_zero() {
+        let remaining = deadline - partitions.local.host.now();
+        if remaining.is_zero() {
             break;
         }
-        let changed = partitions.local.host.timeout(left, watch.changed()).await;
+        let changed = partitions.local.host.timeout(remaining, watch.changed()).await;
         if let Ok(changed) = changed {
             cause = changed;
         }
@@ -159,14 +159,14 @@ fn to_version_12(partitions: &Partitions, version: i16, request: &mut FetchReque
     }
 }
 
-fn summarize(reads: &Reads) -> ReadSummary {
-    let urgent = |(_, read): &(Position, Read)| read.is_urgent();
+fn summarize(reads: &PartitionReads) -> ReadSummary {
+    let urgent = |(_, read): &(Position, PartitionRead)| read.is_urgent();
     ReadSummary { bytes: reads.iter().map(|(_, read)| read.records.len()).sum(), urgent: reads.iter().any(urgent) }
 }
 
 /// Marks partitions idle for a consumer or in-sync follower that is caught up. Its session skips them until they
 /// change.
-fn mark_idle_partitions(request: &FetchRequest, reads: &Reads, fetch_context: &mut FetchContext) {
+fn mark_idle_partitions(request: &FetchRequest, reads: &PartitionReads, fetch_context: &mut FetchContext) {
     // The preferred replica for a rack may change at any time (KIP-392).
     if fetch_context.last_sent.is_none() || !request.rack_id.is_empty() {
         return;
@@ -185,7 +185,7 @@ fn mark_idle_partitions(request: &FetchRequest, reads: &Reads, fetch_context: &m
         match follower {
             _ if !is_caught_up || read.is_urgent() => continue,
             0.. if replica.is_in_isr(follower) => replica.mark_idle_for_follower(follower, &idle),
-            ..0 if replica.leads() => replica.mark_idle(&idle),
+            ..0 if replica.is_leader() => replica.mark_idle(&idle),
             _ => continue,
         }
         fetch_context.mark_idle(*position);
@@ -196,19 +196,20 @@ fn mark_idle_partitions(request: &FetchRequest, reads: &Reads, fetch_context: &m
 const FETCH_MAX_BYTES: usize = 55 << 20;
 
 /// Reads these partitions in request order, up to `max_bytes`. The first batch is returned even if it is larger.
-fn read_all(partitions: &Partitions, params: ReadParams, positions: Vec<Position>) -> Reads {
-    let mut left = usize::try_from(params.request.max_bytes).unwrap_or(0).min(FETCH_MAX_BYTES).min(params.quota_bytes);
+fn read_all(partitions: &Partitions, params: ReadParams, positions: Vec<Position>) -> PartitionReads {
+    let mut remaining =
+        usize::try_from(params.request.max_bytes).unwrap_or(0).min(FETCH_MAX_BYTES).min(params.quota_bytes);
     if partitions.local.host.buggify("broker/fetch-one-batch", params.cause) {
-        left = 1;
+        remaining = 1;
     }
-    let mut empty = true;
+    let mut is_response_empty = true;
     let mut read_at = |position: Position| {
         let topic = &params.request.topics[position.0];
         let partition = &topic.partitions[position.1];
-        let limit = usize::try_from(partition.partition_max_bytes).unwrap_or(0).min(left);
-        let read = read(partitions, params, topic, partition, (limit, empty));
-        left = left.saturating_sub(read.records.len());
-        empty &= read.records.is_empty();
+        let limit = usize::try_from(partition.partition_max_bytes).unwrap_or(0).min(remaining);
+        let read = read(partitions, params, topic, partition, (limit, is_response_empty));
+        remaining = remaining.saturating_sub(read.records.len());
+        is_response_empty &= read.records.is_empty();
         (position, read)
     };
     positions.into_iter().map(&mut read_at).collect()
@@ -220,8 +221,8 @@ fn read(
     topic: &FetchTopic,
     requested: &FetchPartition,
     (max_bytes, at_least_one): (usize, bool),
-) -> Read {
-    let mut read = Read {
+) -> PartitionRead {
+    let mut read = PartitionRead {
         replica: None,
         error: ErrorCode::None,
         offsets: None,
@@ -281,8 +282,8 @@ fn read(
             }
         }
         // Only after the read: a fetch that is out of range or diverges proves nothing about the follower's log.
-        let counts = read.diverging.is_none() || partitions.local.flaws.has(Flaw::DivergingFetchCounts);
-        if follower >= 0 && params.first && counts {
+        let updates_follower_state = read.diverging.is_none() || partitions.local.flaws.has(Flaw::DivergingFetchCounts);
+        if follower >= 0 && params.first && updates_follower_state {
             if replica.update_follower_log_start(follower, requested.log_start_offset) {
                 partitions.delete_records_purgatory.changed(replica.partition, params.cause);
             }
@@ -317,7 +318,7 @@ fn diverging(replica: &Replica, requested: &FetchPartition) -> Result<Option<(i3
 }
 
 /// Emits a `Served` event for each batch sent to a consumer. Returns the cause of the response.
-fn emit_served(partitions: &Partitions, context: Context, reads: &Reads, cause: EventId) -> EventId {
+fn emit_served(partitions: &Partitions, context: Context, reads: &PartitionReads, cause: EventId) -> EventId {
     let mut last = cause;
     for (_, read) in reads {
         let (Some(replica), Some(offsets)) = (&read.replica, &read.offsets) else { continue };
@@ -337,7 +338,7 @@ fn emit_served(partitions: &Partitions, context: Context, reads: &Reads, cause: 
     last
 }
 
-impl Read {
+impl PartitionRead {
     fn partition(&self) -> Option<Partition> {
         Some(self.replica.as_ref()?.partition)
     }
@@ -350,18 +351,23 @@ impl Read {
     /// Whether an incremental response must include this partition. Updates `last_sent`.
     fn must_respond(&self, last_sent: &mut SentOffsets) -> bool {
         // A follower that must truncate ignores the offsets in this response, so the next one must repeat them.
-        let counts = self.error.is_none() && self.diverging.is_none();
-        let now = self.offsets.filter(|_| counts).map_or(SentOffsets::NOTHING, |offsets| SentOffsets {
+        let are_offsets_usable = self.error.is_none() && self.diverging.is_none();
+        let current = self.offsets.filter(|_| are_offsets_usable).map_or(SentOffsets::NOTHING, |offsets| SentOffsets {
             high_watermark: offsets.high_watermark,
             log_start: offsets.log_start,
         });
-        let before = std::mem::replace(last_sent, now);
-        self.is_urgent() || !self.records.is_empty() || now != before
+        let before = std::mem::replace(last_sent, current);
+        self.is_urgent() || !self.records.is_empty() || current != before
     }
 }
 
 /// Builds the response: with every partition for a full fetch, and with the changed ones for an incremental fetch.
-fn respond(context: Context, request: &FetchRequest, reads: Reads, fetch_context: &mut FetchContext) -> FetchResponse {
+fn respond(
+    context: Context,
+    request: &FetchRequest,
+    reads: PartitionReads,
+    fetch_context: &mut FetchContext,
+) -> FetchResponse {
     let mut topics: Vec<FetchableTopicResponse> = Vec::new();
     let mut last = None;
     for ((topic, entry), read) in reads {
@@ -381,7 +387,7 @@ fn respond(context: Context, request: &FetchRequest, reads: Reads, fetch_context
     FetchResponse::default().with_responses(topics)
 }
 
-fn partition_data(context: Context, index: i32, read: Read) -> PartitionData {
+fn partition_data(context: Context, index: i32, read: PartitionRead) -> PartitionData {
     let offsets =
         read.offsets.map_or((-1, -1, -1), |offsets| (offsets.high_watermark, offsets.log_start, offsets.last_stable));
     let aborted = |it: EndedTransaction| {

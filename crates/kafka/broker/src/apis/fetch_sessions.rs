@@ -61,13 +61,13 @@ impl ActiveSet {
     /// Whether the set survives when partitions are added or removed. True for consumers, which forget each partition
     /// until its records are polled. A follower's set is rebuilt, because its fetches count as progress for every
     /// skipped partition.
-    fn is_adaptable(&self) -> bool {
+    fn supports_partition_changes(&self) -> bool {
         self.fetcher < 0
     }
 
     /// Adds a partition. Returns `None` if the set must be rebuilt.
-    fn with(mut self, topic: &str, index: i32, position: Position) -> Option<ActiveSet> {
-        let partition = Partition { topic: Name::known(topic).filter(|_| self.is_adaptable())?, index };
+    fn with_partition(mut self, topic: &str, index: i32, position: Position) -> Option<ActiveSet> {
+        let partition = Partition { topic: Name::known(topic).filter(|_| self.supports_partition_changes())?, index };
         if let Err(at) = self.all.binary_search(&partition) {
             self.all = [&self.all[..at], &[partition], &self.all[at..]].concat().into();
         }
@@ -76,16 +76,17 @@ impl ActiveSet {
         Some(self)
     }
 
-    /// Removes partitions from the topic at `topic_index`. `stays` has one flag for each of that topic's partitions.
-    fn without(mut self, forgotten: &ForgottenTopic, topic_index: usize, stays: &[bool]) -> ActiveSet {
-        let is_gone =
+    /// Removes partitions from the topic at `topic_index`. `is_retained` has one flag per partition of that topic.
+    fn without_partitions(mut self, forgotten: &ForgottenTopic, topic_index: usize, is_retained: &[bool]) -> ActiveSet {
+        let is_forgotten =
             |it: &Partition| forgotten.partitions.contains(&it.index) && it.topic.as_str() == forgotten.topic.as_str();
-        self.all = self.all.iter().copied().filter(|it| !is_gone(it)).collect();
-        let moved = |(topic, entry): Position| match topic == topic_index {
-            true => stays[entry].then(|| (topic, stays[..entry].iter().filter(|stays| **stays).count())),
+        self.all = self.all.iter().copied().filter(|it| !is_forgotten(it)).collect();
+        let new_position = |(topic, entry): Position| match topic == topic_index {
+            true => is_retained[entry]
+                .then(|| (topic, is_retained[..entry].iter().filter(|is_retained| **is_retained).count())),
             false => Some((topic, entry)),
         };
-        self.active = self.active.into_iter().filter_map(moved).collect();
+        self.active = self.active.into_iter().filter_map(new_position).collect();
         self
     }
 }
@@ -206,8 +207,8 @@ impl FetchSessionCache {
         let (mut sessions, id) = (self.0.borrow_mut(), request.session_id);
         if request.session_epoch <= 0 {
             sessions.remove(&id);
-            let nothing = |topic: &FetchTopic| vec![SentOffsets::NOTHING; topic.partitions.len()];
-            let last_sent = (request.session_epoch == 0).then(|| request.topics.iter().map(nothing).collect());
+            let nothing_sent = |topic: &FetchTopic| vec![SentOffsets::NOTHING; topic.partitions.len()];
+            let last_sent = (request.session_epoch == 0).then(|| request.topics.iter().map(nothing_sent).collect());
             return Ok(FetchContext { id: 0, by_id, began: now, is_full: true, last_sent, active_set: None });
         }
         let session = sessions.get_mut(&id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
@@ -225,7 +226,7 @@ impl FetchSessionCache {
             .map(|it| it.partitions.len())
             .chain(request.forgotten_topics_data.iter().map(|it| it.partitions.len().max(1)));
         let is_too_many = changes.sum::<usize>() > MAX_INCREMENTAL_CHANGES;
-        content.active_set.take_if(|active_set| active_set.is_adaptable() && is_too_many);
+        content.active_set.take_if(|active_set| active_set.supports_partition_changes() && is_too_many);
         std::mem::take(&mut request.topics).into_iter().for_each(|topic| content.update(topic));
         request.forgotten_topics_data.iter().for_each(|topic| content.forget(topic));
         let SessionPartitions { topics, last_sent, active_set } = content;
@@ -248,13 +249,13 @@ impl FetchSessionCache {
     }
 
     /// Ends a request, and creates a session if it requested a new one. Returns the session id for the next request, or
-    /// 0 if there is none or all `slots` are in use. `draw` generates ids.
+    /// 0 if there is none or all `slots` are in use. `draw_session_id` generates ids.
     pub fn end(
         &self,
         context: FetchContext,
         topics: Vec<FetchTopic>,
         slots: usize,
-        mut draw: impl FnMut() -> i32,
+        mut draw_session_id: impl FnMut() -> i32,
     ) -> i32 {
         if context.id != 0 {
             return self.end_without_creating(context, topics);
@@ -270,7 +271,7 @@ impl FetchSessionCache {
             };
             sessions.remove(&oldest);
         }
-        let id = std::iter::repeat_with(&mut draw)
+        let id = std::iter::repeat_with(&mut draw_session_id)
             .find(|id| *id > 0 && !sessions.contains_key(id))
             .expect("an unused session id exists");
         sessions.insert(
@@ -302,7 +303,7 @@ impl SessionPartitions {
             let mut added = listed.partitions.iter().enumerate();
             self.active_set = self.active_set.take().filter(|_| !listed.partitions.is_empty()).and_then(|active_set| {
                 added.try_fold(active_set, |it, (entry, requested)| {
-                    it.with(&listed.topic, requested.partition, (self.topics.len(), entry))
+                    it.with_partition(&listed.topic, requested.partition, (self.topics.len(), entry))
                 })
             });
             self.last_sent.push(vec![SentOffsets::NOTHING; listed.partitions.len()]);
@@ -321,7 +322,7 @@ impl SessionPartitions {
                 None => {
                     let at = (topic_index, topic.partitions.len());
                     self.active_set =
-                        self.active_set.take().and_then(|it| it.with(&topic.topic, requested.partition, at));
+                        self.active_set.take().and_then(|it| it.with_partition(&topic.topic, requested.partition, at));
                     topic.partitions.push(requested);
                     last_sent.push(SentOffsets::NOTHING);
                 }
@@ -332,11 +333,14 @@ impl SessionPartitions {
     fn forget(&mut self, forgotten: &ForgottenTopic) {
         let Some(topic_index) = self.find_topic(forgotten.topic_id, forgotten.topic.as_str()) else { return };
         let (topic, last_sent) = (&mut self.topics[topic_index], &mut self.last_sent[topic_index]);
-        let stays: Vec<bool> =
+        let is_retained: Vec<bool> =
             topic.partitions.iter().map(|it| !forgotten.partitions.contains(&it.partition)).collect();
-        self.active_set =
-            self.active_set.take().filter(ActiveSet::is_adaptable).map(|it| it.without(forgotten, topic_index, &stays));
-        let (mut partition_stays, mut last_sent_stays) = (stays.iter(), stays.iter());
+        self.active_set = self
+            .active_set
+            .take()
+            .filter(ActiveSet::supports_partition_changes)
+            .map(|it| it.without_partitions(forgotten, topic_index, &is_retained));
+        let (mut partition_stays, mut last_sent_stays) = (is_retained.iter(), is_retained.iter());
         topic.partitions.retain(|_| *partition_stays.next().expect("one flag per partition"));
         last_sent.retain(|_| *last_sent_stays.next().expect("one flag per partition"));
         // The active set refers to topics by index, so an empty topic stays while there is one.
@@ -370,11 +374,11 @@ mod tests {
     type Requested = (String, i32, i64);
 
     fn all(request: &FetchRequest) -> Vec<Requested> {
-        let of = |topic: &FetchTopic| {
+        let partitions_of = |topic: &FetchTopic| {
             let name = topic.topic.to_string();
             topic.partitions.iter().map(|it| (name.clone(), it.partition, it.fetch_offset)).collect::<Vec<_>>()
         };
-        request.topics.iter().flat_map(of).collect()
+        request.topics.iter().flat_map(partitions_of).collect()
     }
 
     /// Runs a request through the cache. Returns the session id and the partitions to read.
@@ -414,9 +418,9 @@ mod tests {
         let forgotten = |name: &str, partitions: &[i32]| {
             ForgottenTopic::default().with_topic(topic_name(name)).with_partitions(partitions.to_vec())
         };
-        let less =
+        let forgetting_request =
             request(7, 2, Vec::new()).with_forgotten_topics_data(vec![forgotten("a", &[0]), forgotten("b", &[0])]);
-        let (_, seen) = fetch(&sessions, less, 9).unwrap();
+        let (_, seen) = fetch(&sessions, forgetting_request, 9).unwrap();
         assert_eq!(seen, [("a".to_owned(), 1, 6), ("c".to_owned(), 2, 0)]);
     }
 
@@ -468,10 +472,10 @@ mod tests {
     #[test]
     fn without_a_free_slot_a_fetch_gets_no_session() {
         let sessions = FetchSessionCache::default();
-        let whole = || request(0, 0, vec![topic("a", &[(0, 0)])]);
-        assert_eq!(fetch(&sessions, whole(), 0).unwrap().0, 0);
-        assert_eq!(fetch(&sessions, whole(), 1).unwrap().0, 7);
-        assert_eq!(fetch(&sessions, whole(), 1).unwrap().0, 0);
+        let full_request = || request(0, 0, vec![topic("a", &[(0, 0)])]);
+        assert_eq!(fetch(&sessions, full_request(), 0).unwrap().0, 0);
+        assert_eq!(fetch(&sessions, full_request(), 1).unwrap().0, 7);
+        assert_eq!(fetch(&sessions, full_request(), 1).unwrap().0, 0);
     }
 
     #[test]

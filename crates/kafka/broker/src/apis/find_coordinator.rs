@@ -62,12 +62,12 @@ async fn find(
     }
 }
 
-async fn coordinator(topics: &Topics, of: Partition, cause: EventId) -> Option<(i32, host::Address)> {
-    let topic = of.topic.as_str();
+async fn coordinator(topics: &Topics, partition: Partition, cause: EventId) -> Option<(i32, host::Address)> {
+    let topic = partition.topic.as_str();
     if topics.view.cache().topic(topic).is_none() {
         topics.auto_create(topic, cause).await;
     }
     let metadata = topics.view.cache();
-    let leader = metadata.partition(topic, of.index)?.leader;
+    let leader = metadata.partition(topic, partition.index)?.leader;
     Some((leader, metadata.alive().get(&leader)?.address))
 }

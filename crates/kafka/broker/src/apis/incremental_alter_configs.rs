@@ -55,13 +55,13 @@ fn edit_one(
 ) -> Result<(), ApiError> {
     let name = config.name.as_str();
     let value = config.value.as_ref().map(ToString::to_string);
-    let needed = || {
+    let required_value = || {
         let missing = ApiError::new(ErrorCode::InvalidRequest, format!("{name} has no value"));
         value.clone().ok_or(missing)
     };
     match config.config_operation {
         SET => {
-            overrides.insert(name.to_owned(), needed()?);
+            overrides.insert(name.to_owned(), required_value()?);
         }
         DELETE => {
             overrides.remove(name);
@@ -70,9 +70,12 @@ fn edit_one(
             return Err(ApiError::new(ErrorCode::InvalidConfig, format!("{name} is not a list")));
         }
         operation @ (APPEND | SUBTRACT) => {
-            let present = overrides.get(name).cloned().or_else(|| inherited(name)).unwrap_or_default();
-            let changed =
-                if operation == APPEND { joined(&present, &needed()?) } else { without(&present, &needed()?) };
+            let current = overrides.get(name).cloned().or_else(|| inherited(name)).unwrap_or_default();
+            let changed = if operation == APPEND {
+                append_items(&current, &required_value()?)
+            } else {
+                subtract_items(&current, &required_value()?)
+            };
             overrides.insert(name.to_owned(), changed);
         }
         other => return Err(ApiError::new(ErrorCode::InvalidRequest, format!("there is no operation {other}"))),
@@ -89,9 +92,9 @@ fn items(list: &str) -> impl Iterator<Item = &str> {
     list.split(',').map(str::trim).filter(|item| !item.is_empty())
 }
 
-fn joined(list: &str, more: &str) -> String {
+fn append_items(list: &str, added: &str) -> String {
     let mut all: Vec<&str> = items(list).collect();
-    for item in items(more) {
+    for item in items(added) {
         if !all.contains(&item) {
             all.push(item);
         }
@@ -99,15 +102,15 @@ fn joined(list: &str, more: &str) -> String {
     all.join(",")
 }
 
-fn without(list: &str, less: &str) -> String {
-    items(list).filter(|item| !items(less).any(|other| other == *item)).collect::<Vec<_>>().join(",")
+fn subtract_items(list: &str, removed: &str) -> String {
+    items(list).filter(|item| !items(removed).any(|other| other == *item)).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn edited(
+    fn apply_operations(
         overrides: &[(&str, &str)],
         operations: &[(&'static str, i8, Option<&'static str>)],
     ) -> Result<ConfigOverrides, ErrorCode> {
@@ -126,7 +129,8 @@ mod tests {
 
     #[test]
     fn settings_are_set_and_deleted_one_by_one() {
-        let overrides = edited(&[("a", "1"), ("b", "2")], &[("a", DELETE, None), ("c", SET, Some("3"))]).unwrap();
+        let overrides =
+            apply_operations(&[("a", "1"), ("b", "2")], &[("a", DELETE, None), ("c", SET, Some("3"))]).unwrap();
         let expected = [("b", "2"), ("c", "3")].map(|(name, value)| (name.to_owned(), value.to_owned()));
         assert_eq!(overrides, ConfigOverrides::from(expected));
     }
@@ -134,7 +138,7 @@ mod tests {
     #[test]
     fn append_and_subtract_start_from_the_current_or_inherited_list() {
         let policy = |overrides, operations: &[_]| {
-            edited(overrides, operations).map(|overrides| overrides["cleanup.policy"].clone())
+            apply_operations(overrides, operations).map(|overrides| overrides["cleanup.policy"].clone())
         };
         assert_eq!(policy(&[], &[("cleanup.policy", APPEND, Some("compact"))]).unwrap(), "delete,compact");
         let both = &[("cleanup.policy", "delete, compact")];
@@ -148,8 +152,11 @@ mod tests {
             (("a", 9, Some("1")), ErrorCode::InvalidRequest),
             (("retention.ms", APPEND, Some("1")), ErrorCode::InvalidConfig),
         ] {
-            assert_eq!(edited(&[], &[operation]), Err(error), "{operation:?}");
+            assert_eq!(apply_operations(&[], &[operation]), Err(error), "{operation:?}");
         }
-        assert_eq!(edited(&[], &[("a", SET, Some("1")), ("a", DELETE, None)]), Err(ErrorCode::InvalidRequest));
+        assert_eq!(
+            apply_operations(&[], &[("a", SET, Some("1")), ("a", DELETE, None)]),
+            Err(ErrorCode::InvalidRequest)
+        );
     }
 }

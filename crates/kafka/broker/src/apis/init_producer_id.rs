@@ -61,23 +61,24 @@ async fn init_transactional(
     let known = transactions.get(id)?;
     let needs_id =
         known.is_none_or(|known| known.init_producer(expected, timeout_ms, wall) == Ok(InitOutcome::Exhausted));
-    let fresh = if needs_id { Some(next_id(ids, store, cause).await?) } else { None };
-    let new = || fresh.map(|id| Transaction::new(id, timeout_ms, wall)).ok_or(ErrorCode::ConcurrentTransactions);
-    let mut aborts = false;
-    let begun = transition(transactions, id, *cause, |current| {
+    let new_producer_id = if needs_id { Some(next_id(ids, store, cause).await?) } else { None };
+    let new =
+        || new_producer_id.map(|id| Transaction::new(id, timeout_ms, wall)).ok_or(ErrorCode::ConcurrentTransactions);
+    let mut is_aborting = false;
+    let result = transition(transactions, id, *cause, |current| {
         let Some(current) = current else { return new().map(Some) };
         match current.init_producer(expected, timeout_ms, wall)? {
             InitOutcome::Ready(next) => Ok(Some(next)),
             InitOutcome::Abort(next) => {
-                aborts = true;
+                is_aborting = true;
                 Ok(Some(next))
             }
             InitOutcome::Exhausted => new().map(Some),
         }
     });
-    let begun = begun.await?;
-    *cause = begun.event;
-    if aborts { Err(ErrorCode::ConcurrentTransactions) } else { Ok(begun.current.producer) }
+    let result = result.await?;
+    *cause = result.event;
+    if is_aborting { Err(ErrorCode::ConcurrentTransactions) } else { Ok(result.current.producer) }
 }
 
 /// Allocates an unused producer id.

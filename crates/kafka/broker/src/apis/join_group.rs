@@ -23,7 +23,7 @@ pub async fn handle(
 ) -> Reply {
     let group = request.group_id.to_string();
     let settings = &groups.local.settings;
-    let session = i64::from(request.session_timeout_ms);
+    let session_timeout_ms = i64::from(request.session_timeout_ms);
     let allowed = settings.group_min_session_timeout_ms..=settings.group_max_session_timeout_ms;
     let refused = |error| {
         let result = JoinGroupResult::from_error(&request.member_id, error);
@@ -39,7 +39,7 @@ pub async fn handle(
     if let Err(error) = groups.shard_of(&group) {
         return refused(error);
     }
-    if !allowed.contains(&session) {
+    if !allowed.contains(&session_timeout_ms) {
         return refused(ErrorCode::InvalidSessionTimeout);
     }
     let join = join(groups, context, client_id, request);
@@ -58,16 +58,17 @@ fn has_overlong_string(client_id: &str, request: &JoinGroupRequest) -> bool {
 fn join(groups: &GroupCoordinator, context: Context, client_id: &str, request: JoinGroupRequest) -> JoinRequest {
     let milliseconds = |ms: i32| Duration::from_millis(u64::try_from(ms).unwrap_or(0));
     // Version 0 uses the session timeout as the rebalance timeout.
-    let rebalance = if context.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
+    let rebalance_timeout_ms =
+        if context.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
     let instance = request.group_instance_id.map(|it| it.to_string());
     let new_id = if request.member_id.is_empty() {
-        let stem = instance.as_deref().unwrap_or(client_id);
-        format!("{stem}-{}", groups.local.new_id("member-ids"))
+        let prefix = instance.as_deref().unwrap_or(client_id);
+        format!("{prefix}-{}", groups.local.new_id("member-ids"))
     } else {
         String::new()
     };
     JoinRequest {
-        ticket: 0,
+        request_id: 0,
         member: request.member_id.to_string(),
         new_id,
         needs_id: context.version >= 4 && instance.is_none(),
@@ -75,10 +76,10 @@ fn join(groups: &GroupCoordinator, context: Context, client_id: &str, request: J
         client_id: client_id.to_string(),
         client_host: context.peer.to_string(),
         session_timeout: milliseconds(request.session_timeout_ms),
-        rebalance_timeout: milliseconds(rebalance),
+        rebalance_timeout: milliseconds(rebalance_timeout_ms),
         protocol_type: request.protocol_type.to_string(),
         protocols: request.protocols.into_iter().map(|it| (it.name.to_string(), it.metadata)).collect(),
-        can_skip: context.version >= 9,
+        supports_skip_assignment: context.version >= 9,
     }
 }
 

@@ -12,12 +12,12 @@ const CLASSIC: &str = "classic";
 
 /// Responds with the groups that match the state and type filters.
 pub fn handle(groups: &GroupCoordinator, request: &ListGroupsRequest) -> ListGroupsResponse {
-    let among = |filter: &[StrBytes], value: &str| {
+    let matches_filter = |filter: &[StrBytes], value: &str| {
         filter.is_empty() || filter.iter().any(|wanted| wanted.eq_ignore_ascii_case(value))
     };
     let listed = groups.map_groups(|name, group| {
         let state = state_name(group.state());
-        let wanted = among(&request.states_filter, state) && among(&request.types_filter, CLASSIC);
+        let wanted = matches_filter(&request.states_filter, state) && matches_filter(&request.types_filter, CLASSIC);
         wanted.then(|| {
             ListedGroup::default()
                 .with_group_id(GroupId(StrBytes::from_string(name.to_owned())))

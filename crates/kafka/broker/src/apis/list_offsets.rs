@@ -22,7 +22,7 @@ const LATEST_TIERED: i64 = -5;
 
 /// The kind of requester, which determines the visible end of the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Reader {
+enum Requester {
     Follower,
     /// A consumer with `isolation.level=read_committed`.
     ReadCommitted,
@@ -38,10 +38,10 @@ struct TimestampAndOffset {
 /// Looks up each partition. A partition listed twice is rejected, because each timestamp lookup reads the log.
 pub fn handle(partitions: &Partitions, context: Context, request: &ListOffsetsRequest) -> Reply {
     let follower = request.replica_id.0 >= 0;
-    let reader = match request.isolation_level {
-        _ if follower => Reader::Follower,
-        READ_COMMITTED => Reader::ReadCommitted,
-        _ => Reader::ReadUncommitted,
+    let requester = match request.isolation_level {
+        _ if follower => Requester::Follower,
+        READ_COMMITTED => Requester::ReadCommitted,
+        _ => Requester::ReadUncommitted,
     };
     let mut cause = context.cause;
     let all =
@@ -51,7 +51,7 @@ pub fn handle(partitions: &Partitions, context: Context, request: &ListOffsetsRe
         let partitions = topic.partitions.iter().map(|requested| {
             let found = match repeated.contains(&name(topic, requested)) {
                 true => Err(ErrorCode::InvalidRequest),
-                false => lookup(partitions, topic.name.as_str(), requested, reader),
+                false => lookup(partitions, topic.name.as_str(), requested, requester),
             };
             if let (false, Ok(found)) = (follower, &found) {
                 cause = emit_listed(
@@ -90,15 +90,15 @@ fn lookup(
     partitions: &Partitions,
     topic: &str,
     requested: &ListOffsetsPartition,
-    reader: Reader,
+    requester: Requester,
 ) -> Result<TimestampAndOffset, ErrorCode> {
     let replica = partitions.find_or_error(topic, requested.partition_index)?;
     let offsets = replica.leader_offsets(requested.current_leader_epoch)?;
-    let follower = reader == Reader::Follower;
-    let bound = match reader {
-        Reader::Follower => offsets.log_end,
-        Reader::ReadCommitted => offsets.last_stable,
-        Reader::ReadUncommitted => offsets.high_watermark,
+    let follower = requester == Requester::Follower;
+    let bound = match requester {
+        Requester::Follower => offsets.log_end,
+        Requester::ReadCommitted => offsets.last_stable,
+        Requester::ReadUncommitted => offsets.high_watermark,
     };
     // A new leader's high watermark may be lower than the one its predecessor exposed. Clients must not see it until it
     // has reached the start of the epoch (KIP-207).
@@ -133,8 +133,8 @@ fn respond(context: Context, index: i32, found: Result<TimestampAndOffset, Error
         }
         Err(error) => {
             // Clients before version 5 do not know `OFFSET_NOT_AVAILABLE`, but retry on `LEADER_NOT_AVAILABLE`.
-            let old = context.version < 5 && error == ErrorCode::OffsetNotAvailable;
-            let error = if old { ErrorCode::LeaderNotAvailable } else { error };
+            let needs_downgrade = context.version < 5 && error == ErrorCode::OffsetNotAvailable;
+            let error = if needs_downgrade { ErrorCode::LeaderNotAvailable } else { error };
             response.with_error_code(error.code()).with_offset(-1).with_timestamp(-1)
         }
     }

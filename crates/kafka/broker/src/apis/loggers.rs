@@ -10,7 +10,7 @@ use wire::kafka::messages::incremental_alter_configs_response::AlterConfigsResou
 use wire::kafka::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::config_entries::{Detail, logger};
+use super::config_entries::{DescribeOptions, describe_logger};
 use crate::request::ApiError;
 use crate::util::{DELETE, SET};
 
@@ -47,7 +47,7 @@ fn refused<T>(error: ErrorCode, message: String) -> Result<T, ApiError> {
 }
 
 /// Checks that the resource is this broker. Each broker handles only its own loggers.
-fn check(name: &str, this_broker: i32) -> Result<(), ApiError> {
+fn check_broker_id(name: &str, this_broker: i32) -> Result<(), ApiError> {
     match name.parse() == Ok(this_broker) {
         true => Ok(()),
         false => refused(ErrorCode::InvalidRequest, format!("this is broker {this_broker}, not {name}")),
@@ -68,14 +68,14 @@ impl Loggers {
         &self,
         (name, this_broker): (&str, i32),
         is_requested: impl Fn(&str) -> bool,
-        detail: Detail,
+        describe_options: DescribeOptions,
     ) -> Result<Vec<DescribeConfigsResourceResult>, ApiError> {
-        check(name, this_broker)?;
+        check_broker_id(name, this_broker)?;
         let levels = self.0.borrow();
         Ok(levels
             .iter()
             .filter(|(name, _)| is_requested(name))
-            .map(|(name, level)| logger(name, level, detail))
+            .map(|(name, level)| describe_logger(name, level, describe_options))
             .collect())
     }
 
@@ -101,7 +101,7 @@ impl Loggers {
         this_broker: i32,
         validate_only: bool,
     ) -> Result<(), ApiError> {
-        check(&resource.resource_name, this_broker)?;
+        check_broker_id(&resource.resource_name, this_broker)?;
         let changed = resource.configs.iter().map(changed).collect::<Result<Vec<_>, _>>()?;
         if !validate_only {
             self.0.borrow_mut().extend(changed);
@@ -117,8 +117,8 @@ fn changed(config: &AlterableConfig) -> Result<(&'static str, &'static str), Api
     let level = LEVELS.into_iter().find(|level| *level == value);
     if config.config_operation == SET && level.is_none() {
         let levels = "TRACE, ERROR, INFO, FATAL, DEBUG, WARN";
-        let why = format!("to {value} as it is not a supported log level. Valid log levels are {levels}");
-        return refused(ErrorCode::InvalidConfig, format!("Cannot set the log level of {} {why}", config.name));
+        let reason = format!("to {value} as it is not a supported log level. Valid log levels are {levels}");
+        return refused(ErrorCode::InvalidConfig, format!("Cannot set the log level of {} {reason}", config.name));
     }
     let Some((name, _)) = LOGGERS.iter().find(|(name, _)| *name == config.name.as_str()) else {
         return refused(ErrorCode::InvalidConfig, format!("there is no logger {}", config.name));
@@ -135,7 +135,7 @@ fn changed(config: &AlterableConfig) -> Result<(&'static str, &'static str), Api
 mod tests {
     use super::*;
 
-    fn altered(
+    fn alter_level(
         loggers: &Loggers,
         broker: &'static str,
         (name, operation, level): (&'static str, i8, &'static str),
@@ -157,12 +157,13 @@ mod tests {
     fn a_valid_level_is_stored_and_invalid_changes_are_rejected() {
         let loggers = Loggers::default();
         let level = || {
-            let described = loggers.describe(("1", 1), |name| name == "kafka", Detail { synonyms: false, types: true });
+            let described =
+                loggers.describe(("1", 1), |name| name == "kafka", DescribeOptions { synonyms: false, types: true });
             described.unwrap()[0].value.as_ref().unwrap().to_string()
         };
-        assert_eq!(altered(&loggers, "1", ("kafka", SET, "DEBUG")), 0);
+        assert_eq!(alter_level(&loggers, "1", ("kafka", SET, "DEBUG")), 0);
         assert_eq!(level(), "DEBUG");
-        assert_eq!(altered(&loggers, "1", ("kafka", DELETE, "")), 0);
+        assert_eq!(alter_level(&loggers, "1", ("kafka", DELETE, "")), 0);
         assert_eq!(level(), "INFO");
         for (broker, change, error) in [
             ("2", ("kafka", SET, "DEBUG"), ErrorCode::InvalidRequest),
@@ -170,7 +171,7 @@ mod tests {
             ("1", ("no.such", SET, "DEBUG"), ErrorCode::InvalidConfig),
             ("1", ("root", DELETE, ""), ErrorCode::InvalidRequest),
         ] {
-            assert_eq!(altered(&loggers, broker, change), error.code(), "{change:?}");
+            assert_eq!(alter_level(&loggers, broker, change), error.code(), "{change:?}");
         }
     }
 }

@@ -48,17 +48,17 @@ enum TopicRef {
 
 fn requested_topics(topics: &Topics, context: Context, request: &MetadataRequest) -> Vec<TopicRef> {
     // Version 0 has no null list; an empty list means all topics.
-    let some = request.topics.as_ref().filter(|topics| context.version > 0 || !topics.is_empty());
-    let Some(topics) = some else {
+    let listed_topics = request.topics.as_ref().filter(|topics| context.version > 0 || !topics.is_empty());
+    let Some(topics) = listed_topics else {
         return topics.view.cache().topics().keys().cloned().map(TopicRef::Name).collect();
     };
-    let one = |topic: &MetadataRequestTopic| match &topic.name {
+    let to_topic_ref = |topic: &MetadataRequestTopic| match &topic.name {
         Some(name) => TopicRef::Name(name.to_string()),
         None => TopicRef::Id(topic.topic_id),
     };
     // A topic that is listed many times is described once.
     let mut seen = BTreeSet::new();
-    topics.iter().filter(|topic| seen.insert((&topic.name, topic.topic_id))).map(one).collect()
+    topics.iter().filter(|topic| seen.insert((&topic.name, topic.topic_id))).map(to_topic_ref).collect()
 }
 
 async fn topic(
@@ -74,14 +74,14 @@ async fn topic(
             TopicRef::Id(id) => cache.topic_by_id(*id),
         };
         if let Some(view) = found {
-            return known(context, request, &cache, view);
+            return known_topic_response(context, request, &cache, view);
         }
         match requested {
             TopicRef::Name(name) => name,
-            TopicRef::Id(id) => return unknown(ErrorCode::UnknownTopicId).with_topic_id(id),
+            TopicRef::Id(id) => return error_response(ErrorCode::UnknownTopicId).with_topic_id(id),
         }
     };
-    let response = |error| unknown(error).with_name(Some(topic_name(&name)));
+    let response = |error| error_response(error).with_name(Some(topic_name(&name)));
     if !is_legal_topic(&name) {
         return response(ErrorCode::InvalidTopic);
     }
@@ -92,11 +92,11 @@ async fn topic(
     response(topics.auto_create(&name, context.cause).await)
 }
 
-fn unknown(error: ErrorCode) -> MetadataResponseTopic {
+fn error_response(error: ErrorCode) -> MetadataResponseTopic {
     MetadataResponseTopic::default().with_error_code(error.code())
 }
 
-fn known(
+fn known_topic_response(
     context: Context,
     request: &MetadataRequest,
     cache: &MetadataCache,

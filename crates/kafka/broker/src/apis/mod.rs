@@ -158,11 +158,13 @@ pub async fn handle_admin(topics: &Topics, context: Context, request: Request) -
 
 async fn handle_other(services: &Services, context: Context, client_id: &str, request: Request) -> Option<Reply> {
     let Services { partitions, groups, transactions, topics, producer_ids, loggers, store, .. } = services;
-    let now = |response: Response| Some((response, context.cause));
+    let reply_now = |response: Response| Some((response, context.cause));
     match request {
         Request::ListOffsets(request) => Some(list_offsets::handle(partitions, context, &request)),
-        Request::OffsetForLeaderEpoch(request) => now(offset_for_leader_epoch::handle(partitions, &request).into()),
-        Request::DescribeLogDirs(request) => now(describe_log_dirs::handle(partitions, &request).into()),
+        Request::OffsetForLeaderEpoch(request) => {
+            reply_now(offset_for_leader_epoch::handle(partitions, &request).into())
+        }
+        Request::DescribeLogDirs(request) => reply_now(describe_log_dirs::handle(partitions, &request).into()),
         Request::DeleteRecords(request) => Some(delete_records::handle(partitions, context, &request).await),
         Request::JoinGroup(request) => Some(join_group::handle(groups, context, client_id, request).await),
         Request::SyncGroup(request) => Some(sync_group::handle(groups, context, request).await),
@@ -182,27 +184,33 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
             Some(end_txn::handle(producer_ids, &**store, transactions, context, &request).await)
         }
         Request::WriteTxnMarkers(request) => Some(write_txn_markers::handle(transactions, context, &request).await),
-        Request::DescribeTransactions(request) => now(describe_transactions::handle(transactions, &request).into()),
-        Request::ListTransactions(request) => now(list_transactions::handle(transactions, &request).into()),
-        Request::DescribeProducers(request) => now(describe_producers::handle(partitions, &request).into()),
-        Request::DescribeGroups(request) => now(describe_groups::handle(groups, context.version, &request).into()),
-        Request::ListGroups(request) => now(list_groups::handle(groups, &request).into()),
+        Request::DescribeTransactions(request) => {
+            reply_now(describe_transactions::handle(transactions, &request).into())
+        }
+        Request::ListTransactions(request) => reply_now(list_transactions::handle(transactions, &request).into()),
+        Request::DescribeProducers(request) => reply_now(describe_producers::handle(partitions, &request).into()),
+        Request::DescribeGroups(request) => {
+            reply_now(describe_groups::handle(groups, context.version, &request).into())
+        }
+        Request::ListGroups(request) => reply_now(list_groups::handle(groups, &request).into()),
         Request::DeleteGroups(request) => Some(delete_groups::handle(groups, context, &request).await),
         Request::FindCoordinator(request) => {
-            now(find_coordinator::handle(topics, transactions, context, &request).await.into())
+            reply_now(find_coordinator::handle(topics, transactions, context, &request).await.into())
         }
-        Request::Metadata(request) => now(metadata::handle(topics, context, &request).await.into()),
+        Request::Metadata(request) => reply_now(metadata::handle(topics, context, &request).await.into()),
         Request::DescribeTopicPartitions(request) => {
-            now(describe_topic_partitions::handle(&topics.view.cache(), &request).into())
+            reply_now(describe_topic_partitions::handle(&topics.view.cache(), &request).into())
         }
-        Request::DescribeCluster(request) => now(describe_cluster::handle(topics, context, &request).into()),
+        Request::DescribeCluster(request) => reply_now(describe_cluster::handle(topics, context, &request).into()),
         Request::DescribeConfigs(request) => Some(describe_configs::handle(topics, loggers, context, &request).await),
         Request::DescribeClientQuotas(request) => {
             Some(describe_client_quotas::handle(&**store, context, &request).await)
         }
-        Request::DescribeUserScramCredentials(request) => now(describe_user_scram_credentials::handle(&request).into()),
+        Request::DescribeUserScramCredentials(request) => {
+            reply_now(describe_user_scram_credentials::handle(&request).into())
+        }
         Request::IncrementalAlterConfigs(request) if alters_only_loggers(&request) => {
-            now(loggers.alter(&request, partitions.local.id).into())
+            reply_now(loggers.alter(&request, partitions.local.id).into())
         }
         Request::CreateTopics(_)
         | Request::CreatePartitions(_)
@@ -228,7 +236,7 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
         }
         Request::ApiVersions(_) => {
             let has_transactions_v2 = store.has_quorum() && partitions.local.settings.has_transactions_v2();
-            now(api_versions::handle(context, store.has_quorum(), has_transactions_v2).into())
+            reply_now(api_versions::handle(context, store.has_quorum(), has_transactions_v2).into())
         }
         Request::Produce(_) | Request::Fetch(_) => unreachable!("the caller handles these"),
         control => store.handle_control(context, control).await,

@@ -19,7 +19,7 @@ use crate::request::{Context, Reply};
 use crate::util::is_legal_topic;
 
 /// One partition's commit: the index of its topic in the request, and its result.
-pub(super) struct Part {
+pub(super) struct PartitionCommit {
     pub topic: usize,
     pub index: i32,
     partition: Option<Partition>,
@@ -38,7 +38,7 @@ pub(super) async fn commit_all(
     context: Context,
     request: &OffsetCommitRequest,
     producer: Option<(i64, i16)>,
-) -> (Vec<Part>, EventId) {
+) -> (Vec<PartitionCommit>, EventId) {
     let mut cause = context.cause;
     let mut parts = parts(groups, request);
     let accepted: Vec<(Partition, OffsetValue)> =
@@ -57,7 +57,7 @@ pub(super) async fn commit_all(
     (parts, cause)
 }
 
-fn parts(groups: &GroupCoordinator, request: &OffsetCommitRequest) -> Vec<Part> {
+fn parts(groups: &GroupCoordinator, request: &OffsetCommitRequest) -> Vec<PartitionCommit> {
     let mut parts = Vec::new();
     for (topic, data) in request.topics.iter().enumerate() {
         let name = data.name.as_str();
@@ -66,7 +66,7 @@ fn parts(groups: &GroupCoordinator, request: &OffsetCommitRequest) -> Vec<Part> 
             let partition = is_legal_topic(name).then(|| Partition { topic: Name::bounded(name), index });
             let is_known = groups.partitions.view.cache().partition(name, index).is_some();
             let result = if is_known { value(groups, request, it) } else { Err(ErrorCode::UnknownTopicOrPartition) };
-            parts.push(Part { topic, index, partition, result });
+            parts.push(PartitionCommit { topic, index, partition, result });
         }
     }
     parts
@@ -111,13 +111,13 @@ async fn commit(
         // The group may use Kafka only to store offsets, without group membership.
         groups.create_if_absent(index, group);
     }
-    // One ticket per entry: a request may list a partition twice, and the last entry wins.
-    let tickets: Vec<_> = accepted.iter().map(|_| groups.next_ticket()).collect();
+    // One id per entry: a request may list a partition twice, and the last entry wins.
+    let commit_ids: Vec<_> = accepted.iter().map(|_| groups.next_request_id()).collect();
     let checked = update_group(groups, index, group, *cause, |group, group_context| {
         // A producer may send only the group id, as all did before KIP-447.
-        let is_unchecked = groups.local.flaws.has(Flaw::StaleGenerationCommit);
+        let skips_generation_check = groups.local.flaws.has(Flaw::StaleGenerationCommit);
         let has_no_member = generation < 0 && member.is_empty() && instance.is_none();
-        let is_anonymous = producer.is_some() && (has_no_member || is_unchecked);
+        let is_anonymous = producer.is_some() && (has_no_member || skips_generation_check);
         if !is_anonymous {
             group.check_commit(member, instance, generation, group_context)?;
         }
@@ -130,8 +130,8 @@ async fn commit(
         }
         accepted
             .iter()
-            .zip(&tickets)
-            .for_each(|((partition, _), ticket)| group.offsets.begin_commit(*partition, *ticket));
+            .zip(&commit_ids)
+            .for_each(|((partition, _), request_id)| group.offsets.begin_commit(*partition, *request_id));
         if let Some((producer_id, _)) = producer.filter(|_| !accepted.is_empty()) {
             group.offsets.begin_transaction(producer_id);
         }
@@ -150,8 +150,8 @@ async fn commit(
             update_group(groups, index, group, *cause, |group, _| {
                 accepted
                     .iter()
-                    .zip(&tickets)
-                    .for_each(|((it, _), ticket)| _ = group.offsets.finish_commit(*it, *ticket, None));
+                    .zip(&commit_ids)
+                    .for_each(|((it, _), request_id)| _ = group.offsets.finish_commit(*it, *request_id, None));
             });
             return Err(error);
         }
@@ -163,26 +163,26 @@ async fn commit(
         let (partition, member) = (*partition, Name::bounded(member));
         EventKind::OffsetCommitted { group: name, partition, offset, member, generation, at }
     };
-    // If the partition was reloaded meanwhile, the reloaded group does not know these tickets.
-    let is_same = groups.load_of(index) == load;
+    // If the partition was reloaded meanwhile, the reloaded group does not know these commit ids.
+    let is_same_load = groups.load_of(index) == load;
     let done = update_group(groups, index, group, event, |group, group_context| {
         for (entry, (partition, value)) in accepted.iter().enumerate() {
             let found = CommittedOffset { value: value.clone(), at: base + entry as i64 };
             if let Some((producer_id, _)) = producer {
                 // After a reload, the group already has this offset from the log.
-                if is_same && group.offsets.finish_commit(*partition, tickets[entry], None) {
+                if is_same_load && group.offsets.finish_commit(*partition, commit_ids[entry], None) {
                     let staged = StagedOffset { committed: found, member: Name::bounded(member), generation };
                     group.offsets.stage(producer_id, *partition, staged);
                 }
                 continue;
             }
-            let counts = if is_same {
-                group.offsets.finish_commit(*partition, tickets[entry], Some(found))
+            let takes_effect = if is_same_load {
+                group.offsets.finish_commit(*partition, commit_ids[entry], Some(found))
             } else {
                 group.offsets.put(*partition, found);
                 true
             };
-            if counts {
+            if takes_effect {
                 group_context.emit(committed(entry));
             }
         }
@@ -190,7 +190,7 @@ async fn commit(
     *cause = match done {
         Some(((), event)) => event,
         // The coordinator that loads the partition next reads the commit from the log.
-        None if !is_same && producer.is_none() => {
+        None if !is_same_load && producer.is_none() => {
             (0..accepted.len()).fold(event, |cause, entry| groups.local.host.emit(cause, committed(entry)))
         }
         None => event,
@@ -198,7 +198,7 @@ async fn commit(
     Ok(())
 }
 
-fn respond(request: &OffsetCommitRequest, parts: &[Part]) -> OffsetCommitResponse {
+fn respond(request: &OffsetCommitRequest, parts: &[PartitionCommit]) -> OffsetCommitResponse {
     let topic = |it: &wire::kafka::messages::offset_commit_request::OffsetCommitRequestTopic| {
         OffsetCommitResponseTopic::default().with_name(it.name.clone())
     };

@@ -20,10 +20,11 @@ pub async fn handle(
     has_quorum: bool,
 ) -> Reply {
     let mut cause = context.cause;
-    let known = |topic: &str, index: i32| groups.partitions.view.cache().partition(topic, index).is_some();
+    let partition_exists = |topic: &str, index: i32| groups.partitions.view.cache().partition(topic, index).is_some();
     let mut partitions = Vec::new();
     for topic in &request.topics {
-        let indexes = topic.partitions.iter().map(|it| it.partition_index).filter(|index| known(&topic.name, *index));
+        let indexes =
+            topic.partitions.iter().map(|it| it.partition_index).filter(|index| partition_exists(&topic.name, *index));
         partitions.extend(indexes.map(|index| Partition::new(&topic.name, index)));
     }
     let results = match delete(groups, &request.group_id, &partitions, !has_quorum, &mut cause).await {
@@ -33,7 +34,9 @@ pub async fn handle(
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|it| {
             let index = it.partition_index;
-            let result = known(&topic.name, index).then(|| results.get(&Partition::new(&topic.name, index))).flatten();
+            let result = partition_exists(&topic.name, index)
+                .then(|| results.get(&Partition::new(&topic.name, index)))
+                .flatten();
             let error = result.copied().unwrap_or(ErrorCode::UnknownTopicOrPartition);
             OffsetDeleteResponsePartition::default().with_partition_index(index).with_error_code(error.code())
         });
@@ -50,14 +53,14 @@ async fn delete(
     cause: &mut EventId,
 ) -> Result<Map<Partition, ErrorCode>, ErrorCode> {
     let index = groups.shard_of(group)?;
-    let decided = update_group(groups, index, group, *cause, |group, group_context| {
+    let result_and_event = update_group(groups, index, group, *cause, |group, group_context| {
         let results = group.delete_offsets(partitions, group_context)?;
         if may_remove_group {
             group.mark_dead_if_unused(group_context);
         }
         Ok(results)
     });
-    let (results, event) = decided.ok_or(ErrorCode::GroupIdNotFound)?;
+    let (results, event) = result_and_event.ok_or(ErrorCode::GroupIdNotFound)?;
     let results: Map<Partition, ErrorCode> = results?.into_iter().collect();
     *cause = event;
     let deleted: Vec<Partition> = results.iter().filter(|(_, error)| error.is_none()).map(|(it, _)| *it).collect();

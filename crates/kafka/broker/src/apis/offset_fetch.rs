@@ -24,7 +24,7 @@ type RequestedTopics = Option<Vec<(String, Vec<i32>)>>;
 type OffsetResult = Result<Option<OffsetValue>, ErrorCode>;
 
 /// A topic's name and the result for each partition.
-type FoundTopic = (String, Vec<(i32, OffsetResult)>);
+type TopicOffsets = (String, Vec<(i32, OffsetResult)>);
 
 /// Handles one group, or several from version 8. With `require_stable`, an offset that an open transaction may change
 /// is refused, so that no consumer reprocesses that transaction's input (KIP-447).
@@ -38,7 +38,7 @@ pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetF
             });
             let group = OffsetFetchResponseGroup::default().with_group_id(requested.group_id.clone());
             match fetch(groups, context, (&requested.group_id, request.require_stable), requested_topics, &mut cause) {
-                Ok(found) => group.with_topics(found.into_iter().map(topics_of_group).collect()),
+                Ok(found) => group.with_topics(found.into_iter().map(group_topic_response).collect()),
                 Err(error) => group.with_error_code(error.code()),
             }
         });
@@ -67,28 +67,28 @@ pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetF
 fn fetch(
     groups: &GroupCoordinator,
     context: Context,
-    (group, stable): (&str, bool),
+    (group, require_stable): (&str, bool),
     requested_topics: RequestedTopics,
     cause: &mut EventId,
-) -> Result<Vec<FoundTopic>, ErrorCode> {
+) -> Result<Vec<TopicOffsets>, ErrorCode> {
     let found = groups.with_group(group, |group| {
         let value = |topic: &str, index: i32| -> OffsetResult {
             let group = group.filter(|_| is_legal_topic(topic));
             let Some((group, topic)) = group.zip(Name::known(topic)) else { return Ok(None) };
             let partition = Partition { topic, index };
-            let stable = stable && !groups.local.flaws.has(Flaw::EosZombieByRebalance);
-            if stable && group.offsets.is_unstable(partition) {
+            let require_stable = require_stable && !groups.local.flaws.has(Flaw::EosZombieByRebalance);
+            if require_stable && group.offsets.is_unstable(partition) {
                 return Err(ErrorCode::UnstableOffsetCommit);
             }
             Ok(group.offsets.get(partition).map(|committed| committed.value.clone()))
         };
         match requested_topics {
             Some(topics) => {
-                let one = |(topic, indexes): (String, Vec<i32>)| {
+                let fetch_topic = |(topic, indexes): (String, Vec<i32>)| {
                     let found = indexes.iter().map(|index| (*index, value(&topic, *index))).collect();
                     (topic, found)
                 };
-                topics.into_iter().map(one).collect::<Vec<_>>()
+                topics.into_iter().map(fetch_topic).collect::<Vec<_>>()
             }
             None => {
                 let mut all: Map<String, Vec<(i32, OffsetResult)>> = Map::new();
@@ -121,7 +121,7 @@ fn response_fields(known: OffsetResult) -> (i64, i32, Option<StrBytes>, i16) {
     }
 }
 
-fn topic((name, partitions): FoundTopic) -> OffsetFetchResponseTopic {
+fn topic((name, partitions): TopicOffsets) -> OffsetFetchResponseTopic {
     let partition = |(index, value)| {
         let (offset, leader_epoch, metadata, error) = response_fields(value);
         OffsetFetchResponsePartition::default()
@@ -135,7 +135,7 @@ fn topic((name, partitions): FoundTopic) -> OffsetFetchResponseTopic {
     OffsetFetchResponseTopic::default().with_name(topic_name(&name)).with_partitions(partitions)
 }
 
-fn topics_of_group((name, partitions): FoundTopic) -> OffsetFetchResponseTopics {
+fn group_topic_response((name, partitions): TopicOffsets) -> OffsetFetchResponseTopics {
     let partition = |(index, value)| {
         let (offset, leader_epoch, metadata, error) = response_fields(value);
         OffsetFetchResponsePartitions::default()

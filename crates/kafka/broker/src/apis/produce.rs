@@ -26,7 +26,7 @@ use crate::request::Context;
 use crate::util::{is_internal, is_legal_topic, throttle_time_ms};
 
 /// One partition of the request.
-struct Part<'a> {
+struct PartitionAppend<'a> {
     topic: usize,
     entry: usize,
     name: &'a str,
@@ -36,7 +36,7 @@ struct Part<'a> {
 
 /// An acks=all partition that waits for the high watermark to reach `required`.
 #[derive(Clone)]
-struct Waiting {
+struct PendingAck {
     part: usize,
     replica: Rc<Replica>,
     required: i64,
@@ -44,11 +44,11 @@ struct Waiting {
     first_epoch: i32,
 }
 
-impl Waiting {
+impl PendingAck {
     /// The partition's error code; `None` while it must wait.
     fn outcome(&self, partitions: &Partitions) -> Option<ErrorCode> {
         if partitions.local.flaws.has(Flaw::AckAfterTermChange)
-            && self.replica.still_holds(self.required, self.leader_epoch)
+            && self.replica.has_records_of_earlier_epoch(self.required, self.leader_epoch)
         {
             return Some(ErrorCode::None);
         }
@@ -68,12 +68,12 @@ pub async fn handle(
     let mut cause = context.cause;
     let mut parts = append(partitions, transactions, context, &request, acks).await;
     if acks == -1 {
-        cause = replicate(partitions, &mut parts, request.timeout_ms, cause).await;
+        cause = await_replication(partitions, &mut parts, request.timeout_ms, cause).await;
     }
     for part in &parts {
         cause = emit_result(partitions, part, acks, cause);
     }
-    let wait = quota.map_or(Duration::ZERO, |it| it.record(size(&request), partitions.local.host.now()));
+    let wait = quota.map_or(Duration::ZERO, |it| it.record(records_size(&request), partitions.local.host.now()));
     match acks {
         0 if parts.iter().any(|part| part.result.is_err()) => Handled::Close,
         0 => Handled::NoResponse(wait),
@@ -85,7 +85,7 @@ pub async fn handle(
 }
 
 /// The total size in bytes of a request's records.
-fn size(request: &ProduceRequest) -> usize {
+fn records_size(request: &ProduceRequest) -> usize {
     let all = request.topic_data.iter().flat_map(|topic| &topic.partition_data);
     all.map(|partition| partition.records.as_ref().map_or(0, Bytes::len)).sum()
 }
@@ -96,7 +96,7 @@ async fn append<'a>(
     context: Context,
     request: &'a ProduceRequest,
     acks: i16,
-) -> Vec<Part<'a>> {
+) -> Vec<PartitionAppend<'a>> {
     let mut parts = Vec::new();
     for (topic, data) in request.topic_data.iter().enumerate() {
         for (entry, partition) in data.partition_data.iter().enumerate() {
@@ -108,7 +108,7 @@ async fn append<'a>(
             } else {
                 Err(ErrorCode::InvalidRequiredAcks)
             };
-            parts.push(Part { topic, entry, name, index: partition.index, result });
+            parts.push(PartitionAppend { topic, entry, name, index: partition.index, result });
         }
     }
     parts
@@ -139,14 +139,19 @@ async fn append_one(
 }
 
 /// Waits until every appended batch is replicated, has failed or has timed out. Returns the event that ended the wait.
-async fn replicate(partitions: &Partitions, parts: &mut [Part<'_>], timeout_ms: i32, cause: EventId) -> EventId {
-    let waiting: Vec<Waiting> = parts
+async fn await_replication(
+    partitions: &Partitions,
+    parts: &mut [PartitionAppend<'_>],
+    timeout_ms: i32,
+    cause: EventId,
+) -> EventId {
+    let waiting: Vec<PendingAck> = parts
         .iter()
         .enumerate()
         .filter_map(|(part, it)| {
             let (replica, written) = it.result.as_ref().ok()?;
             let AppendInfo { last_offset, leader_epoch, first_epoch, .. } = *written;
-            Some(Waiting { part, replica: replica.clone(), required: last_offset + 1, leader_epoch, first_epoch })
+            Some(PendingAck { part, replica: replica.clone(), required: last_offset + 1, leader_epoch, first_epoch })
         })
         .collect();
     let watch = partitions.produce_purgatory.watch(waiting.iter().map(|it| it.replica.partition).collect());
@@ -172,7 +177,7 @@ async fn replicate(partitions: &Partitions, parts: &mut [Part<'_>], timeout_ms: 
     }
 }
 
-fn apply_outcomes(parts: &mut [Part], completed: Vec<(Waiting, ErrorCode)>) {
+fn apply_outcomes(parts: &mut [PartitionAppend], completed: Vec<(PendingAck, ErrorCode)>) {
     for (waiting, error) in completed {
         if !error.is_none() {
             parts[waiting.part].result = Err(error);
@@ -181,7 +186,7 @@ fn apply_outcomes(parts: &mut [Part], completed: Vec<(Waiting, ErrorCode)>) {
 }
 
 /// Emits `ProduceAcked` or `ProduceRefused` for one partition. Returns the cause of the response.
-fn emit_result(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) -> EventId {
+fn emit_result(partitions: &Partitions, part: &PartitionAppend, acks: i16, cause: EventId) -> EventId {
     match &part.result {
         Ok((_, written)) if acks == 0 => written.event,
         Ok((replica, written)) => {
@@ -203,7 +208,7 @@ fn emit_result(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) 
 }
 
 /// The errors for records without a key, which a compacted topic rejects. The producer may resend the other records.
-fn refused_records(request: &ProduceRequest, part: &Part) -> Vec<BatchIndexAndErrorMessage> {
+fn refused_records(request: &ProduceRequest, part: &PartitionAppend) -> Vec<BatchIndexAndErrorMessage> {
     let sent = request.topic_data[part.topic].partition_data[part.entry].records.clone();
     let sent = sent.and_then(|sent| records(&sent).ok()).unwrap_or_default();
     let message =
@@ -217,12 +222,12 @@ fn refused_records(request: &ProduceRequest, part: &Part) -> Vec<BatchIndexAndEr
     refused.collect()
 }
 
-fn is_compacted(partitions: &Partitions, part: &Part) -> bool {
+fn is_compacted(partitions: &Partitions, part: &PartitionAppend) -> bool {
     partitions.find_or_error(part.name, part.index).is_ok_and(|replica| replica.settings.borrow().is_compacted())
 }
 
 /// Kafka's error message for a batch with rejected records.
-fn summary(refused: &[BatchIndexAndErrorMessage]) -> StrBytes {
+fn record_errors_message(refused: &[BatchIndexAndErrorMessage]) -> StrBytes {
     let first = refused.iter().take(3).map(|record| {
         let message = record.batch_index_error_message.as_deref().unwrap_or_default();
         format!("RecordError(batchIndex={}, message='{message}')", record.batch_index)
@@ -234,7 +239,12 @@ fn summary(refused: &[BatchIndexAndErrorMessage]) -> StrBytes {
     ))
 }
 
-fn respond(partitions: &Partitions, context: Context, request: &ProduceRequest, parts: &[Part]) -> ProduceResponse {
+fn respond(
+    partitions: &Partitions,
+    context: Context,
+    request: &ProduceRequest,
+    parts: &[PartitionAppend],
+) -> ProduceResponse {
     let mut topics: Vec<TopicProduceResponse> =
         request.topic_data.iter().map(|topic| TopicProduceResponse::default().with_name(topic.name.clone())).collect();
     for part in parts {
@@ -249,10 +259,10 @@ fn respond(partitions: &Partitions, context: Context, request: &ProduceRequest, 
                 let refused = response.with_error_code(error.code()).with_base_offset(-1);
                 let refused = refused.with_log_append_time_ms(-1).with_log_start_offset(-1);
                 let has_record_errors = context.version >= 8 && *error == ErrorCode::InvalidRecord;
-                let named = Some(part).filter(|part| has_record_errors && is_compacted(partitions, part));
-                match named.map(|part| refused_records(request, part)).filter(|records| !records.is_empty()) {
+                let compacted_part = Some(part).filter(|part| has_record_errors && is_compacted(partitions, part));
+                match compacted_part.map(|part| refused_records(request, part)).filter(|records| !records.is_empty()) {
                     Some(records) => {
-                        let message = summary(&records);
+                        let message = record_errors_message(&records);
                         refused.with_record_errors(records).with_error_message(Some(message))
                     }
                     None => refused,

@@ -23,7 +23,7 @@ pub async fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: Sy
         return (respond(SyncGroupResult::from_error(ErrorCode::InvalidGroupId)).into(), context.cause);
     }
     let sync = SyncRequest {
-        ticket: 0,
+        request_id: 0,
         member: request.member_id.to_string(),
         instance: request.group_instance_id.map(|it| it.to_string()),
         generation: request.generation_id,

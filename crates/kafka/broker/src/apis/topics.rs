@@ -31,9 +31,9 @@ pub const MAX_PARTITIONS_PER_REQUEST: usize = 10_000;
 /// Checks a partition count against the number that the request may still create.
 ///
 /// # Errors
-/// `POLICY_VIOLATION` if `partitions` exceeds `left`.
-pub fn check_partition_limit(partitions: usize, left: usize) -> Result<(), ApiError> {
-    if partitions > left {
+/// `POLICY_VIOLATION` if `partitions` exceeds `remaining_partitions`.
+pub fn check_partition_limit(partitions: usize, remaining_partitions: usize) -> Result<(), ApiError> {
+    if partitions > remaining_partitions {
         let message = format!("a request creates at most {MAX_PARTITIONS_PER_REQUEST} partitions");
         return Err(ApiError::new(ErrorCode::PolicyViolation, message));
     }
@@ -61,7 +61,7 @@ impl Topics {
         let (start, shift) = self.local.draw_placement(brokers.len());
         let placed = match racks.len() {
             0 => placement::assign_replicas(&brokers, count, factor, start, shift),
-            named if named == brokers.len() => {
+            with_rack if with_rack == brokers.len() => {
                 placement::assign_replicas_rack_aware(&racks, count, factor, start, shift)
             }
             _ => {
@@ -97,11 +97,11 @@ impl Topics {
     /// # Errors
     /// `INVALID_TOPIC_EXCEPTION` on a collision.
     pub fn check_collisions(&self, name: &str) -> Result<(), ApiError> {
-        let in_metrics = |name: &str| name.replace('.', "_");
+        let metric_name = |name: &str| name.replace('.', "_");
         let cache = self.view.cache();
         let others = cache.topics().values().map(|topic| topic.name.as_str());
         let others: Vec<&str> =
-            others.filter(|other| *other != name && in_metrics(other) == in_metrics(name)).collect();
+            others.filter(|other| *other != name && metric_name(other) == metric_name(name)).collect();
         let message = match others.first() {
             None => return Ok(()),
             Some(first) if self.store.has_quorum() => format!("Topic '{name}' collides with existing topic: {first}"),
@@ -113,8 +113,8 @@ impl Topics {
     /// Whether at least `partitions` partitions of the topic have a leader in the metadata cache.
     pub fn has_leaders(&self, topic: &str, partitions: usize) -> bool {
         let cache = self.view.cache();
-        let led = cache.topic(topic).map(|view| view.partitions.values().filter(|it| it.leader >= 0).count());
-        led.is_some_and(|led| led >= partitions)
+        let with_leader = cache.topic(topic).map(|view| view.partitions.values().filter(|it| it.leader >= 0).count());
+        with_leader.is_some_and(|with_leader| with_leader >= partitions)
     }
 
     /// Auto-creates a topic with the broker's defaults. Returns the error code for the client, which then retries.

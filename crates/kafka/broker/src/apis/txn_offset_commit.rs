@@ -47,9 +47,11 @@ async fn verify_partition(
     request: &TxnOffsetCommitRequest,
     producer: (i64, i16),
 ) -> Result<EventId, ErrorCode> {
-    let home = transactions.groups.partition_for(&request.group_id);
+    let coordinator_partition = transactions.groups.partition_for(&request.group_id);
     // If another broker coordinates the group, the commit itself fails later.
-    let Ok(replica) = transactions.partitions.find_or_error(home.topic.as_str(), home.index) else {
+    let Ok(replica) =
+        transactions.partitions.find_or_error(coordinator_partition.topic.as_str(), coordinator_partition.index)
+    else {
         return Ok(context.cause);
     };
     let (id, admission) = (request.transactional_id.as_str(), admission(Api::TxnOffsetCommit, context));

@@ -25,11 +25,11 @@ pub async fn handle(
         let producer = (requested.producer_id.0, requested.producer_epoch);
         let indexes =
             requested.topics.iter().flat_map(|topic| topic.partition_indexes.iter().map(move |index| (topic, *index)));
-        let marking = indexes.map(|(topic, index)| async move {
+        let writes = indexes.map(|(topic, index)| async move {
             let replica = transactions.partitions.find_or_error(&topic.name, index)?;
             write_marker(transactions, replica.partition, producer, marker, context.cause).await
         });
-        let results = join_all(marking).await;
+        let results = join_all(writes).await;
         cause = results.iter().flatten().copied().fold(cause, EventId::max);
         let (mut results, mut topics) = (results.iter(), Vec::new());
         for topic in &requested.topics {

@@ -179,9 +179,9 @@ impl ConfigKey {
     /// If the value has the wrong type or is out of range.
     pub fn check(&self, value: &str) -> Result<(), ConfigError> {
         let text = value.trim();
-        let (fits, wanted) = self.kind.check_syntax(text);
-        let wanted = if fits { self.range } else { wanted };
-        match fits && self.is_in_range(text) {
+        let (is_valid, wanted) = self.kind.check_syntax(text);
+        let wanted = if is_valid { self.range } else { wanted };
+        match is_valid && self.is_in_range(text) {
             true => Ok(()),
             false => Err(ConfigError::Invalid { name: self.name.to_owned(), value: value.to_owned(), wanted }),
         }
@@ -190,11 +190,11 @@ impl ConfigKey {
     /// Kafka's error message for an invalid value.
     pub fn error_message(&self, value: &str) -> String {
         let text = value.trim();
-        let mut shown = value.to_owned();
+        let mut displayed_value = value.to_owned();
         if let (ConfigType::Double, Ok(number)) = (self.kind, text.parse::<f64>()) {
-            shown = format!("{number:?}");
+            displayed_value = format!("{number:?}");
         }
-        let why = match (self.kind, self.range.split_once(' ')) {
+        let reason = match (self.kind, self.range.split_once(' ')) {
             (ConfigType::Boolean, _) => "Expected value to be either true or false".to_owned(),
             (kind, _) if !kind.check_syntax(text).0 => {
                 format!("Not a number of type {}", format!("{kind:?}").to_uppercase())
@@ -211,12 +211,12 @@ impl ConfigKey {
             }
             (_, Some(("one", _))) => format!("String must be {}", self.range.replacen("one of", "one of:", 1)),
             _ => {
-                shown = format!("[{value}]");
+                displayed_value = format!("[{value}]");
                 let format = "[partitionId]:[brokerId],[partitionId]:[brokerId],...";
                 format!("{} must be the literal '*' or a list of replicas in the following format: {format}", self.name)
             }
         };
-        format!("Invalid value {shown} for configuration {}: {why}", self.name)
+        format!("Invalid value {displayed_value} for configuration {}: {reason}", self.name)
     }
 
     fn is_in_range(&self, text: &str) -> bool {
@@ -255,9 +255,9 @@ mod tests {
             segment.bytes=10 segment.bytes=3000000000 min.cleanable.dirty.ratio=2 max.message.bytes=-1 segment.ms=0 \
             unclean.leader.election.enable=maybe flush.messages=0 compression.type=foo file.delete.delay.ms=-1 \
             retention.ms=99999999999999999999 leader.replication.throttled.replicas=0";
-        for (settings, fits) in [(accepted, true), (refused, false)] {
+        for (settings, is_valid) in [(accepted, true), (refused, false)] {
             for (name, value) in settings.split_whitespace().filter_map(|it| it.split_once('=')) {
-                assert_eq!(catalogue(false).topics[name].check(value).is_ok(), fits, "{name}={value}");
+                assert_eq!(catalogue(false).topics[name].check(value).is_ok(), is_valid, "{name}={value}");
             }
         }
     }
@@ -272,7 +272,7 @@ mod tests {
 
     #[test]
     fn an_invalid_value_gets_kafkas_error_message() {
-        for (name, value, why) in [
+        for (name, value, reason) in [
             ("retention.ms", "abc", "Not a number of type LONG"),
             ("segment.bytes", "3000000000", "Not a number of type INT"),
             ("retention.ms", "-5", "Value must be at least -1"),
@@ -281,8 +281,8 @@ mod tests {
             ("unclean.leader.election.enable", "maybe", "Expected value to be either true or false"),
         ] {
             let error_message = catalogue(false).topics[name].error_message(value);
-            let shown = if value == "2" { "2.0" } else { value };
-            assert_eq!(error_message, format!("Invalid value {shown} for configuration {name}: {why}"));
+            let displayed_value = if value == "2" { "2.0" } else { value };
+            assert_eq!(error_message, format!("Invalid value {displayed_value} for configuration {name}: {reason}"));
         }
     }
 
@@ -300,7 +300,7 @@ mod tests {
         // The default of `inter.broker.protocol.version` here omits the protocol revision that Kafka appends.
         let is_feature = |name: &&str| *name == "eligible.leader.replicas.version";
         let names: Vec<&str> = Settings::NAMES.iter().copied().filter(|name| !is_feature(name)).collect();
-        let of_brokers = differing(&names, &catalogue(false).brokers, &|name| brokers.get(name));
-        assert_eq!(of_brokers, ["replica.selector.class", "inter.broker.protocol.version"]);
+        let differing_broker_settings = differing(&names, &catalogue(false).brokers, &|name| brokers.get(name));
+        assert_eq!(differing_broker_settings, ["replica.selector.class", "inter.broker.protocol.version"]);
     }
 }

@@ -33,7 +33,7 @@ const MINIMA: &[(&str, i64)] = &[
 ];
 
 /// Settings for which -1 means "no limit" or "all".
-const UNLIMITED: &[&str] = &[
+const ALLOWS_MINUS_ONE: &[&str] = &[
     "log.retention.ms",
     "log.retention.minutes",
     "log.retention.hours",
@@ -44,8 +44,8 @@ const UNLIMITED: &[&str] = &[
 
 /// Checks that a value is in the setting's range.
 pub fn check_range(name: &str, value: &str) -> Result<(), ConfigError> {
-    let policies = |value: &str| value.split(',').all(|it| matches!(it.trim(), "delete" | "compact"));
-    if name == "log.cleanup.policy" && !policies(value) {
+    let is_valid_policy = |value: &str| value.split(',').all(|it| matches!(it.trim(), "delete" | "compact"));
+    if name == "log.cleanup.policy" && !is_valid_policy(value) {
         let (name, value) = (name.to_owned(), value.to_owned());
         return Err(ConfigError::Invalid { name, value, wanted: "a list of delete and compact" });
     }
@@ -56,7 +56,7 @@ pub fn check_range(name: &str, value: &str) -> Result<(), ConfigError> {
         return definitions::catalogue(false).brokers[name].check(value);
     }
     let Some(number) = <i64 as Value>::parse(value) else { return Ok(()) };
-    let floor = if UNLIMITED.contains(&name) { -1 } else { 0 };
+    let floor = if ALLOWS_MINUS_ONE.contains(&name) { -1 } else { 0 };
     let minimum = MINIMA.iter().find(|(limited, _)| *limited == name).map_or(floor, |(_, minimum)| *minimum);
     if number < minimum {
         let (name, value) = (name.to_owned(), value.to_owned());

@@ -365,12 +365,13 @@ mod tests {
 
     #[test]
     fn the_protocol_version_enables_the_features_of_that_kafka_release() {
-        let of = |version: &str| Settings::parse(&map(&[("inter.broker.protocol.version", version)])).unwrap();
+        let with_version =
+            |version: &str| Settings::parse(&map(&[("inter.broker.protocol.version", version)])).unwrap();
         let behaviour = |it: Settings| (it.truncates_on_fetch(), it.uses_alter_partition(), it.caps_min_insync());
-        assert_eq!(behaviour(of("2.6")), (false, false, false));
-        assert_eq!(behaviour(of("2.7")), (true, true, false));
+        assert_eq!(behaviour(with_version("2.6")), (false, false, false));
+        assert_eq!(behaviour(with_version("2.7")), (true, true, false));
         assert_eq!(behaviour(Settings::default()), (true, true, false));
-        assert_eq!(behaviour(of("3.9")), (true, true, true));
+        assert_eq!(behaviour(with_version("3.9")), (true, true, true));
     }
 
     #[test]

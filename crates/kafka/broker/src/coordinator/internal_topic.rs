@@ -14,7 +14,7 @@ use crate::partitions::table::Partitions;
 
 /// The destination and the acknowledgement options of an append.
 #[derive(Clone, Copy, Debug)]
-pub struct Target<'a> {
+pub struct AppendTarget<'a> {
     pub topic: &'a str,
     pub index: i32,
     /// -1 waits for all in-sync replicas.
@@ -22,7 +22,7 @@ pub struct Target<'a> {
     /// How long to wait for replication.
     pub timeout: Duration,
     /// If set, the append fails in any other leader epoch.
-    pub decided_in: Option<i32>,
+    pub required_leader_epoch: Option<i32>,
 }
 
 /// Appends a batch and, with `acks` -1, waits until it is replicated. Also returns the event that completed it.
@@ -31,13 +31,14 @@ pub struct Target<'a> {
 /// Those of Produce.
 pub async fn append(
     partitions: &Partitions,
-    to: Target<'_>,
+    to: AppendTarget<'_>,
     batch: Bytes,
     cause: EventId,
 ) -> Result<(AppendInfo, EventId), ErrorCode> {
     let host = &partitions.local.host;
     let replica = partitions.find_or_error(to.topic, to.index)?;
-    let written = partitions.append(&replica, Entry::Coordinator(batch, to.decided_in), to.acks, cause).await?;
+    let written =
+        partitions.append(&replica, Entry::Coordinator(batch, to.required_leader_epoch), to.acks, cause).await?;
     if to.acks != -1 {
         return Ok((written, written.event));
     }
@@ -110,7 +111,7 @@ pub async fn read(
     }
 }
 
-/// The number of a topic's partitions in the broker's metadata; none if the topic is not there.
+/// The number of a topic's partitions in the broker's metadata; `None` if the topic is not there.
 pub fn partition_count(view: &MetadataView, topic: &str) -> Option<i32> {
     view.cache().topic(topic).map(|topic| i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX))
 }

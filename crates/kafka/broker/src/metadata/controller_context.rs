@@ -73,7 +73,7 @@ pub struct ControllerContext {
     /// Topics being deleted, which get no more elections.
     pub deleting: Set<Name>,
     /// The remaining replicas of topics being deleted.
-    pub undeleted: Map<Name, ReplicasToDelete>,
+    pub pending_deletions: Map<Name, ReplicasToDelete>,
 }
 
 impl ControllerContext {
@@ -99,8 +99,8 @@ impl ControllerContext {
 
     /// The partitions that have a state and a replica on this broker, except those being deleted.
     pub fn partitions_on(&self, broker: i32) -> Vec<Partition> {
-        let stays = |it: &Partition| self.replicas(*it).contains(&broker) && !self.deleting.contains(&it.topic);
-        self.leadership.keys().copied().filter(stays).collect()
+        let is_hosted = |it: &Partition| self.replicas(*it).contains(&broker) && !self.deleting.contains(&it.topic);
+        self.leadership.keys().copied().filter(is_hosted).collect()
     }
 
     /// The partition's replicas; empty if the partition is unknown.
@@ -194,10 +194,10 @@ impl ControllerContext {
 
     /// Partitions with an offline replica to remove from the ISR. The last member is never removed.
     fn partitions_with_dead_isr_members(&self) -> Vec<Partition> {
-        let has = |(partition, it): &(&Partition, &LeaderAndIsr)| {
+        let has_dead_member = |(partition, it): &(&Partition, &LeaderAndIsr)| {
             !self.deleting.contains(&partition.topic) && self.without_dead_isr_member(**partition, it).is_some()
         };
-        self.leadership.iter().filter(has).map(|(partition, _)| *partition).collect()
+        self.leadership.iter().filter(has_dead_member).map(|(partition, _)| *partition).collect()
     }
 
     /// A new partition's first leader and ISR.
@@ -206,11 +206,11 @@ impl ControllerContext {
     }
 
     /// Elects a leader for an offline partition. `None` if the leader is alive or no replica is eligible.
-    fn elect_offline(&self, partition: Partition, current: &LeaderAndIsr, any: bool) -> Option<Decision> {
+    fn elect_offline(&self, partition: Partition, current: &LeaderAndIsr, force_unclean: bool) -> Option<Decision> {
         if self.has_replica(current.leader, partition) {
             return None;
         }
-        let unclean = any || self.topics.get(&partition.topic).is_some_and(|topic| topic.unclean);
+        let unclean = force_unclean || self.topics.get(&partition.topic).is_some_and(|topic| topic.unclean);
         election::elect_offline(self.replicas(partition), current, self.epoch, unclean, |id| {
             self.may_lead(id, partition)
         })
@@ -262,20 +262,20 @@ impl ControllerContext {
 
     /// The reassignments in progress.
     pub fn reassignments(&self) -> impl Iterator<Item = (Partition, &Placement)> {
-        let stay = self.topics.iter().filter(|(topic, _)| !self.deleting.contains(*topic));
-        let all =
-            stay.flat_map(|(topic, it)| it.placements.iter().map(|(index, placement)| (*topic, *index, placement)));
-        let moving = all.filter(|(_, _, placement)| placement.is_reassigning());
-        moving.map(|(topic, index, placement)| (Partition { topic, index }, placement))
+        let live_topics = self.topics.iter().filter(|(topic, _)| !self.deleting.contains(*topic));
+        let all = live_topics
+            .flat_map(|(topic, it)| it.placements.iter().map(|(index, placement)| (*topic, *index, placement)));
+        let reassigning = all.filter(|(_, _, placement)| placement.is_reassigning());
+        reassigning.map(|(topic, index, placement)| (Partition { topic, index }, placement))
     }
 
     /// The reassignments that can complete, each with its final placement.
     pub fn completed_reassignments(&self) -> Vec<(Partition, Placement)> {
-        let settled = |(partition, placement): (Partition, &Placement)| {
+        let try_complete = |(partition, placement): (Partition, &Placement)| {
             let (placement, _) = placement.maybe_complete(&self.leadership.get(&partition)?.isr)?;
             Some((partition, placement))
         };
-        self.reassignments().filter_map(settled).collect()
+        self.reassignments().filter_map(try_complete).collect()
     }
 
     /// Moves leadership back to the preferred replica.
@@ -328,23 +328,23 @@ impl ControllerContext {
             self.replicas(partition).iter().map(move |replica| (partition, *replica)).collect::<Vec<_>>()
         };
         let replicas: ReplicasToDelete = partitions.iter().flat_map(partitions_of).collect();
-        self.undeleted.insert(topic, replicas.clone());
+        self.pending_deletions.insert(topic, replicas.clone());
         Some((partitions, replicas))
     }
 
     /// Records that a broker has deleted replicas. Returns the topics that have no replica left.
     pub fn on_replicas_deleted(&mut self, broker: i32, deleted: &[Partition]) -> Vec<Name> {
         for partition in deleted {
-            if let Some(undeleted) = self.undeleted.get_mut(&partition.topic) {
-                undeleted.remove(&(*partition, broker));
+            if let Some(pending_deletions) = self.pending_deletions.get_mut(&partition.topic) {
+                pending_deletions.remove(&(*partition, broker));
             }
         }
-        self.undeleted.iter().filter(|(_, left)| left.is_empty()).map(|(topic, _)| *topic).collect()
+        self.pending_deletions.iter().filter(|(_, left)| left.is_empty()).map(|(topic, _)| *topic).collect()
     }
 
     /// The replicas that a broker still has to delete.
-    pub fn undeleted_on(&self, broker: i32) -> impl Iterator<Item = Partition> + '_ {
-        self.undeleted
+    pub fn pending_deletions_on(&self, broker: i32) -> impl Iterator<Item = Partition> + '_ {
+        self.pending_deletions
             .values()
             .flatten()
             .filter(move |(_, replica)| *replica == broker)
@@ -354,7 +354,7 @@ impl ControllerContext {
     pub fn remove_topic(&mut self, topic: Name) {
         self.topics.remove(&topic);
         self.deleting.remove(&topic);
-        self.undeleted.remove(&topic);
+        self.pending_deletions.remove(&topic);
         self.leadership.retain(|partition, _| partition.topic != topic);
     }
 }
@@ -368,9 +368,9 @@ mod tests {
     }
 
     /// A partition's replicas and, if it has a state, its leader and ISR.
-    type Placed<'a> = (&'a [i32], Option<(i32, &'a [i32])>);
+    type PartitionFixture<'a> = (&'a [i32], Option<(i32, &'a [i32])>);
 
-    fn context(live: &[i32], partitions: &[Placed]) -> ControllerContext {
+    fn context(live: &[i32], partitions: &[PartitionFixture]) -> ControllerContext {
         let mut context = ControllerContext { epoch: 3, ..ControllerContext::default() };
         context.brokers = live.iter().map(|id| (*id, broker(i64::from(*id)))).collect();
         let mut topic = Topic { id: Uuid::nil(), placements: Map::new(), unclean: false };
@@ -472,7 +472,7 @@ mod tests {
         assert_eq!((partitions, replicas), (vec![partition], Set::from([(partition, 1), (partition, 2)])));
         assert!(context.begin_deletion(topic).is_none(), "deletion starts only once");
         assert!(context.on_replicas_deleted(1, &[partition]).is_empty());
-        assert_eq!(context.undeleted_on(2).collect::<Vec<_>>(), [partition]);
+        assert_eq!(context.pending_deletions_on(2).collect::<Vec<_>>(), [partition]);
         assert_eq!(context.on_replicas_deleted(2, &[partition]), [topic]);
         context.remove_topic(topic);
         assert!(context.on_replicas_deleted(2, &[partition]).is_empty());
@@ -491,7 +491,7 @@ mod tests {
 
     #[test]
     fn only_brokers_above_the_imbalance_percentage_get_leaderships_back() {
-        let mut partitions: Vec<Placed> = vec![(&[1, 2], Some((1, &[1, 2]))); 9];
+        let mut partitions: Vec<PartitionFixture> = vec![(&[1, 2], Some((1, &[1, 2]))); 9];
         partitions.push((&[1, 2], Some((2, &[1, 2]))));
         partitions.push((&[2, 1], Some((1, &[1, 2]))));
         let context = context(&[1, 2], &partitions);

@@ -140,8 +140,8 @@ pub fn elect_for_reassignment(
     live: impl Fn(i32) -> bool,
 ) -> Option<Decision> {
     let isr: Vec<i32> = current.isr.iter().copied().filter(|id| replicas.contains(id)).collect();
-    let can = |id: &&i32| live(**id) && isr.contains(id);
-    let leader = *Some(&current.leader).filter(can).or_else(|| replicas.iter().find(can))?;
+    let can_lead = |id: &&i32| live(**id) && isr.contains(id);
+    let leader = *Some(&current.leader).filter(can_lead).or_else(|| replicas.iter().find(can_lead))?;
     Some(Decision::clean(current.next(leader, isr, controller_epoch)))
 }
 
@@ -241,19 +241,19 @@ mod tests {
 
     #[test]
     fn an_isr_change_is_accepted_only_with_current_epochs() {
-        let wants = |leader_epoch, isr: &[i32], partition_epoch| {
+        let alter = |leader_epoch, isr: &[i32], partition_epoch| {
             let requested =
                 RequestedIsr { topic: Uuid::nil(), index: 0, leader_epoch, isr: isr.to_vec(), partition_epoch };
             alter_isr(1, &requested, &leader_and_isr(1, &[1, 2]), live_among(&[1, 2, 3]))
                 .map(|next| next.map(|next| next.isr))
         };
-        assert_eq!(wants(4, &[1], 9), Ok(Some(vec![1])));
-        assert_eq!(wants(4, &[1, 2, 3], 9), Ok(Some(vec![1, 2, 3])));
-        assert_eq!(wants(4, &[1, 2], 8), Ok(None), "a retry after a lost response");
-        assert_eq!(wants(4, &[1], 8), Err(ErrorCode::InvalidUpdateVersion));
-        assert_eq!(wants(3, &[1], 9), Err(ErrorCode::FencedLeaderEpoch));
-        assert_eq!(wants(5, &[1], 9), Err(ErrorCode::NotController));
-        assert_eq!(wants(4, &[1, 2, 4], 9), Err(ErrorCode::IneligibleReplica));
+        assert_eq!(alter(4, &[1], 9), Ok(Some(vec![1])));
+        assert_eq!(alter(4, &[1, 2, 3], 9), Ok(Some(vec![1, 2, 3])));
+        assert_eq!(alter(4, &[1, 2], 8), Ok(None), "a retry after a lost response");
+        assert_eq!(alter(4, &[1], 8), Err(ErrorCode::InvalidUpdateVersion));
+        assert_eq!(alter(3, &[1], 9), Err(ErrorCode::FencedLeaderEpoch));
+        assert_eq!(alter(5, &[1], 9), Err(ErrorCode::NotController));
+        assert_eq!(alter(4, &[1, 2, 4], 9), Err(ErrorCode::IneligibleReplica));
     }
 
     #[test]
@@ -274,22 +274,22 @@ mod tests {
     #[test]
     fn controlled_shutdown_moves_leadership_only_within_the_isr() {
         let replicas = [1, 2, 3];
-        let handed = |isr: &[i32], live: &[i32]| {
+        let elect_successor = |isr: &[i32], live: &[i32]| {
             summarize(elect_for_controlled_shutdown(1, &replicas, &leader_and_isr(1, isr), 2, live_among(live)))
         };
-        assert_eq!(handed(&[1, 2, 3], &[1, 2, 3]), Some((2, vec![2, 3], false)));
-        assert_eq!(handed(&[1, 3], &[1, 2, 3]), Some((3, vec![3], false)));
-        assert_eq!(handed(&[1], &[1, 2, 3]), None, "no clean successor");
+        assert_eq!(elect_successor(&[1, 2, 3], &[1, 2, 3]), Some((2, vec![2, 3], false)));
+        assert_eq!(elect_successor(&[1, 3], &[1, 2, 3]), Some((3, vec![3], false)));
+        assert_eq!(elect_successor(&[1], &[1, 2, 3]), None, "no clean successor");
     }
 
     #[test]
     fn reassigning_the_leader_away_elects_an_in_sync_replica() {
         let current = leader_and_isr(1, &[1, 2, 3]);
-        let after = |replicas: &[i32]| {
+        let elect_among = |replicas: &[i32]| {
             elect_for_reassignment(replicas, &current, 3, |id| id != 2).map(|it| (it.next.leader, it.next.isr))
         };
-        assert_eq!(after(&[4, 1, 2]), Some((1, vec![1, 2])), "an eligible leader stays");
-        assert_eq!(after(&[2, 3]), Some((3, vec![2, 3])));
-        assert_eq!(after(&[4, 2]), None, "no replica can lead");
+        assert_eq!(elect_among(&[4, 1, 2]), Some((1, vec![1, 2])), "an eligible leader stays");
+        assert_eq!(elect_among(&[2, 3]), Some((3, vec![2, 3])));
+        assert_eq!(elect_among(&[4, 2]), None, "no replica can lead");
     }
 }

@@ -55,22 +55,22 @@ pub fn assign_replicas_rack_aware(
     shift: usize,
 ) -> Result<Vec<Vec<i32>>, PlacementError> {
     let brokers = rack_alternated(racks);
-    let (count, all_racks) = (brokers.len(), racks.values().collect::<Set<_>>().len());
+    let (count, rack_count) = (brokers.len(), racks.values().collect::<Set<_>>().len());
     if factor == 0 || factor > count || partitions == 0 {
         return Err(PlacementError);
     }
     let replicas = |partition: usize| {
         let first = (partition + start % count) % count;
-        let shift = (shift % count + partition / count) * all_racks;
+        let shift = (shift % count + partition / count) * rack_count;
         let mut chosen = vec![brokers[first]];
-        let mut used = Set::from([racks[&brokers[first]]]);
+        let mut used_racks = Set::from([racks[&brokers[first]]]);
         let mut index = 0;
         while chosen.len() < factor {
             let next = brokers[(first + 1 + (shift + index) % (count - 1)) % count];
             index += 1;
             let rack = racks[&next];
-            if (used.len() == all_racks || !used.contains(rack)) && !chosen.contains(&next) {
-                used.insert(rack);
+            if (used_racks.len() == rack_count || !used_racks.contains(rack)) && !chosen.contains(&next) {
+                used_racks.insert(rack);
                 chosen.push(next);
             }
         }
@@ -125,8 +125,8 @@ mod tests {
         for (factor, start, shift) in (1..=6).flat_map(|factor| (0..36).map(move |n| (factor, n / 6, n % 6))) {
             for replicas in assign_replicas_rack_aware(&racks, 12, factor, start, shift).unwrap() {
                 assert_eq!(Set::from_iter(&replicas).len(), factor, "distinct brokers");
-                let used: Set<&str> = replicas.iter().take(3).map(|id| racks[id]).collect();
-                assert_eq!(used.len(), factor.min(3), "{replicas:?}");
+                let used_racks: Set<&str> = replicas.iter().take(3).map(|id| racks[id]).collect();
+                assert_eq!(used_racks.len(), factor.min(3), "{replicas:?}");
             }
         }
         assert_eq!(assign_replicas_rack_aware(&racks, 1, 7, 0, 0), Err(PlacementError));

@@ -78,7 +78,7 @@ pub fn validate(entity: &Entity, changes: &Changes) -> Result<(), ApiError> {
         ],
     };
     for (name, value) in changes {
-        let Some((_, is_whole)) = known.iter().find(|(known, _)| known == name) else {
+        let Some((_, must_be_integer)) = known.iter().find(|(known, _)| known == name) else {
             let known: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
             return refused(format!("there is no quota {name} here, only {}", known.join(", ")));
         };
@@ -86,7 +86,7 @@ pub fn validate(entity: &Entity, changes: &Changes) -> Result<(), ApiError> {
             Some(value) if !value.is_finite() || *value <= 0.0 => {
                 return refused(format!("{name} must be greater than 0, not {value}"));
             }
-            Some(value) if *is_whole && value.fract() != 0.0 => {
+            Some(value) if *must_be_integer && value.fract() != 0.0 => {
                 return refused(format!("{name} must be a whole number, not {value}"));
             }
             _ => {}

@@ -47,8 +47,8 @@ impl Placement {
     /// The final placement and ISR if the reassignment can complete, which requires all target replicas to be in `isr`.
     pub fn maybe_complete(&self, isr: &[i32]) -> Option<(Placement, Vec<i32>)> {
         let (replicas, isr) = (without(&self.replicas, &self.removing), without(isr, &self.removing));
-        let is_over = !replicas.is_empty() && replicas.iter().all(|id| isr.contains(id));
-        (self.is_reassigning() && is_over).then(|| (Placement::new(replicas), isr))
+        let is_complete = !replicas.is_empty() && replicas.iter().all(|id| isr.contains(id));
+        (self.is_reassigning() && is_complete).then(|| (Placement::new(replicas), isr))
     }
 }
 
@@ -100,8 +100,8 @@ mod tests {
 
     #[test]
     fn reordering_needs_no_reassignment_and_a_new_target_replaces_the_old_one() {
-        let turned = Placement::new(vec![1, 2]).reassign_to(&[2, 1]);
-        assert_eq!((turned.is_reassigning(), &turned.replicas[..]), (false, &[2, 1][..]));
+        let reordered = Placement::new(vec![1, 2]).reassign_to(&[2, 1]);
+        assert_eq!((reordered.is_reassigning(), &reordered.replicas[..]), (false, &[2, 1][..]));
         let second = Placement::new(vec![1, 2]).reassign_to(&[3, 2]).reassign_to(&[4, 2]);
         assert_eq!(second.maybe_complete(&[2, 4]).unwrap().0, Placement::new(vec![4, 2]));
         assert_eq!(second.cancel_reassignment().replicas, [2, 1]);
@@ -109,8 +109,10 @@ mod tests {
 
     #[test]
     fn an_empty_target_or_one_with_unknown_or_duplicate_brokers_is_rejected() {
-        for (target, fits) in [(&[2, 1][..], true), (&[], false), (&[1, 1], false), (&[1, 9], false), (&[-1], false)] {
-            assert_eq!(validate_target(target, |id| (1..=3).contains(&id)).is_ok(), fits, "{target:?}");
+        for (target, is_valid) in
+            [(&[2, 1][..], true), (&[], false), (&[1, 1], false), (&[1, 9], false), (&[-1], false)]
+        {
+            assert_eq!(validate_target(target, |id| (1..=3).contains(&id)).is_ok(), is_valid, "{target:?}");
         }
     }
 }

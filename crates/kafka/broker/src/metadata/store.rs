@@ -75,9 +75,9 @@ impl ConfigResource<'_> {
                 }
                 Some(known) if known.check(value).is_err() => return refused(known.error_message(value)),
                 Some(_) if !is_topic && name == "listeners" => {
-                    if let Some(wrong) = value.split(',').map(str::trim).find(|it| !is_listener(it)) {
+                    if let Some(invalid_listener) = value.split(',').map(str::trim).find(|it| !is_listener(it)) {
                         let shown = if catalogue.has_quorum { format!("[{value}]") } else { value.clone() };
-                        let reason = format!("Unable to parse {wrong} to a broker endpoint");
+                        let reason = format!("Unable to parse {invalid_listener} to a broker endpoint");
                         return refused(format!("Error creating broker listeners from '{shown}': {reason}"));
                     }
                 }

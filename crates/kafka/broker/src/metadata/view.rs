@@ -18,7 +18,7 @@ pub struct MetadataView {
     configured: Rc<Settings>,
     settings: RefCell<Rc<Settings>>,
     /// Dynamic broker settings: the cluster-wide defaults and this broker's own.
-    changed: RefCell<(ConfigOverrides, ConfigOverrides)>,
+    dynamic_overrides: RefCell<(ConfigOverrides, ConfigOverrides)>,
     cache: RefCell<MetadataCache>,
     change_notify: Notify,
     cause: Cell<EventId>,
@@ -34,7 +34,7 @@ impl MetadataView {
         MetadataView {
             configured: settings.clone(),
             settings: RefCell::new(settings),
-            changed: RefCell::default(),
+            dynamic_overrides: RefCell::default(),
             cache: RefCell::default(),
             change_notify: Notify::new(),
             cause: Cell::new(EventId::ROOT),
@@ -80,25 +80,28 @@ impl MetadataView {
 
     /// Dynamic broker settings: the cluster-wide defaults and this broker's own.
     pub fn broker_overrides(&self) -> Ref<'_, (ConfigOverrides, ConfigOverrides)> {
-        self.changed.borrow()
+        self.dynamic_overrides.borrow()
     }
 
     /// A dynamically set rate in bytes per second, such as `leader.replication.throttled.rate`.
     pub fn rate(&self, name: &str) -> Option<u64> {
-        let changed = self.changed.borrow();
-        changed.1.get(name).or(changed.0.get(name))?.trim().parse().ok()
+        let dynamic_overrides = self.dynamic_overrides.borrow();
+        dynamic_overrides.1.get(name).or(dynamic_overrides.0.get(name))?.trim().parse().ok()
     }
 
     /// Replaces the cluster-wide or this broker's dynamic settings. Returns whether they changed.
     pub fn set_broker_overrides(&self, owner: ConfigResource<'_>, overrides: ConfigOverrides) -> bool {
-        let mut changed = self.changed.borrow_mut();
-        let slot = if owner == ConfigResource::AllBrokers { &mut changed.0 } else { &mut changed.1 };
+        let mut dynamic_overrides = self.dynamic_overrides.borrow_mut();
+        let slot =
+            if owner == ConfigResource::AllBrokers { &mut dynamic_overrides.0 } else { &mut dynamic_overrides.1 };
         if *slot == overrides {
             return false;
         }
         *slot = overrides;
-        self.settings.replace(Rc::new(self.configured.with_overrides(&changed.0).with_overrides(&changed.1)));
-        drop(changed);
+        self.settings.replace(Rc::new(
+            self.configured.with_overrides(&dynamic_overrides.0).with_overrides(&dynamic_overrides.1),
+        ));
+        drop(dynamic_overrides);
         let known: Vec<String> = self.topics.borrow().keys().cloned().collect();
         for topic in known {
             self.set_topic_settings(&topic, Rc::new(self.resolve_topic_settings(&self.topic_overrides(&topic))));

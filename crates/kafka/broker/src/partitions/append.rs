@@ -74,7 +74,7 @@ impl Partitions {
         let thread = self.local.threads.occupy().await;
         let written = {
             // Keeps appends in arrival order, even after a disk stall: a group's commits were validated in that order.
-            let _in_order = replica.appending.lock().await;
+            let _in_order = replica.append_lock.lock().await;
             self.local.host.disk().admit(entry.size()).await;
             if self.write_topic_id(replica).await.is_err() {
                 self.disk_failed(replica, cause);
@@ -131,7 +131,10 @@ impl Partitions {
             Entry::Marker(producer, marker) => {
                 let (id, epoch) = producer;
                 if !self.local.flaws.has(Flaw::VerifyThenAppendRace) {
-                    replica.verified.borrow_mut().retain(|verified, ended_by| *verified != id || epoch < *ended_by);
+                    replica
+                        .verified
+                        .borrow_mut()
+                        .retain(|verified, marker_epoch| *verified != id || epoch < *marker_epoch);
                 }
                 state.log.append_marker(producer, marker, leader_epoch, now).map(AppendOutcome::New)
             }

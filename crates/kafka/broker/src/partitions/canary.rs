@@ -28,9 +28,9 @@ impl Canary {
 
     /// Counts an appended batch. Returns whether it is the drawn one.
     pub fn is_due(&self) -> bool {
-        let left = self.0.get();
-        self.0.set(left.and_then(|left| left.checked_sub(1)));
-        left == Some(0)
+        let remaining = self.0.get();
+        self.0.set(remaining.and_then(|remaining| remaining.checked_sub(1)));
+        remaining == Some(0)
     }
 }
 

@@ -16,11 +16,12 @@ impl Partitions {
     /// If the last online log directory fails.
     pub(super) async fn write_checkpoints(&self, file: &str, offsets: &Offsets) -> io::Result<()> {
         for directory in self.directories.online() {
-            let is_here = |partition: &Partition| self.get(*partition).is_none_or(|it| it.directory == directory);
-            let here = offsets.iter().filter(|(partition, _)| is_here(partition));
-            let here = here.map(|(partition, offset)| (*partition, *offset)).collect();
+            let is_in_directory =
+                |partition: &Partition| self.get(*partition).is_none_or(|it| it.directory == directory);
+            let directory_offsets = offsets.iter().filter(|(partition, _)| is_in_directory(partition));
+            let directory_offsets = directory_offsets.map(|(partition, offset)| (*partition, *offset)).collect();
             let path = format!("{}/{file}", self.directories.path(directory));
-            let written = checkpoint::write_offsets(&self.local.host.disk(), &path, &here).await;
+            let written = checkpoint::write_offsets(&self.local.host.disk(), &path, &directory_offsets).await;
             if let Err(error) = written {
                 self.directories.try_take_offline(directory, error, self.local.started)?;
             }
@@ -28,8 +29,8 @@ impl Partitions {
         Ok(())
     }
 
-    pub(super) fn offsets(&self, of: impl Fn(&log::Log) -> i64) -> Offsets {
-        self.table.borrow().iter().map(|(partition, it)| (*partition, of(&it.state().log))).collect()
+    pub(super) fn offsets(&self, offset_of: impl Fn(&log::Log) -> i64) -> Offsets {
+        self.table.borrow().iter().map(|(partition, it)| (*partition, offset_of(&it.state().log))).collect()
     }
 
     /// Writes all high watermarks.
@@ -37,7 +38,7 @@ impl Partitions {
     /// # Errors
     /// If the last online log directory fails.
     pub async fn checkpoint_high_watermarks(&self) -> io::Result<()> {
-        let _one_at_a_time = self.high_watermarks.lock().await;
+        let _one_at_a_time = self.high_watermark_checkpoint_lock.lock().await;
         self.write_checkpoints(checkpoint::REPLICATION_OFFSET_CHECKPOINT, &self.offsets(log::Log::high_watermark)).await
     }
 
@@ -46,7 +47,7 @@ impl Partitions {
     /// # Errors
     /// If the last online log directory fails.
     pub async fn checkpoint_recovery_points(&self) -> io::Result<()> {
-        let _one_at_a_time = self.recovery_points.lock().await;
+        let _one_at_a_time = self.recovery_point_checkpoint_lock.lock().await;
         self.write_checkpoints(checkpoint::RECOVERY_POINT_CHECKPOINT, &self.offsets(log::Log::recovery_point)).await
     }
 

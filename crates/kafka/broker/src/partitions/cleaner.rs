@@ -37,7 +37,7 @@ async fn run_cleaner(partitions: Rc<Partitions>) {
     let mut uncleanable = Set::new();
     loop {
         let mut cleaned = false;
-        if let Some(replica) = dirtiest(&partitions, &uncleanable) {
+        if let Some(replica) = dirtiest_log(&partitions, &uncleanable) {
             match clean(&partitions, &replica).await {
                 Ok(done) => cleaned = done,
                 // The replica was deleted, and its files with it.
@@ -46,12 +46,12 @@ async fn run_cleaner(partitions: Rc<Partitions>) {
                     uncleanable.insert(replica.partition);
                 }
                 Err(CleanError::Log(_)) => {
-                    partitions.disk_failed(&replica, cause(&partitions, &replica));
+                    partitions.disk_failed(&replica, last_role_event(&partitions, &replica));
                     uncleanable.insert(replica.partition);
                 }
             }
             if cleaned && partitions.checkpoint_cleaned().await.is_err() {
-                return partitions.halt(cause(&partitions, &replica));
+                return partitions.halt(last_role_event(&partitions, &replica));
             }
         }
         if !cleaned {
@@ -61,7 +61,7 @@ async fn run_cleaner(partitions: Rc<Partitions>) {
 }
 
 /// The log with the highest dirty ratio among those that are due for cleaning (`min.cleanable.dirty.ratio`).
-fn dirtiest(partitions: &Partitions, uncleanable: &Set<Partition>) -> Option<Rc<Replica>> {
+fn dirtiest_log(partitions: &Partitions, uncleanable: &Set<Partition>) -> Option<Rc<Replica>> {
     let now = partitions.local.host.wall();
     let due = |replica: Rc<Replica>| {
         let cleanable = {
@@ -105,13 +105,13 @@ fn begin_swap(partitions: &Partitions, replica: &Rc<Replica>, rewritten: &Cleane
         assert!(rewritten.end() <= state.log.high_watermark(), "the cleaner must stay below the high watermark");
         let (partition, upto) = (replica.partition, rewritten.end());
         let cleaned = EventKind::LogCleaned { partition, upto, kept: rewritten.kept(), removed: rewritten.removed() };
-        partitions.local.host.emit(cause(partitions, replica), cleaned);
+        partitions.local.host.emit(last_role_event(partitions, replica), cleaned);
     }
     Ok(begun)
 }
 
 /// The event of the replica's last role change, or the broker's start if it has had no role yet.
-fn cause(partitions: &Partitions, replica: &Replica) -> EventId {
+fn last_role_event(partitions: &Partitions, replica: &Replica) -> EventId {
     Some(replica.role_event.get()).filter(|event| *event != EventId::ROOT).unwrap_or(partitions.local.started)
 }
 
@@ -121,7 +121,7 @@ impl Partitions {
     /// # Errors
     /// If the last online log directory fails.
     pub async fn checkpoint_cleaned(&self) -> io::Result<()> {
-        let _one_at_a_time = self.cleaner_offsets.lock().await;
+        let _one_at_a_time = self.cleaner_checkpoint_lock.lock().await;
         self.write_checkpoints(checkpoint::CLEANER_OFFSET_CHECKPOINT, &self.first_dirty_offsets()).await
     }
 

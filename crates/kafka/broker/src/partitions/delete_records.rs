@@ -16,7 +16,7 @@ impl Partitions {
     /// `NOT_LEADER_OR_FOLLOWER`; `POLICY_VIOLATION` if `cleanup.policy` lacks `delete`; `OFFSET_OUT_OF_RANGE` beyond
     /// the high watermark.
     pub fn delete_records(&self, replica: &Replica, offset: i64, cause: EventId) -> Result<i64, ErrorCode> {
-        if !replica.leads() {
+        if !replica.is_leader() {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
         if !replica.settings.borrow().cleanup_policy.contains("delete") {

@@ -169,8 +169,8 @@ impl FetchLoop {
     /// Whether the replica still follows this leader in the epoch of the request.
     fn is_current(&self, (replica, epoch): &FetchTarget) -> bool {
         let shared = self.shared.borrow();
-        let followed = shared.partitions.get(&replica.partition);
-        followed.is_some_and(|it| it.leader_epoch == *epoch) && replica.follows(self.leader, *epoch)
+        let fetch_state = shared.partitions.get(&replica.partition);
+        fetch_state.is_some_and(|it| it.leader_epoch == *epoch) && replica.follows(self.leader, *epoch)
     }
 
     /// Whether a truncation that the leader's response called for may still be applied.
@@ -269,11 +269,11 @@ impl FetchLoop {
     /// Truncates the log according to the leader's (epoch, end offset).
     async fn truncate_to_epoch_end(&self, target: &FetchTarget, leader_epoch_end: (i32, i64), cause: EventId) {
         let replica = &target.0;
-        let own_end = |epoch| {
+        let local_epoch_end = |epoch| {
             let end = replica.epoch_end(epoch);
             (end.epoch, end.end_offset)
         };
-        let mut step = truncation(leader_epoch_end, replica.log_end(), replica.high_watermark(), own_end);
+        let mut step = truncation(leader_epoch_end, replica.log_end(), replica.high_watermark(), local_epoch_end);
         if self.partitions.local.flaws.has(Flaw::HwTruncationDivergence) {
             step.to = step.to.max(replica.high_watermark());
         }
@@ -290,8 +290,8 @@ impl FetchLoop {
         if self.partitions.truncate(&target.0, to, cause).await.is_err() {
             return self.partitions.disk_failed(&target.0, cause);
         }
-        let fetches = complete || self.truncates_on_fetch;
-        let stage = if fetches { Stage::Fetching } else { Stage::Truncating };
+        let can_fetch = complete || self.truncates_on_fetch;
+        let stage = if can_fetch { Stage::Fetching } else { Stage::Truncating };
         self.update(target, |it| it.stage = stage);
     }
 

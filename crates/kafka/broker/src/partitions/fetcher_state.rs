@@ -82,10 +82,10 @@ impl FetcherState {
     /// Deactivates the requested partitions that are in sync, until their replicas change.
     pub fn skip_idle(&mut self, requested: &Map<Partition, FetchTarget>, idle: &Rc<IdlePartitions>) {
         self.active.retain(|partition| {
-            let Some(followed) = self.partitions.get(partition) else { return false };
-            let is_idle = followed.in_sync && requested.contains_key(partition);
+            let Some(fetch_state) = self.partitions.get(partition) else { return false };
+            let is_idle = fetch_state.in_sync && requested.contains_key(partition);
             if is_idle {
-                followed.replica.mark_idle(idle);
+                fetch_state.replica.mark_idle(idle);
             }
             !is_idle
         });

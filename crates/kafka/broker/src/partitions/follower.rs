@@ -31,12 +31,12 @@ pub struct Truncation {
 }
 
 /// Computes a follower's truncation from the leader's response: the largest epoch up to the requested one, and its end
-/// offset. `own_end` does that lookup in the follower's log. (-1, -1) means undefined.
+/// offset. `local_epoch_end` does that lookup in the follower's log. (-1, -1) means undefined.
 pub fn truncation(
     (response_epoch, response_end): (i32, i64),
     log_end: i64,
     high_watermark: i64,
-    own_end: impl Fn(i32) -> (i32, i64),
+    local_epoch_end: impl Fn(i32) -> (i32, i64),
 ) -> Truncation {
     if response_end < 0 {
         return Truncation { to: high_watermark.min(log_end), complete: true };
@@ -45,7 +45,7 @@ pub fn truncation(
         // Before KIP-279 the response has only an end offset.
         return Truncation { to: response_end.min(log_end), complete: true };
     }
-    match own_end(response_epoch) {
+    match local_epoch_end(response_epoch) {
         (_, end) if end < 0 => Truncation { to: response_end.min(log_end), complete: true },
         (epoch, end) if epoch == response_epoch => {
             Truncation { to: response_end.min(end).min(log_end), complete: true }

@@ -20,37 +20,37 @@ pub struct Progress {
     /// The broker epoch in the follower's last fetch; -1 if it had none.
     broker_epoch: i64,
     /// The last time at which the follower is known to have been at the leader's log end.
-    caught_up: Option<Time>,
+    last_caught_up_time: Option<Time>,
     /// The leader's log end at the last fetch. If the next fetch has reached it, the follower was caught up at the last
     /// one.
     leader_end_at_last_fetch: i64,
     last_fetch_time: Option<Time>,
     /// Set while the follower skips this partition as idle. Each of its fetches then counts as caught up.
-    skipped: Option<Rc<IdlePartitions>>,
+    idle_partitions: Option<Rc<IdlePartitions>>,
 }
 
 impl Progress {
     const UNKNOWN: i64 = -1;
 
     fn new(in_sync: bool, now: Time) -> Progress {
-        let caught_up = in_sync.then_some(now);
+        let last_caught_up_time = in_sync.then_some(now);
         Progress {
             log_end: Self::UNKNOWN,
             log_start: 0,
             broker_epoch: -1,
-            caught_up,
+            last_caught_up_time,
             leader_end_at_last_fetch: Self::UNKNOWN,
             last_fetch_time: None,
-            skipped: None,
+            idle_partitions: None,
         }
     }
 
-    fn caught_up(&self) -> Option<Time> {
-        self.caught_up.max(self.skipped.as_ref().map(|idle| idle.last_fetch.get()))
+    fn last_caught_up_time(&self) -> Option<Time> {
+        self.last_caught_up_time.max(self.idle_partitions.as_ref().map(|idle| idle.last_fetch.get()))
     }
 
     fn is_caught_up(&self, leader_end: i64, now: Time, lag_max: Duration) -> bool {
-        self.log_end == leader_end || self.caught_up().is_some_and(|then| now - then <= lag_max)
+        self.log_end == leader_end || self.last_caught_up_time().is_some_and(|then| now - then <= lag_max)
     }
 }
 
@@ -107,7 +107,7 @@ impl Leader {
                 progress.log_end = known.log_end;
                 progress.broker_epoch = known.broker_epoch;
                 progress.leader_end_at_last_fetch = log_end;
-                progress.last_fetch_time = progress.caught_up.and(Some(now));
+                progress.last_fetch_time = progress.last_caught_up_time.and(Some(now));
             }
             (*id, progress)
         };
@@ -166,11 +166,11 @@ impl Leader {
         std::mem::replace(&mut progress.log_start, log_start) != log_start
     }
 
-    /// The lowest log start among this leader (`own`) and its live followers. Records below it are deleted on all of
+    /// The lowest log start among this leader and its live followers. Records below it are deleted on all of
     /// them (KIP-107).
-    pub fn low_watermark(&self, own: i64, alive: impl Fn(i32) -> bool) -> i64 {
+    pub fn low_watermark(&self, leader_log_start: i64, alive: impl Fn(i32) -> bool) -> i64 {
         let live = self.followers.iter().filter(|(id, _)| alive(**id));
-        live.map(|(_, progress)| progress.log_start).fold(own, i64::min)
+        live.map(|(_, progress)| progress.log_start).fold(leader_log_start, i64::min)
     }
 
     /// Records the broker epoch from a follower's fetch; -1 if it has none.
@@ -185,9 +185,9 @@ impl Leader {
     pub fn on_follower_fetch(&mut self, follower: i32, offset: i64, leader_end: i64, now: Time) -> Option<bool> {
         let progress = self.followers.get_mut(&follower)?;
         if offset >= leader_end {
-            progress.caught_up = progress.caught_up.max(Some(now));
+            progress.last_caught_up_time = progress.last_caught_up_time.max(Some(now));
         } else if offset >= progress.leader_end_at_last_fetch {
-            progress.caught_up = progress.caught_up.max(progress.last_fetch_time);
+            progress.last_caught_up_time = progress.last_caught_up_time.max(progress.last_fetch_time);
         }
         let moved = progress.log_end != offset;
         progress.log_end = offset;
@@ -199,7 +199,7 @@ impl Leader {
     /// Records that a caught-up follower skips this partition until it changes. `idle` has the time of its last fetch.
     pub fn mark_idle_for_follower(&mut self, follower: i32, idle: Rc<IdlePartitions>) {
         if let Some(progress) = self.followers.get_mut(&follower) {
-            progress.skipped = Some(idle);
+            progress.idle_partitions = Some(idle);
         }
     }
 
@@ -207,9 +207,9 @@ impl Leader {
     /// Returns false if the broker is not a replica.
     pub fn mark_active_for_follower(&mut self, follower: i32) -> bool {
         let Some(progress) = self.followers.get_mut(&follower) else { return false };
-        if let Some(idle) = progress.skipped.take() {
+        if let Some(idle) = progress.idle_partitions.take() {
             progress.last_fetch_time = Some(idle.last_fetch.get());
-            progress.caught_up = progress.caught_up.max(progress.last_fetch_time);
+            progress.last_caught_up_time = progress.last_caught_up_time.max(progress.last_fetch_time);
         }
         true
     }
@@ -230,11 +230,15 @@ impl Leader {
             return None;
         }
         let optimistic = flaws.has(Flaw::OptimisticIsrHw) && self.pending.is_some();
-        let counts = |id: i32, progress: &Progress| match optimistic {
+        let limits_high_watermark = |id: i32, progress: &Progress| match optimistic {
             true => self.isr.contains(&id),
             false => self.is_in_maximal_isr(id) || (progress.is_caught_up(leader_end, now, lag_max) && alive(id)),
         };
-        let ends = self.followers.iter().filter(|(id, progress)| counts(**id, progress)).map(|(_, it)| it.log_end);
+        let ends = self
+            .followers
+            .iter()
+            .filter(|(id, progress)| limits_high_watermark(**id, progress))
+            .map(|(_, it)| it.log_end);
         let lowest = ends.fold(leader_end, i64::min);
         (lowest > current).then_some(lowest)
     }
@@ -261,8 +265,8 @@ impl Leader {
 
     /// Proposes to remove the followers that have not caught up within `lag_max`. Returns the change and their ids.
     pub fn maybe_shrink_isr(&mut self, leader_end: i64, now: Time, lag_max: Duration) -> Option<(IsrChange, Vec<i32>)> {
-        let lags = |id: &i32| self.followers.get(id).is_some_and(|it| !it.is_caught_up(leader_end, now, lag_max));
-        let (lagging, isr): (Vec<i32>, Vec<i32>) = self.isr.iter().partition(|id| lags(id));
+        let is_lagging = |id: &i32| self.followers.get(id).is_some_and(|it| !it.is_caught_up(leader_end, now, lag_max));
+        let (lagging, isr): (Vec<i32>, Vec<i32>) = self.isr.iter().partition(|id| is_lagging(id));
         if self.pending.is_some() || lagging.is_empty() {
             return None;
         }
@@ -522,10 +526,10 @@ mod tests {
     fn a_reelected_leader_remembers_its_followers_and_a_new_one_does_not() {
         let mut first = leader(&[1, 2, 3], 10);
         first.on_follower_fetch(2, 10, 10, at(100));
-        let again = Leader::new(1, &assignment(&[1, 2], 6), 10, at(200), Some(first));
-        assert_eq!((again.follower(2).unwrap().log_end, again.first_epoch(), again.epoch()), (10, 5, 6));
-        let anew = leader(&[1, 2], 10);
-        assert_eq!((anew.follower(2).unwrap().log_end, anew.first_epoch()), (-1, 5));
+        let reelected = Leader::new(1, &assignment(&[1, 2], 6), 10, at(200), Some(first));
+        assert_eq!((reelected.follower(2).unwrap().log_end, reelected.first_epoch(), reelected.epoch()), (10, 5, 6));
+        let new_leader = leader(&[1, 2], 10);
+        assert_eq!((new_leader.follower(2).unwrap().log_end, new_leader.first_epoch()), (-1, 5));
     }
 
     #[test]
@@ -533,12 +537,12 @@ mod tests {
         let mut first = leader(&[1, 2, 3], 10);
         first.on_follower_fetch(2, 10, 10, at(110));
         first.on_follower_fetch(3, 10, 10, at(110));
-        let mut again = Leader::new(1, &assignment(&[1, 2], 6), 10, at(111), Some(first));
-        again.on_follower_fetch(2, 12, 12, at(112));
-        assert_eq!(hw(&again, 12, 10, 112), Some(12), "3 shut down, though its broker is still registered");
-        again.on_follower_fetch(3, 12, 12, at(113));
-        again.on_follower_fetch(2, 14, 14, at(113));
-        assert_eq!(hw(&again, 14, 10, 113), Some(12), "3 has caught up in this epoch, so it is about to join");
+        let mut reelected = Leader::new(1, &assignment(&[1, 2], 6), 10, at(111), Some(first));
+        reelected.on_follower_fetch(2, 12, 12, at(112));
+        assert_eq!(hw(&reelected, 12, 10, 112), Some(12), "3 shut down, though its broker is still registered");
+        reelected.on_follower_fetch(3, 12, 12, at(113));
+        reelected.on_follower_fetch(2, 14, 14, at(113));
+        assert_eq!(hw(&reelected, 14, 10, 113), Some(12), "3 has caught up in this epoch, so it is about to join");
     }
 
     #[test]

@@ -18,7 +18,7 @@ use crate::fatal::FatalError;
 /// The checkpointed offsets from all log directories.
 #[derive(Default)]
 struct Checkpoints {
-    starts: Offsets,
+    log_start_offsets: Offsets,
     cleaned: Offsets,
     recovery_points: Offsets,
 }
@@ -37,7 +37,7 @@ impl Partitions {
                 offline.for_each(|replica| self.take_offline(&replica, cause));
             }
         }
-        *self.log_starts.lock().await = checkpoints.starts;
+        *self.log_starts.lock().await = checkpoints.log_start_offsets;
         self.checkpoint_log_starts().await?;
         // Rewrite stale checkpoint entries before new records reach those offsets and make them look valid
         // (KAFKA-3330).
@@ -62,24 +62,25 @@ impl Partitions {
         checkpoints: &mut Checkpoints,
         cause: EventId,
     ) -> io::Result<()> {
-        let (disk, data) = (self.local.host.disk(), self.directories.path(directory_index));
-        disk.create_dir_all(data)?;
+        let (disk, directory_path) = (self.local.host.disk(), self.directories.path(directory_index));
+        disk.create_dir_all(directory_path)?;
         disk.sync_dir("").await?;
         // Delete the marker before touching any log, so that a crash while loading does not count as a clean shutdown
         // (KAFKA-10471).
         let clean = match self.local.flaws.has(Flaw::CleanShutdownMarkerLateDelete) {
-            true => checkpoint::is_clean_shutdown(&disk, data),
-            false => checkpoint::take_clean_shutdown(&disk, data).await?,
+            true => checkpoint::is_clean_shutdown(&disk, directory_path),
+            false => checkpoint::take_clean_shutdown(&disk, directory_path).await?,
         };
         // A corrupt checkpoint counts as missing: high watermarks and recovery points then start from 0.
-        let read = |file: &str| checkpoint::read_offsets(&disk, &format!("{data}/{file}")).unwrap_or_default();
+        let read =
+            |file: &str| checkpoint::read_offsets(&disk, &format!("{directory_path}/{file}")).unwrap_or_default();
         let high_watermarks = read(checkpoint::REPLICATION_OFFSET_CHECKPOINT);
         let recovery_points = read(checkpoint::RECOVERY_POINT_CHECKPOINT);
         let cleaned = read(checkpoint::CLEANER_OFFSET_CHECKPOINT);
-        let starts = read(checkpoint::LOG_START_OFFSET_CHECKPOINT);
-        for entry in disk.list(data)? {
+        let log_start_offsets = read(checkpoint::LOG_START_OFFSET_CHECKPOINT);
+        for entry in disk.list(directory_path)? {
             if entry.name.ends_with(DELETED_SUFFIX) {
-                disk.delete_dir_all(&format!("{data}/{}", entry.name))?;
+                disk.delete_dir_all(&format!("{directory_path}/{}", entry.name))?;
             }
             let Some(partition) = partition_of(&entry.name).filter(|_| entry.directory) else { continue };
             if self.get(partition).is_some() {
@@ -87,17 +88,18 @@ impl Partitions {
                 FatalError::DuplicateLogDirs(partition).exit(&self.local.host, cause);
                 return Err(io::Error::other(format!("{partition} is in two log directories")));
             }
-            let point = recovery_points.get(&partition).copied().unwrap_or(0);
+            let recovery_point = recovery_points.get(&partition).copied().unwrap_or(0);
             let high_watermark = high_watermarks.get(&partition).copied().unwrap_or(0);
             let directory = self.log_path(partition, directory_index);
             let topic_id = checkpoint::read_topic_id(&disk, &directory)?.unwrap_or(Uuid::nil());
             let settings = self.view.topic_settings(partition.topic.as_str());
             let config = self.log_config(&settings);
             // Reading a log takes time on a slow disk.
-            disk.admit(size_of(&disk, &directory)?).await;
-            let mut log = Log::open(&disk, &directory, config, clean, point, high_watermark, self.local.host.wall())
-                .map_err(io::Error::other)?;
-            if let Some(start) = starts.get(&partition) {
+            disk.admit(segment_bytes(&disk, &directory)?).await;
+            let mut log =
+                Log::open(&disk, &directory, config, clean, recovery_point, high_watermark, self.local.host.wall())
+                    .map_err(io::Error::other)?;
+            if let Some(start) = log_start_offsets.get(&partition) {
                 log.restore_start(*start).map_err(io::Error::other)?;
             }
             if let Some(cleaned) = cleaned.get(&partition) {
@@ -114,9 +116,9 @@ impl Partitions {
             let epochs = log.epochs().entries().iter().map(|entry| (entry.epoch, entry.start_offset)).collect();
             self.local.host.emit(loaded, EventKind::EpochsLoaded { partition, epochs });
             let replica = self.insert(self.replica((partition, directory_index), topic_id, settings, log));
-            let _ = replica.id_written.set(());
+            let _ = replica.topic_id_written.set(());
         }
-        checkpoints.starts.extend(starts);
+        checkpoints.log_start_offsets.extend(log_start_offsets);
         checkpoints.cleaned.extend(cleaned);
         checkpoints.recovery_points.extend(recovery_points);
         Ok(())
@@ -148,11 +150,11 @@ impl Partitions {
             }
         };
         // Written in the background, as in Kafka, because one request may create thousands of logs.
-        let (partitions, written) = (self.clone(), replica.clone());
+        let (partitions, new_replica) = (self.clone(), replica.clone());
         self.local.host.spawn("topic-id", async move {
-            let _thread = partitions.background.acquire().await;
-            if partitions.write_topic_id(&written).await.is_err() {
-                partitions.disk_failed(&written, partitions.local.started);
+            let _thread = partitions.background_threads.acquire().await;
+            if partitions.write_topic_id(&new_replica).await.is_err() {
+                partitions.disk_failed(&new_replica, partitions.local.started);
             }
         });
         // The cleaner checkpoint may still have an entry for a deleted log of the same name.
@@ -178,7 +180,7 @@ impl Partitions {
             let written = checkpoint::write_topic_id(&self.local.host.disk(), &directory, id).await;
             written.or_else(|error| if replica.deleted.get() { Ok(()) } else { Err(error) })
         };
-        replica.id_written.get_or_try_init(write).await.copied()
+        replica.topic_id_written.get_or_try_init(write).await.copied()
     }
 
     /// The online directory with the fewest replicas; the first one on a tie.
@@ -200,14 +202,14 @@ impl Partitions {
     fn insert(&self, replica: Replica) -> Rc<Replica> {
         let replica = Rc::new(replica);
         let Partition { topic, .. } = replica.partition;
-        self.names.borrow_mut().insert(topic.to_string(), topic);
+        self.topic_names.borrow_mut().insert(topic.to_string(), topic);
         self.table.borrow_mut().insert(replica.partition, replica.clone());
         replica
     }
 }
 
 /// The total size in bytes of the segment files in a directory.
-fn size_of(disk: &Disk, directory: &str) -> io::Result<usize> {
+fn segment_bytes(disk: &Disk, directory: &str) -> io::Result<usize> {
     let segments = disk.list(directory)?.into_iter().filter(|entry| entry.name.ends_with(".log"));
     let lengths = segments.map(|entry| Ok(disk.open(&format!("{directory}/{}", entry.name), Open::Existing)?.len()));
     lengths.sum::<io::Result<u64>>().map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))

@@ -45,19 +45,19 @@ impl Purgatory {
     pub fn watch_sorted(&self, partitions: Rc<[Partition]>) -> Watch {
         let signal = Rc::new(Signal::default());
         let mut watchers = self.watchers.borrow_mut();
-        let number = watchers.next;
+        let watch_id = watchers.next;
         watchers.next += 1;
         let has_partitions = !partitions.is_empty();
         if has_partitions {
-            watchers.waiting.insert(number, (partitions, signal.clone()));
+            watchers.waiting.insert(watch_id, (partitions, signal.clone()));
         }
         drop(watchers);
-        Watch { purgatory: self.clone(), number, has_partitions, signal }
+        Watch { purgatory: self.clone(), watch_id, has_partitions, signal }
     }
 
     /// Wakes every request that watches `partition`.
     pub fn changed(&self, partition: Partition, cause: EventId) {
-        for signal in self.watchers.borrow().of(partition) {
+        for signal in self.watchers.borrow().signals_for(partition) {
             signal.cause.set(cause);
             signal.notify.notify_one();
         }
@@ -66,12 +66,12 @@ impl Purgatory {
     /// How many requests wait for `partition`.
     #[cfg(test)]
     fn waiting(&self, partition: Partition) -> usize {
-        self.watchers.borrow().of(partition).count()
+        self.watchers.borrow().signals_for(partition).count()
     }
 }
 
 impl Watchers {
-    fn of(&self, partition: Partition) -> impl Iterator<Item = &Signal> {
+    fn signals_for(&self, partition: Partition) -> impl Iterator<Item = &Signal> {
         let watching = self.waiting.values().filter(move |(watched, _)| watched.binary_search(&partition).is_ok());
         watching.map(|(_, signal)| &**signal)
     }
@@ -80,7 +80,7 @@ impl Watchers {
 /// A request's watch.
 pub struct Watch {
     purgatory: Purgatory,
-    number: u64,
+    watch_id: u64,
     has_partitions: bool,
     signal: Rc<Signal>,
 }
@@ -100,7 +100,7 @@ impl Watch {
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        self.purgatory.watchers.borrow_mut().waiting.remove(&self.number);
+        self.purgatory.watchers.borrow_mut().waiting.remove(&self.watch_id);
     }
 }
 
@@ -191,17 +191,17 @@ mod tests {
     fn a_watch_is_woken_by_its_own_partitions_and_forgotten_when_dropped() {
         use std::future::Future;
         let purgatory = Purgatory::default();
-        let (mine, other) = (Partition::new("orders", 0), Partition::new("orders", 1));
-        let watch = purgatory.watch(vec![mine]);
+        let (watched_partition, other) = (Partition::new("orders", 0), Partition::new("orders", 1));
+        let watch = purgatory.watch(vec![watched_partition]);
         let mut context = std::task::Context::from_waker(std::task::Waker::noop());
         let mut poll = || std::pin::pin!(watch.changed()).poll(&mut context);
         purgatory.changed(other, EventId(1));
         assert!(poll().is_pending());
-        purgatory.changed(mine, EventId(2));
-        purgatory.changed(mine, EventId(3));
+        purgatory.changed(watched_partition, EventId(2));
+        purgatory.changed(watched_partition, EventId(3));
         assert_eq!(poll(), std::task::Poll::Ready(EventId(3)), "the cause is the last change");
         assert!(poll().is_pending());
         drop(watch);
-        assert_eq!(purgatory.waiting(mine), 0);
+        assert_eq!(purgatory.waiting(watched_partition), 0);
     }
 }

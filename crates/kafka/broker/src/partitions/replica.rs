@@ -59,7 +59,7 @@ pub struct Replica {
     pub(crate) directory: usize,
     pub(crate) topic_id: Cell<Uuid>,
     /// Set once the topic id is written to the log's directory.
-    pub(super) id_written: OnceCell<()>,
+    pub(super) topic_id_written: OnceCell<()>,
     pub(crate) settings: RefCell<Rc<TopicSettings>>,
     /// Whether `min.insync.replicas` is capped at the number of replicas.
     caps_min_insync: bool,
@@ -68,7 +68,7 @@ pub struct Replica {
     skipped_by: RefCell<Vec<Weak<IdlePartitions>>>,
     pub(crate) flushed: Notify,
     /// Keeps the leader's appends in arrival order.
-    pub(crate) appending: Mutex<()>,
+    pub(crate) append_lock: Mutex<()>,
     /// Producers whose transaction the coordinator has verified for this partition, and that have not written here yet.
     /// Maps the producer id to an epoch: a marker with that epoch or a later one removes the entry.
     pub(crate) verified: RefCell<Map<i64, i16>>,
@@ -109,13 +109,13 @@ impl Replica {
             partition,
             directory,
             topic_id: Cell::new(topic_id),
-            id_written: OnceCell::new(),
+            topic_id_written: OnceCell::new(),
             settings: RefCell::new(settings),
             caps_min_insync,
             state: RefCell::new(state),
             skipped_by: RefCell::default(),
             flushed: Notify::new(),
-            appending: Mutex::new(()),
+            append_lock: Mutex::new(()),
             verified: RefCell::default(),
             leader_log_start: Cell::new(0),
             role_event: Cell::new(EventId::ROOT),
@@ -129,8 +129,11 @@ impl Replica {
 
     /// Borrows the state for a change that fetchers may see, and notifies the fetchers that skip this replica as idle.
     pub(crate) fn state_mut(&self) -> RefMut<'_, State> {
-        let readers = &mut *self.skipped_by.borrow_mut();
-        readers.drain(..).filter_map(|reader| reader.upgrade()).for_each(|reader| reader.mark_changed(self.partition));
+        let fetchers = &mut *self.skipped_by.borrow_mut();
+        fetchers
+            .drain(..)
+            .filter_map(|fetcher| fetcher.upgrade())
+            .for_each(|fetcher| fetcher.mark_changed(self.partition));
         self.state.borrow_mut()
     }
 
@@ -140,18 +143,18 @@ impl Replica {
     }
 
     /// Registers a caught-up fetcher, which skips this replica until it changes.
-    pub(crate) fn mark_idle(&self, reader: &Rc<IdlePartitions>) {
-        let mut readers = self.skipped_by.borrow_mut();
-        readers.retain(|known| known.strong_count() > 0 && !std::ptr::eq(known.as_ptr(), Rc::as_ptr(reader)));
-        readers.push(Rc::downgrade(reader));
+    pub(crate) fn mark_idle(&self, fetcher: &Rc<IdlePartitions>) {
+        let mut fetchers = self.skipped_by.borrow_mut();
+        fetchers.retain(|known| known.strong_count() > 0 && !std::ptr::eq(known.as_ptr(), Rc::as_ptr(fetcher)));
+        fetchers.push(Rc::downgrade(fetcher));
     }
 
     /// Like [`Replica::mark_idle`], for an in-sync follower. The leader then counts each of its fetches as caught up.
-    pub(crate) fn mark_idle_for_follower(&self, follower: i32, reader: &Rc<IdlePartitions>) {
+    pub(crate) fn mark_idle_for_follower(&self, follower: i32, fetcher: &Rc<IdlePartitions>) {
         if let Role::Leader(leader) = &mut self.state_mut_quietly().role {
-            leader.mark_idle_for_follower(follower, reader.clone());
+            leader.mark_idle_for_follower(follower, fetcher.clone());
         }
-        self.mark_idle(reader);
+        self.mark_idle(fetcher);
     }
 
     /// The leader epoch of the last assignment; -1 before the first.
@@ -160,7 +163,7 @@ impl Replica {
     }
 
     /// Whether the replica has the leader role. The controller may already have replaced it.
-    pub fn leads(&self) -> bool {
+    pub fn is_leader(&self) -> bool {
         matches!(self.state.borrow().role, Role::Leader(_))
     }
 
@@ -186,7 +189,7 @@ impl Replica {
     /// # Errors
     /// As [`Replica::leader_offsets`].
     pub fn readable_offsets(&self, requested_epoch: i32) -> Result<Offsets, ErrorCode> {
-        if self.leads() {
+        if self.is_leader() {
             return self.leader_offsets(requested_epoch);
         }
         let state = self.state.borrow();
@@ -290,7 +293,7 @@ impl Replica {
     }
 
     /// Whether the leader epoch has changed, but the log still has the records that `epoch` wrote below `end`.
-    pub fn still_holds(&self, end: i64, epoch: i32) -> bool {
+    pub fn has_records_of_earlier_epoch(&self, end: i64, epoch: i32) -> bool {
         let known = self.epoch_end(epoch);
         self.leader_epoch() != epoch && known.epoch == epoch && known.end_offset >= end
     }
@@ -376,8 +379,8 @@ impl Replica {
         let mut state = self.state_mut();
         let (to, leader_epoch) = (state.visible_end, state.leader_epoch);
         let moved = EventKind::HighWatermarkMoved { partition: self.partition, to, leader_epoch, leading: true };
-        let leads = matches!(state.role, Role::Leader(_));
-        (leads && state.log.set_high_watermark(to)).then(|| host.emit(cause, moved))
+        let is_leader = matches!(state.role, Role::Leader(_));
+        (is_leader && state.log.set_high_watermark(to)).then(|| host.emit(cause, moved))
     }
 
     /// Advances a follower's high watermark to the leader's, capped at the visible log end. Returns the event if it

@@ -43,8 +43,8 @@ pub(super) async fn enforce(partitions: &Partitions, replica: &Rc<Replica>) {
     if is_stopped() {
         return;
     }
-    let (cause, expired) = (replica.role_event.get(), first_unexpired(partitions, replica));
-    let first_kept = expired.max(first_needed(replica));
+    let (cause, expired) = (replica.role_event.get(), first_unexpired_offset(partitions, replica));
+    let first_kept = expired.max(first_needed_offset(replica));
     let is_flushed = {
         let log = &mut replica.state_mut().log;
         // Kafka keeps the active segment until it expires, even if all its records were deleted.
@@ -77,7 +77,7 @@ pub(super) async fn enforce(partitions: &Partitions, replica: &Rc<Replica>) {
 
 /// The offset below which a replica needs no segment. Followers delete what their leader has deleted, or it would
 /// reappear after an election.
-fn first_needed(replica: &Replica) -> i64 {
+fn first_needed_offset(replica: &Replica) -> i64 {
     let state = replica.state();
     match state.role {
         Role::Follower(_) => state.log.offset_for_start(replica.leader_log_start.get()).min(state.log.high_watermark()),
@@ -86,7 +86,7 @@ fn first_needed(replica: &Replica) -> i64 {
 }
 
 /// The offset below which `retention.ms` and `retention.bytes` keep nothing.
-fn first_unexpired(partitions: &Partitions, replica: &Replica) -> i64 {
+fn first_unexpired_offset(partitions: &Partitions, replica: &Replica) -> i64 {
     let (settings, state) = (replica.settings.borrow(), replica.state());
     let mut first = 0;
     if !settings.cleanup_policy.contains("delete") {

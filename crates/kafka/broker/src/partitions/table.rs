@@ -37,9 +37,9 @@ pub struct Partitions {
     /// Partitions whose local replica was in a failed log directory.
     offline: RefCell<Set<Partition>>,
     pub(super) table: RefCell<Map<Partition, Rc<Replica>>>,
-    pub(super) names: RefCell<Map<String, Name>>,
+    pub(super) topic_names: RefCell<Map<String, Name>>,
     /// Limits concurrent background work (`background.threads`).
-    pub(super) background: Semaphore,
+    pub(super) background_threads: Semaphore,
     /// Produce requests that wait for the high watermark to advance.
     pub produce_purgatory: Purgatory,
     /// Follower fetches that wait for the log end to advance.
@@ -50,16 +50,16 @@ pub struct Partitions {
     pub delete_records_purgatory: Purgatory,
     isr_changes: mpsc::UnboundedSender<Proposal>,
     pub(super) last_responses: RefCell<Map<i32, EventId>>,
-    pub(super) high_watermarks: Mutex<()>,
-    pub(super) recovery_points: Mutex<()>,
-    pub(super) cleaner_offsets: Mutex<()>,
+    pub(super) high_watermark_checkpoint_lock: Mutex<()>,
+    pub(super) recovery_point_checkpoint_lock: Mutex<()>,
+    pub(super) cleaner_checkpoint_lock: Mutex<()>,
     /// The contents of the log start offset checkpoint.
     pub(super) log_starts: Mutex<Offsets>,
     pub(super) cleaner_started: Cell<bool>,
     pub(super) closing: Cell<bool>,
     /// The renamed directories of deleted replicas, by log directory index.
     pending_deletes: RefCell<Map<usize, Vec<String>>>,
-    deleting: Mutex<()>,
+    deletion_lock: Mutex<()>,
 }
 
 /// Kafka's default of `background.threads`.
@@ -85,29 +85,29 @@ impl Partitions {
             local,
             view,
             table: RefCell::default(),
-            names: RefCell::default(),
-            background: Semaphore::new(BACKGROUND_THREADS),
+            topic_names: RefCell::default(),
+            background_threads: Semaphore::new(BACKGROUND_THREADS),
             produce_purgatory: Purgatory::default(),
             follower_fetch_purgatory: Purgatory::default(),
             consumer_fetch_purgatory: Purgatory::default(),
             delete_records_purgatory: Purgatory::default(),
             isr_changes,
             last_responses: RefCell::default(),
-            high_watermarks: Mutex::new(()),
-            recovery_points: Mutex::new(()),
-            cleaner_offsets: Mutex::new(()),
+            high_watermark_checkpoint_lock: Mutex::new(()),
+            recovery_point_checkpoint_lock: Mutex::new(()),
+            cleaner_checkpoint_lock: Mutex::new(()),
             log_starts: Mutex::default(),
             cleaner_started: Cell::new(false),
             closing: Cell::new(false),
             pending_deletes: RefCell::default(),
-            deleting: Mutex::new(()),
+            deletion_lock: Mutex::new(()),
         };
         (Rc::new(partitions), proposals)
     }
 
     /// Looks up a replica by a topic name from a request, without interning the name.
     pub fn find(&self, topic: &str, index: i32) -> Option<Rc<Replica>> {
-        let topic = *self.names.borrow().get(topic)?;
+        let topic = *self.topic_names.borrow().get(topic)?;
         self.get(Partition { topic, index })
     }
 
@@ -177,7 +177,7 @@ impl Partitions {
         self.closing.get()
     }
 
-    fn is_alive(&self, broker: i32) -> bool {
+    fn is_isr_eligible(&self, broker: i32) -> bool {
         self.view.cache().is_isr_eligible(broker) || self.local.flaws.has(Flaw::FencedJoinsIsr)
     }
 
@@ -222,7 +222,7 @@ impl Partitions {
 
     /// Advances a leader's high watermark if possible, and wakes the requests that wait for it.
     pub fn advance_high_watermark(&self, replica: &Replica, cause: EventId) -> Option<EventId> {
-        let (lag_max, alive) = (self.local.settings.replica_lag_time_max(), |id| self.is_alive(id));
+        let (lag_max, alive) = (self.local.settings.replica_lag_time_max(), |id| self.is_isr_eligible(id));
         let moved = replica.advance_high_watermark(&self.local.host, lag_max, alive, self.local.flaws, cause)?;
         self.produce_purgatory.changed(replica.partition, moved);
         self.consumer_fetch_purgatory.changed(replica.partition, moved);
@@ -232,7 +232,7 @@ impl Partitions {
     /// Records a follower's fetch at `offset`, which may expand the ISR and advance the high watermark.
     pub fn on_follower_fetch(&self, replica: &Rc<Replica>, follower: i32, offset: i64, cause: EventId) {
         let Some(moved) = replica.on_follower_fetch(follower, offset, self.local.host.now()) else { return };
-        if let Some(change) = replica.maybe_expand_isr(follower, |id| self.is_alive(id), self.local.flaws) {
+        if let Some(change) = replica.maybe_expand_isr(follower, |id| self.is_isr_eligible(id), self.local.flaws) {
             self.propose(replica, change, cause);
         }
         if moved {
@@ -323,7 +323,7 @@ impl Partitions {
     /// If the last online log directory fails.
     pub async fn delete_stopped_logs(&self) -> io::Result<()> {
         // A retried request must not complete before the first deletion has.
-        let _one_at_a_time = self.deleting.lock().await;
+        let _one_at_a_time = self.deletion_lock.lock().await;
         let pending_deletes = self.pending_deletes.take();
         if pending_deletes.is_empty() {
             return Ok(());

@@ -7,8 +7,9 @@ use crate::meter::Meter;
 
 /// Whether a list such as `0:1,1:2`, or `*`, includes this partition's replica on `broker`.
 pub fn lists_replica(list: &str, partition: Partition, broker: i32) -> bool {
-    let is_this = |item: &str| item.trim().split_once(':') == Some((&partition.index.to_string(), &broker.to_string()));
-    !list.is_empty() && (list.trim() == "*" || list.split(',').any(is_this))
+    let matches_replica =
+        |item: &str| item.trim().split_once(':') == Some((&partition.index.to_string(), &broker.to_string()));
+    !list.is_empty() && (list.trim() == "*" || list.split(',').any(matches_replica))
 }
 
 /// A side of replication. Each has its own quota.

@@ -15,7 +15,7 @@ impl Partitions {
     /// # Errors
     /// If the disk fails.
     pub async fn truncate(&self, replica: &Replica, to: i64, cause: EventId) -> io::Result<()> {
-        let (stale_recovery_point, stale_cleaned) = {
+        let (stale_recovery_point, stale_cleaner_checkpoint) = {
             let mut state = replica.state_mut();
             let (from, recovery_point) = (state.log.end_offset(), state.log.recovery_point());
             let cleaned = state.log.first_dirty_offset();
@@ -30,7 +30,7 @@ impl Partitions {
         if stale_recovery_point {
             self.checkpoint_recovery_points().await?;
         }
-        if stale_cleaned {
+        if stale_cleaner_checkpoint {
             self.checkpoint_cleaned().await?;
         }
         self.correct_log_start(replica.partition).await
@@ -41,7 +41,7 @@ impl Partitions {
     /// # Errors
     /// If the disk fails.
     pub async fn truncate_fully_and_start_at(&self, replica: &Replica, offset: i64, cause: EventId) -> io::Result<()> {
-        let stale_cleaned = {
+        let stale_cleaner_checkpoint = {
             let mut state = replica.state_mut();
             let (from, cleaned) = (state.log.end_offset(), state.log.first_dirty_offset());
             state.log.truncate_fully_and_start_at(offset).map_err(io::Error::other)?;
@@ -51,7 +51,7 @@ impl Partitions {
             self.local.host.emit(event, EventKind::LogStartMoved { partition, to: offset });
             offset < cleaned
         };
-        if stale_cleaned {
+        if stale_cleaner_checkpoint {
             self.checkpoint_cleaned().await?;
         }
         self.correct_log_start(replica.partition).await?;

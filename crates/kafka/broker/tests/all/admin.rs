@@ -18,10 +18,10 @@ impl Cluster {
 
     async fn create_partitions(&self, at: i32, count: i32, assignments: Option<Vec<Vec<i32>>>) -> ErrorCode {
         let assignments = assignments.map(|all| {
-            let one = |ids: Vec<i32>| {
+            let to_assignment = |ids: Vec<i32>| {
                 CreatePartitionsAssignment::default().with_broker_ids(ids.into_iter().map(BrokerId).collect())
             };
-            all.into_iter().map(one).collect()
+            all.into_iter().map(to_assignment).collect()
         });
         let topic = CreatePartitionsTopic::default()
             .with_name(topic_name(TOPIC))
@@ -78,13 +78,13 @@ impl Cluster {
     }
 
     /// A topic's setting and its source.
-    async fn setting(&self, at: i32, name: &str) -> (String, i8) {
+    async fn topic_config(&self, at: i32, name: &str) -> (String, i8) {
         let all = self.describe_configs(at, 2, TOPIC).await.expect("DescribeConfigs succeeds");
         let found = all.into_iter().find(|it| it.name.as_str() == name).expect("there is such a setting");
         (found.value.expect("the setting has a value").to_string(), found.config_source)
     }
 
-    async fn set(&self, at: i32, name: &str, value: Option<&str>, validate_only: bool) -> ErrorCode {
+    async fn set_topic_config(&self, at: i32, name: &str, value: Option<&str>, validate_only: bool) -> ErrorCode {
         let config = AlterableConfig::default()
             .with_name(text(name))
             .with_config_operation(if value.is_some() { 0 } else { 1 })
@@ -135,7 +135,7 @@ fn a_topic_grows_and_its_new_partitions_can_be_written() {
         assert_eq!(leaders.len(), 6);
         for id in 1..=3 {
             cluster
-                .until("every broker knows the new leaders", async |cluster| cluster.leaders(id).await == leaders)
+                .wait_until("every broker knows the new leaders", async |cluster| cluster.leaders(id).await == leaders)
                 .await;
             assert!(leaders.contains(&id), "leaders are spread: {leaders:?}");
         }
@@ -144,9 +144,9 @@ fn a_topic_grows_and_its_new_partitions_can_be_written() {
         }
         // The next controller must know the new partitions too.
         let killed = cluster.world.kill(name(controller), ROOT);
-        let observer = others(controller)[0];
+        let observer = other_brokers(controller)[0];
         cluster
-            .until("all partitions have another leader", async |cluster| {
+            .wait_until("all partitions have another leader", async |cluster| {
                 let leaders = cluster.leaders(observer).await;
                 leaders.len() == 6 && leaders.iter().all(|id| *id > 0 && *id != controller)
             })
@@ -189,12 +189,12 @@ fn settings_are_described_with_their_sources() {
     simulate(83, async |world| {
         let mut cluster = Cluster::start(world, 1, &[("log.retention.hours", "2")]).await;
         cluster.create_topic(1, 1, &[("segment.bytes", "4096")]).await;
-        assert_eq!(cluster.setting(1, "segment.bytes").await, ("4096".to_owned(), 1));
+        assert_eq!(cluster.topic_config(1, "segment.bytes").await, ("4096".to_owned(), 1));
         // Kafka does not report a source of `log.retention.ms` that is set in other units.
-        assert_eq!(cluster.setting(1, "retention.ms").await, ("7200000".to_owned(), 5));
-        assert_eq!(cluster.setting(1, "cleanup.policy").await, ("delete".to_owned(), 5));
-        let own = cluster.describe_configs(1, 4, "1").await.unwrap();
-        let hours = own.iter().find(|it| it.name.as_str() == "log.retention.hours").unwrap();
+        assert_eq!(cluster.topic_config(1, "retention.ms").await, ("7200000".to_owned(), 5));
+        assert_eq!(cluster.topic_config(1, "cleanup.policy").await, ("delete".to_owned(), 5));
+        let broker_configs = cluster.describe_configs(1, 4, "1").await.unwrap();
+        let hours = broker_configs.iter().find(|it| it.name.as_str() == "log.retention.hours").unwrap();
         assert_eq!((hours.value.as_deref(), hours.config_source, hours.read_only), (Some("2"), 4, true));
         assert_eq!(cluster.describe_configs(1, 4, "2").await, Err(ErrorCode::InvalidRequest));
         assert_eq!(cluster.describe_configs(1, 2, "missing").await, Err(ErrorCode::UnknownTopicOrPartition));
@@ -207,8 +207,8 @@ fn a_changed_setting_takes_effect_on_every_broker_without_a_restart() {
         let mut cluster = Cluster::start(world, 3, &[]).await;
         cluster.create_topic(3, 1, &[]).await;
         let leaders = cluster.leaders(1).await;
-        assert_eq!(cluster.set(1, "max.message.bytes", Some("no"), false).await, ErrorCode::InvalidConfig);
-        assert_eq!(cluster.set(1, "max.message.bytes", Some("10"), true).await, ErrorCode::None);
+        assert_eq!(cluster.set_topic_config(1, "max.message.bytes", Some("no"), false).await, ErrorCode::InvalidConfig);
+        assert_eq!(cluster.set_topic_config(1, "max.message.bytes", Some("10"), true).await, ErrorCode::None);
         for (index, leader) in leaders.iter().enumerate() {
             assert_eq!(
                 cluster.produce_to(*leader, index as i32).await,
@@ -216,19 +216,19 @@ fn a_changed_setting_takes_effect_on_every_broker_without_a_restart() {
                 "validate_only changes nothing"
             );
         }
-        assert_eq!(cluster.set(2, "max.message.bytes", Some("10"), false).await, ErrorCode::None);
+        assert_eq!(cluster.set_topic_config(2, "max.message.bytes", Some("10"), false).await, ErrorCode::None);
         for (index, leader) in leaders.iter().enumerate() {
             cluster
-                .until("the leader applies the new limit", async |cluster| {
+                .wait_until("the leader applies the new limit", async |cluster| {
                     cluster.produce_to(*leader, index as i32).await == ErrorCode::MessageTooLarge
                 })
                 .await;
         }
-        assert_eq!(cluster.setting(3, "max.message.bytes").await, ("10".to_owned(), 1));
-        assert_eq!(cluster.set(3, "max.message.bytes", None, false).await, ErrorCode::None);
+        assert_eq!(cluster.topic_config(3, "max.message.bytes").await, ("10".to_owned(), 1));
+        assert_eq!(cluster.set_topic_config(3, "max.message.bytes", None, false).await, ErrorCode::None);
         for (index, leader) in leaders.iter().enumerate() {
             cluster
-                .until("the leader applies the default again", async |cluster| {
+                .wait_until("the leader applies the default again", async |cluster| {
                     cluster.produce_to(*leader, index as i32).await == ErrorCode::None
                 })
                 .await;
@@ -243,11 +243,11 @@ fn lowering_min_insync_replicas_allows_writes_again() {
         let mut cluster = Cluster::start(world, 2, SETTINGS).await;
         cluster.create_topic_on(&[1, 2]).await;
         cluster.await_partition(1, Some(1), &[1, 2]).await;
-        assert_eq!(cluster.set(1, "min.insync.replicas", Some("2"), false).await, ErrorCode::None);
+        assert_eq!(cluster.set_topic_config(1, "min.insync.replicas", Some("2"), false).await, ErrorCode::None);
         cluster.world.kill("broker-2", ROOT);
         cluster.await_partition(1, Some(1), &[1]).await;
         assert_eq!(cluster.produce(1, -1, &["a"]).await, Err(ErrorCode::NotEnoughReplicas));
-        assert_eq!(cluster.set(1, "min.insync.replicas", Some("1"), false).await, ErrorCode::None);
+        assert_eq!(cluster.set_topic_config(1, "min.insync.replicas", Some("1"), false).await, ErrorCode::None);
         assert_eq!(cluster.produce(1, -1, &["a"]).await, Ok(0));
     });
 }
@@ -258,10 +258,11 @@ fn topic_already_exists_takes_precedence_over_other_errors() {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
         let config = CreatableTopicConfig::default().with_name(text("no.such.setting")).with_value(Some(text("1")));
-        let again = CreatableTopic::default().with_name(topic_name(TOPIC)).with_num_partitions(1);
-        for topic in
-            [again.clone().with_replication_factor(3), again.with_replication_factor(1).with_configs(vec![config])]
-        {
+        let existing_topic = CreatableTopic::default().with_name(topic_name(TOPIC)).with_num_partitions(1);
+        for topic in [
+            existing_topic.clone().with_replication_factor(3),
+            existing_topic.with_replication_factor(1).with_configs(vec![config]),
+        ] {
             for validate_only in [false, true] {
                 let request = CreateTopicsRequest::default().with_topics(vec![topic.clone()]).with_timeout_ms(10_000);
                 let Some(Response::CreateTopics(response)) =
@@ -285,12 +286,12 @@ fn create_topics_returns_the_new_topics_settings() {
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
         let Some(Response::CreateTopics(response)) = cluster.call(1, 7, request).await else { panic!("no response") };
         let settings = response.topics[0].configs.as_ref().expect("settings");
-        let of = |name: &str| {
+        let value_and_source = |name: &str| {
             let found = settings.iter().find(|it| it.name.as_str() == name).expect("a setting");
             (found.value.as_ref().expect("a value").to_string(), found.config_source)
         };
-        assert_eq!(of("retention.ms"), ("1000".to_owned(), 1));
-        assert_eq!(of("cleanup.policy"), ("delete".to_owned(), 5));
+        assert_eq!(value_and_source("retention.ms"), ("1000".to_owned(), 1));
+        assert_eq!(value_and_source("cleanup.policy"), ("delete".to_owned(), 5));
     });
 }
 

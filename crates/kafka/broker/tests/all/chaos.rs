@@ -13,7 +13,7 @@ use crate::support::*;
 const SETTINGS: &[(&str, &str)] = &[("zookeeper.session.timeout.ms", "6000"), ("replica.lag.time.max.ms", "6000")];
 
 /// Produces one value after another, trying each broker until one accepts. Returns the acknowledged values.
-async fn write(cluster: &Cluster, done: &Cell<bool>) -> BTreeSet<String> {
+async fn produce_until_done(cluster: &Cluster, done: &Cell<bool>) -> BTreeSet<String> {
     let mut acked = BTreeSet::new();
     let mut to = 1;
     for number in 0.. {
@@ -39,18 +39,18 @@ async fn inject_faults(world: World, seed: u64) {
     for _ in 0..6 {
         world.sleep(entropy.below(3) * SECOND).await;
         let id = entropy.below(3) as i32 + 1;
-        let length = (1 + entropy.below(12)) * SECOND;
+        let duration = (1 + entropy.below(12)) * SECOND;
         let (fault, kind, target) = (Name::new("chaos"), Name::new("test"), name(id));
         let fault = world.emit(ROOT, trace::EventKind::FaultBegan { fault, kind, target });
         match entropy.below(4) {
             0 => {
                 world.kill(name(id), fault);
-                world.sleep(length).await;
+                world.sleep(duration).await;
                 world.start(name(id), fault);
             }
             1 => {
                 world.pause(name(id), fault);
-                world.sleep(length).await;
+                world.sleep(duration).await;
                 world.resume(name(id), fault);
             }
             variant => {
@@ -59,7 +59,7 @@ async fn inject_faults(world: World, seed: u64) {
                     peers.push(Name::new("zk-1"));
                 }
                 world.cut(fault, &links(id, &peers));
-                world.sleep(length).await;
+                world.sleep(duration).await;
                 world.heal(fault);
             }
         }
@@ -71,13 +71,13 @@ fn assert_no_loss(seed: u64) {
         let mut cluster = Cluster::start(world, 3, SETTINGS).await;
         cluster.create_topic(1, 3, &[("min.insync.replicas", "2")]).await;
         let done = Rc::new(Cell::new(false));
-        let (world, over) = (cluster.world.clone(), done.clone());
+        let (world, chaos_done) = (cluster.world.clone(), done.clone());
         let chaos = async move {
             inject_faults(world.clone(), seed).await;
             world.sleep(20 * SECOND).await;
-            over.set(true);
+            chaos_done.set(true);
         };
-        let (acked, ()) = join(write(&cluster, &done), chaos).await;
+        let (acked, ()) = join(produce_until_done(&cluster, &done), chaos).await;
         assert!(!acked.is_empty());
         cluster.await_partition(1, None, &[1, 2, 3]).await;
         let (leader, _, _) = cluster.partition(1).await.unwrap();
@@ -96,7 +96,9 @@ fn assert_no_loss(seed: u64) {
         let records = log_of(&mut cluster, leader).len();
         assert_equal_logs(&mut cluster, records).await;
         for id in 1..=3 {
-            assert!(!cluster.kinds(name(id)).iter().any(|kind| matches!(kind, trace::EventKind::NodePanicked { .. })));
+            assert!(
+                !cluster.event_kinds(name(id)).iter().any(|kind| matches!(kind, trace::EventKind::NodePanicked { .. }))
+            );
         }
     });
 }

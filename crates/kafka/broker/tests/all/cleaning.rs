@@ -36,8 +36,8 @@ async fn start_with_records(
 }
 
 /// The offset up to which a broker has cleaned its log, and the number of removed records, from its events.
-fn cleaned(cluster: &mut Cluster, id: i32) -> (i64, u32) {
-    let all = cluster.kinds(name(id)).into_iter().filter_map(|kind| match kind {
+fn cleaner_progress(cluster: &mut Cluster, id: i32) -> (i64, u32) {
+    let all = cluster.event_kinds(name(id)).into_iter().filter_map(|kind| match kind {
         EventKind::LogCleaned { upto, removed, .. } => Some((upto, removed)),
         _ => None,
     });
@@ -45,7 +45,7 @@ fn cleaned(cluster: &mut Cluster, id: i32) -> (i64, u32) {
 }
 
 /// The offset in the broker's cleaner checkpoint.
-fn checkpointed(cluster: &Cluster, id: i32) -> Option<i64> {
+fn cleaner_checkpoint(cluster: &Cluster, id: i32) -> Option<i64> {
     let bytes = cluster.world.disk(name(id)).read("data/cleaner-offset-checkpoint").ok()?;
     checkpoint::decode_offsets(&bytes).expect("a valid checkpoint").get(&orders()).copied()
 }
@@ -69,11 +69,11 @@ fn every_replica_keeps_each_keys_latest_record_and_checkpoints_how_far_it_is_cle
         let (mut cluster, leader) = start_with_records(world, 3, SETTINGS, COMPACTED).await;
         cluster.world.sleep(5 * SECOND).await;
         for id in 1..=3 {
-            let (upto, removed) = cleaned(&mut cluster, id);
+            let (upto, removed) = cleaner_progress(&mut cluster, id);
             assert!(upto > 30 && removed > 25, "broker {id}: {upto}, {removed}");
-            assert_eq!(checkpointed(&cluster, id), Some(upto), "broker {id}");
+            assert_eq!(cleaner_checkpoint(&cluster, id), Some(upto), "broker {id}");
         }
-        let (upto, _) = cleaned(&mut cluster, leader);
+        let (upto, _) = cleaner_progress(&mut cluster, leader);
         let expected: Vec<(i64, String)> = (upto - 2..40).map(|offset| (offset, format!("version {offset}"))).collect();
         assert_eq!(read_all(&cluster, leader).await, expected);
     });
@@ -84,12 +84,12 @@ fn a_cleaned_log_is_not_cleaned_again_after_a_restart() {
     simulate(61, async |world| {
         let (mut cluster, _) = start_with_records(world, 1, SETTINGS, COMPACTED).await;
         cluster.world.sleep(5 * SECOND).await;
-        let before = cleaned(&mut cluster, 1);
+        let before = cleaner_progress(&mut cluster, 1);
         let stopped = cluster.world.power_loss(name(1), ROOT, Keep::All);
         cluster.world.start(name(1), stopped);
         cluster.await_partition(1, Some(1), &[1]).await;
         cluster.world.sleep(5 * SECOND).await;
-        assert_eq!(cleaned(&mut cluster, 1), before);
+        assert_eq!(cleaner_progress(&mut cluster, 1), before);
         assert_eq!(cluster.produce(1, -1, &["no key"]).await, Err(ErrorCode::InvalidRecord));
     });
 }
@@ -99,12 +99,12 @@ fn a_recreated_topic_has_no_cleaner_checkpoint() {
     simulate(62, async |world| {
         let (mut cluster, _) = start_with_records(world, 1, SETTINGS, COMPACTED).await;
         cluster.world.sleep(5 * SECOND).await;
-        assert!(checkpointed(&cluster, 1).is_some());
+        assert!(cleaner_checkpoint(&cluster, 1).is_some());
         let request = DeleteTopicsRequest::default().with_topic_names(vec![topic_name(TOPIC)]).with_timeout_ms(20_000);
         let Some(Response::DeleteTopics(_)) = cluster.call(1, 5, request).await else { panic!("no response") };
         cluster.world.sleep(5 * SECOND).await;
         cluster.create_topic(1, 1, COMPACTED).await;
-        assert_eq!(checkpointed(&cluster, 1), None);
+        assert_eq!(cleaner_checkpoint(&cluster, 1), None);
     });
 }
 
@@ -115,7 +115,7 @@ fn only_compacted_logs_are_cleaned_and_only_if_the_cleaner_is_enabled() {
         simulate(63, async move |world| {
             let (mut cluster, leader) = start_with_records(world, 1, settings, topic).await;
             cluster.world.sleep(5 * SECOND).await;
-            assert_eq!((cleaned(&mut cluster, 1), checkpointed(&cluster, 1)), ((0, 0), None));
+            assert_eq!((cleaner_progress(&mut cluster, 1), cleaner_checkpoint(&cluster, 1)), ((0, 0), None));
             assert_eq!(read_all(&cluster, leader).await.len(), 40);
         });
     }

@@ -18,7 +18,7 @@ use wire::kafka::{ErrorCode, Response, StrBytes};
 use crate::support::*;
 
 const GROUP: &str = "mail";
-const OFFSETS: &str = "__consumer_offsets";
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// One offsets partition, so that its leader coordinates every group, and short timeouts.
 const SETTINGS: &[(&str, &str)] = &[
@@ -49,10 +49,10 @@ fn group_id() -> GroupId {
 
 /// A summary of a JoinGroup response.
 #[derive(Clone, PartialEq, Eq, Debug)]
-struct Joined {
+struct JoinSummary {
     member: String,
     generation: i32,
-    leads: bool,
+    is_leader: bool,
     members: usize,
 }
 
@@ -69,7 +69,7 @@ impl Cluster {
     /// Waits until the group's coordinator has loaded, and returns its id.
     async fn coordinator(&mut self, at: i32) -> i32 {
         let mut id = 0;
-        self.until("a coordinator", async |cluster| match cluster.find_coordinator(at).await {
+        self.wait_until("a coordinator", async |cluster| match cluster.find_coordinator(at).await {
             Ok(found) => {
                 id = found;
                 cluster.heartbeat(found, "nobody", 1).await == Err(ErrorCode::UnknownMemberId)
@@ -80,7 +80,7 @@ impl Cluster {
         id
     }
 
-    async fn join(&self, at: i32, member: &str, instance: Option<&str>) -> Result<Joined, (ErrorCode, String)> {
+    async fn join(&self, at: i32, member: &str, instance: Option<&str>) -> Result<JoinSummary, (ErrorCode, String)> {
         let mut subscription = b"\0\0\0\0\0\x01\0\x06orders".to_vec();
         subscription.extend_from_slice(&(-1i32).to_be_bytes());
         let protocol = JoinGroupRequestProtocol::default().with_name(text("range")).with_metadata(subscription.into());
@@ -97,12 +97,12 @@ impl Cluster {
         };
         let member = response.member_id.to_string();
         error(response.error_code).map_err(|error| (error, member.clone()))?;
-        let (leads, members) = (response.leader == response.member_id, response.members.len());
-        Ok(Joined { member, generation: response.generation_id, leads, members })
+        let (is_leader, members) = (response.leader == response.member_id, response.members.len());
+        Ok(JoinSummary { member, generation: response.generation_id, is_leader, members })
     }
 
     /// Joins as a new member, which first gets an id and then rejoins with it.
-    async fn join_new(&self, at: i32) -> Joined {
+    async fn join_new(&self, at: i32) -> JoinSummary {
         let (refusal, id) = self.join(at, "", None).await.expect_err("a new member must know its id first");
         assert_eq!(refusal, ErrorCode::MemberIdRequired);
         self.join(at, &id, None).await.expect("the member joins")
@@ -112,14 +112,15 @@ impl Cluster {
     async fn sync(
         &self,
         at: i32,
-        joined: &Joined,
+        joined: &JoinSummary,
         instance: Option<&str>,
         owners: &[&str],
     ) -> Result<Bytes, ErrorCode> {
-        let owned = b"\0\0\0\0\0\x01\0\x06orders\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
-        let nothing = b"\0\0\0\0\0\0\xff\xff\xff\xff";
+        let full_assignment = b"\0\0\0\0\0\x01\0\x06orders\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
+        let empty_assignment = b"\0\0\0\0\0\0\xff\xff\xff\xff";
         let assignment = |(index, id): (usize, &&str)| {
-            let assignment = if index == 0 { Bytes::from_static(owned) } else { Bytes::from_static(nothing) };
+            let assignment =
+                if index == 0 { Bytes::from_static(full_assignment) } else { Bytes::from_static(empty_assignment) };
             SyncGroupRequestAssignment::default().with_member_id(text(id)).with_assignment(assignment)
         };
         let request = SyncGroupRequest::default()
@@ -174,7 +175,7 @@ impl Cluster {
     }
 
     /// The committed offset, -1 for none.
-    async fn committed(&self, at: i32) -> Result<i64, ErrorCode> {
+    async fn committed_offset(&self, at: i32) -> Result<i64, ErrorCode> {
         let topic = OffsetFetchRequestTopics::default().with_name(topic_name(TOPIC)).with_partition_indexes(vec![0]);
         let group = OffsetFetchRequestGroup::default().with_group_id(group_id()).with_topics(Some(vec![topic]));
         match self.call(at, 8, OffsetFetchRequest::default().with_groups(vec![group])).await {
@@ -193,7 +194,7 @@ impl Cluster {
         (response.groups[0].group_state.to_string(), response.groups[0].members.len())
     }
 
-    async fn listed(&self, at: i32, states: &[&str]) -> Vec<String> {
+    async fn list_groups(&self, at: i32, states: &[&str]) -> Vec<String> {
         let request = ListGroupsRequest::default().with_states_filter(states.iter().map(|it| text(it)).collect());
         let Some(Response::ListGroups(response)) = self.call(at, 5, request).await else { panic!("no response") };
         response.groups.iter().map(|group| group.group_id.to_string()).collect()
@@ -222,7 +223,7 @@ impl Cluster {
 }
 
 /// Starts one broker with the topic and a stable group of one member.
-async fn start_with_one_member(world: host::sim::World, flaws: Flaws) -> (Cluster, Joined) {
+async fn start_with_one_member(world: host::sim::World, flaws: Flaws) -> (Cluster, JoinSummary) {
     let mut cluster = Cluster::start_with(world, 1, SINGLE_BROKER, flaws).await;
     cluster.create_topic(1, 1, &[]).await;
     cluster.coordinator(1).await;
@@ -235,18 +236,18 @@ async fn start_with_one_member(world: host::sim::World, flaws: Flaws) -> (Cluste
 fn a_member_joins_syncs_heartbeats_commits_and_leaves() {
     simulate(21, |world| async move {
         let (mut cluster, member) = start_with_one_member(world, Flaws::NONE).await;
-        assert_eq!((member.generation, member.leads, member.members), (1, true, 1));
+        assert_eq!((member.generation, member.is_leader, member.members), (1, true, 1));
         let id = member.member.as_str();
         assert_eq!(cluster.heartbeat(1, id, 1).await, Ok(()));
         assert_eq!(cluster.heartbeat(1, id, 0).await, Err(ErrorCode::IllegalGeneration));
-        assert_eq!(cluster.committed(1).await, Ok(-1));
+        assert_eq!(cluster.committed_offset(1).await, Ok(-1));
         assert_eq!(cluster.commit(1, 5, id, 1).await, Ok(()));
         assert_eq!(cluster.commit(1, 6, id, 0).await, Err(ErrorCode::IllegalGeneration));
         assert_eq!(cluster.commit(1, 6, "", -1).await, Err(ErrorCode::UnknownMemberId));
-        assert_eq!(cluster.committed(1).await, Ok(5));
+        assert_eq!(cluster.committed_offset(1).await, Ok(5));
         assert_eq!(cluster.describe(1).await, ("Stable".to_owned(), 1));
-        assert_eq!(cluster.listed(1, &["stable"]).await, [GROUP]);
-        assert!(cluster.listed(1, &["Empty"]).await.is_empty());
+        assert_eq!(cluster.list_groups(1, &["stable"]).await, [GROUP]);
+        assert!(cluster.list_groups(1, &["Empty"]).await.is_empty());
         assert_eq!(cluster.delete_group(1).await, Err(ErrorCode::NonEmptyGroup));
         assert_eq!(cluster.delete_offset(1).await, Err(ErrorCode::GroupSubscribedToTopic));
         assert_eq!(cluster.leave(1, id).await, Ok(()));
@@ -257,10 +258,10 @@ fn a_member_joins_syncs_heartbeats_commits_and_leaves() {
             Err(ErrorCode::GroupIdNotFound),
             "an empty group without offsets is removed"
         );
-        let kinds = cluster.kinds(name(1));
+        let event_kinds = cluster.event_kinds(name(1));
         let orders = Partition::new(TOPIC, 0);
-        let assigned = |kind: &EventKind| matches!(kind, EventKind::MemberAssigned { generation: 1, partitions, .. } if **partitions == [orders]);
-        assert_eq!(kinds.iter().filter(|kind| assigned(kind)).count(), 1);
+        let is_assignment = |kind: &EventKind| matches!(kind, EventKind::MemberAssigned { generation: 1, partitions, .. } if **partitions == [orders]);
+        assert_eq!(event_kinds.iter().filter(|kind| is_assignment(kind)).count(), 1);
     });
 }
 
@@ -277,7 +278,7 @@ fn the_offsets_topic_is_internal_compacted_and_replicated_as_set() {
     simulate(23, |world| async move {
         let mut cluster = Cluster::start(world, 3, SETTINGS).await;
         cluster.coordinator(1).await;
-        let metadata = cluster.metadata(2, &[OFFSETS]).await.unwrap();
+        let metadata = cluster.metadata(2, &[OFFSETS_TOPIC]).await.unwrap();
         let topic = &metadata.topics[0];
         assert!(topic.is_internal);
         assert_eq!((topic.partitions.len(), topic.partitions[0].replica_nodes.len()), (1, 3));
@@ -289,19 +290,19 @@ fn a_group_rebalances_when_a_second_member_joins_and_when_it_times_out() {
     simulate(24, |world| async move {
         let (cluster, first) = start_with_one_member(world, Flaws::NONE).await;
         let id = first.member.as_str();
-        let again = async {
+        let rejoin = async {
             while cluster.heartbeat(1, id, 1).await == Ok(()) {
                 cluster.client.sleep(Duration::from_millis(100)).await;
             }
             cluster.join(1, id, None).await.expect("the member rejoins")
         };
-        let (second, first) = join(cluster.join_new(1), again).await;
-        assert_eq!((first.generation, first.leads, first.members), (2, true, 2));
-        assert_eq!((second.generation, second.leads, second.members), (2, false, 0));
+        let (second, first) = join(cluster.join_new(1), rejoin).await;
+        assert_eq!((first.generation, first.is_leader, first.members), (2, true, 2));
+        assert_eq!((second.generation, second.is_leader, second.members), (2, false, 0));
         let owners = [second.member.as_str(), id];
         let synced = join(cluster.sync(1, &second, None, &[]), cluster.sync(1, &first, None, &owners)).await;
-        let (of_second, of_first) = (synced.0.unwrap(), synced.1.unwrap());
-        assert!(of_second.len() > of_first.len(), "the leader assigned everything to the second");
+        let (second_assignment, first_assignment) = (synced.0.unwrap(), synced.1.unwrap());
+        assert!(second_assignment.len() > first_assignment.len(), "the leader assigned everything to the second");
         // The second member stops sending heartbeats. Its session expires, and the first must rejoin.
         let mut result = Ok(());
         for _ in 0..12 {
@@ -312,18 +313,18 @@ fn a_group_rebalances_when_a_second_member_joins_and_when_it_times_out() {
             }
         }
         assert_eq!(result, Err(ErrorCode::RebalanceInProgress));
-        let alone = cluster.join(1, id, None).await.unwrap();
-        assert_eq!((alone.generation, alone.members), (3, 1));
+        let sole_member = cluster.join(1, id, None).await.unwrap();
+        assert_eq!((sole_member.generation, sole_member.members), (3, 1));
     });
 }
 
 /// Kills the coordinator, and finds its successor through a live broker.
 async fn fail_over(cluster: &mut Cluster, coordinator: i32) -> i32 {
     cluster.world.kill(name(coordinator), ROOT);
-    let observer = others(coordinator)[0];
+    let observer = other_brokers(coordinator)[0];
     let mut next = coordinator;
     cluster
-        .until("another coordinator", async |cluster| {
+        .wait_until("another coordinator", async |cluster| {
             next = cluster.find_coordinator(observer).await.unwrap_or(coordinator);
             next != coordinator && cluster.heartbeat(next, "nobody", 1).await == Err(ErrorCode::UnknownMemberId)
         })
@@ -342,14 +343,14 @@ fn commits_and_members_survive_their_coordinator() {
         let assignment = cluster.sync(coordinator, &member, None, &[id]).await.unwrap();
         assert_eq!(cluster.commit(coordinator, 41, id, 1).await, Ok(()));
         assert_eq!(cluster.commit(coordinator, 42, id, 1).await, Ok(()));
-        assert_eq!(cluster.committed(others(coordinator)[0]).await, Err(ErrorCode::NotCoordinator));
+        assert_eq!(cluster.committed_offset(other_brokers(coordinator)[0]).await, Err(ErrorCode::NotCoordinator));
         let next = fail_over(&mut cluster, coordinator).await;
-        assert_eq!(cluster.committed(next).await, Ok(42));
+        assert_eq!(cluster.committed_offset(next).await, Ok(42));
         assert_eq!(cluster.heartbeat(next, id, 1).await, Ok(()), "the member's session continues");
         assert_eq!(cluster.sync(next, &member, None, &[]).await, Ok(assignment));
         assert_eq!(cluster.commit(next, 43, id, 1).await, Ok(()));
-        let loaded = |kind: &EventKind| matches!(kind, EventKind::CoordinatorLoaded { groups: 1, offsets: 1, .. });
-        assert!(cluster.kinds(name(next)).iter().any(loaded));
+        let is_loaded = |kind: &EventKind| matches!(kind, EventKind::CoordinatorLoaded { groups: 1, offsets: 1, .. });
+        assert!(cluster.event_kinds(name(next)).iter().any(is_loaded));
     });
 }
 
@@ -360,11 +361,11 @@ fn a_commit_without_enough_replicas_is_refused_and_not_served() {
         cluster.create_topic(1, 3, &[]).await;
         let coordinator = cluster.coordinator(1).await;
         assert_eq!(cluster.commit(coordinator, 1, "", -1).await, Ok(()));
-        for id in others(coordinator) {
+        for id in other_brokers(coordinator) {
             cluster.world.kill(name(id), ROOT);
         }
         assert_eq!(cluster.commit(coordinator, 2, "", -1).await, Err(ErrorCode::RequestTimedOut));
-        assert_eq!(cluster.committed(coordinator).await, Ok(1));
+        assert_eq!(cluster.committed_offset(coordinator).await, Ok(1));
     });
 }
 
@@ -375,27 +376,27 @@ async fn static_rejoin(world: host::sim::World, flaws: Flaws) -> Result<(), Erro
     cluster.create_topic(1, 3, &[]).await;
     let coordinator = cluster.coordinator(1).await;
     let first = cluster.join(coordinator, "", Some("left")).await.unwrap();
-    let owned = cluster.sync(coordinator, &first, Some("left"), &[&first.member]).await.unwrap();
-    let again = cluster.join(coordinator, "", Some("left")).await.unwrap();
-    assert_ne!(again.member, first.member);
-    assert_eq!((again.generation, again.leads), (1, true), "no rebalance");
-    assert_eq!(cluster.sync(coordinator, &again, Some("left"), &[]).await, Ok(owned));
+    let full_assignment = cluster.sync(coordinator, &first, Some("left"), &[&first.member]).await.unwrap();
+    let rejoined = cluster.join(coordinator, "", Some("left")).await.unwrap();
+    assert_ne!(rejoined.member, first.member);
+    assert_eq!((rejoined.generation, rejoined.is_leader), (1, true), "no rebalance");
+    assert_eq!(cluster.sync(coordinator, &rejoined, Some("left"), &[]).await, Ok(full_assignment));
     let fenced = cluster.sync(coordinator, &first, Some("left"), &[]).await;
     assert_eq!(fenced, Err(ErrorCode::FencedInstanceId));
     let next = fail_over(&mut cluster, coordinator).await;
-    cluster.sync(next, &again, Some("left"), &[]).await.map(|_| ())
+    cluster.sync(next, &rejoined, Some("left"), &[]).await.map(|_| ())
 }
 
 #[test]
 fn a_static_member_rejoins_without_a_rebalance_and_survives_a_failover() {
     assert_eq!(simulate(27, |world| static_rejoin(world, Flaws::NONE)), Ok(()));
-    let unwritten = Flaws::NONE.with(Flaw::StaticRejoinNotPersisted);
-    let fenced = simulate(27, move |world| static_rejoin(world, unwritten));
+    let flaws_without_persistence = Flaws::NONE.with(Flaw::StaticRejoinNotPersisted);
+    let fenced = simulate(27, move |world| static_rejoin(world, flaws_without_persistence));
     assert_eq!(fenced, Err(ErrorCode::FencedInstanceId));
 }
 
 /// Returns the committed offset after two minutes of heartbeats, and again 70 seconds after the member has left.
-async fn expiry(world: host::sim::World, flaws: Flaws) -> (i64, i64) {
+async fn offsets_before_and_after_leaving(world: host::sim::World, flaws: Flaws) -> (i64, i64) {
     let (cluster, member) = start_with_one_member(world, flaws).await;
     let id = member.member.as_str();
     assert_eq!(cluster.commit(1, 5, id, 1).await, Ok(()));
@@ -403,20 +404,20 @@ async fn expiry(world: host::sim::World, flaws: Flaws) -> (i64, i64) {
         cluster.world.sleep(5 * SECOND).await;
         assert_eq!(cluster.heartbeat(1, id, 1).await, Ok(()));
     }
-    let live = cluster.committed(1).await.unwrap();
+    let live = cluster.committed_offset(1).await.unwrap();
     assert_eq!(cluster.leave(1, id).await, Ok(()));
     cluster.world.sleep(50 * SECOND).await;
-    let waiting = cluster.committed(1).await.unwrap();
+    let waiting = cluster.committed_offset(1).await.unwrap();
     assert_eq!(waiting, live, "the retention counts from when the group became empty");
     cluster.world.sleep(20 * SECOND).await;
-    (live, cluster.committed(1).await.unwrap())
+    (live, cluster.committed_offset(1).await.unwrap())
 }
 
 #[test]
 fn offsets_of_a_live_group_expire_only_with_the_flaw() {
-    assert_eq!(simulate(28, |world| expiry(world, Flaws::NONE)), (5, -1));
+    assert_eq!(simulate(28, |world| offsets_before_and_after_leaving(world, Flaws::NONE)), (5, -1));
     let flaws = Flaws::NONE.with(Flaw::OffsetsExpireWhileLive);
-    assert_eq!(simulate(28, move |world| expiry(world, flaws)), (-1, -1));
+    assert_eq!(simulate(28, move |world| offsets_before_and_after_leaving(world, flaws)), (-1, -1));
 }
 
 #[test]
@@ -432,30 +433,30 @@ fn a_deleted_group_stays_deleted_after_a_restart() {
         cluster.world.sleep(SECOND).await;
         cluster.world.start(name(1), ROOT);
         cluster.coordinator(1).await;
-        assert_eq!(cluster.committed(1).await, Ok(9));
+        assert_eq!(cluster.committed_offset(1).await, Ok(9));
         assert_eq!(cluster.describe(1).await, ("Empty".to_owned(), 0));
-        let dead = |kind: &EventKind| matches!(kind, EventKind::GroupStateChanged { state: GroupState::Dead, .. });
-        assert_eq!(cluster.kinds(name(1)).iter().filter(|kind| dead(kind)).count(), 1);
+        let is_dead = |kind: &EventKind| matches!(kind, EventKind::GroupStateChanged { state: GroupState::Dead, .. });
+        assert_eq!(cluster.event_kinds(name(1)).iter().filter(|kind| is_dead(kind)).count(), 1);
     });
 }
 
 #[test]
 fn the_last_commit_survives_the_cleaning_of_the_offsets_topic() {
-    const CLEANED: &[(&str, &str)] = &[
+    const FREQUENT_CLEANING: &[(&str, &str)] = &[
         ("offsets.topic.num.partitions", "1"),
         ("offsets.topic.replication.factor", "1"),
         ("offsets.topic.segment.bytes", "1000"),
         ("log.cleaner.backoff.ms", "1000"),
     ];
     simulate(64, |world| async move {
-        let mut cluster = Cluster::start(world, 1, CLEANED).await;
+        let mut cluster = Cluster::start(world, 1, FREQUENT_CLEANING).await;
         cluster.create_topic(1, 1, &[]).await;
         cluster.coordinator(1).await;
         for offset in 0..60 {
             assert_eq!(cluster.commit(1, offset, "", -1).await, Ok(()));
         }
         cluster.world.sleep(3 * SECOND).await;
-        let removed = cluster.kinds(name(1)).into_iter().map(|kind| match kind {
+        let removed = cluster.event_kinds(name(1)).into_iter().map(|kind| match kind {
             EventKind::LogCleaned { removed, .. } => removed,
             _ => 0,
         });
@@ -463,7 +464,7 @@ fn the_last_commit_survives_the_cleaning_of_the_offsets_topic() {
         cluster.world.kill(name(1), ROOT);
         cluster.world.start(name(1), ROOT);
         cluster.coordinator(1).await;
-        assert_eq!(cluster.committed(1).await, Ok(59));
+        assert_eq!(cluster.committed_offset(1).await, Ok(59));
     });
 }
 
@@ -475,33 +476,33 @@ async fn offset_after_reelection(world: host::sim::World, flaws: Flaws) -> i64 {
     let first = cluster.coordinator(1).await;
     assert_eq!(cluster.commit(first, 10, "", -1).await, Ok(()));
     // The isolated broker loses its leadership but keeps its cached offsets.
-    let mut peers: Vec<trace::Name> = others(first).map(name).into();
+    let mut peers: Vec<trace::Name> = other_brokers(first).map(name).into();
     peers.push("zk-1".into());
     let cut = links(first, &peers);
     let fault_began = fault(&cluster, name(first).as_str());
     cluster.world.cut(fault_began, &cut);
-    let observer = others(first)[0];
+    let observer = other_brokers(first)[0];
     let mut second = first;
     cluster
-        .until("another coordinator", async |cluster| {
+        .wait_until("another coordinator", async |cluster| {
             second = cluster.find_coordinator(observer).await.unwrap_or(first);
             second != first && cluster.commit(second, 20, "", -1).await == Ok(())
         })
         .await;
     cluster.world.heal(fault_began);
     cluster
-        .until("the first is back in the ISR", async |cluster| {
-            let metadata = cluster.metadata(observer, &[OFFSETS]).await;
+        .wait_until("the first is back in the ISR", async |cluster| {
+            let metadata = cluster.metadata(observer, &[OFFSETS_TOPIC]).await;
             metadata.is_some_and(|it| it.topics[0].partitions[0].isr_nodes.len() == 3)
         })
         .await;
     // Kill both other brokers, so that the first must lead.
-    for id in others(first) {
+    for id in other_brokers(first) {
         cluster.world.kill(name(id), ROOT);
     }
     let mut served = -1;
     cluster
-        .until("the first coordinates again", async |cluster| match cluster.committed(first).await {
+        .wait_until("the first coordinates again", async |cluster| match cluster.committed_offset(first).await {
             Ok(offset) => {
                 served = offset;
                 true
@@ -545,10 +546,10 @@ async fn assert_member_lifecycle(cluster: &Cluster, version: i16) {
     };
     if version >= 4 {
         assert_eq!(error(joined.error_code), Err(ErrorCode::MemberIdRequired));
-        let Some(Response::JoinGroup(again)) = cluster.call(1, capped(9), join(joined.member_id)).await else {
+        let Some(Response::JoinGroup(rejoined)) = cluster.call(1, capped(9), join(joined.member_id)).await else {
             panic!("no response to JoinGroup {version}")
         };
-        joined = again;
+        joined = rejoined;
     }
     assert_eq!((error(joined.error_code), joined.generation_id), (Ok(()), 1), "version {version}");
     let member = joined.member_id;
@@ -642,12 +643,12 @@ fn offsets_are_deleted_with_their_topic_and_clients_cannot_produce_to_the_offset
         assert_eq!(cluster.commit(1, 5, "", -1).await, Ok(()));
         let request = DeleteTopicsRequest::default().with_topic_names(vec![topic_name(TOPIC)]).with_timeout_ms(30_000);
         assert!(cluster.call(1, 5, request).await.is_some());
-        cluster.until("the offset is gone", async |cluster| cluster.committed(1).await == Ok(-1)).await;
+        cluster.wait_until("the offset is gone", async |cluster| cluster.committed_offset(1).await == Ok(-1)).await;
         assert_eq!(cluster.commit(1, 6, "", -1).await, Err(ErrorCode::UnknownTopicOrPartition));
 
         let partition = produce_request::PartitionProduceData::default().with_records(Some(batch(&["forged"])));
         let topic = produce_request::TopicProduceData::default()
-            .with_name(topic_name(OFFSETS))
+            .with_name(topic_name(OFFSETS_TOPIC))
             .with_partition_data(vec![partition]);
         let request = ProduceRequest::default().with_acks(-1).with_topic_data(vec![topic]);
         let Some(Response::Produce(response)) = cluster.call(1, 9, request).await else { panic!("no response") };
@@ -658,10 +659,11 @@ fn offsets_are_deleted_with_their_topic_and_clients_cannot_produce_to_the_offset
 
 #[test]
 fn groups_map_to_the_offsets_topics_actual_partition_count_not_the_configured_one() {
-    const FIFTY: &[(&str, &str)] = &[("offsets.topic.num.partitions", "50"), ("offsets.topic.replication.factor", "1")];
+    const FIFTY_OFFSETS_PARTITIONS: &[(&str, &str)] =
+        &[("offsets.topic.num.partitions", "50"), ("offsets.topic.replication.factor", "1")];
     simulate(33, |world| async move {
-        let mut cluster = Cluster::start(world, 1, FIFTY).await;
-        let topic = create_topics_request::CreatableTopic::default().with_name(topic_name(OFFSETS));
+        let mut cluster = Cluster::start(world, 1, FIFTY_OFFSETS_PARTITIONS).await;
+        let topic = create_topics_request::CreatableTopic::default().with_name(topic_name(OFFSETS_TOPIC));
         let topics = vec![topic.with_num_partitions(2).with_replication_factor(1)];
         let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(30_000);
         assert!(cluster.call(1, 7, request).await.is_some());

@@ -20,14 +20,14 @@ fn a_topic_is_created_written_and_read() {
         assert_eq!(cluster.fetch(1, 4).await, Err(ErrorCode::OffsetOutOfRange));
         assert_eq!(cluster.list_offset(1, -1, 7).await, Ok(3));
         assert_eq!(cluster.list_offset(1, -2, 1).await, Ok(0));
-        let kinds = cluster.kinds("broker-1");
+        let event_kinds = cluster.event_kinds("broker-1");
         for expected in
             ["BrokerRegistered", "ControllerElected", "PartitionCreated", "LeadershipDecided", "BecameLeader"]
         {
-            assert!(kinds.iter().any(|kind| format!("{kind:?}").starts_with(expected)), "{expected}");
+            assert!(event_kinds.iter().any(|kind| format!("{kind:?}").starts_with(expected)), "{expected}");
         }
-        let acked = kinds.iter().filter(|kind| matches!(kind, EventKind::ProduceAcked { .. })).count();
-        let served = kinds.iter().filter(|kind| matches!(kind, EventKind::Served { .. })).count();
+        let acked = event_kinds.iter().filter(|kind| matches!(kind, EventKind::ProduceAcked { .. })).count();
+        let served = event_kinds.iter().filter(|kind| matches!(kind, EventKind::Served { .. })).count();
         assert_eq!((acked, served), (2, 2));
     });
 }
@@ -37,9 +37,9 @@ fn an_incremental_fetch_returns_only_changed_partitions() {
     simulate(9, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
-        let fetch = async |id, epoch, whole: bool| {
+        let fetch = async |id, epoch, with_partitions: bool| {
             let mut request = fetch_request(0, 0).with_session_id(id).with_session_epoch(epoch);
-            request.topics.retain(|_| whole);
+            request.topics.retain(|_| with_partitions);
             let Some(Response::Fetch(response)) = cluster.call(1, 11, request).await else { panic!("no response") };
             let counts = response.responses.iter().flat_map(|topic| &topic.partitions);
             let counts: Vec<_> = counts.map(|it| values(it.records.clone().unwrap_or_default()).len()).collect();
@@ -84,8 +84,8 @@ fn every_event_but_the_brokers_start_has_a_cause_before_it() {
         cluster.collect();
         for event in cluster.events.iter().filter(|event| event.node == name(1)) {
             assert!(event.cause < event.id, "{event:?}");
-            let rooted = event.cause == ROOT;
-            assert!(!rooted || !is_decision(&event.kind), "{event:?}");
+            let has_no_cause = event.cause == ROOT;
+            assert!(!has_no_cause || !is_decision(&event.kind), "{event:?}");
         }
     });
 }
@@ -132,7 +132,7 @@ fn records_and_high_watermark_survive_a_crash() {
         cluster.world.start("broker-1", crash);
         // The old registration lasts until its session expires. Then the broker leads again.
         cluster
-            .until("the partition is led again", async |cluster| {
+            .wait_until("the partition is led again", async |cluster| {
                 cluster.fetch(1, 0).await.is_ok_and(|(all, _)| all.len() == 3)
             })
             .await;
@@ -140,7 +140,7 @@ fn records_and_high_watermark_survive_a_crash() {
             EventKind::LogLoaded { log_end, clean, .. } => Some((*log_end, *clean)),
             _ => None,
         };
-        assert_eq!(cluster.kinds("broker-1").iter().find_map(loaded), Some((3, false)));
+        assert_eq!(cluster.event_kinds("broker-1").iter().find_map(loaded), Some((3, false)));
         assert_eq!(cluster.produce(1, -1, &["d"]).await, Ok(3));
     });
 }
@@ -172,20 +172,20 @@ fn a_fetch_waits_for_data_up_to_max_wait_ms() {
     simulate(6, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
-        let begun = cluster.world.now_ns();
+        let start_ns = cluster.world.now_ns();
         let Some(Response::Fetch(_)) = cluster.call(1, 11, fetch_request(0, 700)).await else { panic!("no response") };
-        let waited = cluster.world.now_ns() - begun;
+        let waited = cluster.world.now_ns() - start_ns;
         assert!((700_000_000..800_000_000).contains(&waited), "{waited}");
         let fetch = cluster.call(1, 11, fetch_request(0, 5_000));
         let produce = async {
             cluster.world.sleep(SECOND).await;
             cluster.produce(1, 1, &["a"]).await.unwrap();
         };
-        let begun = cluster.world.now_ns();
+        let start_ns = cluster.world.now_ns();
         let (fetched, _) = join(fetch, produce).await;
         let Some(Response::Fetch(response)) = fetched else { panic!("no response") };
         assert_eq!(response.responses[0].partitions[0].high_watermark, 1);
-        assert!(cluster.world.now_ns() - begun < 2 * SECOND);
+        assert!(cluster.world.now_ns() - start_ns < 2 * SECOND);
     });
 }
 

@@ -12,8 +12,8 @@ use crate::support::*;
 /// Sets or removes the default client quota `name`, in bytes per second.
 async fn set_quota(cluster: &Cluster, to: i32, name: &'static str, rate: Option<f64>) -> ErrorCode {
     let entity = EntityData::default().with_entity_type(text("client-id")).with_entity_name(None);
-    let changed = OpData::default().with_key(text(name)).with_value(rate.unwrap_or(0.0)).with_remove(rate.is_none());
-    let entry = EntryData::default().with_entity(vec![entity]).with_ops(vec![changed]);
+    let operation = OpData::default().with_key(text(name)).with_value(rate.unwrap_or(0.0)).with_remove(rate.is_none());
+    let entry = EntryData::default().with_entity(vec![entity]).with_ops(vec![operation]);
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
     let Some(Response::AlterClientQuotas(response)) = cluster.call(to, 1, request).await else { panic!("no response") };
     ErrorCode::from_code(response.entries[0].error_code)
@@ -46,22 +46,24 @@ fn a_quota_holds_on_every_broker_and_after_a_restart() {
         let mut cluster = Cluster::start(world, 3, &[("zookeeper.session.timeout.ms", "6000")]).await;
         cluster.create_topic(1, 3, &[]).await;
         let (leader, _) = cluster.await_partition(1, None, &[1, 2, 3]).await;
-        let other = others(leader)[0];
+        let other = other_brokers(leader)[0];
         assert_eq!(produce(&cluster, leader, 20_000).await, Duration::ZERO);
         assert_eq!(set_quota(&cluster, other, "speed", Some(1.0)).await, ErrorCode::InvalidRequest);
         assert_eq!(set_quota(&cluster, other, "producer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
         let quota = [("producer_byte_rate".to_owned(), 1_000.0)];
         cluster
-            .until("the leader knows the quota", async |cluster| describe_quotas(cluster, leader).await == quota)
+            .wait_until("the leader knows the quota", async |cluster| describe_quotas(cluster, leader).await == quota)
             .await;
         assert!((10..12).contains(&produce(&cluster, leader, 20_000).await.as_secs()), "20 s at this rate, less 10 s");
         cluster.world.kill(name(leader), ROOT);
-        cluster.await_partition(other, Some(other), &others(leader)).await;
+        cluster.await_partition(other, Some(other), &other_brokers(leader)).await;
         cluster.world.start(name(leader), ROOT);
         cluster.await_partition(other, Some(other), &[1, 2, 3]).await;
         assert_eq!(describe_quotas(&cluster, leader).await, quota);
         assert_eq!(set_quota(&cluster, leader, "producer_byte_rate", None).await, ErrorCode::None);
-        cluster.until("the quota is removed", async |cluster| describe_quotas(cluster, other).await.is_empty()).await;
+        cluster
+            .wait_until("the quota is removed", async |cluster| describe_quotas(cluster, other).await.is_empty())
+            .await;
         assert_eq!(produce(&cluster, other, 90_000).await, Duration::ZERO);
     });
 }
@@ -82,10 +84,13 @@ fn a_consumer_over_its_quota_gets_no_records_until_its_rate_drops() {
             let records = response.responses.first().map_or(0, |it| it.partitions[0].records.as_ref().unwrap().len());
             (records, response.throttle_time_ms)
         };
-        let (records, wait) = fetch(&cluster).await;
-        assert!((6_000..10_000).contains(&records) && wait == 0, "at most ten seconds of quota: {records}, {wait} ms");
-        let (records, wait) = fetch(&cluster).await;
-        assert!(records == 0 && wait > 1_000, "{records}, {wait} ms");
+        let (records, throttle_ms) = fetch(&cluster).await;
+        assert!(
+            (6_000..10_000).contains(&records) && throttle_ms == 0,
+            "at most ten seconds of quota: {records}, {throttle_ms} ms"
+        );
+        let (records, throttle_ms) = fetch(&cluster).await;
+        assert!(records == 0 && throttle_ms > 1_000, "{records}, {throttle_ms} ms");
         cluster.world.sleep(15 * SECOND).await;
         assert!(fetch(&cluster).await.0 > 6_000);
     });

@@ -25,7 +25,7 @@ fn free_port() -> u16 {
     number
 }
 
-fn start(
+fn start_node(
     name: &str,
     root: &std::path::Path,
     addresses: &Arc<Addresses>,
@@ -73,10 +73,10 @@ fn the_same_broker_serves_real_sockets() {
         (Address::new("zk-1", 3888), socket(free_port())),
         (Address::new("broker-1", 9092), socket(port)),
     ]));
-    let ensemble = start("zk-1", &root, &addresses, |host| {
+    let ensemble = start_node("zk-1", &root, &addresses, |host| {
         Box::pin(zookeeper::run_member(host, MemberConfig::new(1, BTreeMap::from([(1, Name::new("zk-1"))]))))
     });
-    let broker = start("broker-1", &root, &addresses, move |host| {
+    let broker = start_node("broker-1", &root, &addresses, move |host| {
         let config = BrokerConfig {
             id: 1,
             rack: None,
@@ -92,15 +92,15 @@ fn the_same_broker_serves_real_sockets() {
         };
         Box::pin(broker::run_broker(host, config))
     });
-    let begun = std::time::Instant::now();
-    let known = loop {
-        assert!(begun.elapsed() < Duration::from_secs(60), "the broker does not come up");
+    let start_time = std::time::Instant::now();
+    let metadata = loop {
+        assert!(start_time.elapsed() < Duration::from_secs(60), "the broker does not come up");
         match call(socket(port), 12, MetadataRequest::default().with_topics(Some(Vec::new()))) {
             Some(Response::Metadata(response)) if !response.brokers.is_empty() => break response,
             _ => std::thread::sleep(Duration::from_millis(50)),
         }
     };
-    assert_eq!((known.controller_id.0, known.brokers[0].port), (1, i32::from(port)));
+    assert_eq!((metadata.controller_id.0, metadata.brokers[0].port), (1, i32::from(port)));
     let Some(Response::ApiVersions(versions)) = call(socket(port), 3, ApiVersionsRequest::default()) else {
         panic!("no response to ApiVersions")
     };

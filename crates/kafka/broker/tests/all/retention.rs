@@ -12,7 +12,7 @@ use wire::kafka::messages::*;
 use crate::support::*;
 
 const EARLIEST: i64 = -2;
-const OFTEN: &[(&str, &str)] = &[("log.retention.check.interval.ms", "1000")];
+const FREQUENT_RETENTION_CHECKS: &[(&str, &str)] = &[("log.retention.check.interval.ms", "1000")];
 
 #[test]
 fn expired_records_are_deleted_without_further_writes() {
@@ -21,23 +21,25 @@ fn expired_records_are_deleted_without_further_writes() {
 
 fn assert_expired_records_are_deleted(flush_messages: &'static str) {
     simulate(90, async move |world| {
-        let mut cluster = Cluster::start(world, 1, OFTEN).await;
+        let mut cluster = Cluster::start(world, 1, FREQUENT_RETENTION_CHECKS).await;
         // The records have timestamps in 2023.
         cluster.create_topic(1, 1, &[("retention.ms", "20000"), ("flush.messages", flush_messages)]).await;
         assert_eq!(cluster.produce(1, -1, &["a", "b"]).await, Ok(0));
         cluster
-            .until("all records are deleted", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(2))
+            .wait_until("all records are deleted", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(2))
             .await;
         let seconds = cluster.world.now_ns() / 1_000_000_000;
         assert!((30..35).contains(&seconds), "log.initial.task.delay.ms is 30 s, and it took {seconds} s");
         assert_eq!(cluster.produce(1, -1, &["c"]).await, Ok(2));
         cluster
-            .until("the new record is deleted too", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(3))
+            .wait_until("the new record is deleted too", async |cluster| {
+                cluster.list_offset(1, EARLIEST, 5).await == Ok(3)
+            })
             .await;
         cluster.world.kill(name(1), ROOT);
         cluster.world.start(name(1), ROOT);
         cluster
-            .until("the log start survives the restart", async |cluster| {
+            .wait_until("the log start survives the restart", async |cluster| {
                 cluster.list_offset(1, EARLIEST, 5).await == Ok(3)
             })
             .await;
@@ -47,18 +49,20 @@ fn assert_expired_records_are_deleted(flush_messages: &'static str) {
 #[test]
 fn the_oldest_segments_are_deleted_down_to_retention_bytes() {
     simulate(91, async |world| {
-        let mut cluster = Cluster::start(world, 1, OFTEN).await;
+        let mut cluster = Cluster::start(world, 1, FREQUENT_RETENTION_CHECKS).await;
         let settings = [("retention.ms", "-1"), ("retention.bytes", "3000"), ("segment.bytes", "1000")];
         cluster.create_topic(1, 1, &settings).await;
         for n in 0..80 {
             assert_eq!(cluster.produce(1, -1, &["a value of some length"]).await, Ok(n));
         }
-        cluster.until("segments are deleted", async |cluster| cluster.list_offset(1, EARLIEST, 5).await > Ok(0)).await;
+        cluster
+            .wait_until("segments are deleted", async |cluster| cluster.list_offset(1, EARLIEST, 5).await > Ok(0))
+            .await;
         cluster.world.sleep(5 * SECOND).await;
         let (start, size) =
             (cluster.list_offset(1, EARLIEST, 5).await.unwrap(), batch(&["a value of some length"]).len());
-        let kept = (80 - start) * size as i64;
-        assert!((3000..4000).contains(&kept), "{kept} bytes are left, from offset {start} on");
+        let retained_bytes = (80 - start) * size as i64;
+        assert!((3000..4000).contains(&retained_bytes), "{retained_bytes} bytes are left, from offset {start} on");
     });
 }
 
@@ -95,11 +99,13 @@ fn a_deleted_topic_does_not_come_back_with_a_power_loss() {
         cluster.world.sleep(SECOND / 2).await;
         cluster.world.power_loss(name(1), ROOT, Keep::None);
         cluster.world.start(name(1), ROOT);
-        let controls =
+        let is_controller =
             async |cluster: &mut Cluster| cluster.metadata(1, &[]).await.is_some_and(|it| it.controller_id.0 == 1);
-        cluster.until("the broker is the controller again", controls).await;
+        cluster.wait_until("the broker is the controller again", is_controller).await;
         cluster.create_topic(1, 1, &[]).await;
-        cluster.until("the record is written", async |cluster| cluster.produce(1, -1, &["new"]).await == Ok(0)).await;
+        cluster
+            .wait_until("the record is written", async |cluster| cluster.produce(1, -1, &["new"]).await == Ok(0))
+            .await;
         assert_eq!(cluster.fetch(1, 0).await, Ok((vec![(0, "new".to_owned())], 1)));
     });
 }
@@ -113,26 +119,26 @@ fn a_returning_replica_keeps_nothing_that_its_leader_has_deleted() {
         cluster.create_topic(1, 3, &[("retention.ms", "60000")]).await;
         let (old, _) = cluster.await_partition(1, None, &[1, 2, 3]).await;
         let cut = fault(&cluster, "leader");
-        let [one, two] = others(old).map(name);
+        let [one, two] = other_brokers(old).map(name);
         cluster.world.cut(cut, &links(old, &[one, two, Name::new("zk-1")]));
         for n in 0..8 {
             let mut uncommitted = BatchBuilder::default();
             uncommitted.append(i64::MAX / 4, None, Some(b"never committed, never old"), &[]);
             assert_eq!(cluster.produce_batch(old, 1, uncommitted.build(0, -1), 1_000).await, Ok(n));
         }
-        let observer = others(old)[0];
-        let (new, _) = cluster.await_partition(observer, None, &others(old)).await;
+        let observer = other_brokers(old)[0];
+        let (new, _) = cluster.await_partition(observer, None, &other_brokers(old)).await;
         // These records have timestamps in 2023, so they expire at once.
         assert_eq!(cluster.produce(new, -1, &["a", "b", "c", "d"]).await, Ok(0));
         cluster
-            .until("the records are deleted", async |cluster| cluster.list_offset(new, EARLIEST, 5).await == Ok(4))
+            .wait_until("the records are deleted", async |cluster| cluster.list_offset(new, EARLIEST, 5).await == Ok(4))
             .await;
         cluster.world.heal(cut);
         cluster.await_partition(observer, Some(new), &[1, 2, 3]).await;
-        let starts_there = |kind: &EventKind| matches!(kind, EventKind::LogStartMoved { to: 4, .. });
+        let is_log_start_at_4 = |kind: &EventKind| matches!(kind, EventKind::LogStartMoved { to: 4, .. });
         cluster
-            .until("the old leader's log starts at 4", async |cluster| {
-                cluster.kinds(name(old)).iter().any(starts_there)
+            .wait_until("the old leader's log starts at 4", async |cluster| {
+                cluster.event_kinds(name(old)).iter().any(is_log_start_at_4)
             })
             .await;
         assert_eq!(cluster.fetch(old, 0).await, Err(ErrorCode::OffsetOutOfRange), "its uncommitted records are gone");
@@ -146,18 +152,22 @@ fn appends_that_wait_for_a_stalled_disk_keep_their_order() {
         cluster.create_topic(1, 1, &[]).await;
         let stall = fault(&cluster, "disk");
         cluster.world.disk_fault(stall, name(1), DiskFault::Stalled);
-        let one = async |index: i64| {
+        let produce_one = async |index: i64| {
             cluster.client.sleep(Duration::from_millis(20 * index as u64)).await;
             assert_eq!(cluster.produce(1, 1, &["value"]).await, Ok(index));
         };
-        let four = async |first: i64| {
-            join(join(one(first), one(first + 1)), join(one(first + 2), one(first + 3))).await;
+        let produce_four = async |first: i64| {
+            join(
+                join(produce_one(first), produce_one(first + 1)),
+                join(produce_one(first + 2), produce_one(first + 3)),
+            )
+            .await;
         };
         let heal = async {
             cluster.client.sleep(Duration::from_secs(1)).await;
             cluster.world.heal(stall);
         };
-        join(join(four(0), four(4)), heal).await;
+        join(join(produce_four(0), produce_four(4)), heal).await;
     });
 }
 

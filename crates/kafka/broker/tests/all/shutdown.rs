@@ -23,10 +23,10 @@ fn a_controlled_shutdown_moves_leaderships_and_skips_recovery() {
             broker::run_broker_until(host, broker_config(4, SETTINGS, broker::Flaws::NONE), stop)
         };
         let mut cluster = Cluster::start(world, 3, SETTINGS).await;
-        add(&cluster.world, "broker-4", boot);
+        add_node(&cluster.world, "broker-4", boot);
         cluster.world.start("broker-4", ROOT);
         cluster
-            .until("broker 4 is known", async |cluster| {
+            .wait_until("broker 4 is known", async |cluster| {
                 let metadata = cluster.metadata(1, &[]).await.unwrap();
                 metadata.brokers.len() == 4
             })
@@ -36,11 +36,11 @@ fn a_controlled_shutdown_moves_leaderships_and_skips_recovery() {
         cluster.produce(4, -1, &["a"]).await.unwrap();
 
         stop.notify_one();
-        cluster.until("broker 4 has exited", async |cluster| !cluster.world.is_up("broker-4")).await;
-        let closed = |kind: &EventKind| matches!(kind, EventKind::SessionEnded { expired: false, .. });
+        cluster.wait_until("broker 4 has exited", async |cluster| !cluster.world.is_up("broker-4")).await;
+        let is_session_closed = |kind: &EventKind| matches!(kind, EventKind::SessionEnded { expired: false, .. });
         cluster
-            .until("the session is closed, not left to expire", async |cluster| {
-                cluster.kinds("zk-1").iter().any(closed)
+            .wait_until("the session is closed, not left to expire", async |cluster| {
+                cluster.event_kinds("zk-1").iter().any(is_session_closed)
             })
             .await;
         let (values, _) = cluster.fetch(1, 0).await.expect("broker 1 leads already");
@@ -51,6 +51,6 @@ fn a_controlled_shutdown_moves_leaderships_and_skips_recovery() {
         cluster.await_partition(1, Some(1), &[1, 4]).await;
         let clean =
             |kind: &EventKind| matches!(kind, EventKind::LogLoaded { clean: true, log_end: 1, high_watermark: 1, .. });
-        assert!(cluster.kinds("broker-4").iter().any(clean));
+        assert!(cluster.event_kinds("broker-4").iter().any(clean));
     });
 }

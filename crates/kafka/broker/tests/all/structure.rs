@@ -7,13 +7,13 @@ use std::path::Path;
 
 /// Reads every file below `directory`, keyed by module path, such as `partitions::table`. Skips `mod.rs`, `lib.rs` and
 /// `tests.rs`.
-fn modules(directory: &Path, path: &str, found: &mut BTreeMap<String, String>) {
+fn read_modules(directory: &Path, path: &str, found: &mut BTreeMap<String, String>) {
     for entry in std::fs::read_dir(directory).expect("the source folder is readable") {
         let entry = entry.expect("a readable folder").path();
         let stem = entry.file_stem().and_then(|stem| stem.to_str()).expect("a UTF-8 file name").to_owned();
         let name = if path.is_empty() { stem.clone() } else { format!("{path}::{stem}") };
         if entry.is_dir() {
-            modules(&entry, &name, found);
+            read_modules(&entry, &name, found);
         } else if !matches!(stem.as_str(), "mod" | "lib" | "tests") {
             found.insert(name, std::fs::read_to_string(&entry).expect("a UTF-8 source file"));
         }
@@ -65,21 +65,22 @@ fn imports(module: &str, text: &str, all: &BTreeMap<String, String>) -> BTreeSet
 
 /// The modules that are in an import cycle or import one, each with its imports among them.
 fn cycles(all: &BTreeMap<String, String>) -> BTreeMap<&String, BTreeSet<String>> {
-    let mut left: BTreeMap<&String, BTreeSet<String>> =
+    let mut remaining: BTreeMap<&String, BTreeSet<String>> =
         all.iter().map(|(name, text)| (name, imports(name, text, all))).collect();
     loop {
-        let leaves: Vec<&String> = left.iter().filter(|(_, uses)| uses.is_empty()).map(|(name, _)| *name).collect();
+        let leaves: Vec<&String> =
+            remaining.iter().filter(|(_, uses)| uses.is_empty()).map(|(name, _)| *name).collect();
         if leaves.is_empty() {
-            return left;
+            return remaining;
         }
-        left.retain(|_, uses| !uses.is_empty());
-        left.values_mut().for_each(|uses| uses.retain(|used| !leaves.contains(&used)));
+        remaining.retain(|_, uses| !uses.is_empty());
+        remaining.values_mut().for_each(|uses| uses.retain(|used| !leaves.contains(&used)));
     }
 }
 
 fn sources() -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
-    modules(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), "", &mut all);
+    read_modules(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), "", &mut all);
     assert!(all.len() > 60, "found only {}", all.len());
     all
 }

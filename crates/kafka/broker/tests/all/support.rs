@@ -82,14 +82,14 @@ impl Cluster {
         flaws: Flaws,
     ) -> Cluster {
         let members = BTreeMap::from([(1, Name::new("zk-1"))]);
-        add(&world, "zk-1", move |host| zookeeper::run_member(host, MemberConfig::new(1, members.clone())));
+        add_node(&world, "zk-1", move |host| zookeeper::run_member(host, MemberConfig::new(1, members.clone())));
         for id in 1..=brokers {
             let boot = move |host| broker::run_broker(host, broker_config(id, settings, flaws));
-            add(&world, name(id).as_str(), boot);
+            add_node(&world, name(id).as_str(), boot);
         }
         let found: Rc<RefCell<Option<Host>>> = Rc::default();
         let slot = found.clone();
-        add(&world, "client", move |host| {
+        add_node(&world, "client", move |host| {
             *slot.borrow_mut() = Some(host);
             std::future::pending()
         });
@@ -101,7 +101,7 @@ impl Cluster {
         let mut cluster = Cluster { world, client, events: Vec::new() };
         for id in 1..=brokers {
             cluster
-                .until("a broker knows all brokers", async |cluster| {
+                .wait_until("a broker knows all brokers", async |cluster| {
                     cluster.metadata(id, &[]).await.is_some_and(|metadata| metadata.brokers.len() == brokers as usize)
                 })
                 .await;
@@ -110,7 +110,7 @@ impl Cluster {
     }
 
     /// Checks `condition` every 100 ms, and panics after 600 attempts.
-    pub async fn until(&mut self, description: &str, mut condition: impl AsyncFnMut(&mut Cluster) -> bool) {
+    pub async fn wait_until(&mut self, description: &str, mut condition: impl AsyncFnMut(&mut Cluster) -> bool) {
         for _ in 0..600 {
             if condition(self).await {
                 return;
@@ -215,7 +215,7 @@ impl Cluster {
     /// Waits until broker `to` reports this leader (`None` for any) and ISR. Returns the leader and its epoch.
     pub async fn await_partition(&mut self, to: i32, leader: Option<i32>, isr: &[i32]) -> (i32, i32) {
         let mut found = (0, 0);
-        self.until("leader and ISR", async |cluster| match cluster.partition(to).await {
+        self.wait_until("leader and ISR", async |cluster| match cluster.partition(to).await {
             Some((id, epoch, members)) => {
                 found = (id, epoch);
                 id >= 0 && leader.is_none_or(|leader| leader == id) && members == isr
@@ -293,7 +293,7 @@ impl Cluster {
     }
 
     /// The kinds of all events so far on one node.
-    pub fn kinds(&mut self, node: impl Into<Name>) -> Vec<EventKind> {
+    pub fn event_kinds(&mut self, node: impl Into<Name>) -> Vec<EventKind> {
         let node = node.into();
         self.collect();
         self.events.iter().filter(|event| event.node == node).map(|event| event.kind.clone()).collect()
@@ -335,7 +335,7 @@ pub fn values(bytes: Bytes) -> Vec<(i64, String)> {
     values
 }
 
-pub fn add<F: Future<Output = ()> + 'static>(world: &World, name: &str, boot: impl Fn(Host) -> F + 'static) {
+pub fn add_node<F: Future<Output = ()> + 'static>(world: &World, name: &str, boot: impl Fn(Host) -> F + 'static) {
     world.add_node(name, move |host| -> LocalBoxFuture<()> { Box::pin(boot(host)) });
 }
 
@@ -368,7 +368,7 @@ pub async fn join<A: Future, B: Future>(a: A, b: B) -> (A::Output, B::Output) {
     (first.expect("the future has finished"), second.expect("the future has finished"))
 }
 
-pub fn others(id: i32) -> [i32; 2] {
+pub fn other_brokers(id: i32) -> [i32; 2] {
     match id {
         1 => [2, 3],
         2 => [1, 3],
@@ -389,7 +389,7 @@ pub fn fault(cluster: &Cluster, target: &str) -> trace::EventId {
 /// The (base offset, CRC) of each batch in a replica's log, reconstructed from its events.
 pub fn log_of(cluster: &mut Cluster, id: i32) -> Vec<(i64, u32)> {
     let mut log: Vec<(i64, u32)> = Vec::new();
-    for kind in cluster.kinds(name(id)) {
+    for kind in cluster.event_kinds(name(id)) {
         match kind {
             EventKind::Appended { partition, base_offset, crc, .. } if partition == orders() => {
                 log.push((base_offset, crc))
@@ -404,7 +404,7 @@ pub fn log_of(cluster: &mut Cluster, id: i32) -> Vec<(i64, u32)> {
 /// Waits until all three replicas have the same `records` batches.
 pub async fn assert_equal_logs(cluster: &mut Cluster, records: usize) {
     cluster
-        .until("equal logs", async |cluster| {
+        .wait_until("equal logs", async |cluster| {
             let logs = [1, 2, 3].map(|id| log_of(cluster, id));
             logs[0].len() == records && logs.iter().all(|log| *log == logs[0])
         })
@@ -427,7 +427,9 @@ pub async fn start_with_separate_controller(world: World, flaws: Flaws) -> (Clus
     cluster.await_partition(controller, Some(replicas[0]), &replicas).await;
     // Wait until every follower has fetched.
     cluster
-        .until("the record is written", async |cluster| cluster.produce(replicas[0], -1, &["first"]).await == Ok(0))
+        .wait_until("the record is written", async |cluster| {
+            cluster.produce(replicas[0], -1, &["first"]).await == Ok(0)
+        })
         .await;
     cluster.world.sleep(2 * SECOND).await;
     (cluster, replicas.try_into().expect("three of four"))

@@ -8,7 +8,7 @@ use crate::support::*;
 
 #[test]
 fn a_stalled_disk_blocks_all_requests_once_every_io_thread_waits_for_it() {
-    for (producers, waits) in [(1, false), (2, true)] {
+    for (producers, expect_blocked) in [(1, false), (2, true)] {
         simulate(130, async move |world| {
             let mut cluster = Cluster::start(world, 1, &[("num.io.threads", "2")]).await;
             cluster.create_topic(1, 1, &[]).await;
@@ -29,8 +29,8 @@ fn a_stalled_disk_blocks_all_requests_once_every_io_thread_waits_for_it() {
                 cluster.client.sleep(Duration::from_secs(5)).await;
                 cluster.world.heal(stall);
             };
-            let (_, (took, ())) = join(join(write(0), write(1)), join(time_metadata, heal)).await;
-            assert_eq!(took > Duration::from_secs(3), waits, "{producers} producers: {took:?}");
+            let (_, (elapsed, ())) = join(join(write(0), write(1)), join(time_metadata, heal)).await;
+            assert_eq!(elapsed > Duration::from_secs(3), expect_blocked, "{producers} producers: {elapsed:?}");
         });
     }
 }

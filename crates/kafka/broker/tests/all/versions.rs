@@ -37,13 +37,13 @@ const SETTINGS: &[(&str, &str)] = &[
 #[test]
 fn every_request_with_every_field_set_gets_a_response_at_every_version() {
     simulate(70, async |world| {
-        let mut cluster = start_prepared(world).await;
+        let mut cluster = start_with_topic_and_coordinator(world).await;
         // Control requests come last, because the broker would apply the leaders in them.
-        let (control, others): (Vec<_>, Vec<_>) =
+        let (control, client_apis): (Vec<_>, Vec<_>) =
             samples::all_versions().partition(|(api, _)| matches!(api.key(), 4..=7));
         // Only KRaft controllers handle these. A broker closes the connection, as in Kafka.
-        let of_controllers = |api: Api| matches!(api.key(), 52..=55 | 59 | 62 | 63 | 67 | 73);
-        for (api, version) in others.into_iter().chain(control).filter(|(api, _)| !of_controllers(*api)) {
+        let is_controller_api = |api: Api| matches!(api.key(), 52..=55 | 59 | 62 | 63 | 67 | 73);
+        for (api, version) in client_apis.into_iter().chain(control).filter(|(api, _)| !is_controller_api(*api)) {
             cluster.assert_responds(version, samples::request(api, version)).await;
         }
     });
@@ -52,10 +52,10 @@ fn every_request_with_every_field_set_gets_a_response_at_every_version() {
 #[test]
 fn typical_client_requests_get_a_response_at_every_version() {
     simulate(71, async |world| {
-        let mut cluster = start_prepared(world).await;
+        let mut cluster = start_with_topic_and_coordinator(world).await;
         for range in versions::table() {
             for version in range.versions() {
-                for request in requests(&mut cluster, range.api, version).await {
+                for request in sample_requests(&mut cluster, range.api, version).await {
                     cluster.assert_responds(version, request).await;
                 }
             }
@@ -66,7 +66,7 @@ fn typical_client_requests_get_a_response_at_every_version() {
 #[test]
 fn later_versions_fetch_topics_by_their_ids() {
     simulate(73, async |world| {
-        let cluster = start_prepared(world).await;
+        let cluster = start_with_topic_and_coordinator(world).await;
         let known = cluster.metadata(1, &[TOPIC]).await.unwrap().topics[0].topic_id;
         for version in 13..=Api::Fetch.range().maximum {
             for (id, error) in [(known, ErrorCode::None), (uuid::Uuid::from_u128(7), ErrorCode::UnknownTopicId)] {
@@ -86,7 +86,7 @@ fn later_versions_fetch_topics_by_their_ids() {
 #[test]
 fn a_groups_lifecycle_works_at_every_version() {
     simulate(72, async |world| {
-        let mut cluster = start_prepared(world).await;
+        let mut cluster = start_with_topic_and_coordinator(world).await;
         for version in Api::JoinGroup.range().versions() {
             assert_group_lifecycle(&mut cluster, version).await;
         }
@@ -94,12 +94,12 @@ fn a_groups_lifecycle_works_at_every_version() {
 }
 
 /// Starts one broker with four partitions of `orders`, some records and a group coordinator.
-async fn start_prepared(world: host::sim::World) -> Cluster {
+async fn start_with_topic_and_coordinator(world: host::sim::World) -> Cluster {
     let mut cluster = Cluster::start(world, 1, SETTINGS).await;
     cluster.create_topic(4, 1, &[]).await;
     cluster.produce(1, -1, &["a", "b"]).await.unwrap();
     cluster
-        .until("a coordinator", async |cluster| {
+        .wait_until("a coordinator", async |cluster| {
             let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![text("mail")]);
             match cluster.call(1, 4, request).await {
                 Some(Response::FindCoordinator(response)) => response.coordinators[0].error_code == 0,
@@ -120,7 +120,7 @@ impl Cluster {
 }
 
 /// Sample requests of an API, some that succeed and some that fail.
-async fn requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request> {
+async fn sample_requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request> {
     match api {
         Api::Produce => vec![produce(TOPIC, 1).into(), produce(TOPIC, -1).into(), produce("missing", 1).into()],
         Api::Fetch => {
@@ -159,9 +159,10 @@ async fn requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request>
             [(TOPIC, Some(vec![1])), (TOPIC, Some(vec![9])), (TOPIC, None), ("no", None)]
                 .map(|(name, replicas): (&str, Option<Vec<i32>>)| {
                     let replicas = replicas.map(|ids| ids.into_iter().map(BrokerId).collect());
-                    let moved = ReassignablePartition::default().with_replicas(replicas);
-                    let moved = ReassignableTopic::default().with_name(topic_name(name)).with_partitions(vec![moved]);
-                    AlterPartitionReassignmentsRequest::default().with_topics(vec![moved]).into()
+                    let reassignment = ReassignablePartition::default().with_replicas(replicas);
+                    let reassignment =
+                        ReassignableTopic::default().with_name(topic_name(name)).with_partitions(vec![reassignment]);
+                    AlterPartitionReassignmentsRequest::default().with_topics(vec![reassignment]).into()
                 })
                 .into()
         }
@@ -233,36 +234,36 @@ fn list_offsets(timestamp: i64) -> ListOffsetsRequest {
 }
 
 async fn metadata(cluster: &mut Cluster, version: i16) -> Vec<Request> {
-    let of = |topics: Option<Vec<MetadataRequestTopic>>| MetadataRequest::default().with_topics(topics);
+    let build = |topics: Option<Vec<MetadataRequestTopic>>| MetadataRequest::default().with_topics(topics);
     let named = |name: &str| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
     let created = format!("created-{version}");
     let mut requests = vec![
-        of(Some(Vec::new())),
-        of(Some(vec![named(TOPIC), named(&created), named("a/b")])),
+        build(Some(Vec::new())),
+        build(Some(vec![named(TOPIC), named(&created), named("a/b")])),
         // The previous request has auto-created the topic.
-        of(Some(vec![named(&created)])),
+        build(Some(vec![named(&created)])),
     ];
     if version >= 1 {
-        requests.push(of(None));
+        requests.push(build(None));
     }
     if version >= 4 {
-        requests.push(of(Some(vec![named("missing")])).with_allow_auto_topic_creation(false));
+        requests.push(build(Some(vec![named("missing")])).with_allow_auto_topic_creation(false));
     }
     if version >= 10 {
         let id = cluster.metadata(1, &[TOPIC]).await.unwrap().topics[0].topic_id;
         let by_id = |id| MetadataRequestTopic::default().with_name(None).with_topic_id(id);
-        requests.push(of(Some(vec![by_id(id)])));
+        requests.push(build(Some(vec![by_id(id)])));
         // Before version 12 a response cannot have a null topic name.
         if version >= 12 {
-            requests.push(of(Some(vec![by_id(uuid::Uuid::from_u128(7))])));
+            requests.push(build(Some(vec![by_id(uuid::Uuid::from_u128(7))])));
         }
     }
     requests.into_iter().map(Request::from).collect()
 }
 
 fn find_coordinator(version: i16) -> Vec<Request> {
-    let kinds = if version >= 1 { 0..=2 } else { 0..=0 };
-    kinds
+    let key_types = if version >= 1 { 0..=2 } else { 0..=0 };
+    key_types
         .map(|kind| {
             let request = FindCoordinatorRequest::default().with_key_type(kind);
             let keys = || vec![text("mail"), text("billing")];
@@ -281,13 +282,14 @@ fn create_topics(version: i16) -> Vec<Request> {
     let topic = |name: &str| {
         CreatableTopic::default().with_name(topic_name(name)).with_num_partitions(1).with_replication_factor(1)
     };
-    let of = |topics: Vec<CreatableTopic>| CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(10_000);
+    let build =
+        |topics: Vec<CreatableTopic>| CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(10_000);
     let bad = CreatableTopicConfig::default().with_name(text("no.such")).with_value(Some(text("1")));
     vec![
-        of(vec![topic(&format!("made-{version}"))]).into(),
-        of(vec![topic(TOPIC), topic("a/b"), topic("bad").with_configs(vec![bad])]).into(),
-        of(vec![topic("checked").with_replication_factor(9), topic("twice"), topic("twice")]).into(),
-        of(vec![topic("checked")]).with_validate_only(true).into(),
+        build(vec![topic(&format!("made-{version}"))]).into(),
+        build(vec![topic(TOPIC), topic("a/b"), topic("bad").with_configs(vec![bad])]).into(),
+        build(vec![topic("checked").with_replication_factor(9), topic("twice"), topic("twice")]).into(),
+        build(vec![topic("checked")]).with_validate_only(true).into(),
     ]
 }
 
@@ -299,10 +301,10 @@ async fn delete_topics(cluster: &mut Cluster, version: i16) -> Vec<Request> {
             .assert_responds(7, CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000))
             .await;
     }
-    let of = || DeleteTopicsRequest::default().with_timeout_ms(10_000);
+    let build = || DeleteTopicsRequest::default().with_timeout_ms(10_000);
     if version < 6 {
         let names = [&format!("gone-{version}"), "missing"].map(topic_name).to_vec();
-        return vec![of().with_topic_names(names).into()];
+        return vec![build().with_topic_names(names).into()];
     }
     let by_id = cluster.metadata(1, &[&format!("gone-by-id-{version}")]).await.unwrap().topics[0].topic_id;
     let state = DeleteTopicState::default;
@@ -311,7 +313,7 @@ async fn delete_topics(cluster: &mut Cluster, version: i16) -> Vec<Request> {
         state().with_name(None).with_topic_id(by_id),
         state().with_name(None).with_topic_id(uuid::Uuid::from_u128(7)),
     ];
-    vec![of().with_topics(topics).into()]
+    vec![build().with_topics(topics).into()]
 }
 
 fn describe_configs() -> Vec<Request> {
@@ -330,17 +332,17 @@ fn describe_configs() -> Vec<Request> {
 /// supported one.
 async fn assert_group_lifecycle(cluster: &mut Cluster, version: i16) {
     let group = GroupId(text(&format!("group-{version}")));
-    let at = |api: Api| version.clamp(api.range().served_minimum, api.range().maximum);
+    let version_for = |api: Api| version.clamp(api.range().served_minimum, api.range().maximum);
     let (member, generation) = join(cluster, version, &group).await;
     let sync = SyncGroupRequest::default()
         .with_group_id(group.clone())
         .with_generation_id(generation)
         .with_member_id(member.clone());
-    let named = |sync: SyncGroupRequest| {
+    let with_protocol = |sync: SyncGroupRequest| {
         sync.with_protocol_type(Some(text("consumer"))).with_protocol_name(Some(text("range")))
     };
-    let sync = if at(Api::SyncGroup) >= 5 { named(sync) } else { sync };
-    let Response::SyncGroup(synced) = cluster.assert_responds(at(Api::SyncGroup), sync).await else {
+    let sync = if version_for(Api::SyncGroup) >= 5 { with_protocol(sync) } else { sync };
+    let Response::SyncGroup(synced) = cluster.assert_responds(version_for(Api::SyncGroup), sync).await else {
         panic!("not synced")
     };
     assert_eq!(synced.error_code, 0);
@@ -348,7 +350,7 @@ async fn assert_group_lifecycle(cluster: &mut Cluster, version: i16) {
         .with_group_id(group.clone())
         .with_generation_id(generation)
         .with_member_id(member.clone());
-    cluster.assert_responds(at(Api::Heartbeat), heartbeat).await;
+    cluster.assert_responds(version_for(Api::Heartbeat), heartbeat).await;
     let partition = OffsetCommitRequestPartition::default().with_committed_offset(1);
     let topic = OffsetCommitRequestTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
     let commit = OffsetCommitRequest::default()
@@ -356,24 +358,25 @@ async fn assert_group_lifecycle(cluster: &mut Cluster, version: i16) {
         .with_generation_id_or_member_epoch(generation)
         .with_member_id(member.clone())
         .with_topics(vec![topic]);
-    let Response::OffsetCommit(committed) = cluster.assert_responds(at(Api::OffsetCommit), commit).await else {
+    let Response::OffsetCommit(committed) = cluster.assert_responds(version_for(Api::OffsetCommit), commit).await
+    else {
         panic!("not committed")
     };
     assert_eq!(committed.topics[0].partitions[0].error_code, 0);
     assert_group_queries_respond(cluster, version, &group).await;
     let leave = LeaveGroupRequest::default().with_group_id(group.clone());
-    let leave = if at(Api::LeaveGroup) >= 3 {
+    let leave = if version_for(Api::LeaveGroup) >= 3 {
         leave.with_members(vec![MemberIdentity::default().with_member_id(member)])
     } else {
         leave.with_member_id(member)
     };
-    cluster.assert_responds(at(Api::LeaveGroup), leave).await;
+    cluster.assert_responds(version_for(Api::LeaveGroup), leave).await;
     let partition = OffsetDeleteRequestPartition::default();
     let topic = OffsetDeleteRequestTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
-    let forget = OffsetDeleteRequest::default().with_group_id(group.clone()).with_topics(vec![topic]);
-    cluster.assert_responds(at(Api::OffsetDelete), forget).await;
+    let delete_offsets = OffsetDeleteRequest::default().with_group_id(group.clone()).with_topics(vec![topic]);
+    cluster.assert_responds(version_for(Api::OffsetDelete), delete_offsets).await;
     let delete = DeleteGroupsRequest::default().with_groups_names(vec![group, GroupId(text("nobody"))]);
-    cluster.assert_responds(at(Api::DeleteGroups), delete).await;
+    cluster.assert_responds(version_for(Api::DeleteGroups), delete).await;
 }
 
 async fn join(cluster: &mut Cluster, version: i16, group: &GroupId) -> (wire::kafka::StrBytes, i32) {
@@ -398,21 +401,23 @@ async fn join(cluster: &mut Cluster, version: i16, group: &GroupId) -> (wire::ka
 
 async fn assert_group_queries_respond(cluster: &mut Cluster, version: i16, group: &GroupId) {
     let unknown_group = || GroupId(text("nobody"));
-    let at = |api: Api| version.clamp(api.range().served_minimum, api.range().maximum);
-    if at(Api::OffsetFetch) >= 8 {
-        let of = |group: GroupId, topics| OffsetFetchRequestGroup::default().with_group_id(group).with_topics(topics);
+    let version_for = |api: Api| version.clamp(api.range().served_minimum, api.range().maximum);
+    if version_for(Api::OffsetFetch) >= 8 {
+        let build =
+            |group: GroupId, topics| OffsetFetchRequestGroup::default().with_group_id(group).with_topics(topics);
         let topic = OffsetFetchRequestTopics::default().with_name(topic_name(TOPIC)).with_partition_indexes(vec![0, 1]);
-        let groups = vec![of(group.clone(), Some(vec![topic])), of(group.clone(), None), of(unknown_group(), None)];
-        cluster.assert_responds(at(Api::OffsetFetch), OffsetFetchRequest::default().with_groups(groups)).await;
+        let groups =
+            vec![build(group.clone(), Some(vec![topic])), build(group.clone(), None), build(unknown_group(), None)];
+        cluster.assert_responds(version_for(Api::OffsetFetch), OffsetFetchRequest::default().with_groups(groups)).await;
     } else {
         let topic = OffsetFetchRequestTopic::default().with_name(topic_name(TOPIC)).with_partition_indexes(vec![0, 1]);
         let request = OffsetFetchRequest::default().with_group_id(group.clone());
-        cluster.assert_responds(at(Api::OffsetFetch), request.clone().with_topics(Some(vec![topic]))).await;
-        if at(Api::OffsetFetch) >= 2 {
-            cluster.assert_responds(at(Api::OffsetFetch), request.with_topics(None)).await;
+        cluster.assert_responds(version_for(Api::OffsetFetch), request.clone().with_topics(Some(vec![topic]))).await;
+        if version_for(Api::OffsetFetch) >= 2 {
+            cluster.assert_responds(version_for(Api::OffsetFetch), request.with_topics(None)).await;
         }
     }
     let describe = DescribeGroupsRequest::default().with_groups(vec![group.clone(), unknown_group()]);
-    cluster.assert_responds(at(Api::DescribeGroups), describe).await;
-    cluster.assert_responds(at(Api::ListGroups), ListGroupsRequest::default()).await;
+    cluster.assert_responds(version_for(Api::DescribeGroups), describe).await;
+    cluster.assert_responds(version_for(Api::ListGroups), ListGroupsRequest::default()).await;
 }

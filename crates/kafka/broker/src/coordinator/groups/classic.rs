@@ -27,17 +27,17 @@ pub struct Group {
     pub(super) leader: Option<String>,
     pub(super) members: Map<String, Member>,
     /// Member ids that were handed out and have not joined yet (KIP-394), and when they expire.
-    pub(super) pending: Map<String, Time>,
+    pub(super) pending_members: Map<String, Time>,
     /// The member id of each `group.instance.id`.
-    pub(super) instances: Map<String, String>,
+    pub(super) static_members: Map<String, String>,
     /// The time of the last state change in ms since 1970, if known.
     pub(super) state_since: Option<i64>,
     pub(super) rebalance: Option<Rebalance>,
     /// Whether a member has joined since the initial rebalance was last delayed.
-    pub(super) has_grown: bool,
+    pub(super) new_member_added: bool,
     /// Members that got their JoinGroup response and have not sent SyncGroup yet.
-    pub(super) unsynced: Set<String>,
-    pub(super) sync_due: Option<Time>,
+    pub(super) pending_sync_members: Set<String>,
+    pub(super) sync_deadline: Option<Time>,
     pub offsets: Offsets,
     /// The group's last event, which is the cause of its timeouts.
     pub last_event: EventId,
@@ -50,7 +50,7 @@ pub(super) struct Rebalance {
     due: Time,
     /// For the initial rebalance of an empty group, which waits until `due` even if all have joined: how much longer it
     /// may still be delayed.
-    extendable: Option<Duration>,
+    remaining_delay: Option<Duration>,
 }
 
 impl Group {
@@ -64,13 +64,13 @@ impl Group {
             protocol: None,
             leader: None,
             members: Map::new(),
-            pending: Map::new(),
-            instances: Map::new(),
+            pending_members: Map::new(),
+            static_members: Map::new(),
             state_since: None,
             rebalance: None,
-            has_grown: false,
-            unsynced: Set::new(),
-            sync_due: None,
+            new_member_added: false,
+            pending_sync_members: Set::new(),
+            sync_deadline: None,
             offsets: Offsets::default(),
             last_event: EventId::ROOT,
         }
@@ -86,7 +86,7 @@ impl Group {
         for member in value.members {
             let member = Member::restore(member, &protocol, now);
             if let Some(instance) = &member.instance {
-                group.instances.insert(instance.clone(), member.id.clone());
+                group.static_members.insert(instance.clone(), member.id.clone());
             }
             group.members.insert(member.id.clone(), member);
         }
@@ -140,34 +140,34 @@ impl Group {
     pub fn deadline(&self) -> Option<Time> {
         let sessions = self.members.values().filter_map(Member::deadline);
         let rebalance = self.rebalance.map(|it| it.due);
-        sessions.chain(self.pending.values().copied()).chain(self.sync_due).chain(rebalance).min()
+        sessions.chain(self.pending_members.values().copied()).chain(self.sync_deadline).chain(rebalance).min()
     }
 
     /// Handles the session, sync and rebalance timeouts that are due.
     pub fn expire(&mut self, context: &mut GroupContext) {
         let now = context.now;
-        self.pending.retain(|_, due| *due > now);
+        self.pending_members.retain(|_, due| *due > now);
         self.try_complete_join(context);
-        let is_over = |member: &&Member| member.deadline().is_some_and(|at| at <= now);
-        let expired: Vec<String> = self.members.values().filter(is_over).map(|it| it.id.clone()).collect();
+        let is_expired = |member: &&Member| member.deadline().is_some_and(|at| at <= now);
+        let expired: Vec<String> = self.members.values().filter(is_expired).map(|it| it.id.clone()).collect();
         for id in expired {
             self.remove(&id, "session-timeout", context);
             self.after_removal(context);
         }
-        if self.sync_due.is_some_and(|at| at <= now) {
-            self.sync_due = None;
-            let missing = std::mem::take(&mut self.unsynced);
+        if self.sync_deadline.is_some_and(|at| at <= now) {
+            self.sync_deadline = None;
+            let missing = std::mem::take(&mut self.pending_sync_members);
             if !missing.is_empty() {
                 missing.iter().for_each(|id| self.remove(id, "rebalance-timeout", context));
                 self.prepare_rebalance(context);
             }
         }
         if let Some(rebalance) = self.rebalance.filter(|it| it.due <= now) {
-            match rebalance.extendable.filter(|rest| self.has_grown && !rest.is_zero()) {
+            match rebalance.remaining_delay.filter(|rest| self.new_member_added && !rest.is_zero()) {
                 Some(rest) => {
-                    self.has_grown = false;
+                    self.new_member_added = false;
                     let delay = context.config.initial_rebalance_delay.min(rest);
-                    self.rebalance = Some(Rebalance { due: now + delay, extendable: Some(rest - delay) });
+                    self.rebalance = Some(Rebalance { due: now + delay, remaining_delay: Some(rest - delay) });
                 }
                 None => self.complete_join(context),
             }
@@ -190,26 +190,29 @@ impl Group {
         if self.state == GroupState::CompletingRebalance {
             self.reset_assignments(ErrorCode::RebalanceInProgress, context);
         }
-        self.sync_due = None;
-        self.unsynced.clear();
+        self.sync_deadline = None;
+        self.pending_sync_members.clear();
         let timeout = self.rebalance_timeout();
-        let (delay, extendable) = match self.state {
+        let (delay, remaining_delay) = match self.state {
             GroupState::Empty => {
                 let delay = context.config.initial_rebalance_delay;
                 (delay, Some(timeout.saturating_sub(delay)))
             }
             _ => (timeout, None),
         };
-        self.has_grown = false;
-        self.rebalance = Some(Rebalance { due: context.now + delay, extendable });
+        self.new_member_added = false;
+        self.rebalance = Some(Rebalance { due: context.now + delay, remaining_delay });
         self.transition_to(GroupState::PreparingRebalance, context);
         self.try_complete_join(context);
     }
 
     /// Starts the next generation if all members have joined.
     pub(super) fn try_complete_join(&mut self, context: &mut GroupContext) {
-        let waits = self.rebalance.is_some_and(|it| it.extendable.is_none());
-        if waits && self.pending.is_empty() && self.members.values().all(|it| it.joining.is_some()) {
+        let is_awaiting_members = self.rebalance.is_some_and(|it| it.remaining_delay.is_none());
+        if is_awaiting_members
+            && self.pending_members.is_empty()
+            && self.members.values().all(|it| it.awaiting_join.is_some())
+        {
             self.complete_join(context);
         }
     }
@@ -217,18 +220,18 @@ impl Group {
     /// Ends the join phase. Removes the dynamic members that have not rejoined; static members stay until their
     /// sessions expire.
     fn complete_join(&mut self, context: &mut GroupContext) {
-        let late = |it: &&Member| it.joining.is_none() && it.instance.is_none();
+        let late = |it: &&Member| it.awaiting_join.is_none() && it.instance.is_none();
         let late: Vec<String> = self.members.values().filter(late).map(|it| it.id.clone()).collect();
         late.iter().for_each(|id| self.remove(id, "rebalance-timeout", context));
         if !self.elect_joined_leader() && !self.members.is_empty() {
             // Only static members that have not rejoined are left, so waits for their sessions to expire.
             let due = context.now + self.rebalance_timeout().max(Duration::from_secs(1));
-            self.rebalance = Some(Rebalance { due, extendable: None });
+            self.rebalance = Some(Rebalance { due, remaining_delay: None });
             return;
         }
         self.rebalance = None;
         self.generation += 1;
-        self.unsynced.clear();
+        self.pending_sync_members.clear();
         if self.members.is_empty() {
             self.protocol = None;
             self.transition_to(GroupState::Empty, context);
@@ -240,25 +243,25 @@ impl Group {
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
             let result = self.join_result(&id, self.is_leader(&id));
             let member = self.members.get_mut(&id).expect("the member exists");
-            if let Some(ticket) = member.joining.take() {
-                context.complete_join(ticket, result);
+            if let Some(request_id) = member.awaiting_join.take() {
+                context.complete_join(request_id, result);
             }
             member.is_new = false;
             member.renew_session(context.now);
-            self.unsynced.insert(id);
+            self.pending_sync_members.insert(id);
         }
         if !context.config.flaws.has(Flaw::SyncNeverArrives) {
-            self.sync_due = Some(context.now + self.rebalance_timeout());
+            self.sync_deadline = Some(context.now + self.rebalance_timeout());
         }
     }
 
     /// Makes a member that has joined the leader. Returns false if none has.
     fn elect_joined_leader(&mut self) -> bool {
-        let has_joined = |id: &String| self.members.get(id).is_some_and(|it| it.joining.is_some());
+        let has_joined = |id: &String| self.members.get(id).is_some_and(|it| it.awaiting_join.is_some());
         if self.leader.as_ref().is_some_and(has_joined) {
             return true;
         }
-        let joined = self.members.values().find(|it| it.joining.is_some()).map(|it| it.id.clone());
+        let joined = self.members.values().find(|it| it.awaiting_join.is_some()).map(|it| it.id.clone());
         let found = joined.is_some();
         self.leader = joined.or(self.leader.take());
         found
@@ -290,7 +293,7 @@ impl Group {
     /// A member's JoinGroup result for the current generation.
     pub(super) fn join_result(&self, id: &str, with_members: bool) -> JoinGroupResult {
         let protocol = self.protocol.as_deref().unwrap_or_default();
-        let described = |it: &Member| JoinedMember {
+        let to_joined_member = |it: &Member| JoinedMember {
             id: it.id.clone(),
             instance: it.instance.clone(),
             metadata: it.metadata(protocol).cloned().unwrap_or_default(),
@@ -303,7 +306,7 @@ impl Group {
             leader: self.leader.clone().unwrap_or_default(),
             skip_assignment: false,
             member: id.to_owned(),
-            members: if with_members { self.members.values().map(described).collect() } else { Vec::new() },
+            members: if with_members { self.members.values().map(to_joined_member).collect() } else { Vec::new() },
         }
     }
 
@@ -320,8 +323,8 @@ impl Group {
     pub(super) fn reset_assignments(&mut self, error: ErrorCode, context: &mut GroupContext) {
         for member in self.members.values_mut() {
             member.assignment = Bytes::new();
-            if let Some(ticket) = member.syncing.take() {
-                context.complete_sync(ticket, SyncGroupResult::from_error(error));
+            if let Some(request_id) = member.awaiting_sync.take() {
+                context.complete_sync(request_id, SyncGroupResult::from_error(error));
                 member.renew_session(context.now);
             }
         }
@@ -329,14 +332,14 @@ impl Group {
 
     /// Removes a member. Call [`Group::after_removal`] afterwards if a rebalance should follow.
     pub(super) fn remove(&mut self, id: &str, reason: &str, context: &mut GroupContext) {
-        self.pending.remove(id);
-        self.unsynced.remove(id);
+        self.pending_members.remove(id);
+        self.pending_sync_members.remove(id);
         let Some(mut member) = self.members.remove(id) else { return };
         member.fail_requests(ErrorCode::UnknownMemberId, context);
         if let Some(instance) = &member.instance
-            && self.instances.get(instance).is_some_and(|holder| holder == id)
+            && self.static_members.get(instance).is_some_and(|holder| holder == id)
         {
-            self.instances.remove(instance);
+            self.static_members.remove(instance);
         }
         if self.is_leader(id) {
             self.leader = self.members.keys().next().cloned();
@@ -406,8 +409,8 @@ impl Group {
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
             let result = self.sync_result(&id);
             let member = self.members.get_mut(&id).expect("the member exists");
-            if let Some(ticket) = member.syncing.take() {
-                context.complete_sync(ticket, result);
+            if let Some(request_id) = member.awaiting_sync.take() {
+                context.complete_sync(request_id, result);
                 member.renew_session(context.now);
             }
         }
@@ -436,15 +439,15 @@ impl Group {
             return;
         }
         self.emit_member_assigned(id, context);
-        let leads = replacement.can_skip && self.is_leader(id);
-        let mut result = self.join_result(id, leads);
-        result.skip_assignment = leads;
-        if !replacement.can_skip {
+        let skip_assignment = replacement.supports_skip_assignment && self.is_leader(id);
+        let mut result = self.join_result(id, skip_assignment);
+        result.skip_assignment = skip_assignment;
+        if !replacement.supports_skip_assignment {
             result.leader = replacement.leader.clone();
         }
         let member = self.members.get_mut(id).expect("the member exists");
-        if let Some(ticket) = member.joining.take() {
-            context.complete_join(ticket, result);
+        if let Some(request_id) = member.awaiting_join.take() {
+            context.complete_join(request_id, result);
             member.renew_session(context.now);
         }
     }
@@ -454,10 +457,10 @@ impl Group {
         let Some(member) = self.members.get_mut(&new).filter(|_| self.state == GroupState::Stable) else { return };
         member.protocols = protocols;
         (member.session_timeout, member.rebalance_timeout) = (session_timeout, rebalance_timeout);
-        let ticket = member.joining.take();
+        let request_id = member.awaiting_join.take();
         self.change_member_id(&instance, (&new, &old), client, context);
-        if let Some(ticket) = ticket {
-            context.complete_join(ticket, JoinGroupResult { error, ..self.join_result("", false) });
+        if let Some(request_id) = request_id {
+            context.complete_join(request_id, JoinGroupResult { error, ..self.join_result("", false) });
         }
     }
 
@@ -481,12 +484,12 @@ impl Group {
         if self.is_leader(old) {
             self.leader = Some(new.to_owned());
         }
-        if self.unsynced.remove(old) {
-            self.unsynced.insert(new.to_owned());
+        if self.pending_sync_members.remove(old) {
+            self.pending_sync_members.insert(new.to_owned());
         }
         self.emit_member_left(old, "replaced", context);
         self.emit_member_joined(&member, context);
-        self.instances.insert(instance.to_owned(), new.to_owned());
+        self.static_members.insert(instance.to_owned(), new.to_owned());
         self.members.insert(new.to_owned(), member);
         client
     }

@@ -13,7 +13,7 @@ use crate::Flaws;
 use crate::config::{Settings, milliseconds};
 
 /// Identifies a waiting request or a pending commit.
-pub type Ticket = u64;
+pub type RequestId = u64;
 
 /// The broker settings that apply to groups.
 #[derive(Clone, Debug)]
@@ -56,9 +56,9 @@ pub enum Effect {
     /// Emits a trace event.
     Emit(EventKind),
     /// Responds to a JoinGroup.
-    Joined(Ticket, JoinGroupResult),
+    Joined(RequestId, JoinGroupResult),
     /// Responds to a SyncGroup.
-    Synced(Ticket, SyncGroupResult),
+    Synced(RequestId, SyncGroupResult),
     /// Writes the group's record, and then calls `Group::on_stored` with the result.
     Store(GroupValue, AfterStore),
 }
@@ -98,7 +98,7 @@ pub struct Replacement {
     /// The group's previous leader.
     pub leader: String,
     /// Whether the client supports `skip_assignment` (KIP-814).
-    pub can_skip: bool,
+    pub supports_skip_assignment: bool,
 }
 
 /// The fields of a JoinGroup response.
@@ -172,12 +172,12 @@ impl<'a> GroupContext<'a> {
     }
 
     /// Queues a JoinGroup response.
-    pub fn complete_join(&mut self, ticket: Ticket, result: JoinGroupResult) {
-        self.effects.push(Effect::Joined(ticket, result));
+    pub fn complete_join(&mut self, request_id: RequestId, result: JoinGroupResult) {
+        self.effects.push(Effect::Joined(request_id, result));
     }
 
     /// Queues a SyncGroup response.
-    pub fn complete_sync(&mut self, ticket: Ticket, result: SyncGroupResult) {
-        self.effects.push(Effect::Synced(ticket, result));
+    pub fn complete_sync(&mut self, request_id: RequestId, result: SyncGroupResult) {
+        self.effects.push(Effect::Synced(request_id, result));
     }
 }

@@ -10,7 +10,7 @@ use trace::{EventId, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
-use super::context::{GroupConfig, JoinGroupResult, SyncGroupResult, Ticket};
+use super::context::{GroupConfig, JoinGroupResult, RequestId, SyncGroupResult};
 use super::offsets::CommittedOffset;
 use crate::coordinator::internal_topic::partition_for;
 use crate::local::LocalNode;
@@ -31,8 +31,8 @@ pub(super) struct Shard {
 /// A committed offset with its group and partition.
 type StaleOffset = (String, Partition, CommittedOffset);
 
-/// The waiting requests by ticket.
-pub(super) type Waiting<T> = RefCell<Map<Ticket, oneshot::Sender<(T, EventId)>>>;
+/// The waiting requests by request id.
+pub(super) type PendingResponses<T> = RefCell<Map<RequestId, oneshot::Sender<(T, EventId)>>>;
 
 /// A broker's group coordinator.
 pub struct GroupCoordinator {
@@ -41,17 +41,17 @@ pub struct GroupCoordinator {
     pub partitions: Rc<Partitions>,
     pub(super) config: GroupConfig,
     /// How many partitions `__consumer_offsets` has.
-    count: Cell<i32>,
+    partition_count: Cell<i32>,
     pub(super) shards: RefCell<Map<i32, Shard>>,
     /// Offsets left over from an unloaded partition. Empty unless the flaw `LoadStaleCache` is on.
-    pub(super) stale: RefCell<Map<i32, Vec<StaleOffset>>>,
-    pub(super) joining: Waiting<JoinGroupResult>,
-    pub(super) syncing: Waiting<SyncGroupResult>,
-    tickets: Cell<Ticket>,
-    loads: Cell<u64>,
-    /// Notified when a group's deadline is earlier than `next_due`.
+    pub(super) stale_offsets: RefCell<Map<i32, Vec<StaleOffset>>>,
+    pub(super) pending_joins: PendingResponses<JoinGroupResult>,
+    pub(super) pending_syncs: PendingResponses<SyncGroupResult>,
+    last_request_id: Cell<RequestId>,
+    last_load_id: Cell<u64>,
+    /// Notified when a group's deadline is earlier than `next_deadline`.
     pub(super) deadline_moved: Notify,
-    pub(super) next_due: Cell<Time>,
+    pub(super) next_deadline: Cell<Time>,
 }
 
 impl GroupCoordinator {
@@ -59,29 +59,29 @@ impl GroupCoordinator {
         let local = partitions.local.clone();
         GroupCoordinator {
             config: GroupConfig::new(&local.settings, local.flaws),
-            count: Cell::new(i32::try_from(local.settings.offsets_topic_num_partitions).unwrap_or(i32::MAX)),
+            partition_count: Cell::new(i32::try_from(local.settings.offsets_topic_num_partitions).unwrap_or(i32::MAX)),
             local,
             partitions,
             shards: RefCell::default(),
-            stale: RefCell::default(),
-            joining: Waiting::default(),
-            syncing: Waiting::default(),
-            tickets: Cell::new(0),
-            loads: Cell::new(0),
+            stale_offsets: RefCell::default(),
+            pending_joins: PendingResponses::default(),
+            pending_syncs: PendingResponses::default(),
+            last_request_id: Cell::new(0),
+            last_load_id: Cell::new(0),
             deadline_moved: Notify::new(),
-            next_due: Cell::new(Time::NEVER),
+            next_deadline: Cell::new(Time::NEVER),
         }
     }
 
     /// Fixes the partition count of `__consumer_offsets`, so that a changed `offsets.topic.num.partitions` does not
     /// move groups.
     pub fn set_partition_count(&self, partitions: i32) {
-        self.count.set(partitions);
+        self.partition_count.set(partitions);
     }
 
     /// The partition of `__consumer_offsets` that a group belongs to.
     pub fn partition_for(&self, group: &str) -> Partition {
-        Partition::new(OFFSETS_TOPIC, partition_for(group, self.count.get()))
+        Partition::new(OFFSETS_TOPIC, partition_for(group, self.partition_count.get()))
     }
 
     /// The index of the group's partition, if this broker coordinates it.
@@ -89,7 +89,7 @@ impl GroupCoordinator {
     /// # Errors
     /// `NOT_COORDINATOR`, `COORDINATOR_LOAD_IN_PROGRESS`.
     pub fn shard_of(&self, group: &str) -> Result<i32, ErrorCode> {
-        let index = partition_for(group, self.count.get());
+        let index = partition_for(group, self.partition_count.get());
         match self.shards.borrow().get(&index) {
             None => Err(ErrorCode::NotCoordinator),
             Some(shard) if !shard.loaded => Err(ErrorCode::CoordinatorLoadInProgress),
@@ -120,8 +120,8 @@ impl GroupCoordinator {
     }
 
     pub(super) fn next_load(&self) -> u64 {
-        self.loads.set(self.loads.get() + 1);
-        self.loads.get()
+        self.last_load_id.set(self.last_load_id.get() + 1);
+        self.last_load_id.get()
     }
 
     /// The id of a partition's current load. `None` if this broker does not coordinate the partition.
@@ -138,9 +138,9 @@ impl GroupCoordinator {
         }
     }
 
-    /// Returns a ticket that has not been used before.
-    pub fn next_ticket(&self) -> Ticket {
-        self.tickets.set(self.tickets.get() + 1);
-        self.tickets.get()
+    /// Returns a request id that has not been used before.
+    pub fn next_request_id(&self) -> RequestId {
+        self.last_request_id.set(self.last_request_id.get() + 1);
+        self.last_request_id.get()
     }
 }

@@ -104,8 +104,8 @@ impl LoadedState {
 /// Starts loading a partition of `__consumer_offsets` that this broker now leads.
 pub fn on_election(groups: &Rc<GroupCoordinator>, replica: &Rc<Replica>, cause: EventId) {
     let (index, leader_epoch) = (replica.partition.index, replica.leader_epoch());
-    let led_in = groups.shards.borrow().get(&index).map(|shard| shard.leader_epoch);
-    match led_in {
+    let previous_epoch = groups.shards.borrow().get(&index).map(|shard| shard.leader_epoch);
+    match previous_epoch {
         // This broker also led the previous epoch, so its state is still current.
         Some(before) if leader_epoch <= before + 1 => {
             groups.shards.borrow_mut().get_mut(&index).expect("the shard was just found").leader_epoch = leader_epoch;
@@ -134,16 +134,16 @@ pub fn on_resignation(groups: &Rc<GroupCoordinator>, index: i32, leader_epoch: i
     }
     let partition = Partition::new(OFFSETS_TOPIC, index);
     let unloaded = groups.local.host.emit(cause, EventKind::CoordinatorUnloaded { partition, leader_epoch });
-    let mut left = Vec::new();
+    let mut leftover_offsets = Vec::new();
     for (name, mut group) in shard.groups {
         let mut context = GroupContext::new(&groups.config, groups.local.host.now(), groups.local.host.wall());
         group.unload(&mut context);
         perform_effects(groups, index, shard.load, &name, context.effects, unloaded);
         let offsets = group.offsets.all().iter();
-        left.extend(offsets.map(|(partition, committed)| (name.clone(), *partition, committed.clone())));
+        leftover_offsets.extend(offsets.map(|(partition, committed)| (name.clone(), *partition, committed.clone())));
     }
     if groups.local.flaws.has(Flaw::LoadStaleCache) {
-        groups.stale.borrow_mut().insert(index, left);
+        groups.stale_offsets.borrow_mut().insert(index, leftover_offsets);
     }
 }
 
@@ -153,7 +153,7 @@ async fn run_load(groups: Rc<GroupCoordinator>, replica: Rc<Replica>, load: u64,
     let Some(state) = read(&groups, &replica, load, cause).await else { return };
     let index = replica.partition.index;
     let mut restored = state.into_groups(host.now());
-    for (name, partition, committed) in groups.stale.borrow_mut().remove(&index).unwrap_or_default() {
+    for (name, partition, committed) in groups.stale_offsets.borrow_mut().remove(&index).unwrap_or_default() {
         let group = restored.entry(name).or_insert_with_key(|name| Group::new(name));
         group.offsets.remove(partition);
         group.offsets.put(partition, committed);

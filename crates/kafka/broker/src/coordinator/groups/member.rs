@@ -6,7 +6,7 @@ use bytes::Bytes;
 use host::Time;
 use wire::kafka::ErrorCode;
 
-use super::context::{GroupContext, JoinGroupResult, SyncGroupResult, Ticket};
+use super::context::{GroupContext, JoinGroupResult, RequestId, SyncGroupResult};
 use super::records::MemberValue;
 
 /// A member of a group.
@@ -27,11 +27,11 @@ pub struct Member {
     /// Whether the member's first JoinGroup is still waiting.
     pub is_new: bool,
     /// The waiting JoinGroup request.
-    pub joining: Option<Ticket>,
+    pub awaiting_join: Option<RequestId>,
     /// The waiting SyncGroup request.
-    pub syncing: Option<Ticket>,
+    pub awaiting_sync: Option<RequestId>,
     /// The time at which the session expires without a heartbeat.
-    pub expires: Time,
+    pub session_deadline: Time,
 }
 
 impl Member {
@@ -41,36 +41,36 @@ impl Member {
     }
 
     pub fn renew_session(&mut self, now: Time) {
-        self.expires = now + self.session_timeout;
+        self.session_deadline = now + self.session_timeout;
     }
 
     /// The session's deadline. `None` while a request waits, because the member cannot send heartbeats then. A new
     /// member always has one, because its client may have died and left its first JoinGroup behind.
     pub fn deadline(&self) -> Option<Time> {
-        (self.is_new || (self.joining.is_none() && self.syncing.is_none())).then_some(self.expires)
+        (self.is_new || (self.awaiting_join.is_none() && self.awaiting_sync.is_none())).then_some(self.session_deadline)
     }
 
     /// Parks a JoinGroup. An older one fails with `REBALANCE_IN_PROGRESS`.
-    pub fn wait_to_join(&mut self, ticket: Ticket, context: &mut GroupContext) {
-        if let Some(older) = self.joining.replace(ticket) {
+    pub fn wait_to_join(&mut self, request_id: RequestId, context: &mut GroupContext) {
+        if let Some(older) = self.awaiting_join.replace(request_id) {
             context.complete_join(older, JoinGroupResult::from_error(&self.id, ErrorCode::RebalanceInProgress));
         }
     }
 
     /// Parks a SyncGroup. An older one fails with `REBALANCE_IN_PROGRESS`.
-    pub fn wait_to_sync(&mut self, ticket: Ticket, context: &mut GroupContext) {
-        if let Some(older) = self.syncing.replace(ticket) {
+    pub fn wait_to_sync(&mut self, request_id: RequestId, context: &mut GroupContext) {
+        if let Some(older) = self.awaiting_sync.replace(request_id) {
             context.complete_sync(older, SyncGroupResult::from_error(ErrorCode::RebalanceInProgress));
         }
     }
 
     /// Fails the member's waiting requests.
     pub fn fail_requests(&mut self, error: ErrorCode, context: &mut GroupContext) {
-        if let Some(ticket) = self.joining.take() {
-            context.complete_join(ticket, JoinGroupResult::from_error(&self.id, error));
+        if let Some(request_id) = self.awaiting_join.take() {
+            context.complete_join(request_id, JoinGroupResult::from_error(&self.id, error));
         }
-        if let Some(ticket) = self.syncing.take() {
-            context.complete_sync(ticket, SyncGroupResult::from_error(error));
+        if let Some(request_id) = self.awaiting_sync.take() {
+            context.complete_sync(request_id, SyncGroupResult::from_error(error));
         }
     }
 
@@ -103,9 +103,9 @@ impl Member {
             protocols: vec![(protocol.to_owned(), value.subscription)],
             assignment: value.assignment,
             is_new: false,
-            joining: None,
-            syncing: None,
-            expires: now + session_timeout,
+            awaiting_join: None,
+            awaiting_sync: None,
+            session_deadline: now + session_timeout,
         }
     }
 }

@@ -3,7 +3,7 @@
 use sorted::{Map, Set};
 use trace::{Name, Partition};
 
-use super::context::Ticket;
+use super::context::RequestId;
 use super::records::OffsetValue;
 
 /// A committed offset and the position of its record.
@@ -28,7 +28,7 @@ pub struct StagedOffset {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Offsets {
     committed: Map<Partition, CommittedOffset>,
-    pending: Map<Partition, Set<Ticket>>,
+    pending: Map<Partition, Set<RequestId>>,
     /// Transactional commits by producer id.
     staged: Map<i64, Map<Partition, StagedOffset>>,
 }
@@ -78,8 +78,8 @@ impl Offsets {
     }
 
     /// Commits or discards a producer's staged offsets. Returns those that were committed.
-    pub fn end_transaction(&mut self, producer_id: i64, commits: bool) -> Map<Partition, StagedOffset> {
-        let staged = self.staged.remove(&producer_id).filter(|_| commits).unwrap_or_default();
+    pub fn end_transaction(&mut self, producer_id: i64, is_commit: bool) -> Map<Partition, StagedOffset> {
+        let staged = self.staged.remove(&producer_id).filter(|_| is_commit).unwrap_or_default();
         for (partition, staged) in &staged {
             self.put(*partition, staged.committed.clone());
         }
@@ -87,22 +87,27 @@ impl Offsets {
     }
 
     /// Registers a commit that is being written to the log.
-    pub fn begin_commit(&mut self, partition: Partition, commit: Ticket) {
+    pub fn begin_commit(&mut self, partition: Partition, commit: RequestId) {
         self.pending.entry(partition).or_default().insert(commit);
     }
 
     /// Completes a pending commit; `None` means that its write failed. Returns false if the offset was deleted
     /// meanwhile, in which case it stays deleted.
-    pub fn finish_commit(&mut self, partition: Partition, commit: Ticket, committed: Option<CommittedOffset>) -> bool {
+    pub fn finish_commit(
+        &mut self,
+        partition: Partition,
+        commit: RequestId,
+        committed: Option<CommittedOffset>,
+    ) -> bool {
         let Some(pending) = self.pending.get_mut(&partition) else { return false };
-        let counts = pending.remove(&commit);
+        let was_pending = pending.remove(&commit);
         if pending.is_empty() {
             self.pending.remove(&partition);
         }
-        if let Some(committed) = committed.filter(|_| counts) {
+        if let Some(committed) = committed.filter(|_| was_pending) {
             self.put(partition, committed);
         }
-        counts
+        was_pending
     }
 
     /// Stores a commit unless one with a later position in the log is known.
@@ -131,20 +136,20 @@ impl Offsets {
     }
 
     /// The partitions whose offsets have expired, `retention_ms` after the time that `since` returns. Excludes those
-    /// that are `kept` or have a pending or staged commit.
+    /// that `is_retained` accepts or that have a pending or staged commit.
     pub fn expired(
         &self,
         wall: i64,
         retention_ms: i64,
         since: impl Fn(&OffsetValue) -> i64,
-        kept: impl Fn(Partition) -> bool,
+        is_retained: impl Fn(Partition) -> bool,
     ) -> Vec<Partition> {
         let is_expired = |value: &OffsetValue| match value.expire_timestamp {
             Some(at) => wall >= at,
             None => wall.saturating_sub(since(value)) >= retention_ms,
         };
         let candidates = self.committed.iter().filter(|(partition, _)| !self.is_unstable(**partition));
-        let expired = candidates.filter(|(partition, it)| is_expired(&it.value) && !kept(**partition));
+        let expired = candidates.filter(|(partition, it)| is_expired(&it.value) && !is_retained(**partition));
         expired.map(|(partition, _)| *partition).collect()
     }
 }
@@ -221,9 +226,9 @@ mod tests {
         let (mut offsets, orders, mail) = (Offsets::default(), Partition::new("orders", 0), Partition::new("mail", 0));
         offsets.put(orders, committed(1, 100, 0));
         offsets.put(mail, committed(1, 150, 1));
-        let check = |offsets: &Offsets, wall, kept: Option<Partition>, expected: &[Partition]| {
-            let expired = offsets.expired(wall, 100, |value| value.commit_timestamp, |it| Some(it) == kept);
-            assert_eq!(expired, expected, "at {wall}, {kept:?} kept");
+        let check = |offsets: &Offsets, wall, retained: Option<Partition>, expected: &[Partition]| {
+            let expired = offsets.expired(wall, 100, |value| value.commit_timestamp, |it| Some(it) == retained);
+            assert_eq!(expired, expected, "at {wall}, {retained:?} kept");
         };
         check(&offsets, 199, None, &[]);
         check(&offsets, 200, None, &[orders]);

@@ -62,26 +62,26 @@ pub struct MemberValue {
 pub const MAX_STRING_BYTES: usize = 32_000;
 
 /// The versions written, which are those of Kafka 3.
-const OFFSET_KEY: i16 = 1;
-const GROUP_KEY: i16 = 2;
-const OFFSET_VALUE: i16 = 3;
+const OFFSET_KEY_VERSION: i16 = 1;
+const GROUP_KEY_VERSION: i16 = 2;
+const OFFSET_VALUE_VERSION: i16 = 3;
 /// An offset with an explicit expiry time is written as version 1, because later versions lack the field.
-const EXPIRING_OFFSET_VALUE: i16 = 1;
-const GROUP_VALUE: i16 = 3;
+const EXPIRING_OFFSET_VALUE_VERSION: i16 = 1;
+const GROUP_VALUE_VERSION: i16 = 3;
 
 impl Key {
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
         match self {
             Key::Offset { group, topic, partition } => {
-                writer.i16(OFFSET_KEY);
-                string(&mut writer, group);
-                string(&mut writer, topic);
+                writer.i16(OFFSET_KEY_VERSION);
+                write_string(&mut writer, group);
+                write_string(&mut writer, topic);
                 writer.i32(*partition);
             }
             Key::Group { group } => {
-                writer.i16(GROUP_KEY);
-                string(&mut writer, group);
+                writer.i16(GROUP_KEY_VERSION);
+                write_string(&mut writer, group);
             }
         }
         writer.bytes.into()
@@ -94,11 +94,11 @@ impl Key {
     pub fn decode(bytes: Bytes) -> Result<Option<Key>, Malformed> {
         let mut reader = Reader::new(bytes);
         match reader.i16()? {
-            0 | OFFSET_KEY => {
+            0 | OFFSET_KEY_VERSION => {
                 let (group, topic) = (read_string(&mut reader)?, read_string(&mut reader)?);
                 Ok(Some(Key::Offset { group, topic, partition: reader.i32()? }))
             }
-            GROUP_KEY => Ok(Some(Key::Group { group: read_string(&mut reader)? })),
+            GROUP_KEY_VERSION => Ok(Some(Key::Group { group: read_string(&mut reader)? })),
             _ => Ok(None),
         }
     }
@@ -107,13 +107,14 @@ impl Key {
 impl OffsetValue {
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
-        let version = if self.expire_timestamp.is_some() { EXPIRING_OFFSET_VALUE } else { OFFSET_VALUE };
+        let version =
+            if self.expire_timestamp.is_some() { EXPIRING_OFFSET_VALUE_VERSION } else { OFFSET_VALUE_VERSION };
         writer.i16(version);
         writer.i64(self.offset);
         if version >= 3 {
             writer.i32(self.leader_epoch);
         }
-        string(&mut writer, &self.metadata);
+        write_string(&mut writer, &self.metadata);
         writer.i64(self.commit_timestamp);
         if let Some(at) = self.expire_timestamp {
             writer.i64(at);
@@ -124,15 +125,15 @@ impl OffsetValue {
     /// Decodes a value of versions 0 to 3.
     ///
     /// # Errors
-    /// If they are malformed or of an unknown version.
+    /// If the bytes are malformed or have an unknown version.
     pub fn decode(bytes: Bytes) -> Result<OffsetValue, Malformed> {
         let mut reader = Reader::new(bytes);
-        let version = version(&mut reader, OFFSET_VALUE)?;
+        let version = version(&mut reader, OFFSET_VALUE_VERSION)?;
         let offset = reader.i64()?;
         let leader_epoch = if version >= 3 { reader.i32()? } else { -1 };
         let metadata = read_string(&mut reader)?;
         let commit_timestamp = reader.i64()?;
-        let expires = if version == EXPIRING_OFFSET_VALUE { Some(reader.i64()?) } else { None };
+        let expires = if version == EXPIRING_OFFSET_VALUE_VERSION { Some(reader.i64()?) } else { None };
         let expire_timestamp = expires.filter(|at| *at != -1);
         Ok(OffsetValue { offset, leader_epoch, metadata, commit_timestamp, expire_timestamp })
     }
@@ -141,22 +142,22 @@ impl OffsetValue {
 impl GroupValue {
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
-        writer.i16(GROUP_VALUE);
-        string(&mut writer, &self.protocol_type);
+        writer.i16(GROUP_VALUE_VERSION);
+        write_string(&mut writer, &self.protocol_type);
         writer.i32(self.generation);
         writer.nullable_string(self.protocol.as_deref());
         writer.nullable_string(self.leader.as_deref());
         writer.i64(self.state_since);
         writer.i32(i32::try_from(self.members.len()).expect("fewer than 2^31 members"));
         for member in &self.members {
-            string(&mut writer, &member.id);
+            write_string(&mut writer, &member.id);
             writer.nullable_string(member.instance.as_deref());
-            string(&mut writer, &member.client_id);
-            string(&mut writer, &member.client_host);
+            write_string(&mut writer, &member.client_id);
+            write_string(&mut writer, &member.client_host);
             writer.i32(member.rebalance_timeout_ms);
             writer.i32(member.session_timeout_ms);
-            blob(&mut writer, &member.subscription);
-            blob(&mut writer, &member.assignment);
+            write_bytes(&mut writer, &member.subscription);
+            write_bytes(&mut writer, &member.assignment);
         }
         writer.bytes.into()
     }
@@ -164,10 +165,10 @@ impl GroupValue {
     /// Decodes a value of versions 0 to 3.
     ///
     /// # Errors
-    /// If they are malformed or of an unknown version.
+    /// If the bytes are malformed or have an unknown version.
     pub fn decode(bytes: Bytes) -> Result<GroupValue, Malformed> {
         let mut reader = Reader::new(bytes);
-        let version = version(&mut reader, GROUP_VALUE)?;
+        let version = version(&mut reader, GROUP_VALUE_VERSION)?;
         let mut value = GroupValue {
             protocol_type: read_string(&mut reader)?,
             generation: reader.i32()?,
@@ -190,7 +191,7 @@ impl MemberValue {
         let (client_id, client_host) = (read_string(reader)?, read_string(reader)?);
         let rebalance_timeout_ms = if version >= 1 { Some(reader.i32()?) } else { None };
         let session_timeout_ms = reader.i32()?;
-        let (subscription, assignment) = (read_blob(reader)?, read_blob(reader)?);
+        let (subscription, assignment) = (read_bytes(reader)?, read_bytes(reader)?);
         let rebalance_timeout_ms = rebalance_timeout_ms.unwrap_or(session_timeout_ms);
         Ok(MemberValue {
             id,
@@ -212,11 +213,11 @@ fn version(reader: &mut Reader, newest: i16) -> Result<i16, Malformed> {
     }
 }
 
-fn string(writer: &mut Writer, text: &str) {
+fn write_string(writer: &mut Writer, text: &str) {
     writer.nullable_string(Some(text));
 }
 
-fn blob(writer: &mut Writer, bytes: &Bytes) {
+fn write_bytes(writer: &mut Writer, bytes: &Bytes) {
     writer.i32(i32::try_from(bytes.len()).expect("a record is under 2 GiB"));
     writer.bytes.extend_from_slice(bytes);
 }
@@ -229,7 +230,7 @@ fn read_string(reader: &mut Reader) -> Result<String, Malformed> {
     read_nullable(reader)?.ok_or(Malformed("null where a string is required"))
 }
 
-fn read_blob(reader: &mut Reader) -> Result<Bytes, Malformed> {
+fn read_bytes(reader: &mut Reader) -> Result<Bytes, Malformed> {
     let length = usize::try_from(reader.i32()?).map_err(|_| Malformed("negative length"))?;
     reader.take(length)
 }
@@ -302,12 +303,13 @@ mod tests {
 
     #[test]
     fn older_versions_are_read() {
-        let first = b"\0\x01\0\0\0\0\0\0\0\x09\0\0\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\x02";
-        let read = OffsetValue::decode(Bytes::from_static(first)).unwrap();
+        let version_1 = b"\0\x01\0\0\0\0\0\0\0\x09\0\0\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\x02";
+        let read = OffsetValue::decode(Bytes::from_static(version_1)).unwrap();
         assert_eq!((read.offset, read.leader_epoch, read.commit_timestamp), (9, -1, 1));
         assert_eq!(read.expire_timestamp, Some(2));
-        let zeroth = b"\0\0\0\x01p\0\0\0\x04\xff\xff\xff\xff\0\0\0\x01\0\x01m\0\x01c\0\x01h\0\0\0\x03\0\0\0\0\0\0\0\0";
-        let read = GroupValue::decode(Bytes::from_static(zeroth)).unwrap();
+        let version_0 =
+            b"\0\0\0\x01p\0\0\0\x04\xff\xff\xff\xff\0\0\0\x01\0\x01m\0\x01c\0\x01h\0\0\0\x03\0\0\0\0\0\0\0\0";
+        let read = GroupValue::decode(Bytes::from_static(version_0)).unwrap();
         assert_eq!((read.generation, read.protocol, read.state_since), (4, None, -1));
         assert_eq!((read.members[0].rebalance_timeout_ms, read.members[0].session_timeout_ms), (3, 3));
     }
@@ -317,7 +319,7 @@ mod tests {
         assert_eq!(Key::decode(Bytes::from_static(b"\0\x03\0\x01g")), Ok(None), "KIP-848's group metadata");
         assert!(Key::decode(Bytes::from_static(b"\0\x02\0\x09g")).is_err());
         assert!(OffsetValue::decode(Bytes::from_static(b"\0\x09")).is_err());
-        let endless = b"\0\x03\0\0\0\0\0\0\xff\xff\xff\xff\0\0\0\0\0\0\0\0\x7f\xff\xff\xff";
-        assert!(GroupValue::decode(Bytes::from_static(endless)).is_err());
+        let huge_member_count = b"\0\x03\0\0\0\0\0\0\xff\xff\xff\xff\0\0\0\0\0\0\0\0\x7f\xff\xff\xff";
+        assert!(GroupValue::decode(Bytes::from_static(huge_member_count)).is_err());
     }
 }

@@ -8,7 +8,7 @@ use trace::{EventKind, GroupState, Name, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
-use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, Replacement, SyncGroupResult, Ticket};
+use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, Replacement, RequestId, SyncGroupResult};
 use super::member::Member;
 use super::protocol::CONSUMER;
 use crate::{Flaw, Flaws};
@@ -20,7 +20,7 @@ const NEW_MEMBER_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 #[derive(Clone, Debug)]
 pub struct JoinRequest {
     /// Identifies the request for its response.
-    pub ticket: Ticket,
+    pub request_id: RequestId,
     /// The member id; empty for a new member.
     pub member: String,
     /// The member id that a new member would get.
@@ -38,14 +38,14 @@ pub struct JoinRequest {
     /// Whether a new member must rejoin with its assigned id (KIP-394).
     pub needs_id: bool,
     /// Whether the client supports `skip_assignment` (KIP-814).
-    pub can_skip: bool,
+    pub supports_skip_assignment: bool,
 }
 
 /// The fields of a SyncGroup request.
 #[derive(Clone, Debug)]
 pub struct SyncRequest {
     /// Identifies the request for its response.
-    pub ticket: Ticket,
+    pub request_id: RequestId,
     pub member: String,
     /// The `group.instance.id`.
     pub instance: Option<String>,
@@ -70,22 +70,22 @@ pub struct LeavingMember {
 impl Group {
     /// Handles a JoinGroup.
     pub fn join(&mut self, join: JoinRequest, context: &mut GroupContext) {
-        if !self.has_room(&join.member, context) {
+        if !self.has_room_for(&join.member, context) {
             self.remove(&join.member, "removed", context);
-            context.complete_join(join.ticket, JoinGroupResult::from_error("", ErrorCode::GroupMaxSizeReached));
+            context.complete_join(join.request_id, JoinGroupResult::from_error("", ErrorCode::GroupMaxSizeReached));
         } else if self.state == GroupState::Dead {
             context.complete_join(
-                join.ticket,
+                join.request_id,
                 JoinGroupResult::from_error(&join.member, ErrorCode::CoordinatorNotAvailable),
             );
-        } else if !self.supports(&join) {
+        } else if !self.supports_protocols(&join) {
             context.complete_join(
-                join.ticket,
+                join.request_id,
                 JoinGroupResult::from_error(&join.member, ErrorCode::InconsistentGroupProtocol),
             );
         } else if join.member.is_empty() {
             self.join_new(join, context);
-        } else if self.pending.contains_key(&join.member) {
+        } else if self.pending_members.contains_key(&join.member) {
             self.add_member(join.member.clone(), join, context);
         } else {
             self.rejoin(join, context);
@@ -95,13 +95,13 @@ impl Group {
         }
     }
 
-    fn has_room(&self, member: &str, context: &GroupContext) -> bool {
+    fn has_room_for(&self, member: &str, context: &GroupContext) -> bool {
         let known = self.members.get(member);
         match self.state {
             GroupState::Empty | GroupState::Dead => true,
             GroupState::PreparingRebalance => {
-                let waiting = self.members.values().filter(|it| it.joining.is_some()).count();
-                known.is_some_and(|it| it.joining.is_some()) || waiting < context.config.max_size
+                let waiting = self.members.values().filter(|it| it.awaiting_join.is_some()).count();
+                known.is_some_and(|it| it.awaiting_join.is_some()) || waiting < context.config.max_size
             }
             GroupState::CompletingRebalance | GroupState::Stable => {
                 known.is_some() || self.members.len() < context.config.max_size
@@ -109,19 +109,19 @@ impl Group {
         }
     }
 
-    fn supports(&self, join: &JoinRequest) -> bool {
+    fn supports_protocols(&self, join: &JoinRequest) -> bool {
         if self.state == GroupState::Empty {
             return !join.protocol_type.is_empty() && !join.protocols.is_empty();
         }
-        let fits = self.protocol_type() == Some(&join.protocol_type);
+        let has_same_protocol_type = self.protocol_type() == Some(&join.protocol_type);
         let common = self.common_protocols();
         let is_common = |name: &str| self.members.is_empty() || common.contains(name);
-        fits && join.protocols.iter().any(|(name, _)| is_common(name))
+        has_same_protocol_type && join.protocols.iter().any(|(name, _)| is_common(name))
     }
 
     /// The member id that holds a `group.instance.id`.
     fn static_member_id(&self, instance: &str, flaws: Flaws) -> Option<&String> {
-        self.instances.get(instance).filter(|_| !flaws.has(Flaw::StaticDuplicateInstance))
+        self.static_members.get(instance).filter(|_| !flaws.has(Flaw::StaticDuplicateInstance))
     }
 
     fn join_new(&mut self, join: JoinRequest, context: &mut GroupContext) {
@@ -129,18 +129,20 @@ impl Group {
         match holder {
             Some(old) => self.replace_static_member(old, join, context),
             None if join.instance.is_none() && join.needs_id => {
-                self.pending.insert(join.new_id.clone(), context.now + join.session_timeout);
-                context
-                    .complete_join(join.ticket, JoinGroupResult::from_error(&join.new_id, ErrorCode::MemberIdRequired));
+                self.pending_members.insert(join.new_id.clone(), context.now + join.session_timeout);
+                context.complete_join(
+                    join.request_id,
+                    JoinGroupResult::from_error(&join.new_id, ErrorCode::MemberIdRequired),
+                );
             }
             None => self.add_member(join.new_id.clone(), join, context),
         }
     }
 
     fn add_member(&mut self, id: String, join: JoinRequest, context: &mut GroupContext) {
-        self.pending.remove(&id);
+        self.pending_members.remove(&id);
         if self.state == GroupState::PreparingRebalance && self.generation == 0 {
-            self.has_grown = true;
+            self.new_member_added = true;
         }
         if self.members.is_empty() {
             self.protocol_type = Some(join.protocol_type);
@@ -149,7 +151,7 @@ impl Group {
             self.leader = Some(id.clone());
         }
         if let Some(instance) = &join.instance {
-            self.instances.insert(instance.clone(), id.clone());
+            self.static_members.insert(instance.clone(), id.clone());
         }
         let member = Member {
             id: id.clone(),
@@ -161,9 +163,9 @@ impl Group {
             protocols: join.protocols,
             assignment: Bytes::new(),
             is_new: true,
-            joining: Some(join.ticket),
-            syncing: None,
-            expires: context.now + NEW_MEMBER_TIMEOUT,
+            awaiting_join: Some(join.request_id),
+            awaiting_sync: None,
+            session_deadline: context.now + NEW_MEMBER_TIMEOUT,
         };
         self.emit_member_joined(&member, context);
         self.members.insert(id, member);
@@ -174,19 +176,19 @@ impl Group {
     /// may have lost its response, it gets the current generation. Otherwise the group rebalances.
     fn rejoin(&mut self, join: JoinRequest, context: &mut GroupContext) {
         if let Err(error) = self.check_member(&join.member, join.instance.as_deref()) {
-            return context.complete_join(join.ticket, JoinGroupResult::from_error(&join.member, error));
+            return context.complete_join(join.request_id, JoinGroupResult::from_error(&join.member, error));
         }
         let id = join.member.clone();
         let unchanged = self.members[&id].protocols == join.protocols;
         match self.state {
             GroupState::CompletingRebalance if unchanged => {
-                context.complete_join(join.ticket, self.join_result(&id, self.is_leader(&id)));
+                context.complete_join(join.request_id, self.join_result(&id, self.is_leader(&id)));
             }
             GroupState::Stable if unchanged && !self.is_leader(&id) => {
-                context.complete_join(join.ticket, self.join_result(&id, false));
+                context.complete_join(join.request_id, self.join_result(&id, false));
             }
             GroupState::Empty | GroupState::Dead => {
-                context.complete_join(join.ticket, JoinGroupResult::from_error(&id, ErrorCode::UnknownMemberId));
+                context.complete_join(join.request_id, JoinGroupResult::from_error(&id, ErrorCode::UnknownMemberId));
             }
             GroupState::PreparingRebalance | GroupState::CompletingRebalance | GroupState::Stable => {
                 self.update_member(&id, &join, context);
@@ -199,7 +201,7 @@ impl Group {
         let member = self.members.get_mut(id).expect("the member exists");
         member.protocols = join.protocols.clone();
         (member.session_timeout, member.rebalance_timeout) = (join.session_timeout, join.rebalance_timeout);
-        member.wait_to_join(join.ticket, context);
+        member.wait_to_join(join.request_id, context);
     }
 
     /// Gives a new member id to a static member that rejoined without one (KIP-345).
@@ -219,7 +221,7 @@ impl Group {
             session_timeout: member.session_timeout,
             rebalance_timeout: member.rebalance_timeout,
             leader,
-            can_skip: join.can_skip,
+            supports_skip_assignment: join.supports_skip_assignment,
         };
         self.update_member(&new, &join, context);
         match self.state {
@@ -230,8 +232,8 @@ impl Group {
             // The leader may be assigning to the old id, so the group must rebalance (KAFKA-9801).
             GroupState::CompletingRebalance if context.config.flaws.has(Flaw::StaticJoinDuringCompleting) => {
                 let result = JoinGroupResult { leader: replacement.leader, ..self.join_result(&new, false) };
-                self.members.get_mut(&new).expect("the member exists").joining = None;
-                context.complete_join(join.ticket, result);
+                self.members.get_mut(&new).expect("the member exists").awaiting_join = None;
+                context.complete_join(join.request_id, result);
             }
             GroupState::CompletingRebalance => self.prepare_rebalance(context),
             GroupState::PreparingRebalance | GroupState::Empty | GroupState::Dead => {}
@@ -253,7 +255,7 @@ impl Group {
         let Some(instance) = instance else { return known.map(|_| ()).ok_or(ErrorCode::UnknownMemberId) };
         match known {
             Some(known) if known.instance.as_deref() == Some(instance) => Ok(()),
-            _ if self.instances.contains_key(instance) => Err(ErrorCode::FencedInstanceId),
+            _ if self.static_members.contains_key(instance) => Err(ErrorCode::FencedInstanceId),
             _ => Err(ErrorCode::UnknownMemberId),
         }
     }
@@ -269,11 +271,11 @@ impl Group {
     /// Handles a SyncGroup.
     pub fn sync(&mut self, sync: SyncRequest, context: &mut GroupContext) {
         match self.check_sync(&sync) {
-            Err(error) => context.complete_sync(sync.ticket, SyncGroupResult::from_error(error)),
+            Err(error) => context.complete_sync(sync.request_id, SyncGroupResult::from_error(error)),
             Ok(()) if self.state == GroupState::CompletingRebalance => self.sync_completing(sync, context),
             Ok(()) => {
                 self.mark_synced(&sync.member, context);
-                context.complete_sync(sync.ticket, self.sync_result(&sync.member));
+                context.complete_sync(sync.request_id, self.sync_result(&sync.member));
                 self.renew_session(&sync.member, context);
             }
         }
@@ -293,7 +295,7 @@ impl Group {
     }
 
     fn sync_completing(&mut self, sync: SyncRequest, context: &mut GroupContext) {
-        self.members.get_mut(&sync.member).expect("the member exists").wait_to_sync(sync.ticket, context);
+        self.members.get_mut(&sync.member).expect("the member exists").wait_to_sync(sync.request_id, context);
         self.mark_synced(&sync.member, context);
         if self.is_leader(&sync.member) {
             // Stores the assignment before any member receives it, so that the next coordinator knows it.
@@ -304,7 +306,7 @@ impl Group {
     }
 
     fn mark_synced(&mut self, member: &str, context: &mut GroupContext) {
-        if self.unsynced.remove(member) {
+        if self.pending_sync_members.remove(member) {
             context.emit(EventKind::MemberSynced { group: self.name, member: Name::bounded(member) });
         }
     }
@@ -339,9 +341,9 @@ impl Group {
         }
         let instance = leave.instance.as_deref();
         if leave.member.is_empty() {
-            let holder = instance.and_then(|it| self.instances.get(it)).cloned();
+            let holder = instance.and_then(|it| self.static_members.get(it)).cloned();
             self.remove(&holder.ok_or(ErrorCode::UnknownMemberId)?, "removed", context);
-        } else if self.pending.remove(&leave.member).is_none() {
+        } else if self.pending_members.remove(&leave.member).is_none() {
             self.check_member(&leave.member, instance)?;
             self.remove(&leave.member, "left", context);
         } else if self.state != GroupState::PreparingRebalance {
@@ -379,8 +381,8 @@ impl Group {
 
     /// The flaw `former-generation-commits`: accepts the previous generation for 2 s after a state change.
     fn accepts_previous_generation(&self, generation: i32, context: &GroupContext) -> bool {
-        let is_fresh = self.state_since.is_some_and(|since| context.wall < since.saturating_add(2_000));
-        is_fresh
+        let is_within_grace_period = self.state_since.is_some_and(|since| context.wall < since.saturating_add(2_000));
+        is_within_grace_period
             && generation.checked_add(1) == Some(self.generation)
             && context.config.flaws.has(Flaw::FormerGenerationCommits)
     }
@@ -401,11 +403,11 @@ impl Group {
         }
         let mut results = Vec::new();
         for partition in partitions {
-            let used = self.state != GroupState::Empty && self.is_subscribed_to(partition.topic.as_str());
-            if !used {
+            let is_subscribed = self.state != GroupState::Empty && self.is_subscribed_to(partition.topic.as_str());
+            if !is_subscribed {
                 self.remove_offset(*partition, "deleted", context);
             }
-            results.push((*partition, if used { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None }));
+            results.push((*partition, if is_subscribed { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None }));
         }
         Ok(results)
     }
@@ -413,8 +415,8 @@ impl Group {
     /// Removes a partition's offset and pending commits. Returns whether the log needs a tombstone.
     pub fn remove_offset(&mut self, partition: Partition, reason: &str, context: &mut GroupContext) -> bool {
         let is_known = self.offsets.contains(partition);
-        if let Some(forgotten) = self.offsets.remove(partition) {
-            let (group, offset, reason) = (self.name, forgotten.value.offset, Name::new(reason));
+        if let Some(removed) = self.offsets.remove(partition) {
+            let (group, offset, reason) = (self.name, removed.value.offset, Name::new(reason));
             context.emit(EventKind::OffsetForgotten { group, partition, offset, reason });
         }
         is_known
@@ -448,7 +450,7 @@ impl Group {
 
     /// Marks the group as dead if it has no members and no offsets.
     pub fn mark_dead_if_unused(&mut self, context: &mut GroupContext) {
-        if self.state == GroupState::Empty && self.pending.is_empty() && self.offsets.is_empty() {
+        if self.state == GroupState::Empty && self.pending_members.is_empty() && self.offsets.is_empty() {
             self.transition_to(GroupState::Dead, context);
         }
     }

@@ -7,8 +7,8 @@ use trace::{EventId, GroupState, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
-use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, SyncGroupResult, Ticket};
-use super::coordinator::{GroupCoordinator, Waiting};
+use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, RequestId, SyncGroupResult};
+use super::coordinator::{GroupCoordinator, PendingResponses};
 use super::records::GroupValue;
 use super::requests::{JoinRequest, SyncRequest};
 use super::store;
@@ -28,15 +28,15 @@ pub fn update_group<T>(
         let group = shard.groups.get_mut(name)?;
         let mut context = GroupContext::new(&groups.config, groups.local.host.now(), groups.local.host.wall());
         let result = operation(group, &mut context);
-        if group.deadline().is_some_and(|due| due < groups.next_due.get()) {
+        if group.deadline().is_some_and(|due| due < groups.next_deadline.get()) {
             groups.deadline_moved.notify_one();
         }
         (result, context.effects, shard.load)
     };
-    let happened = effects.iter().any(|effect| matches!(effect, Effect::Emit(_)));
+    let has_events = effects.iter().any(|effect| matches!(effect, Effect::Emit(_)));
     let event = perform_effects(groups, index, load, name, effects, cause);
     let mut shards = groups.shards.borrow_mut();
-    if happened && let Some(group) = shards.get_mut(&index).and_then(|shard| shard.groups.get_mut(name)) {
+    if has_events && let Some(group) = shards.get_mut(&index).and_then(|shard| shard.groups.get_mut(name)) {
         group.last_event = event;
     }
     Some((result, event))
@@ -55,11 +55,11 @@ pub(super) fn perform_effects(
     for effect in effects {
         match effect {
             Effect::Emit(kind) => cause = groups.local.host.emit(cause, kind),
-            Effect::Joined(ticket, result) => {
-                send_result(&groups.joining, ticket, result, cause);
+            Effect::Joined(request_id, result) => {
+                send_result(&groups.pending_joins, request_id, result, cause);
             }
-            Effect::Synced(ticket, result) => {
-                send_result(&groups.syncing, ticket, result, cause);
+            Effect::Synced(request_id, result) => {
+                send_result(&groups.pending_syncs, request_id, result, cause);
             }
             Effect::Store(value, then) => {
                 let write = store_group(groups.clone(), index, load, name.to_owned(), value, then, cause);
@@ -70,8 +70,8 @@ pub(super) fn perform_effects(
     cause
 }
 
-fn send_result<T>(waiting: &Waiting<T>, ticket: Ticket, result: T, cause: EventId) {
-    if let Some(sender) = waiting.borrow_mut().remove(&ticket) {
+fn send_result<T>(waiting: &PendingResponses<T>, request_id: RequestId, result: T, cause: EventId) {
+    if let Some(sender) = waiting.borrow_mut().remove(&request_id) {
         // The receiver waits in the request handler, which is never cancelled.
         let _ = sender.send((result, cause));
     }
@@ -89,8 +89,8 @@ async fn store_group(
 ) {
     let (error, event) = store::write_group(&groups, index, &name, &value, cause).await;
     // After a reload, the group in memory is no longer the one that waits for this write.
-    let is_same = groups.shards.borrow().get(&index).is_some_and(|shard| shard.load == load);
-    if is_same {
+    let is_same_load = groups.shards.borrow().get(&index).is_some_and(|shard| shard.load == load);
+    if is_same_load {
         update_group(&groups, index, &name, event, |group, context| group.on_stored(then, error, context));
     }
 }
@@ -111,11 +111,11 @@ pub async fn join(
         groups.create_if_absent(index, name);
     }
     let (sender, receiver) = oneshot::channel();
-    let (ticket, member) = (groups.next_ticket(), join.member.clone());
-    groups.joining.borrow_mut().insert(ticket, sender);
-    join.ticket = ticket;
+    let (request_id, member) = (groups.next_request_id(), join.member.clone());
+    groups.pending_joins.borrow_mut().insert(request_id, sender);
+    join.request_id = request_id;
     if update_group(groups, index, name, cause, |group, context| group.join(join, context)).is_none() {
-        groups.joining.borrow_mut().remove(&ticket);
+        groups.pending_joins.borrow_mut().remove(&request_id);
         return refused(ErrorCode::UnknownMemberId, &member);
     }
     receiver.await.expect("a group responds to every JoinGroup")
@@ -136,11 +136,11 @@ pub async fn sync(
         Err(error) => return refused(error),
     };
     let (sender, receiver) = oneshot::channel();
-    let ticket = groups.next_ticket();
-    groups.syncing.borrow_mut().insert(ticket, sender);
-    sync.ticket = ticket;
+    let request_id = groups.next_request_id();
+    groups.pending_syncs.borrow_mut().insert(request_id, sender);
+    sync.request_id = request_id;
     if update_group(groups, index, name, cause, |group, context| group.sync(sync, context)).is_none() {
-        groups.syncing.borrow_mut().remove(&ticket);
+        groups.pending_syncs.borrow_mut().remove(&request_id);
         return refused(ErrorCode::UnknownMemberId);
     }
     receiver.await.expect("a group responds to every SyncGroup")

@@ -9,7 +9,7 @@ use super::coordinator::GroupCoordinator;
 use super::records::{GroupValue, Key, OffsetValue};
 use crate::Flaw;
 use crate::config::milliseconds;
-use crate::coordinator::internal_topic::{self, Target};
+use crate::coordinator::internal_topic::{self, AppendTarget};
 use crate::partitions::append::AppendInfo;
 use crate::util::OFFSETS_TOPIC;
 
@@ -23,7 +23,7 @@ async fn append(
     cause: EventId,
 ) -> Result<(AppendInfo, EventId), ErrorCode> {
     let timeout = milliseconds(groups.local.settings.offsets_commit_timeout_ms);
-    let to = Target { topic: OFFSETS_TOPIC, index, acks, timeout, decided_in: None };
+    let to = AppendTarget { topic: OFFSETS_TOPIC, index, acks, timeout, required_leader_epoch: None };
     internal_topic::append(&groups.partitions, to, batch, cause).await
 }
 

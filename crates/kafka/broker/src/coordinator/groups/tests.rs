@@ -10,7 +10,7 @@ use trace::{EventKind, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
-use super::context::{AfterStore, Effect, GroupConfig, GroupContext, JoinGroupResult, SyncGroupResult, Ticket};
+use super::context::{AfterStore, Effect, GroupConfig, GroupContext, JoinGroupResult, RequestId, SyncGroupResult};
 use super::offsets::CommittedOffset;
 use super::records::OffsetValue;
 use super::requests::{JoinRequest, LeavingMember, SyncRequest};
@@ -20,8 +20,8 @@ struct Script {
     group: Group,
     config: GroupConfig,
     now: Time,
-    /// The sender of each request, indexed by ticket.
-    tickets: Vec<String>,
+    /// The sender of each request, indexed by request id.
+    senders: Vec<String>,
     writes: VecDeque<AfterStore>,
 }
 
@@ -40,7 +40,7 @@ fn assert_script(flaws: Flaws, script: &[(&str, &str)]) -> Group {
         flaws,
     };
     let group = Group::new("g");
-    let mut it = Script { group, config, now: Time::from_millis(1), tickets: Vec::new(), writes: VecDeque::new() };
+    let mut it = Script { group, config, now: Time::from_millis(1), senders: Vec::new(), writes: VecDeque::new() };
     for (index, (command, expected)) in script.iter().enumerate() {
         assert_eq!(it.run(command), *expected, "step {index}: {command}");
     }
@@ -58,10 +58,10 @@ impl Script {
         let generation = tokens.get(2).and_then(|it| it.parse().ok()).unwrap_or(-1);
         let instance = option("i=");
         let assignments = self.group.members().map(|it| (it.id.clone(), Bytes::from(it.id.clone()))).collect();
-        let ticket = self.tickets.len() as Ticket;
-        self.tickets.push(id.clone());
+        let request_id = self.senders.len() as RequestId;
+        self.senders.push(id.clone());
         let join = |member: &str, needs_id| JoinRequest {
-            ticket,
+            request_id,
             member: member.to_owned(),
             new_id: id.clone(),
             instance: instance.clone(),
@@ -76,10 +76,10 @@ impl Script {
                 .map(|name| (name.to_owned(), Bytes::from(name.to_owned())))
                 .collect(),
             needs_id,
-            can_skip: tokens.contains(&"v9"),
+            supports_skip_assignment: tokens.contains(&"v9"),
         };
         let sync = |assignments: Map<String, Bytes>| SyncRequest {
-            ticket,
+            request_id,
             member: id.clone(),
             instance: instance.clone(),
             generation,
@@ -137,11 +137,11 @@ impl Script {
                 Effect::Emit(EventKind::MemberLeft { member, reason, .. }) => format!("-{member} {reason}"),
                 Effect::Emit(EventKind::MemberSynced { .. }) => continue, // implied by the `sync` command
                 Effect::Emit(other) => panic!("{other:?}"),
-                Effect::Joined(ticket, result) => {
-                    format!("{}: {}", self.tickets[ticket as usize], render_join(&result))
+                Effect::Joined(request_id, result) => {
+                    format!("{}: {}", self.senders[request_id as usize], render_join(&result))
                 }
-                Effect::Synced(ticket, result) => {
-                    format!("{}: {}", self.tickets[ticket as usize], render_sync(&result))
+                Effect::Synced(request_id, result) => {
+                    format!("{}: {}", self.senders[request_id as usize], render_sync(&result))
                 }
                 Effect::Store(value, then) => {
                     self.writes.push_back(then);
@@ -172,7 +172,7 @@ fn render_sync(result: &SyncGroupResult) -> String {
 }
 
 /// A stable group of two: `a` leads.
-const TWO: &[(&str, &str)] = &[
+const TWO_MEMBERS: &[(&str, &str)] = &[
     ("join a", "+a; PreparingRebalance 0"),
     ("join b", "+b"),
     ("+6000", "CompletingRebalance 1; a: in 1 range under a [a b]; b: in 1 range under a []"),
@@ -182,7 +182,7 @@ const TWO: &[(&str, &str)] = &[
 ];
 
 /// A stable group of two static members: `a` leads.
-const STATIC: &[(&str, &str)] = &[
+const TWO_STATIC_MEMBERS: &[(&str, &str)] = &[
     ("join a i=x", "+a; PreparingRebalance 0"),
     ("join b i=y", "+b"),
     ("+6000", "CompletingRebalance 1; a: in 1 range under a [a b]; b: in 1 range under a []"),
@@ -221,7 +221,7 @@ fn the_initial_rebalance_is_delayed_while_members_keep_joining() {
 #[test]
 fn a_new_member_joins_when_all_others_have_joined_again() {
     assert_script_after(
-        TWO,
+        TWO_MEMBERS,
         &[
             ("beat b 1", "ok"),
             ("join c", "+c; PreparingRebalance 1"),
@@ -246,7 +246,7 @@ fn a_new_member_joins_when_all_others_have_joined_again() {
 #[test]
 fn a_member_that_does_not_rejoin_is_removed_and_a_new_leader_chosen() {
     assert_script_after(
-        TWO,
+        TWO_MEMBERS,
         &[
             ("rejoin a", "PreparingRebalance 1"),
             ("+9000", ""),
@@ -268,32 +268,36 @@ fn a_rebalance_waits_no_longer_than_its_timeout() {
     // The leader sends heartbeats but does not rejoin.
     script.extend([("+9000", ""), ("beat a 1", "REBALANCE_IN_PROGRESS")].repeat(6));
     script.push(("+6000", "-a rebalance-timeout; CompletingRebalance 2; b: in 2 range under b [b]"));
-    assert_script_after(TWO, &script);
+    assert_script_after(TWO_MEMBERS, &script);
 }
 
 #[test]
 fn a_member_that_never_syncs_is_removed_after_the_rebalance_timeout() {
-    let half = [
+    let leader_not_synced = [
         ("join a", "+a; PreparingRebalance 0"),
         ("join b", "+b"),
         ("+6000", "CompletingRebalance 1; a: in 1 range under a [a b]; b: in 1 range under a []"),
         ("sync b 1", ""),
     ];
-    let mut beats = Vec::new();
-    beats.extend([("+9000", ""), ("beat a 1", "ok")].repeat(6));
+    let mut heartbeats = Vec::new();
+    heartbeats.extend([("+9000", ""), ("beat a 1", "ok")].repeat(6));
     let removed = ("+6000", "-a rebalance-timeout; b: REBALANCE_IN_PROGRESS; PreparingRebalance 1");
     assert_script_after(
-        &half,
-        &[&beats[..], &[removed, ("rejoin b", "CompletingRebalance 2; b: in 2 range under b [b]")]].concat(),
+        &leader_not_synced,
+        &[&heartbeats[..], &[removed, ("rejoin b", "CompletingRebalance 2; b: in 2 range under b [b]")]].concat(),
     );
     let flawed = Flaws::NONE.with(Flaw::SyncNeverArrives);
-    assert_script_with_flaws(flawed, &half, &[&beats[..], &[("+6000", ""), ("beat a 1", "ok")], &beats[..]].concat());
+    assert_script_with_flaws(
+        flawed,
+        &leader_not_synced,
+        &[&heartbeats[..], &[("+6000", ""), ("beat a 1", "ok")], &heartbeats[..]].concat(),
+    );
 }
 
 #[test]
 fn the_last_member_leaves_an_empty_group() {
     let group = assert_script_after(
-        TWO,
+        TWO_MEMBERS,
         &[
             ("leave b", "-b left; PreparingRebalance 1; ok"),
             ("leave nobody", "UNKNOWN_MEMBER_ID"),
@@ -346,7 +350,7 @@ fn the_most_preferred_common_protocol_is_selected() {
 #[test]
 fn an_assignment_that_is_not_stored_is_not_delivered() {
     assert_script_after(
-        &TWO[..5],
+        &TWO_MEMBERS[..5],
         &[
             ("failed", "a: COORDINATOR_NOT_AVAILABLE; b: COORDINATOR_NOT_AVAILABLE; PreparingRebalance 1"),
             ("rejoin a", ""),
@@ -354,21 +358,21 @@ fn an_assignment_that_is_not_stored_is_not_delivered() {
         ],
     );
     assert_script_after(
-        &TWO[..5],
+        &TWO_MEMBERS[..5],
         &[("join c", "+c; a: REBALANCE_IN_PROGRESS; b: REBALANCE_IN_PROGRESS; PreparingRebalance 1"), ("stored", "")],
     );
 }
 
 #[test]
 fn waiting_requests_get_not_coordinator_when_the_group_is_unloaded() {
-    assert_script_after(&TWO[..4], &[("moved", "b: NOT_COORDINATOR")]);
-    assert_script_after(&TWO[..2], &[("moved", "a: NOT_COORDINATOR; b: NOT_COORDINATOR")]);
+    assert_script_after(&TWO_MEMBERS[..4], &[("moved", "b: NOT_COORDINATOR")]);
+    assert_script_after(&TWO_MEMBERS[..2], &[("moved", "a: NOT_COORDINATOR; b: NOT_COORDINATOR")]);
 }
 
 #[test]
 fn a_static_member_rejoins_with_a_new_id_without_a_rebalance() {
     assert_script_after(
-        STATIC,
+        TWO_STATIC_MEMBERS,
         &[
             ("join b2 i=y", "-b replaced; +b2; store 1 [a b2]"),
             ("stored", "b2: in 1 range under a []"),
@@ -390,7 +394,7 @@ fn a_static_member_rejoins_with_a_new_id_without_a_rebalance() {
 #[test]
 fn a_static_member_whose_new_id_cannot_be_stored_keeps_the_old_one() {
     assert_script_after(
-        STATIC,
+        TWO_STATIC_MEMBERS,
         &[
             ("join b2 i=y", "-b replaced; +b2; store 1 [a b2]"),
             ("failed", "-b2 replaced; +b; b2: COORDINATOR_NOT_AVAILABLE"),
@@ -398,31 +402,35 @@ fn a_static_member_whose_new_id_cannot_be_stored_keeps_the_old_one() {
             ("beat b2 1 i=y", "FENCED_INSTANCE_ID"),
         ],
     );
-    let unwritten = Flaws::NONE.with(Flaw::StaticRejoinNotPersisted);
-    assert_script_with_flaws(unwritten, STATIC, &[("join b2 i=y", "-b replaced; +b2; b2: in 1 range under a []")]);
+    let flaws_without_persistence = Flaws::NONE.with(Flaw::StaticRejoinNotPersisted);
+    assert_script_with_flaws(
+        flaws_without_persistence,
+        TWO_STATIC_MEMBERS,
+        &[("join b2 i=y", "-b replaced; +b2; b2: in 1 range under a []")],
+    );
 }
 
 #[test]
 fn a_static_member_that_rejoins_during_assignment_triggers_a_rebalance() {
-    let back = "-b replaced; +b2; ";
-    let before = [&STATIC[..3], &[("sync b 1 i=y", "")]].concat();
-    let again = format!("b: FENCED_INSTANCE_ID; {back}PreparingRebalance 1");
+    let replacement_effects = "-b replaced; +b2; ";
+    let before = [&TWO_STATIC_MEMBERS[..3], &[("sync b 1 i=y", "")]].concat();
+    let again = format!("b: FENCED_INSTANCE_ID; {replacement_effects}PreparingRebalance 1");
     assert_script_after(&before, &[("join b2 i=y", &again), ("lead a 1 i=x", "a: REBALANCE_IN_PROGRESS")]);
     let flawed = Flaws::NONE.with(Flaw::StaticJoinDuringCompleting);
-    let expected = format!("b: FENCED_INSTANCE_ID; {back}b2: in 1 range under a []");
+    let expected = format!("b: FENCED_INSTANCE_ID; {replacement_effects}b2: in 1 range under a []");
     assert_script_with_flaws(flawed, &before, &[("join b2 i=y", &expected)]);
 }
 
 #[test]
 fn a_duplicate_instance_id_fences_the_old_member_unless_flawed() {
     assert_script_after(
-        &STATIC[..2],
+        &TWO_STATIC_MEMBERS[..2],
         &[("join b2 i=y", "b: FENCED_INSTANCE_ID; -b replaced; +b2"), ("leave b i=y", "FENCED_INSTANCE_ID")],
     );
     let flawed = Flaws::NONE.with(Flaw::StaticDuplicateInstance);
     assert_script_with_flaws(
         flawed,
-        STATIC,
+        TWO_STATIC_MEMBERS,
         &[("join b2 i=y", "+b2; PreparingRebalance 1"), ("beat b 1 i=y", "REBALANCE_IN_PROGRESS")],
     );
 }
@@ -430,7 +438,7 @@ fn a_duplicate_instance_id_fences_the_old_member_unless_flawed() {
 #[test]
 fn an_absent_static_member_stays_until_its_session_expires() {
     assert_script_after(
-        STATIC,
+        TWO_STATIC_MEMBERS,
         &[
             ("rejoin a i=x", "PreparingRebalance 1"),
             ("+9999", ""),
@@ -441,7 +449,7 @@ fn an_absent_static_member_stays_until_its_session_expires() {
 
 #[test]
 fn a_group_restored_from_its_record_has_new_sessions() {
-    let group = assert_script_after(TWO, &[]);
+    let group = assert_script_after(TWO_MEMBERS, &[]);
     let assignments = group.members().map(|it| (it.id.clone(), it.assignment.clone())).collect();
     let mut restored = Group::restore("g", group.to_record(&assignments), Time::from_millis(500_000));
     assert_eq!(restored.deadline(), Some(Time::from_millis(510_000)));
@@ -479,14 +487,14 @@ fn assert_expired(group: &Group, flaws: Flaws, wall: i64, expected: &[&str]) -> 
 
 #[test]
 fn offsets_of_a_group_without_members_expire_after_the_retention() {
-    let alone = Group::new("g");
-    assert_expired(&alone, Flaws::NONE, 99_999, &[]);
-    assert_expired(&alone, Flaws::NONE, 100_000, &["orders"]);
-    let dead = assert_expired(&alone, Flaws::NONE, 150_000, &["mail", "orders"]);
+    let memberless = Group::new("g");
+    assert_expired(&memberless, Flaws::NONE, 99_999, &[]);
+    assert_expired(&memberless, Flaws::NONE, 100_000, &["orders"]);
+    let dead = assert_expired(&memberless, Flaws::NONE, 150_000, &["mail", "orders"]);
     assert_eq!(dead.state(), trace::GroupState::Dead);
     // A group that became empty at 60 s: nothing expires before 160 s, then everything does.
     let mut empty = assert_script_after(
-        TWO,
+        TWO_MEMBERS,
         &[("leave a", "-a left; PreparingRebalance 1; ok"), ("leave b", "-b left; Empty 2; store 2 []; ok")],
     );
     empty.state_since = Some(60_000);
@@ -496,7 +504,7 @@ fn offsets_of_a_group_without_members_expire_after_the_retention() {
 
 #[test]
 fn offsets_of_subscribed_topics_do_not_expire_unless_flawed() {
-    let mut live = assert_script_after(TWO, &[]);
+    let mut live = assert_script_after(TWO_MEMBERS, &[]);
     let subscription = Bytes::from_static(b"\0\0\0\0\0\x01\0\x04mail\xff\xff\xff\xff");
     for member in live.members.values_mut() {
         member.protocols = vec![("range".to_owned(), subscription.clone())];
@@ -504,12 +512,12 @@ fn offsets_of_subscribed_topics_do_not_expire_unless_flawed() {
     assert_expired(&live, Flaws::NONE, 1_000_000, &["orders"]);
     assert_expired(&live, Flaws::NONE.with(Flaw::OffsetsExpireWhileLive), 1_000_000, &["mail", "orders"]);
     // The subscriptions cannot be decoded, so they may include any topic.
-    assert_expired(&assert_script_after(TWO, &[]), Flaws::NONE, 1_000_000, &[]);
+    assert_expired(&assert_script_after(TWO_MEMBERS, &[]), Flaws::NONE, 1_000_000, &[]);
 }
 
 #[test]
 fn only_unsubscribed_offsets_and_empty_groups_can_be_deleted() {
-    let mut live = assert_script_after(TWO, &[]);
+    let mut live = assert_script_after(TWO_MEMBERS, &[]);
     commit(&mut live, "orders", 0);
     let config = GroupConfig {
         initial_rebalance_delay: Duration::ZERO,
@@ -519,13 +527,13 @@ fn only_unsubscribed_offsets_and_empty_groups_can_be_deleted() {
     };
     let mut context = GroupContext::new(&config, Time::ZERO, 0);
     let orders = Partition::new("orders", 0);
-    let used = vec![(orders, ErrorCode::GroupSubscribedToTopic)];
-    assert_eq!(live.delete_offsets(&[orders], &mut context), Ok(used));
+    let subscribed_error = vec![(orders, ErrorCode::GroupSubscribedToTopic)];
+    assert_eq!(live.delete_offsets(&[orders], &mut context), Ok(subscribed_error));
     assert_eq!(live.delete(&mut context), Err(ErrorCode::NonEmptyGroup));
-    let mut alone = Group::new("g");
-    commit(&mut alone, "orders", 0);
-    alone.offsets.begin_commit(Partition::new("mail", 0), 1);
+    let mut memberless = Group::new("g");
+    commit(&mut memberless, "orders", 0);
+    memberless.offsets.begin_commit(Partition::new("mail", 0), 1);
     let both = vec![Partition::new("mail", 0), orders];
-    assert_eq!(alone.delete(&mut context), Ok(both), "pending commits are included");
-    assert_eq!(alone.delete(&mut context), Err(ErrorCode::GroupIdNotFound));
+    assert_eq!(memberless.delete(&mut context), Ok(both), "pending commits are included");
+    assert_eq!(memberless.delete(&mut context), Err(ErrorCode::GroupIdNotFound));
 }

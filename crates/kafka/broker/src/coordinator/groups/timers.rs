@@ -14,13 +14,14 @@ use crate::config::milliseconds;
 pub async fn run_group_timers(groups: Rc<GroupCoordinator>) {
     loop {
         let due = groups.map_groups(|_, group| group.deadline()).into_iter().flatten().min();
-        groups.next_due.set(due.unwrap_or(Time::NEVER));
+        groups.next_deadline.set(due.unwrap_or(Time::NEVER));
         let Some(due) = due else {
             groups.deadline_moved.notified().await;
             continue;
         };
-        let rest = due - groups.local.host.now();
-        if !rest.is_zero() && groups.local.host.timeout(rest, groups.deadline_moved.notified()).await.is_ok() {
+        let remaining = due - groups.local.host.now();
+        if !remaining.is_zero() && groups.local.host.timeout(remaining, groups.deadline_moved.notified()).await.is_ok()
+        {
             continue;
         }
         let now = groups.local.host.now();
@@ -32,8 +33,8 @@ pub async fn run_group_timers(groups: Rc<GroupCoordinator>) {
 }
 
 /// The partition index, name and last event of each matching group.
-fn matching_groups(groups: &GroupCoordinator, is_chosen: impl Fn(&Group) -> bool) -> Vec<(i32, String, EventId)> {
-    let found = groups.map_groups(|name, group| is_chosen(group).then(|| (name.to_owned(), group.last_event)));
+fn matching_groups(groups: &GroupCoordinator, predicate: impl Fn(&Group) -> bool) -> Vec<(i32, String, EventId)> {
+    let found = groups.map_groups(|name, group| predicate(group).then(|| (name.to_owned(), group.last_event)));
     let with_index = |(name, last): (String, EventId)| (groups.partition_for(&name).index, name, last);
     found.into_iter().flatten().map(with_index).collect()
 }
@@ -53,15 +54,21 @@ pub async fn run_offset_expiration(groups: Rc<GroupCoordinator>) {
 }
 
 /// Removes the offsets of deleted partitions.
-pub async fn remove_deleted_partitions(groups: Rc<GroupCoordinator>, gone: Vec<trace::Partition>, cause: EventId) {
-    let reads = |group: &Group| gone.iter().any(|partition| group.offsets.contains(*partition));
-    for (index, name, _) in matching_groups(&groups, reads) {
-        let forgotten = update_group(&groups, index, &name, cause, |group, context| {
-            let forgotten = gone.iter().copied().filter(|it| group.remove_offset(*it, "deleted", context)).collect();
+pub async fn remove_deleted_partitions(
+    groups: Rc<GroupCoordinator>,
+    deleted_partitions: Vec<trace::Partition>,
+    cause: EventId,
+) {
+    let has_deleted_offsets =
+        |group: &Group| deleted_partitions.iter().any(|partition| group.offsets.contains(*partition));
+    for (index, name, _) in matching_groups(&groups, has_deleted_offsets) {
+        let removed = update_group(&groups, index, &name, cause, |group, context| {
+            let removed =
+                deleted_partitions.iter().copied().filter(|it| group.remove_offset(*it, "deleted", context)).collect();
             group.mark_dead_if_unused(context);
-            forgotten
+            removed
         });
-        let Some((partitions, event)): Option<(Vec<_>, _)> = forgotten else { continue };
+        let Some((partitions, event)): Option<(Vec<_>, _)> = removed else { continue };
         let _ = delete_from_log(&groups, index, &name, &partitions, event).await;
     }
 }

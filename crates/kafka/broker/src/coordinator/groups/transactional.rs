@@ -16,13 +16,13 @@ pub fn complete_transaction(
     kind: MarkerKind,
     cause: EventId,
 ) -> EventId {
-    let concerned: Vec<String> = {
+    let affected_groups: Vec<String> = {
         let shards = groups.shards.borrow();
         let all = shards.get(&index).into_iter().flat_map(|shard| &shard.groups);
         all.filter(|(_, group)| group.offsets.has_staged(producer_id)).map(|(name, _)| name.clone()).collect()
     };
-    concerned.iter().fold(cause, |cause, name| {
-        let decided = update_group(groups, index, name, cause, |group, context| {
+    affected_groups.iter().fold(cause, |cause, name| {
+        let result = update_group(groups, index, name, cause, |group, context| {
             let name = group.name;
             for (partition, staged) in group.offsets.end_transaction(producer_id, kind == MarkerKind::Commit) {
                 let (offset, at) = (staged.committed.value.offset, staged.committed.at);
@@ -30,6 +30,6 @@ pub fn complete_transaction(
                 context.emit(EventKind::OffsetCommitted { group: name, partition, offset, member, generation, at });
             }
         });
-        decided.map_or(cause, |((), event)| event)
+        result.map_or(cause, |((), event)| event)
     })
 }

@@ -68,15 +68,15 @@ pub async fn run_completion(
     if coordinator.local.flaws.has(Flaw::DuplicateCompletion) {
         coordinator.local.host.sleep(BACKOFF).await;
         let phase = if kind == MarkerKind::Commit { Phase::CompleteCommit } else { Phase::CompleteAbort };
-        let again = |current: Option<&Transaction>| {
+        let complete_again = |current: Option<&Transaction>| {
             Ok(current.map(|current| Transaction { phase, partitions: Set::new(), ..current.clone() }))
         };
-        let _ = coordinator.transition(&id, cause, again).await;
+        let _ = coordinator.transition(&id, cause, complete_again).await;
     }
 }
 
 /// Sends a transaction's markers to all leaders at once, and retries for each on its own: a slow leader delays no other
-/// partition. Returns the event of the last marker; none if another coordinator has taken over.
+/// partition. Returns the event of the last marker; `None` if another coordinator has taken over.
 async fn send_markers(
     coordinator: &TransactionCoordinator,
     shard: (i32, u64),
@@ -134,7 +134,7 @@ async fn send_to_leader(
     partitions: &Set<Partition>,
     cause: EventId,
 ) -> (Set<Partition>, EventId) {
-    let nothing = (Set::new(), cause);
+    let no_progress = (Set::new(), cause);
     if leader == coordinator.local.id {
         let results =
             join_all(partitions.iter().map(|partition| write_marker(coordinator, *partition, producer, marker, cause)))
@@ -143,15 +143,15 @@ async fn send_to_leader(
         let event = results.iter().flatten().copied().fold(cause, EventId::max);
         return (done.map(|(partition, _)| *partition).collect(), event);
     }
-    let Some(address) = coordinator.partitions.view.cache().address(leader) else { return nothing };
+    let Some(address) = coordinator.partitions.view.cache().address(leader) else { return no_progress };
     let peer = coordinator.peer(leader, address);
     let timeout = milliseconds(coordinator.local.settings.request_timeout_ms);
     let request = markers_request(producer, marker, partitions);
     let Ok(reply) = peer.lock().await.call(cause, &request.into(), timeout).await else {
         coordinator.disconnect(leader);
-        return nothing;
+        return no_progress;
     };
-    let Response::WriteTxnMarkers(response) = reply.response else { return nothing };
+    let Response::WriteTxnMarkers(response) = reply.response else { return no_progress };
     let results = response.markers.iter().flat_map(|marker| &marker.topics);
     let finished = results.flat_map(|topic| {
         let of_topic = topic.partitions.iter().filter(|it| is_final(ErrorCode::from_code(it.error_code)));
@@ -239,7 +239,7 @@ pub async fn run_timeouts(coordinator: Rc<TransactionCoordinator>) {
 /// Aborts a transaction that has timed out at `wall`.
 async fn abort_timed_out(coordinator: Rc<TransactionCoordinator>, id: String, wall: i64) {
     let keeps_epoch = coordinator.local.flaws.has(Flaw::TimeoutAbortWithoutBump);
-    let uses_up_epochs = coordinator.local.flaws.has(Flaw::EpochExhaustion);
+    let consumes_epoch = coordinator.local.flaws.has(Flaw::EpochExhaustion);
     let expire = |current: Option<&Transaction>| {
         let expired = current.and_then(|current| current.expire(wall));
         let producer = current.filter(|_| keeps_epoch).map(|current| current.producer);
@@ -253,7 +253,7 @@ async fn abort_timed_out(coordinator: Rc<TransactionCoordinator>, id: String, wa
             .host
             .emit(*event, EventKind::TransactionTimedOut { id: Name::new(&id), timeout_ms: current.timeout_ms });
     }
-    if uses_up_epochs && result.is_err() {
+    if consumes_epoch && result.is_err() {
         coordinator.consume_epoch(&id);
     }
 }

@@ -17,7 +17,7 @@ use super::records::encode_key;
 use super::transaction::{Phase, Transaction};
 use crate::config::milliseconds;
 use crate::coordinator::groups::GroupCoordinator;
-use crate::coordinator::internal_topic::{self, Target, partition_count, partition_for};
+use crate::coordinator::internal_topic::{self, AppendTarget, partition_count, partition_for};
 use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
 use crate::rpc::Rpc;
@@ -32,7 +32,7 @@ const MAX_CONNECTIONS: usize = 8;
 pub(super) struct Entry {
     /// `None` until the first state is written.
     pub current: Option<Transaction>,
-    pub busy: bool,
+    pub write_in_progress: bool,
 }
 
 /// The transactions of one partition of `__transaction_state`.
@@ -53,12 +53,12 @@ pub struct TransactionCoordinator {
     /// The group coordinator, for transactional offset commits.
     pub groups: Rc<GroupCoordinator>,
     /// The partition count of `__transaction_state` when the broker started, if that is known.
-    count: Cell<Option<i32>>,
+    fixed_partition_count: Cell<Option<i32>>,
     /// Whether ZooKeeper had the topic when the broker started. Its partition count comes with UpdateMetadata, after
     /// LeaderAndIsr.
     pub topic_existed: Cell<bool>,
     pub(super) shards: RefCell<Map<i32, Shard>>,
-    pub(super) loads: Cell<u64>,
+    pub(super) last_load_id: Cell<u64>,
     /// Set by the flaw `partial-become-follower` when the ZooKeeper session expires. The coordinator then unloads no
     /// partitions.
     pub never_resigns: Cell<bool>,
@@ -82,10 +82,10 @@ impl TransactionCoordinator {
             local: partitions.local.clone(),
             partitions,
             groups,
-            count: Cell::new(None),
+            fixed_partition_count: Cell::new(None),
             topic_existed: Cell::new(false),
             shards: RefCell::default(),
-            loads: Cell::new(0),
+            last_load_id: Cell::new(0),
             never_resigns: Cell::new(false),
             peers: RefCell::default(),
         }
@@ -113,18 +113,18 @@ impl TransactionCoordinator {
 
     /// Fixes the partition count of `__transaction_state`, whatever `transaction.state.log.num.partitions` says.
     pub fn set_partition_count(&self, partitions: i32) {
-        self.count.set(Some(partitions));
+        self.fixed_partition_count.set(Some(partitions));
     }
 
     /// The partition count of the existing topic.
-    fn known_count(&self) -> Option<i32> {
-        self.count.get().or_else(|| partition_count(&self.partitions.view, TRANSACTIONS_TOPIC))
+    fn known_partition_count(&self) -> Option<i32> {
+        self.fixed_partition_count.get().or_else(|| partition_count(&self.partitions.view, TRANSACTIONS_TOPIC))
     }
 
     /// The partition of `__transaction_state` that a transactional id belongs to.
     pub fn partition_for(&self, id: &str) -> Partition {
         let configured = i32::try_from(self.local.settings.transaction_state_log_num_partitions).unwrap_or(i32::MAX);
-        Partition::new(TRANSACTIONS_TOPIC, partition_for(id, self.known_count().unwrap_or(configured)))
+        Partition::new(TRANSACTIONS_TOPIC, partition_for(id, self.known_partition_count().unwrap_or(configured)))
     }
 
     /// The index of the transactional id's partition, if this broker coordinates it.
@@ -137,7 +137,7 @@ impl TransactionCoordinator {
             None => Err(ErrorCode::NotCoordinator),
             Some(shard) if !shard.loaded => Err(ErrorCode::CoordinatorLoadInProgress),
             // The index came from the setting, which may have changed since the topic was created.
-            Some(_) if self.topic_existed.get() && self.known_count().is_none() => {
+            Some(_) if self.topic_existed.get() && self.known_partition_count().is_none() => {
                 Err(ErrorCode::CoordinatorLoadInProgress)
             }
             Some(_) => Ok(index),
@@ -171,7 +171,8 @@ impl TransactionCoordinator {
     pub(super) fn idle_ids(&self, matches: impl Fn(&Transaction) -> bool) -> Vec<String> {
         let shards = self.shards.borrow();
         let entries = shards.values().filter(|shard| shard.loaded).flat_map(|shard| &shard.entries);
-        let idle = entries.filter(|(_, entry)| !entry.busy && entry.current.as_ref().is_some_and(&matches));
+        let idle =
+            entries.filter(|(_, entry)| !entry.write_in_progress && entry.current.as_ref().is_some_and(&matches));
         idle.map(|(id, _)| id.clone()).collect()
     }
 
@@ -211,7 +212,7 @@ impl TransactionCoordinator {
             let mut shards = self.shards.borrow_mut();
             let shard = shards.get_mut(&index).ok_or(ErrorCode::NotCoordinator)?;
             let known = shard.entries.get(id);
-            if known.is_some_and(|entry| entry.busy) {
+            if known.is_some_and(|entry| entry.write_in_progress) {
                 return Err(ErrorCode::ConcurrentTransactions);
             }
             let current = known.and_then(|entry| entry.current.as_ref());
@@ -219,7 +220,7 @@ impl TransactionCoordinator {
                 let current = current.ok_or(ErrorCode::InvalidProducerIdMapping)?.clone();
                 return Ok(TxnTransition { current, event: cause, written: None });
             };
-            shard.entries.entry(id.to_owned()).or_default().busy = true;
+            shard.entries.entry(id.to_owned()).or_default().write_in_progress = true;
             (next, shard.load, shard.leader_epoch)
         };
         let timeout = milliseconds(i64::from(next.timeout_ms));
@@ -228,7 +229,7 @@ impl TransactionCoordinator {
         // The partition may have moved or been reloaded during the write.
         let shard = shards.get_mut(&index).filter(|shard| shard.load == load).ok_or(ErrorCode::NotCoordinator)?;
         let entry = shard.entries.get_mut(id).expect("an entry with a write in progress is never removed");
-        entry.busy = false;
+        entry.write_in_progress = false;
         let event = self.local.host.emit(written?, stored_event(id, &next));
         entry.current = Some(next.clone());
         Ok(TxnTransition { current: next, event, written: Some((index, load)) })
@@ -255,8 +256,8 @@ impl TransactionCoordinator {
             let expiration_ms = self.local.settings.transactional_id_expiration_ms;
             let is_unused =
                 |entry: &Entry| entry.current.as_ref().is_some_and(|current| current.is_unused(wall, expiration_ms));
-            match shard.entries.get_mut(id).filter(|entry| !entry.busy && is_unused(entry)) {
-                Some(entry) => entry.busy = true,
+            match shard.entries.get_mut(id).filter(|entry| !entry.write_in_progress && is_unused(entry)) {
+                Some(entry) => entry.write_in_progress = true,
                 None => return Ok(()),
             }
             (shard.load, shard.leader_epoch)
@@ -268,7 +269,11 @@ impl TransactionCoordinator {
         match &written {
             Ok(_) => drop(shard.entries.remove(id)),
             Err(_) => {
-                shard.entries.get_mut(id).expect("an entry with a write in progress is never removed").busy = false
+                shard
+                    .entries
+                    .get_mut(id)
+                    .expect("an entry with a write in progress is never removed")
+                    .write_in_progress = false
             }
         }
         written.map(drop)
@@ -284,7 +289,13 @@ impl TransactionCoordinator {
     ) -> Result<EventId, ErrorCode> {
         let mut batch = BatchBuilder::default();
         batch.append(self.local.host.wall(), Some(&encode_key(id)), value.as_deref(), &[]);
-        let to = Target { topic: TRANSACTIONS_TOPIC, index, acks: -1, timeout, decided_in: Some(leader_epoch) };
+        let to = AppendTarget {
+            topic: TRANSACTIONS_TOPIC,
+            index,
+            acks: -1,
+            timeout,
+            required_leader_epoch: Some(leader_epoch),
+        };
         match internal_topic::append(&self.partitions, to, batch.build(0, -1), cause).await {
             Ok((_, event)) => Ok(event),
             Err(ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError) => Err(ErrorCode::NotCoordinator),

@@ -23,13 +23,13 @@ pub fn on_election(coordinator: &Rc<TransactionCoordinator>, replica: &Rc<Replic
         kept.loaded = false;
         return;
     }
-    let load = coordinator.loads.get() + 1;
+    let load = coordinator.last_load_id.get() + 1;
     // Starts the timers only when the broker first becomes a coordinator.
     if load == 1 {
         coordinator.local.host.spawn("transaction-timeouts", run_timeouts(coordinator.clone()));
         coordinator.local.host.spawn("transaction-expirations", run_expirations(coordinator.clone()));
     }
-    coordinator.loads.set(load);
+    coordinator.last_load_id.set(load);
     let empty = Shard { leader_epoch, load, loaded: false, entries: Map::new() };
     coordinator.shards.borrow_mut().insert(index, empty);
     coordinator.local.host.spawn("transaction-load", run_load(coordinator.clone(), replica.clone(), load, cause));
@@ -45,22 +45,22 @@ pub fn on_resignation(coordinator: &TransactionCoordinator, index: i32) {
 
 async fn run_load(coordinator: Rc<TransactionCoordinator>, replica: Rc<Replica>, load: u64, cause: EventId) {
     let index = replica.partition.index;
-    let mut found = Map::new();
+    let mut transactions = Map::new();
     let is_current = || coordinator.coordinator_epoch(index, load).is_some();
     let max_bytes =
         usize::try_from(coordinator.local.settings.transaction_state_log_load_buffer_size).unwrap_or(usize::MAX);
     if !internal_topic::read(&coordinator.partitions, &replica, max_bytes, cause, is_current, |batch| {
-        replay_batch(&mut found, &batch)
+        replay_batch(&mut transactions, &batch)
     })
     .await
     {
         return;
     }
-    let open = found.iter().filter(|(_, it)| it.is_open());
+    let open = transactions.iter().filter(|(_, it)| it.is_open());
     let open: Vec<(String, Transaction)> = open.map(|(id, it)| (id.clone(), it.clone())).collect();
     if let Some(shard) = coordinator.shards.borrow_mut().get_mut(&index) {
-        let entry = |(id, current)| (id, Entry { current: Some(current), busy: false });
-        (shard.entries, shard.loaded) = (found.into_iter().map(entry).collect(), true);
+        let entry = |(id, current)| (id, Entry { current: Some(current), write_in_progress: false });
+        (shard.entries, shard.loaded) = (transactions.into_iter().map(entry).collect(), true);
     }
     for (id, transaction) in open {
         // The previous coordinator may have died before it traced this state or sent all markers.
@@ -73,20 +73,20 @@ async fn run_load(coordinator: Rc<TransactionCoordinator>, replica: Rc<Replica>,
 }
 
 /// Replays a batch. Skips unreadable records, as Kafka does.
-fn replay_batch(found: &mut Map<String, Transaction>, batch: &Batch) {
+fn replay_batch(transactions: &mut Map<String, Transaction>, batch: &Batch) {
     if batch.header.is_control() {
         return;
     }
     for record in records(&batch.bytes).unwrap_or_default() {
-        let _ = apply(found, record);
+        let _ = apply(transactions, record);
     }
 }
 
-fn apply(found: &mut Map<String, Transaction>, record: Record) -> Result<(), Malformed> {
+fn apply(transactions: &mut Map<String, Transaction>, record: Record) -> Result<(), Malformed> {
     let Some(id) = record.key.map(decode_key).transpose()?.flatten() else { return Ok(()) };
     match record.value {
-        Some(value) => found.insert(id, Transaction::decode(value)?),
-        None => found.remove(&id),
+        Some(value) => transactions.insert(id, Transaction::decode(value)?),
+        None => transactions.remove(&id),
     };
     Ok(())
 }

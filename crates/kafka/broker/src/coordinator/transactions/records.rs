@@ -9,12 +9,12 @@ use wire::codec::{Malformed, Reader, Writer};
 use super::transaction::{LAST_EPOCH, Phase, Transaction};
 use crate::util::{by_topic, is_legal_topic};
 
-const KEY: i16 = 0;
-const VALUE: i16 = 0;
+const KEY_VERSION: i16 = 0;
+const VALUE_VERSION: i16 = 0;
 /// The value version with tagged fields for the previous producer id, the next producer id and the client's transaction
 /// version.
-const VALUE_WITH_TAGS: i16 = 1;
-const CLIENT_VERSION: i16 = 2;
+const TAGGED_VALUE_VERSION: i16 = 1;
+const CLIENT_TRANSACTION_VERSION: i16 = 2;
 
 impl Phase {
     /// All phases, indexed by Kafka's state code.
@@ -39,7 +39,7 @@ impl Phase {
 /// The key of a transactional id's records.
 pub fn encode_key(id: &str) -> Bytes {
     let mut writer = Writer::default();
-    writer.i16(KEY);
+    writer.i16(KEY_VERSION);
     writer.nullable_string(Some(id));
     writer.bytes.into()
 }
@@ -50,7 +50,7 @@ pub fn encode_key(id: &str) -> Bytes {
 /// If the bytes are malformed.
 pub fn decode_key(bytes: Bytes) -> Result<Option<String>, Malformed> {
     let mut reader = Reader::new(bytes);
-    if reader.i16()? != KEY {
+    if reader.i16()? != KEY_VERSION {
         return Ok(None);
     }
     Ok(reader.nullable_string()?.map(|id| id.to_string()))
@@ -59,13 +59,13 @@ pub fn decode_key(bytes: Bytes) -> Result<Option<String>, Malformed> {
 impl Transaction {
     pub fn encode(&self) -> Bytes {
         // Kafka uses the tagged format only for transactions that a version 2 client has ended.
-        let ended_as = self.previous_producer.filter(|_| !matches!(self.phase, Phase::Empty | Phase::Ongoing));
-        if let Some(previous_producer) = ended_as {
+        let ending_producer = self.previous_producer.filter(|_| !matches!(self.phase, Phase::Empty | Phase::Ongoing));
+        if let Some(previous_producer) = ending_producer {
             return self.encode_with_tags(previous_producer.0);
         }
         let topics = by_topic(&self.partitions);
         let mut writer = Writer::default();
-        writer.i16(VALUE);
+        writer.i16(VALUE_VERSION);
         writer.i64(self.producer.0);
         writer.i16(self.producer.1);
         writer.i32(self.timeout_ms);
@@ -83,7 +83,7 @@ impl Transaction {
 
     fn encode_with_tags(&self, previous_id: i64) -> Bytes {
         let mut writer = Writer::default();
-        writer.i16(VALUE_WITH_TAGS);
+        writer.i16(TAGGED_VALUE_VERSION);
         writer.i64(self.producer.0);
         writer.i16(self.producer.1);
         writer.i32(self.timeout_ms);
@@ -106,7 +106,7 @@ impl Transaction {
         }
         writer.unsigned_varint(2);
         writer.unsigned_varint(size_of::<i16>() as u32);
-        writer.i16(CLIENT_VERSION);
+        writer.i16(CLIENT_TRANSACTION_VERSION);
         writer.bytes.into()
     }
 
@@ -134,7 +134,7 @@ impl Transaction {
                 _ => {}
             }
         }
-        let has_ended = version >= CLIENT_VERSION && !matches!(phase, Phase::Empty | Phase::Ongoing);
+        let has_ended = version >= CLIENT_TRANSACTION_VERSION && !matches!(phase, Phase::Empty | Phase::Ongoing);
         let previous_producer = match producer {
             (_, 0) => (previous_id, LAST_EPOCH),
             (id, epoch) => (id, epoch - 1),
@@ -147,12 +147,12 @@ impl Transaction {
     /// Decodes a value of version 0 or 1.
     ///
     /// # Errors
-    /// If they are malformed or of an unknown version.
+    /// If the bytes are malformed or have an unknown version.
     pub fn decode(bytes: Bytes) -> Result<Transaction, Malformed> {
         let mut reader = Reader::new(bytes);
         match reader.i16()? {
-            VALUE => {}
-            VALUE_WITH_TAGS => return Transaction::decode_with_tags(reader),
+            VALUE_VERSION => {}
+            TAGGED_VALUE_VERSION => return Transaction::decode_with_tags(reader),
             _ => return Err(Malformed("unknown version")),
         }
         let producer = (reader.i64()?, reader.i16()?);

@@ -146,14 +146,14 @@ impl Transaction {
             return Err(ErrorCode::ProducerFenced);
         }
         let (id, epoch) = self.producer;
-        let fresh = Transaction { previous_producer: expected, ..Transaction::new(id, timeout_ms, now) };
+        let empty_state = Transaction { previous_producer: expected, ..Transaction::new(id, timeout_ms, now) };
         match self.phase {
             Phase::PrepareCommit | Phase::PrepareAbort => Err(ErrorCode::ConcurrentTransactions),
             Phase::Ongoing => self.prepare_fence(now).map(InitOutcome::Abort).ok_or(ErrorCode::UnknownServerError),
-            _ if is_retry => Ok(InitOutcome::Ready(Transaction { producer: self.producer, ..fresh })),
+            _ if is_retry => Ok(InitOutcome::Ready(Transaction { producer: self.producer, ..empty_state })),
             _ if self.is_exhausted() => Ok(InitOutcome::Exhausted),
             Phase::Empty | Phase::CompleteCommit | Phase::CompleteAbort => {
-                Ok(InitOutcome::Ready(Transaction { producer: (id, epoch + 1), ..fresh }))
+                Ok(InitOutcome::Ready(Transaction { producer: (id, epoch + 1), ..empty_state }))
             }
         }
     }
@@ -172,7 +172,7 @@ impl Transaction {
         })
     }
 
-    fn check(&self, producer: Producer) -> Result<(), ErrorCode> {
+    fn check_producer(&self, producer: Producer) -> Result<(), ErrorCode> {
         match producer {
             (id, _) if id != self.producer.0 => Err(ErrorCode::InvalidProducerIdMapping),
             (_, epoch) if epoch != self.producer.1 => Err(ErrorCode::ProducerFenced),
@@ -190,7 +190,7 @@ impl Transaction {
         partitions: &Set<Partition>,
         now: i64,
     ) -> Result<Option<Transaction>, ErrorCode> {
-        self.check(producer)?;
+        self.check_producer(producer)?;
         if self.phase.prepared_result().is_some() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
@@ -217,7 +217,7 @@ impl Transaction {
     /// `TRANSACTION_ABORTABLE` if the partition is not in the transaction; otherwise as
     /// [`Transaction::add_partitions`].
     pub fn verify_partition(&self, producer: Producer, partition: &Partition) -> Result<(), ErrorCode> {
-        self.check(producer)?;
+        self.check_producer(producer)?;
         match self.phase.prepared_result() {
             Some(_) => Err(ErrorCode::ConcurrentTransactions),
             None if self.partitions.contains(partition) => Ok(()),
@@ -234,13 +234,13 @@ impl Transaction {
         &self,
         producer: Producer,
         commit: bool,
-        fresh: Option<i64>,
+        new_producer_id: Option<i64>,
         now: i64,
     ) -> Result<Option<Transaction>, ErrorCode> {
         if Some(producer) == self.previous_producer && self.phase != Phase::Ongoing {
             return self.end(self.producer, commit, now);
         }
-        self.check(producer)?;
+        self.check_producer(producer)?;
         match self.phase {
             Phase::PrepareCommit | Phase::PrepareAbort => return Err(ErrorCode::ConcurrentTransactions),
             // The transaction has no partitions, so there is nothing to commit. An abort is allowed, and fences writes
@@ -250,7 +250,7 @@ impl Transaction {
             }
             _ => {}
         }
-        if self.is_exhausted() && fresh.is_none() {
+        if self.is_exhausted() && new_producer_id.is_none() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
         Ok(Some(Transaction {
@@ -258,7 +258,7 @@ impl Transaction {
             phase: if commit { Phase::PrepareCommit } else { Phase::PrepareAbort },
             updated: now,
             previous_producer: Some(producer),
-            next_id: fresh.filter(|_| self.is_exhausted()),
+            next_id: new_producer_id.filter(|_| self.is_exhausted()),
             ..self.clone()
         }))
     }
@@ -268,7 +268,7 @@ impl Transaction {
     /// # Errors
     /// `INVALID_TXN_STATE` if there is no transaction, or it ended with the opposite result.
     pub fn end(&self, producer: Producer, commit: bool, now: i64) -> Result<Option<Transaction>, ErrorCode> {
-        self.check(producer)?;
+        self.check_producer(producer)?;
         match (self.phase, commit) {
             (Phase::Ongoing, _) => {
                 let phase = if commit { Phase::PrepareCommit } else { Phase::PrepareAbort };
@@ -282,8 +282,8 @@ impl Transaction {
 
     /// Prepares an abort if the transaction is ongoing and has timed out.
     pub fn expire(&self, now: i64) -> Option<Transaction> {
-        let is_over = now.saturating_sub(self.started) > i64::from(self.timeout_ms);
-        self.prepare_fence(now).filter(|_| self.phase == Phase::Ongoing && is_over)
+        let has_timed_out = now.saturating_sub(self.started) > i64::from(self.timeout_ms);
+        self.prepare_fence(now).filter(|_| self.phase == Phase::Ongoing && has_timed_out)
     }
 
     /// Whether the transactional id has been unused for `expiration_ms`.

@@ -39,8 +39,8 @@ pub async fn verify(
     }
     // This transaction's marker removes the entry, which invalidates the verification. With version 2 that marker has
     // the next epoch; a marker with the current epoch belongs to the previous transaction.
-    let ended_by = producer.1.saturating_add(i16::from(admission == Admission::Join));
-    replica.verified.borrow_mut().insert(producer.0, ended_by);
+    let marker_epoch = producer.1.saturating_add(i16::from(admission == Admission::Join));
+    replica.verified.borrow_mut().insert(producer.0, marker_epoch);
     let deadline = coordinator.local.host.now() + RETRY_TIMEOUT;
     let allowed = loop {
         match query_coordinator(coordinator, id, producer, replica.partition, admission, cause).await {
@@ -73,8 +73,10 @@ async fn query_coordinator(
     cause: EventId,
 ) -> Result<EventId, ErrorCode> {
     let (leader, address) = {
-        let (home, cache) = (coordinator.partition_for(id), coordinator.partitions.view.cache());
-        let leader = cache.partition(home.topic.as_str(), home.index).map_or(-1, |known| known.leader);
+        let (coordinator_partition, cache) = (coordinator.partition_for(id), coordinator.partitions.view.cache());
+        let leader = cache
+            .partition(coordinator_partition.topic.as_str(), coordinator_partition.index)
+            .map_or(-1, |known| known.leader);
         (leader, cache.address(leader))
     };
     if leader == coordinator.local.id {

@@ -20,7 +20,7 @@ use crate::util::TOPIC_RESOURCE;
 
 /// Applies committed records for as long as the broker runs.
 pub async fn run_applier(broker: Rc<KRaftBroker>) {
-    let (mut image, mut applied, mut begun) = (MetadataImage::default(), 0, false);
+    let (mut image, mut applied, mut has_started) = (MetadataImage::default(), 0, false);
     let loaded: Set<Partition> = broker.applier.partitions.all().iter().map(|replica| replica.partition).collect();
     // A snapshot on disk may be stale. As in Kafka, nothing is applied until a leader has advanced the high watermark.
     while !broker.metadata_log.has_committed_since_start() {
@@ -41,12 +41,12 @@ pub async fn run_applier(broker: Rc<KRaftBroker>) {
             }
             applied = end.max(applied + 1);
         }
-        if !begun && applied > 0 {
-            begun = true;
+        if !has_started && applied > 0 {
+            has_started = true;
             delete_stray_replicas(&broker, &image, cause);
             if broker.local.flaws.has(Flaw::StrayOfRecreatedTopic) {
-                let is_there = |partition: &Partition| broker.applier.partitions.get(*partition).is_some();
-                changed.retain(|partition, _| !loaded.contains(partition) || is_there(partition));
+                let has_replica = |partition: &Partition| broker.applier.partitions.get(*partition).is_some();
+                changed.retain(|partition, _| !loaded.contains(partition) || has_replica(partition));
             }
         }
         // Deletes old logs before a partition of the same name is recreated.
@@ -107,8 +107,8 @@ fn apply_change(
         // Leaderships that the log gives this broker take effect once it is registered.
         Delta::Broker(broker_id) if broker_id == broker.local.id => {
             for (id, topic) in &image.topics {
-                let led = topic.partitions.iter().filter(|(_, state)| state.leader == broker_id);
-                changed.extend(led.map(|(index, _)| (Partition { topic: topic.name, index: *index }, *id)));
+                let led_partitions = topic.partitions.iter().filter(|(_, state)| state.leader == broker_id);
+                changed.extend(led_partitions.map(|(index, _)| (Partition { topic: topic.name, index: *index }, *id)));
             }
         }
         Delta::Broker(_) | Delta::Nothing => {}
@@ -160,7 +160,7 @@ async fn apply_partition(
     }
     let settings = broker.view.topic_settings(partition.topic.as_str());
     let Ok(replica) = partitions.get_or_create(partition, topic, settings).await else { return partitions.halt(cause) };
-    let by = Assignment {
+    let assignment = Assignment {
         controller_epoch: broker.metadata_log.with_replica(quorum::Replica::epoch),
         leader: state.leader,
         leader_epoch: state.leader_epoch,
@@ -169,7 +169,7 @@ async fn apply_partition(
         replicas: state.placement.replicas.clone(),
     };
     // Without a new leader epoch, only the ISR can have changed.
-    if broker.applier.apply_assignment(&replica, topic, &by, cause) == Err(ErrorCode::StaleControllerEpoch) {
-        partitions.on_metadata_isr(&replica, &by, cause);
+    if broker.applier.apply_assignment(&replica, topic, &assignment, cause) == Err(ErrorCode::StaleControllerEpoch) {
+        partitions.on_metadata_isr(&replica, &assignment, cause);
     }
 }

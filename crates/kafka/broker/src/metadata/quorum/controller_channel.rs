@@ -43,13 +43,13 @@ impl ControllerChannel {
         let mut connection = self.connection.lock().await;
         let mut cause = cause;
         while host.now() < deadline {
-            let left: Duration = deadline - host.now();
+            let remaining: Duration = deadline - host.now();
             if let Some(address) = self.controller() {
                 let mut rpc = match connection.take() {
                     Some((known, rpc)) if known == address => rpc,
                     _ => Rpc::new(host.clone(), self.client_id.clone(), address),
                 };
-                match rpc.call_at_version(cause, request, version, timeout.min(left)).await {
+                match rpc.call_at_version(cause, request, version, timeout.min(remaining)).await {
                     Ok(reply) if !is_not_controller(&reply.response) => {
                         *connection = Some((address, rpc));
                         return Some(reply);

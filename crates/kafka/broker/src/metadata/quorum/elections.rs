@@ -19,24 +19,24 @@ use crate::util::topic_name;
 
 /// Drives the Raft state machine for as long as the node lives.
 pub async fn run_elections(metadata_log: Rc<MetadataLog>) {
-    let (mut last_request, mut begun, mut ended): (Option<quorum::VoteRequest>, i32, i32) = (None, 0, 0);
+    let (mut last_request, mut begun_epoch, mut ended_epoch): (Option<quorum::VoteRequest>, i32, i32) = (None, 0, 0);
     loop {
         let cause = metadata_log.cause();
         metadata_log.update_replica(cause, |replica, now| replica.tick(now));
         metadata_log.persist_election_state().await;
         let cause = metadata_log.cause();
-        let wanted = metadata_log.with_replica(|replica| replica.pending_vote_request(metadata_log.end()));
-        if let Some((vote, voters)) = &wanted
+        let pending_vote = metadata_log.with_replica(|replica| replica.pending_vote_request(metadata_log.end()));
+        if let Some((vote, voters)) = &pending_vote
             && last_request != Some(*vote)
         {
             for voter in voters {
                 metadata_log.host.spawn("ballot", send_vote_request(metadata_log.clone(), *voter, *vote, cause));
             }
         }
-        last_request = wanted.map(|(vote, _)| vote);
+        last_request = pending_vote.map(|(vote, _)| vote);
         let epoch = metadata_log.with_replica(Replica::epoch);
-        if metadata_log.is_leader_in(epoch) && begun != epoch {
-            begun = epoch;
+        if metadata_log.is_leader_in(epoch) && begun_epoch != epoch {
+            begun_epoch = epoch;
             let voters: Vec<i32> = metadata_log.voters.keys().copied().collect();
             let first = records::leader_change(metadata_log.id, &voters, metadata_log.host.wall());
             metadata_log.append_as_leader(vec![first], epoch, cause).await;
@@ -44,8 +44,8 @@ pub async fn run_elections(metadata_log: Rc<MetadataLog>) {
         for voter in metadata_log.update_replica(cause, |replica, now| replica.poll_begin_quorum_epoch(now.time)) {
             metadata_log.host.spawn("announcement", send_begin_quorum_epoch(metadata_log.clone(), voter, epoch, cause));
         }
-        if preferred_successors(&metadata_log, epoch).is_some() && ended != epoch {
-            ended = epoch;
+        if preferred_successors(&metadata_log, epoch).is_some() && ended_epoch != epoch {
+            ended_epoch = epoch;
             for voter in metadata_log.voters.keys().filter(|voter| **voter != metadata_log.id) {
                 metadata_log
                     .host

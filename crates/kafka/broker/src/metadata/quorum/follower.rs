@@ -35,9 +35,9 @@ pub async fn run_follower(metadata_log: Rc<MetadataLog>) {
         }
         // Without a live leader, tries the voters in turn.
         let now = Duration::from_nanos(metadata_log.host.now().as_nanos());
-        let trusted =
+        let live_leader =
             metadata_log.leader().filter(|_| metadata_log.with_replica(|replica| replica.follows_live_leader(now)));
-        let Some((peer, address)) = trusted.or_else(|| next_voter(&metadata_log, &mut next)) else {
+        let Some((peer, address)) = live_leader.or_else(|| next_voter(&metadata_log, &mut next)) else {
             metadata_log.changed().await;
             continue;
         };
@@ -47,7 +47,7 @@ pub async fn run_follower(metadata_log: Rc<MetadataLog>) {
         };
         let timeout = milliseconds(metadata_log.settings.controller_quorum_request_timeout_ms);
         let reply = rpc.call(metadata_log.cause(), &fetch_request(&metadata_log), timeout).await;
-        let served = match &reply {
+        let succeeded = match &reply {
             Ok(reply) => match &reply.response {
                 Response::Fetch(response) => {
                     handle_fetch_response(&metadata_log, peer, response, reply.cause).await
@@ -57,7 +57,7 @@ pub async fn run_follower(metadata_log: Rc<MetadataLog>) {
             },
             Err(_) => false,
         };
-        if served {
+        if succeeded {
             connection = Some((peer, rpc));
         } else {
             let _ = metadata_log.host.timeout(RETRY_BACKOFF, metadata_log.changed()).await;
@@ -130,13 +130,13 @@ async fn fetch_snapshot(metadata_log: &MetadataLog, rpc: &mut Rpc, response: &Fe
         let Ok(reply) = rpc.call(cause, &request, timeout).await else { return false };
         cause = reply.cause;
         let Response::FetchSnapshot(response) = &reply.response else { return false };
-        let Some(part) = response.topics.first().and_then(|topic| topic.partitions.first()) else { return false };
-        if part.error_code != 0 || part.unaligned_records.is_empty() {
+        let Some(chunk) = response.topics.first().and_then(|topic| topic.partitions.first()) else { return false };
+        if chunk.error_code != 0 || chunk.unaligned_records.is_empty() {
             return false;
         }
-        bytes.extend_from_slice(&part.unaligned_records);
+        bytes.extend_from_slice(&chunk.unaligned_records);
         metadata_log.update_replica(cause, |replica, now| replica.handle_fetch_response(now.time));
-        if bytes.len() as i64 >= part.size {
+        if bytes.len() as i64 >= chunk.size {
             return metadata_log.install_snapshot(end, bytes.freeze(), cause).await;
         }
     }

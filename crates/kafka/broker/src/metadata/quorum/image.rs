@@ -57,17 +57,17 @@ impl PartitionRegistration {
             next.leader = leader;
             next.leader_epoch += 1;
         }
-        let take = |from: &Option<Vec<i32>>, into: &mut Vec<i32>| {
+        let apply_if_set = |from: &Option<Vec<i32>>, into: &mut Vec<i32>| {
             if let Some(ids) = from {
                 into.clone_from(ids);
             }
         };
-        take(&change.replicas, &mut next.placement.replicas);
-        take(&change.adding, &mut next.placement.adding);
-        take(&change.removing, &mut next.placement.removing);
-        take(&change.isr, &mut next.isr);
-        take(&change.eligible, &mut next.eligible);
-        take(&change.last_known, &mut next.last_known);
+        apply_if_set(&change.replicas, &mut next.placement.replicas);
+        apply_if_set(&change.adding, &mut next.placement.adding);
+        apply_if_set(&change.removing, &mut next.placement.removing);
+        apply_if_set(&change.isr, &mut next.isr);
+        apply_if_set(&change.eligible, &mut next.eligible);
+        apply_if_set(&change.last_known, &mut next.last_known);
         next.recovering = change.recovering.unwrap_or(next.recovering);
         match &change.directories {
             Some(directories) => next.lost = lost_replicas(&next.placement.replicas, directories),
@@ -299,17 +299,17 @@ impl MetadataImage {
 
     /// The records that turn this image into `other`.
     pub fn records_to_reach(&self, other: &MetadataImage) -> Vec<MetadataRecord> {
-        let gone = self.topics.keys().filter(|id| !other.topics.contains_key(id));
-        let gone = gone.map(|id| MetadataRecord::RemoveTopic { id: *id });
+        let removed_topics = self.topics.keys().filter(|id| !other.topics.contains_key(id));
+        let removed_topics = removed_topics.map(|id| MetadataRecord::RemoveTopic { id: *id });
         let removed_settings = self.settings.iter().flat_map(|(owner, overrides)| {
-            let kept = |name: &str| other.settings.get(owner).is_some_and(|overrides| overrides.contains_key(name));
-            overrides.keys().filter(move |name| !kept(name)).map(|name| config_record(owner, name, None))
+            let is_kept = |name: &str| other.settings.get(owner).is_some_and(|overrides| overrides.contains_key(name));
+            overrides.keys().filter(move |name| !is_kept(name)).map(|name| config_record(owner, name, None))
         });
         let removed_quotas = self.quotas.iter().flat_map(|(entity, limits)| {
-            let kept = |name: &str| other.quotas.get(entity).is_some_and(|limits| limits.contains_key(name));
-            limits.keys().filter(move |name| !kept(name)).map(|name| quota_record(entity, name, None))
+            let is_kept = |name: &str| other.quotas.get(entity).is_some_and(|limits| limits.contains_key(name));
+            limits.keys().filter(move |name| !is_kept(name)).map(|name| quota_record(entity, name, None))
         });
-        gone.chain(removed_settings).chain(removed_quotas).chain(other.records()).collect()
+        removed_topics.chain(removed_settings).chain(removed_quotas).chain(other.records()).collect()
     }
 }
 

@@ -53,7 +53,7 @@ pub struct KRaftBroker {
     /// The event that requested a shutdown, if any.
     pub stopping: Cell<Option<EventId>>,
     /// Whether the controller has allowed the shutdown.
-    pub released: Cell<bool>,
+    pub shutdown_allowed: Cell<bool>,
     /// Lost and recovered replicas that are not yet reported to the controller.
     pub directory_assignments: RefCell<DirectoryAssignments>,
     /// Notified when the broker's lifecycle state changes.
@@ -73,7 +73,7 @@ impl KRaftBroker {
             caught_up: Cell::new(false),
             ready: Cell::new(false),
             stopping: Cell::new(None),
-            released: Cell::new(false),
+            shutdown_allowed: Cell::new(false),
             directory_assignments: RefCell::default(),
             change_notify: Notify::new(),
             forwarding: ControllerChannel::new(metadata_log.clone(), "forwarding"),
@@ -105,7 +105,7 @@ impl MetadataStore for KRaftBroker {
     }
 
     fn forward<'a>(&'a self, context: Context, request: &'a Request) -> Option<BoxFuture<'a, Option<Reply>>> {
-        let concerns_controller = matches!(
+        let must_forward = matches!(
             request,
             Request::CreateTopics(_)
                 | Request::DeleteTopics(_)
@@ -118,7 +118,7 @@ impl MetadataStore for KRaftBroker {
                 | Request::AlterClientQuotas(_)
                 | Request::DescribeQuorum(_)
         );
-        concerns_controller.then(|| -> BoxFuture<'a, Option<Reply>> {
+        must_forward.then(|| -> BoxFuture<'a, Option<Reply>> {
             Box::pin(async move { self.send_to_controller(context.cause, request, context.version).await })
         })
     }
@@ -199,7 +199,7 @@ impl MetadataStore for KRaftBroker {
         &'a self,
         _owner: ConfigResource<'a>,
         _edit: ConfigEdit<'a>,
-        _only_check: bool,
+        _validate_only: bool,
         _cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async { unreachable!("the controller changes settings") })

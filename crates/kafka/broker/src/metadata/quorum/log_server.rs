@@ -8,7 +8,7 @@ use quorum::{OffsetAndEpoch, Replica};
 use sorted::Map;
 use wire::kafka::messages::describe_quorum_response::{self, ReplicaState};
 use wire::kafka::messages::fetch_response::{
-    EpochEndOffset, FetchableTopicResponse, LeaderIdAndEpoch, PartitionData as Fetched, SnapshotId,
+    EpochEndOffset, FetchableTopicResponse, LeaderIdAndEpoch, PartitionData as FetchPartitionData, SnapshotId,
 };
 use wire::kafka::messages::{
     DescribeQuorumResponse, FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse,
@@ -98,32 +98,33 @@ impl LogServer {
             replica.observe_epoch(requested.current_leader_epoch, None, now)
         });
         let mut cause = context.cause;
-        let refused = |error: ErrorCode| Fetched::default().with_error_code(error.code());
+        let refused = |error: ErrorCode| FetchPartitionData::default().with_error_code(error.code());
         let result = if is_stale {
             refused(ErrorCode::FencedLeaderEpoch)
         } else if !metadata_log.with_replica(Replica::is_leader) {
             refused(ErrorCode::NotLeaderOrFollower)
         } else if let Some(end) = metadata_log.snapshot_for(end) {
-            Fetched::default().with_snapshot_id(SnapshotId::default().with_end_offset(end.offset).with_epoch(end.epoch))
-        } else if let Some(shared) = metadata_log.diverging_epoch(end) {
-            let shared = EpochEndOffset::default().with_epoch(shared.epoch).with_end_offset(shared.offset);
-            Fetched::default().with_diverging_epoch(shared)
+            FetchPartitionData::default()
+                .with_snapshot_id(SnapshotId::default().with_end_offset(end.offset).with_epoch(end.epoch))
+        } else if let Some(diverging) = metadata_log.diverging_epoch(end) {
+            let diverging = EpochEndOffset::default().with_epoch(diverging.epoch).with_end_offset(diverging.offset);
+            FetchPartitionData::default().with_diverging_epoch(diverging)
         } else {
             self.record_fetch(follower, end.offset);
             metadata_log.update_end_offset(follower, end.offset, context.cause);
             loop {
                 let known = self.progress.borrow().get(&follower).map_or(-1, |it| it.last_sent_high_watermark);
                 let has_update = metadata_log.end().offset > end.offset || metadata_log.high_watermark() > known;
-                let left = deadline - metadata_log.host.now();
-                if has_update || left.is_zero() || !metadata_log.with_replica(Replica::is_leader) {
+                let remaining = deadline - metadata_log.host.now();
+                if has_update || remaining.is_zero() || !metadata_log.with_replica(Replica::is_leader) {
                     break;
                 }
-                if metadata_log.host.timeout(left, metadata_log.changed()).await.is_ok() {
+                if metadata_log.host.timeout(remaining, metadata_log.changed()).await.is_ok() {
                     cause = metadata_log.cause().max(cause);
                 }
             }
             match metadata_log.with_replica(Replica::is_leader) {
-                true => Fetched::default().with_records(Some(metadata_log.read(end.offset, i64::MAX))),
+                true => FetchPartitionData::default().with_records(Some(metadata_log.read(end.offset, i64::MAX))),
                 false => refused(ErrorCode::NotLeaderOrFollower),
             }
         };
@@ -154,11 +155,11 @@ impl LogServer {
             Some(snapshot) if position >= snapshot.bytes.len() => refused(ErrorCode::PositionOutOfRange),
             Some(Snapshot { bytes, .. }) => {
                 let max_bytes = usize::try_from(request.max_bytes).unwrap_or(0).clamp(1, MAX_CHUNK_BYTES);
-                let part = bytes.slice(position..bytes.len().min(position + max_bytes));
+                let chunk = bytes.slice(position..bytes.len().min(position + max_bytes));
                 fetch_snapshot_response::PartitionSnapshot::default()
                     .with_size(bytes.len() as i64)
                     .with_position(requested.position)
-                    .with_unaligned_records(part)
+                    .with_unaligned_records(chunk)
             }
         };
         let id = fetch_snapshot_response::SnapshotId::default()

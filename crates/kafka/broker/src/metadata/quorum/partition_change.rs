@@ -69,15 +69,15 @@ pub fn build_change(
     change.adding = (placement.adding != before.adding).then_some(placement.adding);
     change.replicas = (placement.replicas != before.replicas).then_some(placement.replicas);
     change.eligible = (eligible != current.eligible).then_some(eligible);
-    let lost_all = isr.is_empty();
+    let is_isr_empty = isr.is_empty();
     change.isr = (isr != current.isr).then_some(isr);
-    if lost_all && change.isr.is_some() && current.last_known != [current.leader] {
+    if is_isr_empty && change.isr.is_some() && current.last_known != [current.leader] {
         change.last_known = Some(vec![current.leader]);
     } else if leader != NO_LEADER && !current.last_known.is_empty() {
         change.last_known = Some(Vec::new());
     }
-    let nothing = PartitionChange { index, topic, ..PartitionChange::default() };
-    (change != nothing).then_some(change)
+    let no_change = PartitionChange { index, topic, ..PartitionChange::default() };
+    (change != no_change).then_some(change)
 }
 
 /// Computes the ELR. While the ISR is below `min_isr`, the replicas that leave it still have all committed records.
@@ -102,11 +102,11 @@ fn elect(
     context: &ElectionContext<'_>,
 ) -> (i32, bool) {
     let may_lead = context.may_lead;
-    let has_all = |id: i32| isr.contains(&id) || (isr.is_empty() && eligible.contains(&id));
-    let can = |id: &i32| has_all(*id) && may_lead(*id);
+    let has_committed_records = |id: i32| isr.contains(&id) || (isr.is_empty() && eligible.contains(&id));
+    let is_electable = |id: &i32| has_committed_records(*id) && may_lead(*id);
     let first = replicas.first().copied().filter(|_| election == Election::Preferred);
-    let clean = first.filter(can).or(Some(current.leader).filter(can));
-    if let Some(leader) = clean.or_else(|| replicas.iter().copied().find(can)) {
+    let clean = first.filter(is_electable).or(Some(current.leader).filter(is_electable));
+    if let Some(leader) = clean.or_else(|| replicas.iter().copied().find(is_electable)) {
         return (leader, false);
     }
     if let [last] = current.last_known[..]
@@ -154,8 +154,8 @@ mod tests {
     ) -> PartitionRegistration {
         let may_lead = |id| live.contains(&id) && unclean_stop != Some(id);
         let context = ElectionContext { may_lead: &may_lead, min_isr: 2, unclean_stop, has_elr };
-        let wanted = (current.placement.clone(), isr.to_vec());
-        let change = build_change((Uuid::nil(), 0), current, wanted, Election::Online, &context);
+        let target = (current.placement.clone(), isr.to_vec());
+        let change = build_change((Uuid::nil(), 0), current, target, Election::Online, &context);
         change.map_or(current.clone(), |change| current.merge(&change))
     }
 
@@ -226,15 +226,15 @@ mod tests {
         let may_lead = |id| id != 1;
         let context = ElectionContext { may_lead: &may_lead, min_isr: 1, unclean_stop: None, has_elr: true };
         let lost = registration(-1, &[], &[1], &[1]);
-        let wanted = (lost.placement.clone(), Vec::new());
-        let changed = build_change((Uuid::nil(), 0), &lost, wanted, Election::Unclean, &context).unwrap();
+        let target = (lost.placement.clone(), Vec::new());
+        let changed = build_change((Uuid::nil(), 0), &lost, target, Election::Unclean, &context).unwrap();
         assert_eq!((changed.leader, changed.isr, changed.recovering), (Some(2), Some(vec![2]), Some(true)));
         let any = |_| true;
         let context = ElectionContext { may_lead: &any, ..context };
         let preferred = |isr: &[i32]| {
             let current = registration(2, isr, &[], &[]);
-            let wanted = (current.placement.clone(), isr.to_vec());
-            build_change((Uuid::nil(), 0), &current, wanted, Election::Preferred, &context)
+            let target = (current.placement.clone(), isr.to_vec());
+            build_change((Uuid::nil(), 0), &current, target, Election::Preferred, &context)
                 .and_then(|change| change.leader)
         };
         assert_eq!((preferred(&[1, 2]), preferred(&[2, 3])), (Some(1), None));
@@ -247,17 +247,20 @@ mod tests {
         let context = ElectionContext { may_lead: &any, min_isr: 1, unclean_stop: None, has_elr: true };
         let before =
             PartitionRegistration { placement: Placement::new(vec![1, 2]), ..registration(1, &[1, 2], &[], &[]) };
-        let to = |current: &PartitionRegistration, placement: Placement, isr: &[i32]| {
+        let change_to = |current: &PartitionRegistration, placement: Placement, isr: &[i32]| {
             build_change((Uuid::nil(), 0), current, (placement, isr.to_vec()), Election::Online, &context).unwrap()
         };
-        let begins = to(&before, before.placement.reassign_to(&[3, 1]), &[1, 2]);
-        assert_eq!((begins.leader, begins.isr.clone(), begins.replicas.clone()), (None, None, Some(vec![3, 1, 2])));
-        let moving = before.merge(&begins);
-        let ends = to(&moving, moving.placement.clone(), &[1, 2, 3]);
+        let start_change = change_to(&before, before.placement.reassign_to(&[3, 1]), &[1, 2]);
         assert_eq!(
-            (ends.leader, ends.isr.clone(), ends.replicas.clone()),
+            (start_change.leader, start_change.isr.clone(), start_change.replicas.clone()),
+            (None, None, Some(vec![3, 1, 2]))
+        );
+        let moving = before.merge(&start_change);
+        let completion_change = change_to(&moving, moving.placement.clone(), &[1, 2, 3]);
+        assert_eq!(
+            (completion_change.leader, completion_change.isr.clone(), completion_change.replicas.clone()),
             (Some(1), Some(vec![1, 3]), Some(vec![3, 1]))
         );
-        assert_eq!(moving.merge(&ends).placement, Placement::new(vec![3, 1]));
+        assert_eq!(moving.merge(&completion_change).placement, Placement::new(vec![3, 1]));
     }
 }

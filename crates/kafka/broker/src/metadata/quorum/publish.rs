@@ -35,8 +35,8 @@ pub fn publish(image: &MetadataImage, delta: &Delta, controller: Option<i32>, vi
 
 fn publish_brokers(image: &MetadataImage, controller: Option<i32>, view: &MetadataView) {
     let nodes = |fenced: bool| {
-        let some = image.brokers.iter().filter(move |(_, it)| it.fenced == fenced);
-        some.map(|(id, it)| (*id, Node { address: it.address, rack: it.rack.clone() }))
+        let matching = image.brokers.iter().filter(move |(_, it)| it.fenced == fenced);
+        matching.map(|(id, it)| (*id, Node { address: it.address, rack: it.rack.clone() }))
     };
     let mut cache = view.cache_mut();
     cache.set_brokers(controller, nodes(false));
@@ -53,7 +53,7 @@ fn publish_partition(
 ) {
     let Some(name) = image.topics.get(&topic).map(|topic| topic.name) else { return };
     let offline = |id: &i32| state.lost.contains(id) || image.brokers.get(id).is_none_or(|it| it.fenced);
-    let shown = PartitionView {
+    let partition_view = PartitionView {
         leader: state.leader,
         leader_epoch: state.leader_epoch,
         isr: state.isr.clone(),
@@ -62,5 +62,5 @@ fn publish_partition(
         eligible: state.eligible.clone(),
         last_known: state.last_known.clone(),
     };
-    view.cache_mut().set_partition(name.as_str(), topic, index, shown);
+    view.cache_mut().set_partition(name.as_str(), topic, index, partition_view);
 }

@@ -23,11 +23,11 @@ struct QuorumState {
 /// Reads the election state. An unreadable file counts as missing, since it is only ever replaced atomically.
 pub(super) fn read(disk: &Disk) -> ElectionState {
     let state = disk.read(PATH).ok().and_then(|bytes| serde_json::from_slice::<QuorumState>(&bytes).ok());
-    let some = |id: i32| Some(id).filter(|id| *id != NO_NODE);
+    let to_option = |id: i32| Some(id).filter(|id| *id != NO_NODE);
     state.map_or(ElectionState::default(), |state| ElectionState {
         epoch: state.leader_epoch,
-        voted: some(state.voted_id),
-        leader: some(state.leader_id),
+        voted: to_option(state.voted_id),
+        leader: to_option(state.leader_id),
     })
 }
 

@@ -50,19 +50,19 @@ fn control(kind: u8, message: &impl Encodable, wall_ms: i64) -> Bytes {
 
 /// Decodes a snapshot. `None` if a batch is corrupt or the footer is missing.
 pub(super) fn read_snapshot(bytes: &Bytes) -> Option<Vec<MetadataRecord>> {
-    let (mut found, mut is_whole) = (Vec::new(), false);
+    let (mut found, mut has_footer) = (Vec::new(), false);
     for batch in batch::batches(bytes.clone()) {
         let batch = batch.ok()?;
         batch::verify_crc(&batch.bytes).ok()?;
         let records = batch::records(&batch.bytes).ok()?;
         if batch.header.is_control() {
-            is_whole = records.iter().any(|record| record.key.as_deref() == Some(&[0, 0, 0, SNAPSHOT_FOOTER]));
+            has_footer = records.iter().any(|record| record.key.as_deref() == Some(&[0, 0, 0, SNAPSHOT_FOOTER]));
         } else {
             let values = records.into_iter().filter_map(|record| record.value);
             found.extend(values.filter_map(|value| MetadataRecord::decode(value).ok()));
         }
     }
-    is_whole.then_some(found)
+    has_footer.then_some(found)
 }
 
 /// Decodes the records from offset `from` on. Returns them with their offsets, and the offset after the last batch.

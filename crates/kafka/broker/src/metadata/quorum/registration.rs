@@ -40,7 +40,7 @@ pub async fn run_registration(broker: Rc<KRaftBroker>) {
     loop {
         let stopping = broker.stopping.get().is_some();
         let caught_up = send_heartbeat(&broker, &channel).await;
-        if broker.released.get() {
+        if broker.shutdown_allowed.get() {
             return broker.notify_changed();
         }
         let pause = match caught_up {
@@ -108,6 +108,6 @@ async fn send_heartbeat(broker: &KRaftBroker, channel: &ControllerChannel) -> Op
     if response.is_caught_up && !broker.caught_up.replace(true) {
         broker.notify_changed();
     }
-    broker.released.set(response.should_shut_down);
+    broker.shutdown_allowed.set(response.should_shut_down);
     Some(response.is_caught_up)
 }

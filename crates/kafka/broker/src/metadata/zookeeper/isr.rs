@@ -71,25 +71,25 @@ pub async fn run_isr_writer(
 async fn store(zookeeper: &ZooKeeper, proposal: &Proposal) -> Option<(i32, EventId)> {
     let Proposal { replica, change, event } = proposal;
     let path = znodes::state(replica.partition);
-    let wanted = znodes::PartitionState {
+    let new_state = znodes::PartitionState {
         controller_epoch: change.controller_epoch,
         leader: zookeeper.local.id,
         version: 1,
         leader_epoch: change.leader_epoch,
         isr: change.isr.clone(),
     };
-    let blind = zookeeper.local.flaws.has(Flaw::IsrBlindWrite);
-    let expected = if blind { -1 } else { change.partition_epoch };
+    let skips_version_check = zookeeper.local.flaws.has(Flaw::IsrBlindWrite);
+    let expected = if skips_version_check { -1 } else { change.partition_epoch };
     zookeeper.local.host.buggify_delay("broker/isr-stored-late", Duration::from_secs(1), *event).await;
     while replica.is_isr_change_pending(change) {
-        match zookeeper.client.set_data(*event, &path, wanted.encode(), expected).await {
+        match zookeeper.client.set_data(*event, &path, new_state.encode(), expected).await {
             Ok(reply) => return Some((reply.value.version, reply.cause)),
             Err(ZkError::ConnectionLoss | ZkError::SessionExpired) => {
                 zookeeper.local.host.sleep(RETRY_BACKOFF).await;
             }
             Err(ZkError::BadVersion) => match zookeeper.client.get_data(*event, &path, false).await {
                 // An earlier attempt succeeded, but its response was lost.
-                Ok(reply) if znodes::PartitionState::decode(&reply.value.0).as_ref() == Some(&wanted) => {
+                Ok(reply) if znodes::PartitionState::decode(&reply.value.0).as_ref() == Some(&new_state) => {
                     return Some((reply.value.1.version, reply.cause));
                 }
                 Ok(reply) => return emit_refused(zookeeper, proposal, reply.cause),
@@ -110,17 +110,19 @@ fn emit_refused(zookeeper: &ZooKeeper, proposal: &Proposal, cause: EventId) -> O
 
 /// Notifies the controller of changed ISRs.
 pub async fn run_isr_notifier(zookeeper: Rc<ZooKeeper>, pending_changes: Rc<RefCell<PendingIsrChanges>>) {
-    const CHECK: Duration = Duration::from_millis(2_500);
+    const CHECK_INTERVAL: Duration = Duration::from_millis(2_500);
     loop {
-        zookeeper.local.host.sleep(CHECK).await;
+        zookeeper.local.host.sleep(CHECK_INTERVAL).await;
         let due = pending_changes.borrow_mut().take_if_due(zookeeper.local.host.now());
         let Some((partitions, cause)) = due else { continue };
-        let named = |partition: &Partition| znodes::TopicPartition {
+        let to_topic_partition = |partition: &Partition| znodes::TopicPartition {
             topic: partition.topic.to_string(),
             partition: partition.index,
         };
-        let notification =
-            znodes::IsrChangeNotification { version: 1, partitions: partitions.iter().map(named).collect() };
+        let notification = znodes::IsrChangeNotification {
+            version: 1,
+            partitions: partitions.iter().map(to_topic_partition).collect(),
+        };
         let path = format!("{}/isr_change_", znodes::ISR_CHANGES);
         let data = notification.encode();
         // Retrying after a lost response is safe, because a duplicate notification is harmless.

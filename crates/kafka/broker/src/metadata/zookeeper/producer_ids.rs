@@ -16,9 +16,9 @@ const BLOCK_SIZE: i64 = 1_000;
 /// Allocates the next block. A block whose write has an unknown outcome is skipped: ids must be unique, but may have
 /// gaps.
 pub(super) async fn allocate_block(zookeeper: &ZooKeeper, cause: &mut EventId) -> Result<Range<i64>, ErrorCode> {
-    const TRIES: usize = 50;
+    const MAX_ATTEMPTS: usize = 50;
     const RETRY_BACKOFF: Duration = Duration::from_millis(100);
-    for _ in 0..TRIES {
+    for _ in 0..MAX_ATTEMPTS {
         match try_allocate_block(zookeeper, cause).await {
             Ok(Some(block)) => return Ok(block),
             Ok(None) => {}

@@ -20,7 +20,7 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'
 const DEFAULT: &str = "<default>";
 
 /// The parent znode of each entity type.
-const FOLDERS: [(&str, &str); 3] = [(USER, "/config/users"), (CLIENT_ID, "/config/clients"), (IP, "/config/ips")];
+const ENTITY_ROOTS: [(&str, &str); 3] = [(USER, "/config/users"), (CLIENT_ID, "/config/clients"), (IP, "/config/ips")];
 /// The parent of a user's client ids, below that user's znode.
 const CLIENTS: &str = "clients";
 
@@ -35,11 +35,11 @@ fn entity_name(node: &str) -> Option<String> {
 /// The znodes on the path to an entity's quotas, ending with the one that holds them.
 fn path(entity: &Entity) -> Vec<String> {
     let mut nodes: Vec<String> = Vec::new();
-    for (kind, folder) in FOLDERS {
+    for (kind, parent_path) in ENTITY_ROOTS {
         let Some(name) = entity.get(kind) else { continue };
-        let folder = nodes.last().map_or_else(|| folder.to_owned(), |user| format!("{user}/{CLIENTS}"));
-        let entity_path = format!("{folder}/{}", znode_name(name.as_deref()));
-        nodes.extend([folder, entity_path]);
+        let parent_path = nodes.last().map_or_else(|| parent_path.to_owned(), |user| format!("{user}/{CLIENTS}"));
+        let entity_path = format!("{parent_path}/{}", znode_name(name.as_deref()));
+        nodes.extend([parent_path, entity_path]);
     }
     nodes
 }
@@ -50,10 +50,10 @@ fn path(entity: &Entity) -> Vec<String> {
 /// If ZooKeeper is unavailable.
 pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, ApiError> {
     let mut found = Quotas::new();
-    for (kind, folder) in FOLDERS {
-        for name in children(zookeeper, folder, cause).await? {
+    for (kind, parent_path) in ENTITY_ROOTS {
+        for name in children(zookeeper, parent_path, cause).await? {
             let entity = Entity::from([(kind.to_owned(), entity_name(&name))]);
-            let entity_path = format!("{folder}/{name}");
+            let entity_path = format!("{parent_path}/{name}");
             let clients = if kind == USER {
                 children(zookeeper, &format!("{entity_path}/{CLIENTS}"), cause).await?
             } else {

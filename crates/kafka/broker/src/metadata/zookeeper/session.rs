@@ -33,8 +33,8 @@ async fn register(zookeeper: &ZooKeeper, session: u64, cause: EventId) -> Option
                 Some(reply.value.czxid)
             }
             Err(ZkError::NodeExists) => {
-                let own = own_registration(zookeeper, &path, session, &mut cause).await;
-                if own.is_none() && is_first {
+                let own_czxid = own_registration(zookeeper, &path, session, &mut cause).await;
+                if own_czxid.is_none() && is_first {
                     match zookeeper.local.restart {
                         Some(pause) => zookeeper.local.host.sleep(pause).await,
                         None => {
@@ -44,7 +44,7 @@ async fn register(zookeeper: &ZooKeeper, session: u64, cause: EventId) -> Option
                     }
                     continue;
                 }
-                own
+                own_czxid
             }
             Err(_) => None,
         };

@@ -25,9 +25,9 @@ impl ZooKeeper {
         let stored = self.retry_until_connected(|| self.client.get_data(cause, znodes::CLUSTER_ID, false)).await;
         let id = stored.ok().and_then(|reply| ClusterId::decode(&reply.value.0)).map(|stored| stored.id);
         self.view.set_cluster_id(id);
-        let changed =
+        let broker_configs =
             self.retry_until_connected(|| self.client.get_children(cause, znodes::BROKER_CONFIGS, false)).await;
-        for name in changed.map_or(Vec::new(), |reply| reply.value.0) {
+        for name in broker_configs.map_or(Vec::new(), |reply| reply.value.0) {
             let owner = if name == znodes::ALL_BROKERS {
                 ConfigResource::AllBrokers
             } else {

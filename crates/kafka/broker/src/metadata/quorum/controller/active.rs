@@ -31,8 +31,8 @@ pub struct QuorumController {
     pub view: Rc<MetadataView>,
     pub flaws: Flaws,
     settings: Rc<Settings>,
-    term: RefCell<Option<ActiveState>>,
-    written: Notify,
+    active_state: RefCell<Option<ActiveState>>,
+    records_queued: Notify,
 }
 
 /// The state that exists only while the controller is active, for one leader epoch.
@@ -61,11 +61,21 @@ impl QuorumController {
     /// A standby controller.
     pub fn new(metadata_log: Rc<MetadataLog>, view: Rc<MetadataView>, flaws: Flaws) -> QuorumController {
         let settings = metadata_log.settings.clone();
-        QuorumController { metadata_log, view, flaws, settings, term: RefCell::default(), written: Notify::new() }
+        QuorumController {
+            metadata_log,
+            view,
+            flaws,
+            settings,
+            active_state: RefCell::default(),
+            records_queued: Notify::new(),
+        }
     }
 
     pub fn is_active(&self) -> bool {
-        self.term.borrow().as_ref().is_some_and(|term| self.metadata_log.is_leader_in(term.epoch))
+        self.active_state
+            .borrow()
+            .as_ref()
+            .is_some_and(|active_state| self.metadata_log.is_leader_in(active_state.epoch))
     }
 
     /// Runs `operation` with the state and the offset of the next record, and queues the records that it returns.
@@ -77,17 +87,17 @@ impl QuorumController {
         cause: EventId,
         operation: impl FnOnce(&mut ControllerState, i64) -> Result<(Vec<MetadataRecord>, T), ErrorCode>,
     ) -> Result<(T, PendingCommit), ErrorCode> {
-        let mut term = self.term.borrow_mut();
-        let active = term.as_mut().filter(|term| self.metadata_log.is_leader_in(term.epoch));
-        let term = active.ok_or(ErrorCode::NotController)?;
-        let (records, result) = operation(&mut term.state, term.next)?;
+        let mut active_state = self.active_state.borrow_mut();
+        let active = active_state.as_mut().filter(|active_state| self.metadata_log.is_leader_in(active_state.epoch));
+        let active_state = active.ok_or(ErrorCode::NotController)?;
+        let (records, result) = operation(&mut active_state.state, active_state.next)?;
         if !records.is_empty() {
-            term.causes.push((term.next, cause));
-            term.next += records.len() as i64;
-            term.pending.push((records, cause));
-            self.written.notify_one();
+            active_state.causes.push((active_state.next, cause));
+            active_state.next += records.len() as i64;
+            active_state.pending.push((records, cause));
+            self.records_queued.notify_one();
         }
-        Ok((result, PendingCommit { epoch: term.epoch, end: term.next }))
+        Ok((result, PendingCommit { epoch: active_state.epoch, end: active_state.next }))
     }
 
     /// Waits until a decision and all earlier ones are committed. Returns the event that committed it.
@@ -121,10 +131,10 @@ impl QuorumController {
 
     /// The time of the next session expiry, no-op record or periodic election.
     fn next_deadline(&self) -> Time {
-        let term = self.term.borrow();
-        let Some(term) = &*term else { return Time::NEVER };
-        let expiry = term.state.next_expiry().unwrap_or(Time::NEVER);
-        expiry.min(term.no_op_at).min(term.preferred_election_at).min(term.unclean_election_at)
+        let active_state = self.active_state.borrow();
+        let Some(active_state) = &*active_state else { return Time::NEVER };
+        let expiry = active_state.state.next_expiry().unwrap_or(Time::NEVER);
+        expiry.min(active_state.no_op_at).min(active_state.preferred_election_at).min(active_state.unclean_election_at)
     }
 
     /// Fences a broker whose session has expired, and runs the periodic tasks that are due.
@@ -138,27 +148,29 @@ impl QuorumController {
         };
         // The cause is the broker's last heartbeat, which is known only after the decision.
         if self.submit(started, fence).is_ok()
-            && let (Some(event), Some(term)) = (expired, self.term.borrow_mut().as_mut())
+            && let (Some(event), Some(active_state)) = (expired, self.active_state.borrow_mut().as_mut())
         {
-            term.causes.last_mut().expect("fencing queued records").1 = event;
-            term.pending.last_mut().expect("fencing queued records").1 = event;
+            active_state.causes.last_mut().expect("fencing queued records").1 = event;
+            active_state.pending.last_mut().expect("fencing queued records").1 = event;
         }
-        let (idle, interval) = (
+        let (max_idle_interval, interval) = (
             milliseconds(self.settings.metadata_max_idle_interval_ms),
             Duration::from_secs(u64::try_from(self.settings.leader_imbalance_check_interval_seconds).unwrap_or(300)),
         );
         let due = |field: fn(&mut ActiveState) -> &mut Time, after: Duration| {
-            let mut term = self.term.borrow_mut();
-            let at = term.as_mut().map(field);
+            let mut active_state = self.active_state.borrow_mut();
+            let at = active_state.as_mut().map(field);
             at.filter(|at| **at <= now).map(|at| *at = now + after).is_some()
         };
-        if due(|term| &mut term.no_op_at, idle) {
+        if due(|active_state| &mut active_state.no_op_at, max_idle_interval) {
             let _ = self.submit(started, |_, _| Ok((vec![MetadataRecord::NoOp], ())));
         }
-        if due(|term| &mut term.unclean_election_at, UNCLEAN_ELECTION_INTERVAL) {
+        if due(|active_state| &mut active_state.unclean_election_at, UNCLEAN_ELECTION_INTERVAL) {
             let _ = self.submit(started, |state, _| Ok((state.elect_unclean(), ())));
         }
-        if due(|term| &mut term.preferred_election_at, interval) && self.settings.auto_leader_rebalance_enable {
+        if due(|active_state| &mut active_state.preferred_election_at, interval)
+            && self.settings.auto_leader_rebalance_enable
+        {
             let _ = self.submit(started, |state, _| Ok((state.elect_preferred(), ())));
         }
     }
@@ -198,38 +210,38 @@ impl QuorumController {
         if self.metadata_log.existed_at_start(offset) || !self.metadata_log.is_leader_in(epoch) {
             return None;
         }
-        let term = self.term.borrow();
-        let causes = term.as_ref().map_or(&[][..], |term| &term.causes);
+        let active_state = self.active_state.borrow();
+        let causes = active_state.as_ref().map_or(&[][..], |active_state| &active_state.causes);
         let known = causes.iter().rev().find(|(from, _)| *from <= offset).map(|(_, cause)| *cause);
         Some((known.unwrap_or(self.metadata_log.cause()), epoch))
     }
 
     fn activate_or_resign(&self, image: &MetadataImage, applied: i64) {
         let (metadata_log, now) = (&self.metadata_log, self.metadata_log.host.now());
-        let held = self.term.borrow().as_ref().map(|term| term.epoch);
-        if let Some(epoch) = held.filter(|epoch| !metadata_log.is_leader_in(*epoch)) {
-            *self.term.borrow_mut() = None;
+        let active_epoch = self.active_state.borrow().as_ref().map(|active_state| active_state.epoch);
+        if let Some(epoch) = active_epoch.filter(|epoch| !metadata_log.is_leader_in(*epoch)) {
+            *self.active_state.borrow_mut() = None;
             metadata_log.host.emit(metadata_log.cause(), EventKind::ControllerResigned { epoch });
         }
         let epoch = metadata_log.with_replica(Replica::epoch);
         // Activates once the first record of this epoch, and so every earlier record, is committed and applied.
         let ready = metadata_log.is_leader_in(epoch)
             && metadata_log.with_replica(Replica::high_watermark).is_some_and(|end| end <= applied);
-        if !ready || held == Some(epoch) {
+        if !ready || active_epoch == Some(epoch) {
             return;
         }
         let elected = metadata_log.host.emit(metadata_log.cause(), EventKind::ControllerElected { epoch });
         let state = ControllerState::new(image.clone(), self.settings.clone(), self.flaws, now, elected);
         let interval = u64::try_from(self.settings.leader_imbalance_check_interval_seconds).unwrap_or(300);
-        let idle = milliseconds(self.settings.metadata_max_idle_interval_ms);
-        *self.term.borrow_mut() = Some(ActiveState {
+        let max_idle_interval = milliseconds(self.settings.metadata_max_idle_interval_ms);
+        *self.active_state.borrow_mut() = Some(ActiveState {
             epoch,
             state,
             next: metadata_log.end().offset,
             pending: Vec::new(),
             causes: Vec::new(),
             // An interval of 0 disables no-op records.
-            no_op_at: if idle.is_zero() { Time::NEVER } else { now + idle },
+            no_op_at: if max_idle_interval.is_zero() { Time::NEVER } else { now + max_idle_interval },
             preferred_election_at: now + Duration::from_secs(interval),
             unclean_election_at: now + UNCLEAN_ELECTION_INTERVAL,
         });
@@ -243,9 +255,13 @@ impl QuorumController {
 pub async fn run_writer(controller: Rc<QuorumController>) {
     let metadata_log = controller.metadata_log.clone();
     loop {
-        controller.written.notified().await;
+        controller.records_queued.notified().await;
         metadata_log.host.sleep(milliseconds(controller.settings.controller_quorum_append_linger_ms)).await;
-        let taken = controller.term.borrow_mut().as_mut().map(|term| (term.epoch, std::mem::take(&mut term.pending)));
+        let taken = controller
+            .active_state
+            .borrow_mut()
+            .as_mut()
+            .map(|active_state| (active_state.epoch, std::mem::take(&mut active_state.pending)));
         let Some((epoch, pending)) = taken else { continue };
         let Some(cause) = pending.iter().map(|(_, cause)| *cause).max() else { continue };
         let batches = pending.iter().map(|(records, _)| records::batch(records, metadata_log.host.wall())).collect();

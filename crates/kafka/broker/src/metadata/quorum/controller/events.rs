@@ -44,9 +44,11 @@ pub(super) fn emit_events(
             let Some(topic) = image.topics.get(&it.topic) else { return };
             let partition = Partition { topic: topic.name, index: it.index };
             // The record that completes a reassignment may elect a replica that the same record adds to the ISR.
-            let ends = before.is_some_and(|before| before.placement.is_reassigning()) && it.replicas.is_some();
-            let lacks = |leader| leader >= 0 && before.is_some_and(|before| !has_committed_records(before, leader));
-            let unclean = !ends && it.leader.is_some_and(lacks);
+            let completes_reassignment =
+                before.is_some_and(|before| before.placement.is_reassigning()) && it.replicas.is_some();
+            let lacks_committed_records =
+                |leader| leader >= 0 && before.is_some_and(|before| !has_committed_records(before, leader));
+            let unclean = !completes_reassignment && it.leader.is_some_and(lacks_committed_records);
             let cause = emit_replicas_placed(host, image, it, partition, cause);
             emit_leadership(host, image, (it.topic, partition), unclean, controller_epoch, cause);
         }
@@ -62,8 +64,8 @@ fn emit_replicas_placed(
     partition: Partition,
     cause: EventId,
 ) -> EventId {
-    let is_same = change.replicas.is_none() && change.adding.is_none() && change.removing.is_none();
-    let Some(state) = image.partition(change.topic, change.index).filter(|_| !is_same) else { return cause };
+    let is_unchanged = change.replicas.is_none() && change.adding.is_none() && change.removing.is_none();
+    let Some(state) = image.partition(change.topic, change.index).filter(|_| !is_unchanged) else { return cause };
     let placed = EventKind::ReplicasPlaced {
         partition,
         replicas: broker_list(&state.placement.replicas),

@@ -59,17 +59,17 @@ async fn handle_heartbeat(controller: &QuorumController, context: Context, reque
         epoch: request.broker_epoch,
         applied: request.current_metadata_offset,
         wants_fence: request.want_fence,
-        wants_stop: request.want_shut_down,
+        wants_shutdown: request.want_shut_down,
     };
     let now = controller.metadata_log.host.now();
-    let taken =
+    let result =
         controller.execute(context.cause, |it, next| it.handle_heartbeat(&heartbeat, now, context.cause, next)).await;
-    match taken {
+    match result {
         Ok((reply, event)) => {
             let response = BrokerHeartbeatResponse::default()
                 .with_is_caught_up(reply.caught_up)
                 .with_is_fenced(reply.fenced)
-                .with_should_shut_down(reply.may_stop);
+                .with_should_shut_down(reply.should_shut_down);
             (response.into(), event)
         }
         Err(error) => (BrokerHeartbeatResponse::default().with_error_code(error.code()).into(), context.cause),
@@ -83,7 +83,7 @@ async fn handle_alter_partition(
 ) -> Reply {
     let refused =
         |error: ErrorCode| (AlterPartitionResponse::default().with_error_code(error.code()).into(), context.cause);
-    let any_epoch = controller.flaws.has(Flaw::StaleBrokerEpochIsr);
+    let ignores_broker_epochs = controller.flaws.has(Flaw::StaleBrokerEpochIsr);
     let altered = controller.execute(context.cause, |it, _| {
         if !it.is_registered(request.broker_id.0, request.broker_epoch) {
             return Err(ErrorCode::StaleBrokerEpoch);
@@ -99,9 +99,9 @@ async fn handle_alter_partition(
                     isr: requested_isr(requested),
                     partition_epoch: requested.partition_epoch,
                 };
-                let current =
-                    any_epoch || requested.new_isr_with_epochs.iter().all(|member| has_current_epoch(it, member));
-                let (changes, stored) = match current {
+                let epochs_are_current = ignores_broker_epochs
+                    || requested.new_isr_with_epochs.iter().all(|member| has_current_epoch(it, member));
+                let (changes, stored) = match epochs_are_current {
                     true => it.alter_isr(request.broker_id.0, &change),
                     false => (Vec::new(), Err(ErrorCode::IneligibleReplica)),
                 };
@@ -142,11 +142,11 @@ async fn handle_assign_replicas_to_dirs(
 ) -> Reply {
     let (broker, epoch, assignments) =
         (request.broker_id.0, request.broker_epoch, directory_assignments::parse_request(request));
-    let taken = controller.execute(context.cause, |it, _| match it.is_registered(broker, epoch) {
+    let result = controller.execute(context.cause, |it, _| match it.is_registered(broker, epoch) {
         true => Ok((it.assign_directories(broker, &assignments), ())),
         false => Err(ErrorCode::StaleBrokerEpoch),
     });
-    match taken.await {
+    match result.await {
         Ok(((), event)) => (AssignReplicasToDirsResponse::default().into(), event),
         Err(error) => (AssignReplicasToDirsResponse::default().with_error_code(error.code()).into(), context.cause),
     }
@@ -158,11 +158,11 @@ async fn handle_allocate_producer_ids(
     request: &AllocateProducerIdsRequest,
 ) -> Reply {
     let (broker, epoch) = (request.broker_id.0, request.broker_epoch);
-    let taken = controller.execute(context.cause, |it, _| match it.is_registered(broker, epoch) {
+    let result = controller.execute(context.cause, |it, _| match it.is_registered(broker, epoch) {
         true => Ok(it.allocate_producer_ids(broker, epoch)),
         false => Err(ErrorCode::StaleBrokerEpoch),
     });
-    match taken.await {
+    match result.await {
         Ok((first, event)) => {
             let response = AllocateProducerIdsResponse::default()
                 .with_producer_id_start(ProducerId(first))

@@ -61,8 +61,8 @@ impl MetadataStore for QuorumStore {
         cause: EventId,
     ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
         Box::pin(async move {
-            let grown = self.0.execute(cause, |it, _| Ok((it.add_partitions(topic.as_str(), &added)?, ()))).await;
-            grown.map(|(_, event)| event)
+            let result = self.0.execute(cause, |it, _| Ok((it.add_partitions(topic.as_str(), &added)?, ()))).await;
+            result.map(|(_, event)| event)
         })
     }
 
@@ -160,17 +160,17 @@ impl QuorumStore {
         cause: EventId,
         decide: impl Fn(&mut ControllerState, (Uuid, i32), T) -> Result<Vec<MetadataRecord>, ApiError>,
     ) -> Result<(PartitionResults, EventId), ErrorCode> {
-        let all = |it: &mut ControllerState, _| {
+        let decide_all = |it: &mut ControllerState, _| {
             let (mut records, mut outcomes) = (Vec::new(), Vec::new());
             for (Partition { topic, index }, argument) in requested {
                 let unknown = || ErrorCode::UnknownTopicOrPartition.into();
                 let id = it.image.ids.get(topic.as_str()).copied().ok_or_else(unknown);
                 let decided = id.and_then(|id| decide(it, (id, index), argument));
-                outcomes.push(decided.map(|more| records.extend(more)));
+                outcomes.push(decided.map(|new_records| records.extend(new_records)));
             }
             Ok((records, outcomes))
         };
-        self.0.execute(cause, all).await
+        self.0.execute(cause, decide_all).await
     }
 
     /// A resource's dynamic settings, including uncommitted changes.

@@ -99,7 +99,7 @@ impl MetadataLog {
 
     /// Deletes the segments before `offset`.
     async fn delete_before(&self, offset: i64) {
-        let _one_at_a_time = self.appending.lock().await;
+        let _one_at_a_time = self.append_lock.lock().await;
         if self.log.borrow_mut().seal().is_err() {
             return self.halt().await;
         }
@@ -117,7 +117,7 @@ impl MetadataLog {
         if snapshot.image().is_none() || end.offset <= self.high_watermark() {
             return false;
         }
-        let _one_at_a_time = self.appending.lock().await;
+        let _one_at_a_time = self.append_lock.lock().await;
         self.store_snapshot(snapshot).await;
         if reset_to_snapshot(&mut self.log.borrow_mut(), end).is_err() {
             self.halt().await;

@@ -37,10 +37,10 @@ pub struct MetadataLog {
     pub settings: Rc<Settings>,
     log: RefCell<Log>,
     replica: RefCell<Replica>,
-    stored: Cell<ElectionState>,
-    storing: Mutex<()>,
+    persisted_election_state: Cell<ElectionState>,
+    election_state_lock: Mutex<()>,
     /// Serializes appends and truncations.
-    appending: Mutex<()>,
+    append_lock: Mutex<()>,
     committed: Cell<i64>,
     committed_at_start: i64,
     /// The end of the records that were already in the log when the process started.
@@ -102,9 +102,9 @@ impl MetadataLog {
             initial_end: Cell::new(log.end_offset()),
             log: RefCell::new(log),
             replica: RefCell::new(replica),
-            stored: Cell::new(known),
-            storing: Mutex::new(()),
-            appending: Mutex::new(()),
+            persisted_election_state: Cell::new(known),
+            election_state_lock: Mutex::new(()),
+            append_lock: Mutex::new(()),
             committed: Cell::new(committed),
             committed_at_start: committed,
             cause: Cell::new(host.started()),
@@ -157,8 +157,8 @@ impl MetadataLog {
     }
 
     /// Reads the Raft state machine.
-    pub fn with_replica<T>(&self, question: impl FnOnce(&Replica) -> T) -> T {
-        question(&self.replica.borrow())
+    pub fn with_replica<T>(&self, read: impl FnOnce(&Replica) -> T) -> T {
+        read(&self.replica.borrow())
     }
 
     /// Whether this replica is the leader of `epoch`.
@@ -193,16 +193,16 @@ impl MetadataLog {
 
     /// Waits until the epoch and the vote are on disk, so that a restarted voter cannot vote twice in one epoch.
     pub async fn persist_election_state(&self) {
-        let _one_at_a_time = self.storing.lock().await;
+        let _one_at_a_time = self.election_state_lock.lock().await;
         loop {
-            let wanted = self.with_replica(Replica::election_state);
-            if wanted == self.stored.get() || !self.with_replica(Replica::is_voter) {
+            let current = self.with_replica(Replica::election_state);
+            if current == self.persisted_election_state.get() || !self.with_replica(Replica::is_voter) {
                 return;
             }
-            if quorum_state::write(&self.host.disk(), wanted).await.is_err() {
+            if quorum_state::write(&self.host.disk(), current).await.is_err() {
                 return self.halt().await;
             }
-            self.stored.set(wanted);
+            self.persisted_election_state.set(current);
         }
     }
 
@@ -224,7 +224,7 @@ impl MetadataLog {
 
     /// Appends and flushes batches as the leader of `epoch`. Returns false if this node no longer leads that epoch.
     pub async fn append_as_leader(&self, batches: Vec<Bytes>, epoch: i32, cause: EventId) -> bool {
-        let _one_at_a_time = self.appending.lock().await;
+        let _one_at_a_time = self.append_lock.lock().await;
         if !self.is_leader_in(epoch) {
             return false;
         }
@@ -255,10 +255,10 @@ impl MetadataLog {
 
     /// Truncates to the diverging epoch, if any, and then appends the leader's records.
     pub async fn append_as_follower(&self, records: Bytes, diverging: Option<OffsetAndEpoch>, cause: EventId) {
-        let _one_at_a_time = self.appending.lock().await;
-        if let Some(theirs) = diverging {
-            let own = self.log.borrow().epoch_end(theirs.epoch);
-            let to = theirs.offset.min(own.end_offset);
+        let _one_at_a_time = self.append_lock.lock().await;
+        if let Some(leader_epoch_end) = diverging {
+            let own = self.log.borrow().epoch_end(leader_epoch_end.epoch);
+            let to = leader_epoch_end.offset.min(own.end_offset);
             self.exit_if_committed(to, cause).await;
             if self.log.borrow_mut().truncate_to(to).is_err() {
                 return self.halt().await;

@@ -23,8 +23,8 @@ pub async fn handle(
     match admitted {
         Err(error) => UpdateMetadataResponse { error_code: error.code() },
         Ok(event) => {
-            let gone = update(&mut zookeeper.view.cache_mut(), request);
-            zookeeper.applier.on_partitions_deleted(gone, event);
+            let deleted_partitions = update(&mut zookeeper.view.cache_mut(), request);
+            zookeeper.applier.on_partitions_deleted(deleted_partitions, event);
             zookeeper.view.notify_changed(event);
             UpdateMetadataResponse { error_code: 0 }
         }
@@ -40,12 +40,12 @@ fn update(cache: &mut MetadataCache, request: &UpdateMetadataRequest) -> Set<Par
         Some((broker.id, Node { address, rack: broker.rack.as_ref().map(|rack| rack.to_string()) }))
     });
     cache.set_brokers(Some(request.controller_id).filter(|id| *id >= 0), alive);
-    let mut gone = Set::new();
+    let mut deleted_partitions = Set::new();
     for topic in &request.topic_states {
         let name = topic.topic_name.as_str();
         for state in &topic.partition_states {
             if state.leader == LEADER_DURING_DELETE {
-                gone.insert(Partition::new(name, state.partition_index));
+                deleted_partitions.insert(Partition::new(name, state.partition_index));
                 cache.remove(name, state.partition_index);
                 continue;
             }
@@ -61,7 +61,7 @@ fn update(cache: &mut MetadataCache, request: &UpdateMetadataRequest) -> Set<Par
             cache.set_partition(name, topic.topic_id, state.partition_index, view);
         }
     }
-    gone
+    deleted_partitions
 }
 
 #[cfg(test)]
@@ -108,8 +108,8 @@ mod tests {
     fn a_topic_being_deleted_disappears() {
         let mut cache = MetadataCache::default();
         update(&mut cache, &request(&[1], 1));
-        let gone = update(&mut cache, &request(&[1], LEADER_DURING_DELETE));
-        assert_eq!(gone, Set::from([Partition::new("orders", 0)]));
+        let deleted_partitions = update(&mut cache, &request(&[1], LEADER_DURING_DELETE));
+        assert_eq!(deleted_partitions, Set::from([Partition::new("orders", 0)]));
         assert!(cache.topic("orders").is_none());
     }
 }

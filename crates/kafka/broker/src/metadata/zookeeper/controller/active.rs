@@ -46,7 +46,7 @@ impl ActiveController {
     /// Loads the state from ZooKeeper, runs the elections that are due, and sends the result to all brokers.
     pub(super) async fn on_failover(&mut self, cause: EventId) -> Result<(), ResignReason> {
         // Pending ISR notifications can be deleted unread, because all partition states are read below.
-        let (old, _) = self.store.children(cause, znodes::ISR_CHANGES).await?;
+        let (old_notifications, _) = self.store.children(cause, znodes::ISR_CHANGES).await?;
         self.context.brokers = self.store.brokers(cause).await?;
         for (id, live) in &self.context.brokers {
             self.channels.add(*id, live);
@@ -66,7 +66,7 @@ impl ActiveController {
         }
         self.complete_reassignments(&mut batch, cause).await?;
         self.send(batch, cause);
-        for name in old {
+        for name in old_notifications {
             self.store.delete(cause, &format!("{}/{name}", znodes::ISR_CHANGES)).await?;
         }
         // A broker with only one log directory exits when it fails, and sends no notification.
@@ -234,10 +234,10 @@ impl ActiveController {
         let changes = self.context.broker_changes(&found);
         let mut batch = RequestBatch::default();
         // A bounced broker is handled as a failure followed by a startup.
-        let gone: Set<i32> = changes.left.iter().chain(&changes.bounced).copied().collect();
+        let removed: Set<i32> = changes.left.iter().chain(&changes.bounced).copied().collect();
         let started: Set<i32> = changes.joined.iter().chain(&changes.bounced).copied().collect();
-        if !gone.is_empty() {
-            for id in &gone {
+        if !removed.is_empty() {
+            for id in &removed {
                 self.context.brokers.remove(id);
                 self.context.stopping.remove(id);
                 self.context.lost.retain(|(broker, _)| broker != id);
@@ -272,16 +272,16 @@ impl ActiveController {
                 batch.add_leader_and_isr_for(id, *partition);
             }
         }
-        for partition in self.context.undeleted_on(id) {
+        for partition in self.context.pending_deletions_on(id) {
             batch.add_stop_replica(id, partition, true);
         }
     }
 
     pub(super) async fn on_topics_changed(&mut self, cause: EventId) -> Result<(), ResignReason> {
         let (found, cause) = self.store.children(cause, znodes::TOPICS).await?;
-        let gone: Vec<Name> =
+        let removed: Vec<Name> =
             self.context.topics.keys().copied().filter(|topic| !found.iter().any(|it| it == topic.as_str())).collect();
-        for topic in gone {
+        for topic in removed {
             self.context.remove_topic(topic);
         }
         let new: Vec<String> =
@@ -348,9 +348,9 @@ impl ActiveController {
     pub(super) async fn on_settings_changed(&mut self, topic: Name, cause: EventId) -> Result<(), ResignReason> {
         let unclean = self.zookeeper.view.topic_settings(topic.as_str()).unclean_leader_election_enable;
         let Some(known) = self.context.topics.get_mut(&topic) else { return Ok(()) };
-        let newly = unclean && !known.unclean;
+        let newly_enabled = unclean && !known.unclean;
         known.unclean = unclean;
-        if !newly {
+        if !newly_enabled {
             return Ok(());
         }
         let mut offline = self.context.affected_partitions(ElectionTrigger::OfflineLeaders);
@@ -430,11 +430,11 @@ impl ActiveController {
         let partitions = self.context.affected_partitions(ElectionTrigger::ControlledShutdown(broker));
         // Stops the followers before removing them from the ISR. Otherwise their next fetch would add them back, and
         // they would stay in the ISR after the shutdown.
-        let mut stops = RequestBatch::default();
+        let mut stop_replica_batch = RequestBatch::default();
         for partition in partitions.iter().filter(|it| !self.context.is_leader(broker, **it)) {
-            stops.add_stop_replica(broker, *partition, false);
+            stop_replica_batch.add_stop_replica(broker, *partition, false);
         }
-        self.send(stops, cause);
+        self.send(stop_replica_batch, cause);
         let mut batch = RequestBatch::default();
         self.decide_for(partitions.clone(), ElectionTrigger::ControlledShutdown(broker), &mut batch, cause).await?;
         self.send(batch, cause);

@@ -24,10 +24,10 @@ impl ActiveController {
             partitions.iter().map(|partition| context.has_desired_leader(*partition, unclean)).collect()
         };
         let before = has_leader(&self.context);
-        let lacking = partitions.iter().zip(&before).filter(|(_, has_leader)| !**has_leader);
-        let lacking = lacking.map(|(partition, _)| *partition).collect();
+        let needing_election = partitions.iter().zip(&before).filter(|(_, has_leader)| !**has_leader);
+        let needing_election = needing_election.map(|(partition, _)| *partition).collect();
         let mut batch = RequestBatch::default();
-        self.decide_for(lacking, ElectionTrigger::Admin { unclean }, &mut batch, cause).await?;
+        self.decide_for(needing_election, ElectionTrigger::Admin { unclean }, &mut batch, cause).await?;
         self.send(batch, cause);
         let unavailable =
             if unclean { ErrorCode::EligibleLeadersNotAvailable } else { ErrorCode::PreferredLeaderNotAvailable };
@@ -103,12 +103,12 @@ impl ActiveController {
         };
         self.zookeeper.local.host.emit(stored, placed);
         let before = self.context.replicas(partition).to_vec();
-        let gone: Vec<i32> = before.into_iter().filter(|id| !placement.replicas.contains(id)).collect();
+        let removed_replicas: Vec<i32> = before.into_iter().filter(|id| !placement.replicas.contains(id)).collect();
         if let Some(topic) = self.context.topics.get_mut(&partition.topic) {
             topic.placements.insert(partition.index, placement);
         }
         batch.add_leader_and_isr(&self.context, partition, false);
-        for broker in gone {
+        for broker in removed_replicas {
             batch.add_stop_replica(broker, partition, true);
         }
         Ok(())

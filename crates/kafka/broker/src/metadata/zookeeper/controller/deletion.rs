@@ -9,9 +9,9 @@ use crate::metadata::zookeeper::znodes;
 
 impl ActiveController {
     pub(super) async fn on_deletions_changed(&mut self, cause: EventId) -> Result<(), ResignReason> {
-        let (wanted, cause) = self.store.children(cause, znodes::DELETE_TOPICS).await?;
+        let (marked_topics, cause) = self.store.children(cause, znodes::DELETE_TOPICS).await?;
         let mut batch = RequestBatch::default();
-        for name in wanted {
+        for name in marked_topics {
             let topic = Name::new(&name);
             if !self.context.topics.contains_key(&topic) {
                 self.store.delete(cause, &znodes::delete_topic(&name)).await?;

@@ -20,12 +20,12 @@ use crate::metadata::zookeeper::znodes::{self, Content};
 pub struct KafkaController {
     zookeeper: Rc<ZooKeeper>,
     active: Option<ActiveController>,
-    rebalancing: Option<Task>,
+    rebalance_timer: Option<Task>,
 }
 
 /// Handles events in order for as long as the broker runs.
 pub async fn run_controller(zookeeper: Rc<ZooKeeper>, mut events: mpsc::UnboundedReceiver<ControllerEvent>) {
-    let mut controller = KafkaController { zookeeper, active: None, rebalancing: None };
+    let mut controller = KafkaController { zookeeper, active: None, rebalance_timer: None };
     while let Some(event) = events.recv().await {
         let cause = event.cause();
         controller.zookeeper.local.host.buggify_delay("broker/controller-slow", Duration::from_secs(1), cause).await;
@@ -40,10 +40,10 @@ pub async fn run_controller(zookeeper: Rc<ZooKeeper>, mut events: mpsc::Unbounde
 
 /// Queues a leader balance check 5 s after the election, then every `leader.imbalance.check.interval.seconds`.
 async fn run_rebalance_timer(zookeeper: Rc<ZooKeeper>, elected: EventId) {
-    const FIRST: Duration = Duration::from_secs(5);
+    const INITIAL_DELAY: Duration = Duration::from_secs(5);
     let seconds = u64::try_from(zookeeper.local.settings.leader_imbalance_check_interval_seconds).unwrap_or(300);
     let host = &zookeeper.local.host;
-    host.sleep(FIRST).await;
+    host.sleep(INITIAL_DELAY).await;
     loop {
         zookeeper.enqueue(ControllerEvent::Rebalance { cause: elected });
         host.sleep(Duration::from_secs(seconds)).await;
@@ -104,7 +104,7 @@ impl KafkaController {
     }
 
     fn resign(&mut self, cause: EventId) {
-        if let Some(timer) = self.rebalancing.take() {
+        if let Some(timer) = self.rebalance_timer.take() {
             timer.cancel();
         }
         if let Some(active) = self.active.take() {
@@ -156,13 +156,17 @@ impl KafkaController {
             let created = zookeeper.create(cause, znodes::CONTROLLER_EPOCH, first, CreateMode::Persistent).await;
             return if created == Err(ZkError::SessionExpired) { Err(ResignReason::SessionExpired) } else { Ok(None) };
         };
-        let me = znodes::Controller {
+        let controller_znode = znodes::Controller {
             version: 1,
             brokerid: self.zookeeper.local.id,
             timestamp: self.zookeeper.local.host.wall().to_string(),
         };
         let operations = vec![
-            Op::Create { path: znodes::CONTROLLER.to_owned(), data: me.encode(), mode: CreateMode::Ephemeral },
+            Op::Create {
+                path: znodes::CONTROLLER.to_owned(),
+                data: controller_znode.encode(),
+                mode: CreateMode::Ephemeral,
+            },
             Op::SetData { path: znodes::CONTROLLER_EPOCH.to_owned(), data: (epoch + 1).to_string().into(), version },
         ];
         match zookeeper.multi(found, operations).await {
@@ -181,7 +185,7 @@ impl KafkaController {
         self.zookeeper.elected_event.set(elected);
         if self.zookeeper.local.settings.auto_leader_rebalance_enable {
             let timer = run_rebalance_timer(self.zookeeper.clone(), elected);
-            self.rebalancing = Some(self.zookeeper.local.host.spawn("rebalance-timer", timer));
+            self.rebalance_timer = Some(self.zookeeper.local.host.spawn("rebalance-timer", timer));
         }
         let active = self.active.insert(ActiveController::new(&self.zookeeper, epoch, epoch_version));
         active.on_failover(elected).await

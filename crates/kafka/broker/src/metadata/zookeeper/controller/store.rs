@@ -151,15 +151,15 @@ impl ControllerStore {
         operations: Vec<Op>,
     ) -> Result<Result<Reply<Vec<OpResult>>, ZkError>, ResignReason> {
         if self.zookeeper.local.flaws.has(Flaw::ZombieControllerZkWrite) {
-            let unguarded = || self.zookeeper.client.multi(cause, operations.clone());
-            return Ok(self.zookeeper.retry_until_connected(unguarded).await);
+            let unfenced = || self.zookeeper.client.multi(cause, operations.clone());
+            return Ok(self.zookeeper.retry_until_connected(unfenced).await);
         }
-        let all = || {
-            let mut all = vec![self.epoch_check()];
-            all.extend(operations.iter().cloned());
-            self.zookeeper.client.multi(cause, all)
+        let with_epoch_check = || {
+            let mut with_epoch_check = vec![self.epoch_check()];
+            with_epoch_check.extend(operations.iter().cloned());
+            self.zookeeper.client.multi(cause, with_epoch_check)
         };
-        match self.with_retries(all).await? {
+        match self.with_retries(with_epoch_check).await? {
             Err(ZkError::Multi { index: 0, .. }) => Err(ResignReason::ControllerMoved),
             other => Ok(other),
         }
@@ -190,11 +190,11 @@ impl ControllerStore {
         &self,
         cause: EventId,
         partition: Partition,
-        wanted: &LeaderAndIsr,
+        expected: &LeaderAndIsr,
     ) -> Result<WriteResult, ResignReason> {
         let found = self.get(cause, &znodes::state(partition)).await?;
         Ok(match found {
-            Some((data, stat, read)) if PartitionState::decode(&data).as_ref() == Some(&partition_state(wanted)) => {
+            Some((data, stat, read)) if PartitionState::decode(&data).as_ref() == Some(&partition_state(expected)) => {
                 WriteResult::Stored(stat.version, read)
             }
             _ => WriteResult::Conflict,
@@ -222,7 +222,7 @@ impl ControllerStore {
         })
     }
 
-    /// Stores a topic's additional partitions; none if there is no such topic.
+    /// Stores a topic's additional partitions; `None` if there is no such topic.
     pub async fn add_partitions(
         &self,
         cause: EventId,

@@ -36,7 +36,7 @@ pub struct Heartbeat {
     /// Whether the broker wants to be fenced because it is not ready.
     pub wants_fence: bool,
     /// Whether the broker wants to shut down.
-    pub wants_stop: bool,
+    pub wants_shutdown: bool,
 }
 
 /// The fields of a BrokerHeartbeat response.
@@ -46,7 +46,7 @@ pub struct HeartbeatReply {
     pub caught_up: bool,
     pub fenced: bool,
     /// Whether the broker may shut down now.
-    pub may_stop: bool,
+    pub should_shut_down: bool,
 }
 
 /// A broker's heartbeat session.
@@ -78,29 +78,29 @@ impl ControllerState {
         self.sessions.get(&broker).is_some_and(|it| now <= it.last_contact + self.session_timeout())
     }
 
-    /// Registers a broker. A new incarnation gets `next`, the offset of the next record, as its epoch.
+    /// Registers a broker. A new incarnation gets `next_offset`, the offset of the next record, as its epoch.
     ///
     /// # Errors
     /// `DUPLICATE_BROKER_REGISTRATION` while the previous incarnation's session is valid.
     pub fn register(
         &mut self,
         incoming: &RegistrationRequest,
-        next: i64,
+        next_offset: i64,
         now: Time,
     ) -> Result<(Records, i64), ErrorCode> {
         let broker = incoming.broker;
         let known = self.image.brokers.get(&broker).cloned();
-        let is_same = known.as_ref().is_some_and(|known| known.incarnation == incoming.incarnation);
-        if self.has_session(broker, now) && !is_same {
+        let is_same_incarnation = known.as_ref().is_some_and(|known| known.incarnation == incoming.incarnation);
+        if self.has_session(broker, now) && !is_same_incarnation {
             return Err(ErrorCode::DuplicateBrokerRegistration);
         }
         let mut records = Records::new();
         let before = known.as_ref().map(|known| known.epoch);
-        let unclean = !is_same && before.is_some_and(|before| before != incoming.previous_epoch);
+        let unclean = !is_same_incarnation && before.is_some_and(|before| before != incoming.previous_epoch);
         if unclean && !self.flaws.has(Flaw::UncleanStopStaysEligible) {
             self.remove_from_isrs(broker, Some(broker), &mut records);
         }
-        let epoch = if is_same { before.unwrap_or(next) } else { next };
+        let epoch = if is_same_incarnation { before.unwrap_or(next_offset) } else { next_offset };
         let registration = RegisterBroker {
             broker,
             incarnation: incoming.incarnation,
@@ -108,11 +108,11 @@ impl ControllerState {
             host: incoming.address.host.to_string(),
             port: incoming.address.port,
             rack: incoming.rack.clone(),
-            fenced: known.as_ref().filter(|_| is_same).is_none_or(|known| known.fenced),
-            stopping: known.filter(|_| is_same).is_some_and(|known| known.stopping),
+            fenced: known.as_ref().filter(|_| is_same_incarnation).is_none_or(|known| known.fenced),
+            stopping: known.filter(|_| is_same_incarnation).is_some_and(|known| known.stopping),
         };
         self.append(&mut records, MetadataRecord::RegisterBroker(registration));
-        if !is_same {
+        if !is_same_incarnation {
             // Only a heartbeat starts a session, so a delayed registration from a dead process does not block its
             // successor.
             self.sessions.remove(&broker);
@@ -129,9 +129,9 @@ impl ControllerState {
         heartbeat: &Heartbeat,
         now: Time,
         event: EventId,
-        next: i64,
+        next_offset: i64,
     ) -> Result<(Records, HeartbeatReply), ErrorCode> {
-        let Heartbeat { broker, epoch, applied, wants_fence, wants_stop } = *heartbeat;
+        let Heartbeat { broker, epoch, applied, wants_fence, wants_shutdown } = *heartbeat;
         let known = self.image.brokers.get(&broker).ok_or(ErrorCode::BrokerIdNotRegistered)?;
         if known.epoch != epoch {
             return Err(ErrorCode::StaleBrokerEpoch);
@@ -141,9 +141,9 @@ impl ControllerState {
         let shutdown_offset = self.sessions.get(&broker).and_then(|session| session.shutdown_offset);
         let session = Session { last_contact: now, event, applied, shutdown_offset };
         self.sessions.insert(broker, session);
-        let (mut fenced, mut may_stop) = (was_fenced, false);
+        let (mut fenced, mut should_shut_down) = (was_fenced, false);
         match (was_fenced, shutdown_offset) {
-            (true, _) if wants_stop => may_stop = true,
+            (true, _) if wants_shutdown => should_shut_down = true,
             (true, _) if !wants_fence && caught_up => {
                 self.unfence(broker, &mut records);
                 fenced = false;
@@ -151,27 +151,27 @@ impl ControllerState {
             (true, _) => {}
             (false, None) if wants_fence => {
                 self.fence(broker, &mut records);
-                (fenced, may_stop) = (true, wants_stop);
+                (fenced, should_shut_down) = (true, wants_shutdown);
             }
-            (false, None) if wants_stop && self.leads_any(broker) => {
+            (false, None) if wants_shutdown && self.leads_any(broker) => {
                 self.begin_controlled_shutdown(broker, &mut records);
-                let shutdown_offset = Some(next + records.len() as i64);
+                let shutdown_offset = Some(next_offset + records.len() as i64);
                 self.sessions.insert(broker, Session { shutdown_offset, ..session });
             }
-            (false, None) if wants_stop => {
+            (false, None) if wants_shutdown => {
                 self.fence(broker, &mut records);
-                (fenced, may_stop) = (true, true);
+                (fenced, should_shut_down) = (true, true);
             }
             (false, None) => {}
             // The other brokers must apply the leadership changes before this one may shut down.
             (false, Some(offset)) => {
                 if !self.leads_any(broker) && self.all_applied(offset) {
                     self.fence(broker, &mut records);
-                    (fenced, may_stop) = (true, true);
+                    (fenced, should_shut_down) = (true, true);
                 }
             }
         }
-        Ok((records, HeartbeatReply { caught_up, fenced, may_stop }))
+        Ok((records, HeartbeatReply { caught_up, fenced, should_shut_down }))
     }
 
     fn leads_any(&self, broker: i32) -> bool {
@@ -231,9 +231,9 @@ impl ControllerState {
 
     fn unfence(&mut self, broker: i32, records: &mut Records) {
         self.change_registration(broker, Some(false), false, records);
-        let led = |state: &PartitionRegistration| state.leader != NO_LEADER;
+        let has_leader = |state: &PartitionRegistration| state.leader != NO_LEADER;
         let leaderless: Vec<(Uuid, i32)> =
-            self.image.partitions().filter(|(_, _, it)| !led(it)).map(|(id, index, _)| (id, index)).collect();
+            self.image.partitions().filter(|(_, _, it)| !has_leader(it)).map(|(id, index, _)| (id, index)).collect();
         for (topic, index) in leaderless {
             let isr = self.image.partition(topic, index).map_or(Vec::new(), |state| state.isr.clone());
             self.update_isr((topic, index), isr, ElectionOptions::default(), records);
@@ -252,11 +252,11 @@ impl ControllerState {
 
     /// Removes a broker from every ISR and, after an unclean shutdown, from every ELR.
     fn remove_from_isrs(&mut self, broker: i32, unclean_stop: Option<i32>, records: &mut Records) {
-        let concerned = |state: &PartitionRegistration| {
+        let is_affected = |state: &PartitionRegistration| {
             state.isr.contains(&broker) || (unclean_stop.is_some() && state.eligible.contains(&broker))
         };
         let partitions: Vec<(Uuid, i32)> =
-            self.image.partitions().filter(|(_, _, it)| concerned(it)).map(|(id, index, _)| (id, index)).collect();
+            self.image.partitions().filter(|(_, _, it)| is_affected(it)).map(|(id, index, _)| (id, index)).collect();
         for (topic, index) in partitions {
             let Some(state) = self.image.partition(topic, index) else { continue };
             let isr = state.isr.iter().copied().filter(|id| *id != broker).collect();

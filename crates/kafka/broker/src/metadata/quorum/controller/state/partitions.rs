@@ -30,11 +30,15 @@ impl ControllerState {
     fn topic_settings(&self, topic: Uuid) -> TopicSettings {
         let name = self.image.topics.get(&topic).map_or("", |topic| topic.name.as_str());
         let overrides = self.image.overrides(ConfigResource::Topic(name));
-        let changed = self.image.overrides(ConfigResource::AllBrokers);
+        let cluster_defaults = self.image.overrides(ConfigResource::AllBrokers);
         let parse = |settings: &Settings| {
             TopicSettings::parse(settings, &overrides).unwrap_or_else(|_| settings.topic_defaults())
         };
-        if changed.is_empty() { parse(&self.settings) } else { parse(&self.settings.with_overrides(&changed)) }
+        if cluster_defaults.is_empty() {
+            parse(&self.settings)
+        } else {
+            parse(&self.settings.with_overrides(&cluster_defaults))
+        }
     }
 
     /// Sets a partition's ISR, and elects a leader if needed.
@@ -204,10 +208,10 @@ impl ControllerState {
 
     /// Moves leadership back to the preferred replica wherever possible.
     pub fn elect_preferred(&mut self) -> Records {
-        let misplaced = |state: &PartitionRegistration| {
+        let lacks_preferred_leader = |state: &PartitionRegistration| {
             state.placement.replicas.first().is_some_and(|first| *first != state.leader)
         };
-        self.elect(misplaced, Election::Preferred)
+        self.elect(lacks_preferred_leader, Election::Preferred)
     }
 
     /// Elects leaders for leaderless partitions whose topics allow unclean elections.
@@ -215,12 +219,12 @@ impl ControllerState {
         self.elect(|state| state.leader == NO_LEADER, Election::Online)
     }
 
-    fn elect(&mut self, concerned: impl Fn(&PartitionRegistration) -> bool, election: Election) -> Records {
+    fn elect(&mut self, is_affected: impl Fn(&PartitionRegistration) -> bool, election: Election) -> Records {
         let mut records = Records::new();
         let partitions: Vec<(Uuid, i32, Vec<i32>)> = self
             .image
             .partitions()
-            .filter(|(_, _, state)| concerned(state))
+            .filter(|(_, _, state)| is_affected(state))
             .map(|(id, index, state)| (id, index, state.isr.clone()))
             .collect();
         let election = Some(election).filter(|election| *election == Election::Preferred);

@@ -17,7 +17,7 @@ fn at(seconds: u64) -> Time {
 
 struct Cluster {
     state: ControllerState,
-    next: i64,
+    next_offset: i64,
 }
 
 impl Cluster {
@@ -26,7 +26,7 @@ impl Cluster {
         let settings = Settings { inter_broker_protocol_version: "4.1".into(), ..Settings::default() };
         let state =
             ControllerState::new(MetadataImage::default(), Rc::new(settings), Flaws::NONE, at(0), EventId::ROOT);
-        let mut cluster = Cluster { state, next: 10 };
+        let mut cluster = Cluster { state, next_offset: 10 };
         for broker in 1..=3 {
             cluster.register(broker, 1, -1, 0).expect("the broker or topic is new");
             cluster.heartbeat(broker, 0, false, false);
@@ -46,17 +46,19 @@ impl Cluster {
             rack: None,
             previous_epoch: previous,
         };
-        let (records, epoch) = self.state.register(&incoming, self.next, at(now))?;
-        self.next += records.len() as i64;
+        let (records, epoch) = self.state.register(&incoming, self.next_offset, at(now))?;
+        self.next_offset += records.len() as i64;
         Ok(epoch)
     }
 
-    fn heartbeat(&mut self, broker: i32, now: u64, wants_fence: bool, wants_stop: bool) -> HeartbeatReply {
+    fn heartbeat(&mut self, broker: i32, now: u64, wants_fence: bool, wants_shutdown: bool) -> HeartbeatReply {
         let epoch = self.state.image.brokers[&broker].epoch;
-        let beat = Heartbeat { broker, epoch, applied: self.next, wants_fence, wants_stop };
-        let (records, reply) =
-            self.state.handle_heartbeat(&beat, at(now), EventId::ROOT, self.next).expect("the broker is registered");
-        self.next += records.len() as i64;
+        let heartbeat_request = Heartbeat { broker, epoch, applied: self.next_offset, wants_fence, wants_shutdown };
+        let (records, reply) = self
+            .state
+            .handle_heartbeat(&heartbeat_request, at(now), EventId::ROOT, self.next_offset)
+            .expect("the broker is registered");
+        self.next_offset += records.len() as i64;
         reply
     }
 
@@ -94,7 +96,7 @@ fn a_new_incarnation_is_rejected_while_the_previous_session_is_valid() {
 fn a_session_stays_valid_until_its_timeout_after_a_clean_shutdown() {
     let mut cluster = Cluster::new();
     let epoch = cluster.state.image.brokers[&1].epoch;
-    assert!(cluster.heartbeat(1, 5, true, true).may_stop);
+    assert!(cluster.heartbeat(1, 5, true, true).should_shut_down);
     assert_eq!(cluster.register(1, 2, epoch, 7), Err(ErrorCode::DuplicateBrokerRegistration));
     assert!(cluster.register(1, 2, epoch, 15).is_ok());
 }
@@ -112,12 +114,12 @@ fn a_delayed_registration_of_a_dead_process_does_not_block_its_successor() {
 fn shutdown_is_allowed_only_after_all_brokers_applied_the_leader_changes() {
     let mut cluster = Cluster::new();
     let first_reply = cluster.heartbeat(1, 1, false, true);
-    assert_eq!(first_reply, HeartbeatReply { caught_up: true, fenced: false, may_stop: false });
+    assert_eq!(first_reply, HeartbeatReply { caught_up: true, fenced: false, should_shut_down: false });
     assert_eq!(cluster.partitions(), [(2, vec![2, 3]), (2, vec![2, 3]), (3, vec![3, 2])]);
-    assert!(!cluster.heartbeat(1, 1, false, true).may_stop, "the others have not applied that yet");
+    assert!(!cluster.heartbeat(1, 1, false, true).should_shut_down, "the others have not applied that yet");
     cluster.heartbeat(2, 2, false, false);
     cluster.heartbeat(3, 2, false, false);
-    assert!(cluster.heartbeat(1, 2, false, true).may_stop);
+    assert!(cluster.heartbeat(1, 2, false, true).should_shut_down);
 }
 
 #[test]
@@ -140,7 +142,7 @@ fn a_broker_stays_in_the_elr_only_after_a_clean_shutdown() {
 fn render(records: &[MetadataRecord]) -> Vec<String> {
     let ids =
         |label: &str, ids: &Option<Vec<i32>>| ids.as_ref().map(|ids| format!(" {label} {ids:?}")).unwrap_or_default();
-    let one = |record: &MetadataRecord| match record {
+    let render_record = |record: &MetadataRecord| match record {
         MetadataRecord::RegisterBroker(it) => format!("broker {} registers", it.broker),
         MetadataRecord::BrokerRegistrationChange { broker, fenced: Some(true), .. } => {
             format!("broker {broker} fenced")
@@ -162,7 +164,7 @@ fn render(records: &[MetadataRecord]) -> Vec<String> {
         MetadataRecord::FeatureLevel { name, level } => format!("{name} {level}"),
         other => format!("{other:?}"),
     };
-    records.iter().map(one).collect()
+    records.iter().map(render_record).collect()
 }
 
 #[test]
@@ -178,9 +180,12 @@ fn fencing_writes_partition_changes_first_and_in_the_same_batch() {
 fn controlled_shutdown_is_recorded_before_the_partition_changes() {
     let mut cluster = Cluster::new();
     let epoch = cluster.state.image.brokers[&1].epoch;
-    let beat = Heartbeat { broker: 1, epoch, applied: cluster.next, wants_fence: false, wants_stop: true };
-    let (records, _) =
-        cluster.state.handle_heartbeat(&beat, at(1), EventId::ROOT, cluster.next).expect("the broker is registered");
+    let heartbeat_request =
+        Heartbeat { broker: 1, epoch, applied: cluster.next_offset, wants_fence: false, wants_shutdown: true };
+    let (records, _) = cluster
+        .state
+        .handle_heartbeat(&heartbeat_request, at(1), EventId::ROOT, cluster.next_offset)
+        .expect("the broker is registered");
     assert_eq!(render(&records), ["broker 1 stops", "0 isr [2, 3] leader 2", "1 isr [2, 3]", "2 isr [3, 2]"]);
 }
 
@@ -197,7 +202,7 @@ fn after_an_unclean_shutdown_a_broker_leaves_the_elr_before_it_registers() {
         rack: None,
         previous_epoch: -1,
     };
-    let registered = cluster.state.register(&incoming, cluster.next, at(20));
+    let registered = cluster.state.register(&incoming, cluster.next_offset, at(20));
     let (records, _) = registered.expect("the session has expired");
     assert_eq!(render(&records), ["0 eligible [3]", "1 eligible [3]", "2 eligible [3]", "broker 2 registers"]);
 }

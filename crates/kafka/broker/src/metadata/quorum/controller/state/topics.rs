@@ -101,11 +101,12 @@ impl ControllerState {
     /// The first records of a new log. With ELR they set a cluster-wide `min.insync.replicas`, because the controller
     /// computes the ELR from it (KIP-966).
     pub fn bootstrap(&mut self) -> Records {
-        let needed = ConfigOverrides::from([(MIN_ISR.to_owned(), self.settings.min_insync_replicas.to_string())]);
+        let min_isr_override =
+            ConfigOverrides::from([(MIN_ISR.to_owned(), self.settings.min_insync_replicas.to_string())]);
         let version = MetadataRecord::FeatureLevel { name: "metadata.version".into(), level: METADATA_VERSION };
         let mut records = vec![version];
         if self.settings.has_eligible_leader_replicas() {
-            records.extend(self.alter_configs(ConfigResource::AllBrokers, &needed));
+            records.extend(self.alter_configs(ConfigResource::AllBrokers, &min_isr_override));
         }
         records
     }
