@@ -71,7 +71,7 @@ impl App {
         let Some(session) = &mut self.session else { return };
         let folder = session.file.as_deref().and_then(Path::parent).filter(|folder| folder.join("plan.toml").is_file());
         let (Some(trace), Some(folder)) = (&session.file, folder) else {
-            session.view.notice = Some("Only a run that lies in its folder, with its plan, can be asked.".into());
+            session.view.notice = Some("This needs a run that was opened from its folder, with its plan.".into());
             return;
         };
         let violations = &session.model.outline().violations;

@@ -98,7 +98,7 @@ impl OwnNotes {
             return Err("The example has no folder of its own: its notes are gone when it is closed.".to_owned());
         };
         if let Some(problem) = &self.problem {
-            return Err(format!("The note is not stored, because this file is broken. Mend or delete it. {problem}"));
+            return Err(format!("The note is not stored, because this file is broken. Fix or delete it. {problem}"));
         }
         let stored = match self.notes.is_empty() {
             true => std::fs::remove_file(file),
@@ -153,7 +153,7 @@ mod tests {
         std::fs::write(&file, "note = 7").unwrap();
         let mut notes = OwnNotes::beside(&folder.join("trace.jsonl"));
         assert!(notes.problem().unwrap().contains("trace.notes.toml"));
-        assert!(notes.set(&model.events()[0], "new").unwrap_err().contains("Mend or delete it"));
+        assert!(notes.set(&model.events()[0], "new").unwrap_err().contains("Fix or delete it"));
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "note = 7");
         std::fs::remove_dir_all(&folder).unwrap();
     }

@@ -61,7 +61,7 @@ fn an_error_of_the_program_is_shown_in_the_run_dialog() {
 fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
     let mut harness = example_with_fake_program();
     run(&mut harness, Command::AskLikelihood);
-    wait_for_label(&mut harness, "Only a run that lies in its folder");
+    wait_for_label(&mut harness, "This needs a run that was opened from its folder");
     let settings = Settings { tour_seen: true, ..Settings::default() };
     let mut harness = support::harness(App::new(settings, Start::default()));
     harness.state_mut().run_with(program());
