@@ -138,8 +138,9 @@ impl Run {
             Step::Retain { position } => {
                 self.log.set_high_watermark(self.model.end);
                 let offset = self.offset(position);
-                self.model.start = self.log.delete_segments_before(offset).unwrap();
-                assert!(self.model.start <= offset.max(self.model.start));
+                let start = self.log.delete_segments_before(offset).unwrap();
+                assert!(start <= offset.max(self.model.start));
+                self.model.start = start;
             }
             Step::Crash => {
                 self.disk = self.machine.crash().await;
