@@ -133,7 +133,9 @@ impl fmt::Display for Kind {
 
 /// The setting `name` of `scope`.
 pub fn find(scope: Scope, name: &str) -> Option<&'static Setting> {
-    all().find(|setting| scope.accepts(setting.scope) && setting.name == name)
+    // Searched table by table, which is faster than `all()`: conditions look settings up during a run.
+    all_catalogue_entries(|catalogue| catalogue.settings)
+        .find_map(|table| table.iter().find(|setting| scope.accepts(setting.scope) && setting.name == name))
 }
 
 /// Every setting: of brokers, ZooKeeper, topics, producers, consumers.
