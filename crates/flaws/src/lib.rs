@@ -3,6 +3,7 @@
 #[macro_use]
 mod declare;
 pub mod kafka;
+pub mod rabbitmq;
 
 use thiserror::Error;
 

@@ -177,7 +177,8 @@ impl EventClass {
             | EventKind::TransactionTimedOut { .. }
             | EventKind::ClientFailed { .. }
             | EventKind::FetchStopped { .. }
-            | EventKind::FatalError { .. } => EventClass::Rare,
+            | EventKind::FatalError { .. }
+            | trace::queue_events!() => EventClass::Rare,
         }
     }
 }

@@ -121,7 +121,8 @@ impl Change {
             | K::TransactionTimedOut { .. }
             | K::ClientFailed { .. }
             | K::FetchStopped { .. }
-            | K::FatalError { .. } => Change::Anything,
+            | K::FatalError { .. }
+            | trace::queue_events!() => Change::Anything,
         }
     }
 

@@ -42,6 +42,7 @@ pub fn describe(kind: &EventKind) -> String {
         K::Did { what, id } => format!("{what} {}", truncate_text(id)),
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
+        trace::queue_events!() => format!("{kind:?}"),
         kafka_events!() => kafka::describe(kind),
     }
 }

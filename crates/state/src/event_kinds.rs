@@ -99,6 +99,7 @@ macro_rules! non_kafka_events {
             | trace::EventKind::NodePaused
             | trace::EventKind::NodeResumed
             | trace::EventKind::FatalError { .. }
+            | trace::queue_events!()
             | trace::EventKind::NodePanicked { .. }
             | trace::EventKind::UnsyncedLost { .. }
             | trace::EventKind::FaultBegan { .. }

@@ -121,7 +121,8 @@ impl EventKind {
             | K::TransactionEnded { .. }
             | K::TransactionTimedOut { .. }
             | K::ClientFailed { .. }
-            | K::FatalError { .. } => None,
+            | K::FatalError { .. }
+            | crate::queue_events!() => None,
         }
     }
 
@@ -159,7 +160,8 @@ impl EventKind {
             | K::TransactionBegan { .. }
             | K::TransactionEnded { .. }
             | K::ClientFailed { .. }
-            | K::FetchStopped { .. } => Source::Client,
+            | K::FetchStopped { .. }
+            | crate::queue_client_events!() => Source::Client,
             K::CoordinatorLoaded { .. }
             | K::CoordinatorUnloaded { .. }
             | K::GroupStateChanged { .. }
@@ -245,7 +247,8 @@ impl EventKind {
             | K::NoteShown { .. }
             | K::Violation { .. }
             | K::TransactionMarked { .. }
-            | K::FatalError { .. } => Source::Other,
+            | K::FatalError { .. }
+            | crate::queue_broker_events!() => Source::Other,
         }
     }
 }

@@ -6,6 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::queue::{DeadLetter, Detector, DrainOutcome, PublishFailure, QueueType, RemovalReason, Settlement};
 use crate::{BrokerList, EventId, Name, Partition};
 
 /// A phase of a run. The phases follow each other in this order.
@@ -48,6 +49,10 @@ pub enum Protocol {
     Quorum,
     /// Any other protocol.
     Other,
+    /// AMQP, between clients and a queue broker.
+    Amqp,
+    /// The protocol between RabbitMQ's nodes, in place of Erlang's distribution protocol.
+    Distribution,
 }
 
 /// The metadata of a frame (one request or response) that is known without decoding its body.
@@ -111,7 +116,7 @@ pub enum ZabRole {
     Leading,
 }
 
-/// The Raft role of a replica of KRaft's metadata log.
+/// The Raft role of a replica of KRaft's metadata log, or of a member of one of RabbitMQ's Raft groups.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum QuorumRole {
@@ -1148,6 +1153,335 @@ pub enum EventKind {
         error: Name,
         /// The reason, as Kafka would log it.
         message: Box<str>,
+    },
+
+    // ---- queues: clients
+    /// A service gave a message to its client, or the client published it again.
+    MessagePublished {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The message's number at its producer, from 0.
+        sequence: u64,
+        /// The exchange's name; empty for the default exchange.
+        exchange: Name,
+        /// The routing key.
+        routing_key: Name,
+        /// The number of earlier attempts. The first is recorded even if the client has no connection yet.
+        attempt: u32,
+        /// The message's content; only in full traces.
+        text: Text,
+    },
+    /// A publisher got the broker's confirm for a message that was not returned.
+    MessageConfirmed {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+    },
+    /// A publisher without confirms wrote a message to its connection, and considers it sent.
+    MessageSentUnconfirmed {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+    },
+    /// An attempt to publish a message ended without a confirm.
+    PublishFailed {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The reason, which decides whether the message may still arrive.
+        reason: PublishFailure,
+        /// Whether the client will publish the message again.
+        will_retry: bool,
+    },
+    /// A publisher got Connection.Blocked or Connection.Unblocked.
+    PublisherBlocked {
+        /// Whether the broker has stopped reading from the connection.
+        blocked: bool,
+    },
+    /// A client's Basic.Consume succeeded.
+    SubscriptionStarted {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The node that the client is connected to.
+        broker: Name,
+    },
+    /// A client's subscription ended. The client can no longer settle its deliveries, unless the reason is `cancelled`.
+    SubscriptionEnded {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The reason: `cancelled` (by the broker), `channel-closed`, `connection-lost` or `closed` (by the client).
+        reason: Name,
+    },
+    /// A client received a delivery. Its service processes the message later.
+    MessageReceived {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The delivery's tag on its channel.
+        delivery_tag: u64,
+        /// The delivery's `redelivered` flag.
+        redelivered: bool,
+        /// The header `x-delivery-count`; 0 if it is absent.
+        delivery_count: u32,
+        /// The number of times that the message was dead-lettered, by the header `x-death`.
+        deaths: u32,
+    },
+    /// A service finished working on a delivery.
+    MessageProcessed {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The delivery's tag on its channel.
+        delivery_tag: u64,
+        /// False if the service failed on the message.
+        succeeded: bool,
+    },
+    /// A client sent an ack, nack or reject. The broker does not respond, and may never get it.
+    MessageSettled {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The delivery's tag on its channel.
+        delivery_tag: u64,
+        /// The client's decision.
+        outcome: Settlement,
+    },
+    /// The final read found a message in a queue.
+    MessageDrained {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+    },
+    /// The final read of a queue ended.
+    QueueDrained {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// Whether the read reached the end of the queue.
+        outcome: DrainOutcome,
+    },
+
+    // ---- queues: brokers
+    /// A broker closed a channel or a connection with an error. The broker and a built-in client both record it.
+    AmqpException {
+        /// The node at the other end of the connection.
+        peer: Name,
+        /// The reply code, such as 404.
+        code: u16,
+        /// False if only the channel is closed.
+        closes_connection: bool,
+        /// The reply text.
+        text: Box<str>,
+    },
+    /// A queue was added to the metadata.
+    QueueDeclared {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The way in which the queue is stored.
+        queue_type: QueueType,
+        /// Whether the queue survives a restart.
+        durable: bool,
+        /// The brokers that hold the queue, the first leader first.
+        members: BrokerList,
+        /// The position of the change in the metadata log. A new leader may report a change again.
+        index: u64,
+    },
+    /// A queue was removed from the metadata, with its messages and bindings.
+    QueueDeleted {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The reason: `client`, `auto-delete`, `owner-closed`, `expired` or `node-down`.
+        reason: Name,
+        /// The position of the change in the metadata log. A new leader may report a change again.
+        index: u64,
+    },
+    /// An exchange was added to the metadata, or removed with its bindings.
+    ExchangeChanged {
+        /// The exchange's name; empty for the default exchange.
+        exchange: Name,
+        /// The type: `direct`, `fanout`, `topic` or `headers`.
+        exchange_type: Name,
+        /// False if the exchange was removed.
+        exists: bool,
+        /// The position of the change in the metadata log. A new leader may report a change again.
+        index: u64,
+    },
+    /// A binding was added to the metadata or removed.
+    BindingChanged {
+        /// The exchange's name; empty for the default exchange.
+        exchange: Name,
+        /// The name of the bound queue or exchange.
+        destination: Name,
+        /// Whether the destination is an exchange.
+        to_exchange: bool,
+        /// The binding key.
+        routing_key: Name,
+        /// False if the binding was removed.
+        exists: bool,
+        /// The position of the change in the metadata log. A new leader may report a change again.
+        index: u64,
+    },
+    /// A broker began to serve a queue: as a classic queue's home node, an elected leader or a promoted mirror.
+    QueueLeaderStarted {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The Raft term; 0 in other queues.
+        term: u64,
+    },
+    /// A running broker stopped serving a queue. A `NodeStopped` implies this for all queues of its node.
+    QueueLeaderStopped {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+    },
+    /// A broker loaded a queue without Raft from its disk or its mirror. Its copy holds exactly these messages, all ready.
+    QueueRecovered {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The `entry` and `message` of each message, in order.
+        entries: Box<[(u64, u64)]>,
+    },
+    /// A channel subscribed to a queue. The channel's broker records this before the queue assigns any message.
+    ConsumerAdded {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The consumer's id, unique in the cluster.
+        consumer: u64,
+        /// The node at the other end of the channel's connection.
+        client: Name,
+        /// The consumer's prefetch count; 0 for no limit.
+        prefetch: u32,
+        /// Whether deliveries need no acknowledgement.
+        auto_ack: bool,
+    },
+    /// A channel's subscription ended. A `NodeStopped` implies this for all consumers of its node.
+    ConsumerRemoved {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The consumer's id, unique in the cluster.
+        consumer: u64,
+    },
+    /// A queue accepted a message, which is now ready.
+    MessageEnqueued {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, unique in the queue.
+        entry: u64,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The number of this change in a replicated queue, from 1. A new leader may report a change again. 0 in other queues.
+        change: u64,
+    },
+    /// A queue gave a ready message to a consumer. The message is unacknowledged until it is removed or requeued.
+    MessageAssigned {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, unique in the queue.
+        entry: u64,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The consumer's id, as in its `ConsumerAdded`; 0 for Basic.Get.
+        consumer: u64,
+        /// The number of this change in a replicated queue, from 1. A new leader may report a change again. 0 in other queues.
+        change: u64,
+    },
+    /// An unacknowledged message became ready again.
+    MessageRequeued {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, unique in the queue.
+        entry: u64,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// True after a nack, reject or Basic.Recover; false if the consumer's channel or node is gone.
+        by_consumer: bool,
+        /// The number of this change in a replicated queue, from 1. A new leader may report a change again. 0 in other queues.
+        change: u64,
+    },
+    /// A ready or unacknowledged message left its queue.
+    MessageRemoved {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, unique in the queue.
+        entry: u64,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The reason for the removal.
+        reason: RemovalReason,
+        /// Whether the message goes to a dead-letter exchange.
+        dead_letter: DeadLetter,
+        /// The number of this change in a replicated queue, from 1. A new leader may report a change again. 0 in other queues.
+        change: u64,
+    },
+    /// A queue stopped holding an at-least-once dead letter, because all target queues confirmed it.
+    DeadLetterReleased {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, unique in the queue.
+        entry: u64,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The number of this change in a replicated queue, from 1. A new leader may report a change again. 0 in other queues.
+        change: u64,
+    },
+    /// A broker did not enqueue a published or dead-lettered message.
+    MessageRefused {
+        /// The target queue; for `unroutable`, the exchange.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The reason: `unroutable`, `queue-full`, `queue-down` or `cycle`.
+        reason: Name,
+        /// Whether the message came from another queue.
+        is_dead_letter: bool,
+    },
+    /// A member of a quorum queue or of RabbitMQ's metadata store changed its Raft role or term.
+    RaftRoleChanged {
+        /// The queue's name, or `khepri` for the metadata store.
+        name: Name,
+        /// The Raft group's id: 0 for the metadata store, otherwise the `index` of the queue's `QueueDeclared`.
+        group: u64,
+        /// The new role: follower, prospective (pre-vote), candidate or leader.
+        role: QuorumRole,
+        /// The member's current term.
+        term: u64,
+        /// The index of the last entry in the member's log.
+        last_index: u64,
+        /// The term of that entry.
+        last_term: u64,
+    },
+    /// A Raft member applied a committed entry. After a restart it applies entries again.
+    RaftApplied {
+        /// The queue's name, or `khepri` for the metadata store.
+        name: Name,
+        /// The Raft group's id: 0 for the metadata store, otherwise the `index` of the queue's `QueueDeclared`.
+        group: u64,
+        /// The entry's index, from 1.
+        index: u64,
+        /// The entry's term.
+        term: u64,
+        /// A hash of the entry's command.
+        hash: u64,
+    },
+    /// A broker's failure detector changed its view of another broker.
+    PeerStatusChanged {
+        /// The other broker.
+        peer: Name,
+        /// The failure detector.
+        detector: Detector,
+        /// Whether the peer now counts as running.
+        reachable: bool,
+    },
+    /// A broker raised or cleared a resource alarm, which blocks publishers on all brokers.
+    AlarmChanged {
+        /// The resource: `memory` or `disk`.
+        resource: Name,
+        /// Whether the alarm is in effect.
+        active: bool,
+    },
+    /// A broker with `pause_minority` stopped serving because it is in a minority, or resumed.
+    MinorityPauseChanged {
+        /// Whether the broker has stopped serving.
+        paused: bool,
     },
 }
 

@@ -11,6 +11,7 @@ mod fingerprint;
 mod kind;
 mod line;
 mod name;
+mod queue;
 mod range;
 mod recorder;
 
@@ -22,5 +23,6 @@ pub use kind::{
     Text, TransactionState, ZabRole, ZnodeChange,
 };
 pub use name::Name;
+pub use queue::{DeadLetter, Detector, DrainOutcome, PublishFailure, QueueType, RemovalReason, Settlement, message_id};
 pub use range::{EventRange, EventRanges};
 pub use recorder::{Mode, Recorder};

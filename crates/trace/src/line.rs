@@ -156,6 +156,8 @@ impl Value for Protocol {
             "zoo-keeper" => Protocol::ZooKeeper,
             "quorum" => Protocol::Quorum,
             "other" => Protocol::Other,
+            "amqp" => Protocol::Amqp,
+            "distribution" => Protocol::Distribution,
             _ => return None,
         })
     }

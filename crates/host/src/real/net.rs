@@ -80,7 +80,7 @@ impl Listener {
             Some(handle) => (handle.connection.connector, handle.connection.cause),
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
-        let serves_clients = self.framing.protocol != Protocol::Quorum;
+        let serves_clients = !matches!(self.framing.protocol, Protocol::Quorum | Protocol::Distribution);
         let accepted = AcceptedLimits { idle: serves_clients.then_some(process.options.limits.idle), _slot: slot };
         open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
     }

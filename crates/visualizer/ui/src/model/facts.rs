@@ -114,9 +114,11 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
             (Class::Node, S::Notice)
         }
         K::NodePaused => (Class::Node, S::Warning),
-        K::NodeStopped { .. } | K::NodePanicked { .. } | K::FatalError { .. } | K::UnsyncedLost { .. } => {
-            (Class::Node, S::Error)
-        }
+        trace::queue_events!()
+        | K::NodeStopped { .. }
+        | K::NodePanicked { .. }
+        | K::FatalError { .. }
+        | K::UnsyncedLost { .. } => (Class::Node, S::Error),
         K::FrameSent(_) | K::FrameDelivered(_) => (Class::Network, S::Trace),
         K::ConnectionOpened { .. } | K::ConnectionClosed { .. } => (Class::Network, S::Normal),
         K::FrameDropped(_) | K::FrameHeld(_) | K::ConnectFailed { .. } => (Class::Network, S::Warning),

@@ -1,0 +1,1 @@
+//! A RabbitMQ node that runs on a `Host`.

@@ -1,0 +1,1 @@
+//! An AMQP 0-9-1 client that runs on a `Host`.
