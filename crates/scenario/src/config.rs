@@ -169,7 +169,9 @@ impl Setting {
             Kind::Boolean if text.eq_ignore_ascii_case("true") => Value::Boolean(true),
             Kind::Boolean if text.eq_ignore_ascii_case("false") => Value::Boolean(false),
             Kind::Boolean => return Err(type_error()),
-            Kind::Milliseconds | Kind::Bytes | Kind::Count => Value::Integer(text.parse().map_err(|_| type_error())?),
+            Kind::Milliseconds | Kind::Seconds | Kind::Bytes | Kind::Count => {
+                Value::Integer(text.parse().map_err(|_| type_error())?)
+            }
             Kind::Decimal => Value::Decimal(text.parse().map_err(|_| type_error())?),
             Kind::Text => Value::Text(text.to_owned()),
             Kind::Choice(choices) => {
@@ -190,13 +192,13 @@ impl Setting {
     pub(crate) fn check(&self, value: &Value) -> Result<(), Problem> {
         match (&self.kind, value) {
             (Kind::Boolean, Value::Boolean(_)) | (Kind::Text, Value::Text(_)) => Ok(()),
-            (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n < self.least => {
+            (Kind::Count | Kind::Bytes | Kind::Milliseconds | Kind::Seconds, Value::Integer(n)) if *n < self.least => {
                 Err(Problem::new(format!("`{}` must be at least {}", self.name, self.least)))
             }
-            (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n > self.max() => {
+            (Kind::Count | Kind::Bytes | Kind::Milliseconds | Kind::Seconds, Value::Integer(n)) if *n > self.max() => {
                 Err(Problem::new(format!("`{}` must be at most {}", self.name, self.max())))
             }
-            (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(_)) => Ok(()),
+            (Kind::Count | Kind::Bytes | Kind::Milliseconds | Kind::Seconds, Value::Integer(_)) => Ok(()),
             (Kind::Decimal, Value::Decimal(n)) if (0.0..=1.0).contains(n) => Ok(()),
             (Kind::Decimal, Value::Decimal(_)) => Err(Problem::new(format!("`{}` must be from 0 to 1", self.name))),
             (Kind::Choice(choices), Value::Text(text)) if choices.contains(&text.as_str()) => Ok(()),

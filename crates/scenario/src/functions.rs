@@ -38,6 +38,14 @@ pub enum Argument {
     Replicas,
     /// A mark: one of [`crate::MARKS`] or [`crate::BUGGIFY`].
     Mark,
+    /// A queue.
+    Queue,
+    /// Nothing (the whole cluster), or a queue.
+    QueueOrCluster,
+    /// A queue, or else a producer.
+    QueueOrProducer,
+    /// A queue, or else a consumer.
+    QueueOrConsumer,
 }
 
 /// The unit of a function's result.

@@ -31,6 +31,8 @@ mod overrides;
 mod pattern;
 mod plan;
 mod quantity;
+mod queue;
+mod rabbitmq;
 mod random;
 mod read;
 mod render;
@@ -76,6 +78,9 @@ pub use model::{
 pub use oracles::{ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, oracle};
 pub use plan::{Plan, SEED_LIMIT};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
+pub use queue::{
+    Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,
+};
 pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use scenario::{Options, Scenario};
 pub use secrets::hide_secrets;

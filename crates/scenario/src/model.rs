@@ -105,7 +105,7 @@ pub struct Producer {
     pub name: String,
     /// The number of nodes.
     pub count: u32,
-    /// The topic to write to. With `direct`, the name of the called service.
+    /// The topic to write to, or the queue or exchange. With `direct`, the name of the called service.
     pub topic: String,
     /// The consumer to call directly, without a broker, as a baseline for comparison.
     pub direct: Option<String>,
@@ -155,7 +155,7 @@ pub struct Consumer {
     pub count: u32,
     /// The consumer group. Without one, each node reads every partition.
     pub group: Option<String>,
-    /// The topics to read. With `pattern`, the scenario's topics that match it.
+    /// The topics or queues to read. With `pattern`, the scenario's topics that match it.
     pub topics: Vec<String>,
     /// The subscription pattern, in which `.*` matches any text.
     pub pattern: Option<String>,

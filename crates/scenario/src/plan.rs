@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::diagnostic::{Diagnostic, ScenarioError};
 use crate::location::Location;
 use crate::{
-    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Options, Phases, Producer, Reseed,
-    Scenario, System, Topic,
+    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Options, Phases, Producer, Queueing,
+    Reseed, Scenario, System, Topic,
 };
 
 /// Seeds are below 2^53, so that every JSON parser represents them exactly.
@@ -31,6 +31,8 @@ pub struct Plan {
     pub cluster: Cluster,
     /// The declared topics, in file order.
     pub topics: Vec<Topic>,
+    /// The queues, exchanges and bindings of a queue broker, and the options of its clients.
+    pub queueing: Queueing,
     /// The services that write.
     pub producers: Vec<Producer>,
     /// The services that read, including processors.

@@ -38,6 +38,12 @@ pub enum Selector {
     Majority(Box<Selector>),
     /// The union of several selectors.
     List(Vec<Selector>),
+    /// The leader of a queue, or the broker that holds a classic queue.
+    QueueLeader(String),
+    /// One random follower or mirror of a queue; `all(follower(QUEUE))` selects every one.
+    QueueFollower(String),
+    /// The leader of a queue broker's metadata store.
+    MetadataLeader,
 }
 
 /// The view of the running cluster on which selectors are resolved. Node names are those of `Plan::nodes`.
@@ -60,6 +66,18 @@ pub trait ClusterView {
     fn group_coordinator(&self, group: &str) -> Option<String>;
     /// The broker that coordinates a transactional id.
     fn transaction_coordinator(&self, transactional_id: &str) -> Option<String>;
+    /// The queue's leader, if it has one.
+    fn queue_leader(&self, _queue: &str) -> Option<String> {
+        None
+    }
+    /// The queue's members except its leader.
+    fn queue_followers(&self, _queue: &str) -> Vec<String> {
+        Vec::new()
+    }
+    /// The leader of a queue broker's metadata store.
+    fn metadata_leader(&self) -> Option<String> {
+        None
+    }
 }
 
 /// A source of random numbers. Implemented for every `FnMut(usize) -> usize`.
@@ -116,7 +134,7 @@ impl Selector {
     /// `from` are the nodes that the fault's `from` (or, for `isolate`, `node`) resolved to, which `other` leaves out.
     pub fn resolve(&self, view: &dyn ClusterView, draw: &mut dyn Draw, from: &[String]) -> Vec<String> {
         match self {
-            Selector::Follower(..) => sample(self.candidates(view, draw, from), 1, draw),
+            Selector::Follower(..) | Selector::QueueFollower(_) => sample(self.candidates(view, draw, from), 1, draw),
             _ => self.candidates(view, draw, from),
         }
     }
@@ -133,6 +151,9 @@ impl Selector {
             Selector::QuorumLeader => view.quorum_leader().into_iter().collect(),
             Selector::GroupCoordinator(group) => view.group_coordinator(group).into_iter().collect(),
             Selector::TransactionCoordinator(id) => view.transaction_coordinator(id).into_iter().collect(),
+            Selector::QueueLeader(queue) => view.queue_leader(queue).into_iter().collect(),
+            Selector::QueueFollower(queue) => view.queue_followers(queue),
+            Selector::MetadataLeader => view.metadata_leader().into_iter().collect(),
             Selector::Any(inner) => sample(inner.candidates(view, draw, from), 1, draw),
             Selector::All(inner) => inner.candidates(view, draw, from),
             Selector::Other(inner) => {
@@ -205,6 +226,9 @@ impl fmt::Display for Selector {
             Selector::QuorumLeader => f.write_str("quorum-leader"),
             Selector::GroupCoordinator(group) => write!(f, "group-coordinator({group})"),
             Selector::TransactionCoordinator(id) => write!(f, "transaction-coordinator({id})"),
+            Selector::QueueLeader(queue) => write!(f, "leader({queue})"),
+            Selector::QueueFollower(queue) => write!(f, "follower({queue})"),
+            Selector::MetadataLeader => f.write_str("metadata-leader"),
             Selector::Any(inner) => write!(f, "any({inner})"),
             Selector::All(inner) => write!(f, "all({inner})"),
             Selector::Other(inner) => write!(f, "other({inner})"),

@@ -39,6 +39,8 @@ pub enum Kind {
     Text,
     /// One of these strings.
     Choice(&'static [&'static str]),
+    /// A whole number of seconds; a duration is accepted too.
+    Seconds,
 }
 
 /// A catalogue entry for a setting.
@@ -122,6 +124,7 @@ impl fmt::Display for Kind {
         match self {
             Kind::Boolean => f.write_str("true or false"),
             Kind::Milliseconds => f.write_str("milliseconds, or a duration such as \"10s\""),
+            Kind::Seconds => f.write_str("seconds, or a duration such as \"10s\""),
             Kind::Bytes => f.write_str("bytes, or a size such as \"1MiB\""),
             Kind::Count => f.write_str("a whole number"),
             Kind::Decimal => f.write_str("a number from 0 to 1"),
@@ -184,6 +187,16 @@ pub(crate) const fn millis(
     meaning: &'static str,
 ) -> Setting {
     Setting { name, scope, kind: Kind::Milliseconds, default: Fallback::Integer(default), least, meaning }
+}
+
+pub(crate) const fn seconds(
+    scope: Scope,
+    name: &'static str,
+    default: i64,
+    least: i64,
+    meaning: &'static str,
+) -> Setting {
+    Setting { name, scope, kind: Kind::Seconds, default: Fallback::Integer(default), least, meaning }
 }
 
 pub(crate) const fn bytes(

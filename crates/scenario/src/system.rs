@@ -10,6 +10,8 @@ pub enum System {
     /// Apache Kafka, with ZooKeeper or KRaft.
     #[default]
     Kafka,
+    /// RabbitMQ, with AMQP 0-9-1.
+    RabbitMq,
 }
 
 /// The names that a scenario can use with one [`System`]. The reader, `odradek explain` and `[chaos]` take them from here.
@@ -44,6 +46,7 @@ impl System {
     pub const fn name(self) -> &'static str {
         match self {
             System::Kafka => "kafka",
+            System::RabbitMq => "rabbitmq",
         }
     }
 
@@ -51,6 +54,7 @@ impl System {
     pub fn catalogue(self) -> &'static Catalogue {
         match self {
             System::Kafka => &crate::kafka::CATALOGUE,
+            System::RabbitMq => &crate::rabbitmq::CATALOGUE,
         }
     }
 }

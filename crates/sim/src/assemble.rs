@@ -11,5 +11,6 @@ use crate::system::System;
 pub(crate) fn system_of(plan: &Plan) -> Rc<dyn System> {
     match plan.system {
         scenario::System::Kafka => Rc::new(Kafka::default()),
+        scenario::System::RabbitMq => unimplemented!("the simulator does not run RabbitMQ"),
     }
 }

@@ -22,6 +22,7 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
             kafka::chaos::adapt_settings(chaos, &weights, plan);
             kafka::chaos::FaultGenerator::new(chaos, plan, &weights)
         }
+        System::RabbitMq => unreachable!("`System::ALL` does not list it"),
     };
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());

@@ -231,6 +231,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     faults::declare_ids(reader, &mut table);
     let Deployment { cluster, topics, producers, consumers } = match system {
         System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
+        System::RabbitMq => unreachable!("`System::ALL` does not list it"),
     };
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
@@ -255,6 +256,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         system,
         cluster,
         topics,
+        queueing: crate::Queueing::default(),
         producers,
         consumers,
         network,

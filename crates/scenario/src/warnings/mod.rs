@@ -12,6 +12,7 @@ pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
     let mut found = Warnings { plan, warnings: Vec::new() };
     let (check_settings, check_faults) = match plan.system {
         System::Kafka => (kafka::warnings::check_settings, kafka::warnings::check_faults),
+        System::RabbitMq => unreachable!("`System::ALL` does not list it"),
     };
     check_settings(plan, &mut found);
     expectations::check(plan, &mut found);

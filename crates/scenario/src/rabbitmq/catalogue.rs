@@ -1,0 +1,89 @@
+//! The selectors, functions, marks and faults that a scenario can use with RabbitMQ.
+
+use crate::functions::function;
+use crate::selectors::form;
+use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
+
+pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    settings: &[super::settings::BROKER],
+    selectors: SELECTORS,
+    functions: FUNCTIONS,
+    operator_actions: &[],
+    apis: METHODS,
+    flaws: flaws::rabbitmq::CATALOGUE,
+    marks: MARKS,
+    buggify: &[],
+    chaos_weights: &[
+        (FaultType::Crash.name(), 4),
+        (FaultType::Shutdown.name(), 2),
+        (FaultType::PowerLoss.name(), 2),
+        (FaultType::Pause.name(), 3),
+        (FaultType::Partition.name(), 4),
+        (FaultType::Isolate.name(), 3),
+        (FaultType::Flap.name(), 1),
+        (FaultType::Swizzle.name(), 1),
+        (FaultType::SlowLink.name(), 2),
+        (FaultType::LossyLink.name(), 2),
+        (FaultType::ResetConnections.name(), 2),
+        (FaultType::Hold.name(), 1),
+        (FaultType::SlowDisk.name(), 1),
+        (FaultType::StallDisk.name(), 1),
+        (FaultType::FullDisk.name(), 1),
+        (FaultType::DiskError.name(), 1),
+        (FaultType::Clock.name(), 1),
+        (FaultType::KillClient.name(), 2),
+        (FaultType::AddMember.name(), 0),
+        (FaultType::RemoveMember.name(), 0),
+        (FaultType::SlowConsumer.name(), 0),
+    ],
+};
+
+#[rustfmt::skip] // one row per line
+static SELECTORS: &[SelectorForm] = &[
+    form("brokers", "brokers", "All brokers: broker-1, broker-2, ..."),
+    form("clients", "clients", "All producers and consumers. A client's own name selects its nodes: NAME-0, NAME-1, ..."),
+    form("leader", "leader(QUEUE)", "The broker that leads the queue, or that holds a classic queue."),
+    form("follower", "follower(QUEUE)", "One random follower or mirror of the queue; all(follower(QUEUE)) selects every one."),
+    form("metadata-leader", "metadata-leader", "The leader of the metadata store, which holds the definitions of queues, exchanges and bindings."),
+    form("any", "any(SELECTOR)", "One random node of SELECTOR."),
+    form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
+    form("other", "other(SELECTOR)", "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to."),
+    form("minority", "minority(SELECTOR)", "Random nodes of SELECTOR: the largest number that is less than half."),
+    form("majority", "majority(SELECTOR)", "Random nodes of SELECTOR: the smallest number that is more than half."),
+];
+
+#[rustfmt::skip] // one row per line
+static FUNCTIONS: &[Function] = &[
+    function("depth", Argument::Queue, Unit::Count, "depth(mail) == 0", "The messages in the queue, ready or unacknowledged."),
+    function("ready", Argument::Queue, Unit::Count, "ready(mail) > 100", "The messages that wait in the queue for a consumer."),
+    function("unacked", Argument::Queue, Unit::Count, "unacked(mail) >= 10", "The messages that the queue has given to consumers, and that they have not settled."),
+    function("dead-letters", Argument::Queue, Unit::Count, "dead-letters(mail) > 0", "The messages that have left the queue for its dead-letter exchange."),
+    function("consumers", Argument::Queue, Unit::Count, "consumers(mail) == 2", "The number of subscriptions to the queue."),
+    function("blocked", Argument::QueueOrProducer, Unit::Duration, "blocked(mail) > 30s", "How long the oldest unconfirmed message has waited while nothing was confirmed, for a producer or for the producers of a queue."),
+    function("leaderless", Argument::Queue, Unit::Duration, "leaderless(mail) > 10s", "How long no running broker has led the queue."),
+    function("in-sync", Argument::QueueOrCluster, Unit::Truth, "in-sync()", "Whether all members are running and have caught up with the leader, for a queue or for all queues."),
+    function("acked", Argument::QueueOrProducer, Unit::Count, "acked(mail) >= 100", "Messages confirmed to a producer, or to the producers of a queue."),
+    function("failed", Argument::QueueOrProducer, Unit::Count, "failed(shop) > 0", "Attempts to publish that ended without a confirm, for a producer or for the producers of a queue."),
+    function("delivered", Argument::QueueOrConsumer, Unit::Count, "delivered(mailer) >= 100", "Deliveries that consumers received, for a queue or a consumer. A message that is delivered twice counts twice."),
+    function("redelivered", Argument::QueueOrConsumer, Unit::Count, "redelivered(mail) == 0", "Deliveries with the flag `redelivered`, for a queue or a consumer."),
+    function("done", Argument::Fault, Unit::Truth, "done(cut)", "1 when the fault has fired and is over: healed, resumed or restarted."),
+    function("reached", Argument::Mark, Unit::Truth, "reached(dead-lettered)", "Whether the run has reached a mark. The mark's name alone is equivalent."),
+];
+
+#[rustfmt::skip] // one row per line
+static MARKS: &[Mark] = &[
+    Mark { slug: "leader-changed", meaning: "Another broker began to lead a queue." },
+    Mark { slug: "redelivered", meaning: "A consumer received a delivery with the flag `redelivered`." },
+    Mark { slug: "dead-lettered", meaning: "A message left a queue for its dead-letter exchange." },
+    Mark { slug: "publish-nacked", meaning: "A publisher got a nack." },
+    Mark { slug: "publish-returned", meaning: "A mandatory message reached no queue, and came back to its publisher." },
+    Mark { slug: "retried", meaning: "A producer published a message again." },
+    Mark { slug: "alarm", meaning: "A broker raised a memory or disk alarm." },
+];
+
+/// The AMQP methods that built-in clients and brokers exchange while a scenario runs.
+#[rustfmt::skip]
+const METHODS: &[&str] = &[
+    "connection.open", "channel.open", "queue.declare", "queue.bind", "confirm.select", "basic.qos", "basic.consume",
+    "basic.cancel", "basic.publish", "basic.return", "basic.deliver", "basic.ack", "basic.nack", "basic.reject",
+];
