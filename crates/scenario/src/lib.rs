@@ -75,7 +75,9 @@ pub use model::{
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
     is_idempotent,
 };
-pub use oracles::{ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, oracle};
+pub use oracles::{
+    ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, QUEUE_ALLOWANCES, QUEUE_ORACLES, QueueOracleId, oracle,
+};
 pub use plan::{Plan, SEED_LIMIT};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
 pub use queue::{

@@ -3,7 +3,7 @@
 /// An oracle, or a check of the client history.
 #[derive(Debug)]
 pub struct Oracle {
-    /// `O1` to `O22`; empty for checks of the client history.
+    /// `O1` to `O22` for Kafka and `Q1` to `Q5` for queues; empty for checks of the client history.
     pub number: &'static str,
     /// The stable name in scenarios and reports.
     pub slug: &'static str,
@@ -15,39 +15,40 @@ pub struct Oracle {
 
 /// Takes rows of `(number, slug, meaning)`. An implemented oracle's row ends with `=> Variant`.
 macro_rules! declare_oracles {
-    ($(($number:literal, $slug:literal, $meaning:literal) $(=> $variant:ident)?,)*) => {
-        /// Every oracle in the order of reports: the invariants of the cluster, then the checks of the client history.
-        pub static ORACLES: &[Oracle] = &[$(Oracle {
+    ($system:literal, $table:ident, $id:ident; $(($number:literal, $slug:literal, $meaning:literal) $(=> $variant:ident)?,)*) => {
+        #[doc = concat!("Every oracle of ", $system, " in the order of reports: the invariants of the cluster, then the checks of the client history.")]
+        pub static $table: &[Oracle] = &[$(Oracle {
             number: $number,
             slug: $slug,
             meaning: $meaning,
             implemented: !concat!($(stringify!($variant))?).is_empty(),
         }),*];
 
-        /// An implemented oracle. Crate `oracle` matches on it exhaustively.
+        #[doc = concat!("An implemented oracle of ", $system, ". Crate `oracle` matches on it exhaustively.")]
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum OracleId {
+        pub enum $id {
             $($(#[doc = $meaning] $variant,)?)*
         }
 
-        impl OracleId {
+        impl $id {
             /// Every implemented oracle, in the order of reports.
-            pub const ALL: &[OracleId] = &[$($(OracleId::$variant,)?)*];
+            pub const ALL: &[$id] = &[$($($id::$variant,)?)*];
 
             /// The oracle's name in scenarios and reports.
             pub const fn slug(self) -> &'static str {
-                match self { $($(OracleId::$variant => $slug,)?)* }
+                match self { $($($id::$variant => $slug,)?)* }
             }
 
             /// Looks up an implemented oracle by its slug.
-            pub fn parse(slug: &str) -> Option<OracleId> {
-                OracleId::ALL.iter().copied().find(|id| id.slug() == slug)
+            pub fn parse(slug: &str) -> Option<$id> {
+                $id::ALL.iter().copied().find(|id| id.slug() == slug)
             }
         }
     };
 }
 
 declare_oracles! {
+    "Kafka", ORACLES, OracleId;
     ("O1", "committed-durability", "Every leader of a higher epoch holds each committed record at the same offset.") => CommittedDurability,
     ("O2", "log-matching", "The same offset and epoch on two replicas mean the same batch and the same prefix.") => LogMatching,
     ("O3", "log-shape", "Offsets strictly increase, epochs never decrease, and the epoch cache matches the log.") => LogShape,
@@ -88,6 +89,23 @@ declare_oracles! {
     ("", "out-of-order", "Records with the same key are stored in the order sent, if the producer's settings guarantee order.") => OutOfOrder,
 }
 
+// A slug that Kafka has too names the same anomaly, so that one `[expect]` serves several kinds of broker.
+declare_oracles! {
+    "queue brokers", QUEUE_ORACLES, QueueOracleId;
+    ("Q1", "one-holder", "A queue gives a message to one consumer at a time, and never again after it has removed the message.") => OneHolder,
+    ("Q2", "single-active-consumer", "A queue with a single active consumer delivers to no other consumer while that one is subscribed and reachable.") => SingleActiveConsumer,
+    ("Q3", "prefetch", "A consumer never holds more unacknowledged messages than its prefetch count.") => Prefetch,
+    ("Q4", "raft", "A Raft group has one leader per term, which has all applied entries; every member applies the same entry at an index.") => Raft,
+    ("Q5", "liveness", "After healing, every queue has a leader and can be read, publishers get confirms, and consumers get deliveries.") => Liveness,
+    ("", "lost-write", "In each queue that it is routed to, a confirmed message is acknowledged by a consumer, still there, dead-lettered, or dropped by a rule that the scenario set.") => LostWrite,
+    ("", "delivery", "A queue delivers only messages that were published and routed to it, and marks a repeated delivery as redelivered.") => Delivery,
+    ("", "duplicate", "A queue stores a message only as often as its publisher sent it.") => Duplicate,
+    ("", "unseen", "Every confirmed message is delivered in the end, if its queue has a running consumer.") => Unseen,
+    ("", "redelivery", "Consumers with automatic acknowledgement process no message twice.") => Redelivery,
+    ("", "unprocessed", "A consumer has processed every message that it acknowledged.") => Unprocessed,
+    ("", "out-of-order", "A consumer gets the first deliveries of one publisher's messages in the order sent, unless they were sent again or have priorities.") => OutOfOrder,
+}
+
 /// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
 /// violation's signature such as `lost-write/acked-one`.
 #[derive(Debug)]
@@ -98,7 +116,7 @@ pub struct Allowance {
     pub meaning: &'static str,
 }
 
-/// Every anomaly that a configuration may legally permit.
+/// Every anomaly that a configuration of Kafka may legally permit.
 #[rustfmt::skip]
 pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "redelivery", meaning: "A consumer may process a record again, after a rebalance or a restart." },
@@ -114,6 +132,23 @@ pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "aborted-read", meaning: "With read_uncommitted, records of aborted transactions are read." },
 ];
 
+/// Every anomaly that a configuration of a queue broker may legally permit.
+#[rustfmt::skip]
+pub static QUEUE_ALLOWANCES: &[Allowance] = &[
+    Allowance { slug: "lost-write/unconfirmed", meaning: "A publisher without confirms does not learn that a message never reached its queue." },
+    Allowance { slug: "lost-write/transient", meaning: "A restart of a classic queue's broker loses messages that are not persistent, and all messages of a queue that is not durable." },
+    Allowance { slug: "lost-write/unroutable", meaning: "Without `mandatory`, the broker confirms and drops a message that no binding matches." },
+    Allowance { slug: "lost-write/delivery-limit", meaning: "A quorum queue without a dead-letter exchange drops a message after 21 deliveries, although the scenario sets no limit." },
+    Allowance { slug: "lost-write/dead-letter-dropped", meaning: "A dead letter is dropped if its target is missing, full or down, unless the strategy is at-least-once." },
+    Allowance { slug: "lost-write/auto-ack", meaning: "With automatic acknowledgement, the messages on their way to a consumer are lost with its connection." },
+    Allowance { slug: "lost-write/expired-early", meaning: "A broker whose clock jumps ahead expires messages before their time to live has passed." },
+    Allowance { slug: "lost-write/disk-lost", meaning: "A classic queue has one copy, which is lost with its broker's disk." },
+    Allowance { slug: "lost-write/split-brain", meaning: "Both sides of a partition serve a mirrored queue, and one side's messages are discarded afterwards." },
+    Allowance { slug: "lost-write/mirror-promoted", meaning: "A mirror that is not synchronized takes over without the older messages." },
+    Allowance { slug: "one-holder/split-brain", meaning: "Both sides of a partition deliver the same message of a mirrored queue." },
+    Allowance { slug: "unseen", meaning: "A confirmed message may stay in its queue, because the consumers are too slow." },
+];
+
 /// A named rare state. A sweep counts the runs that reach it.
 #[derive(Debug)]
 pub struct Mark {
@@ -123,7 +158,19 @@ pub struct Mark {
     pub meaning: &'static str,
 }
 
-/// The oracle with this slug.
+/// Kafka's oracle with this slug.
 pub fn oracle(slug: &str) -> Option<&'static Oracle> {
     ORACLES.iter().find(|oracle| oracle.slug == slug)
+}
+
+impl crate::Expect {
+    /// The slugs of the oracles in `catalogue` ([`ORACLES`] or [`QUEUE_ORACLES`]) that `always` selects, in its order.
+    pub fn oracles_among(&self, catalogue: &[Oracle]) -> Vec<&'static str> {
+        let is_listed = |slug: &str| self.always.iter().any(|entry| entry == slug);
+        let is_selected = |oracle: &&Oracle| {
+            let included = (is_listed("default") && oracle.implemented) || is_listed(oracle.slug);
+            included && !is_listed(&format!("-{}", oracle.slug))
+        };
+        catalogue.iter().filter(is_selected).map(|oracle| oracle.slug).collect()
+    }
 }
