@@ -11,13 +11,13 @@ pub const PROTOCOL_HEADER: &[u8; 8] = b"AMQP\0\0\x09\x01";
 
 /// The bytes of a frame besides its payload.
 pub(super) const OVERHEAD: usize = PREFIX + 1;
-const PREFIX: usize = 7;
+pub(super) const PREFIX: usize = 7;
 const END: u8 = 0xce;
 
-const METHOD: u8 = 1;
-const HEADER: u8 = 2;
-const BODY: u8 = 3;
-const HEARTBEAT: u8 = 8;
+pub(super) const METHOD: u8 = 1;
+pub(super) const HEADER: u8 = 2;
+pub(super) const BODY: u8 = 3;
+pub(super) const HEARTBEAT: u8 = 8;
 
 /// A decoded frame.
 #[derive(Clone, Debug, PartialEq)]

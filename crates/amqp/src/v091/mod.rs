@@ -2,10 +2,12 @@
 
 mod assembler;
 mod channel;
+mod client;
 mod connection;
 mod exception;
 mod field;
 mod frame;
+mod framing;
 mod handshake;
 mod heartbeat;
 mod method;
@@ -15,9 +17,11 @@ pub use amq_protocol_types::{AMQPValue, FieldTable, LongString, ShortString};
 
 pub use self::assembler::{Command, Content};
 pub use self::channel::{Action, Channel, Prefetch, Publish, Settlement};
+pub use self::client::{ClientConfig, ClientConnection, ClientOutput, CloseReply, Disconnect};
 pub use self::connection::{Connection, Output};
 pub use self::exception::{Exception, ReplyCode};
 pub use self::frame::{Frame, FrameError, PROTOCOL_HEADER, Payload};
+pub use self::framing::{MAX_FRAME_LENGTH, frame_label, frame_length};
 pub use self::handshake::{ServerConfig, Session};
 pub use self::method::{Method, MethodId};
 pub use self::properties::Properties;
