@@ -1,0 +1,171 @@
+//! Stores the records of all groups of a node in one file, with one fsync for each batch.
+
+mod format;
+
+use std::cell::RefCell;
+use std::io;
+
+use host::{Disk, File, Notify, Open};
+
+pub use self::format::{FORMAT_VERSION, FormatError, Groups};
+use crate::codec::Writer;
+use crate::{DurableState, GroupId, Record};
+
+/// The file is not rewritten below this size in bytes.
+const MIN_ROLLOVER_BYTES: u64 = 8 << 20;
+
+/// A failure of the write-ahead log. The node must stop, as RabbitMQ does.
+#[derive(Debug, thiserror::Error)]
+pub enum WalError {
+    /// The disk failed or is full.
+    #[error("cannot read or write the Raft log {path}: {source}")]
+    Io {
+        /// The file's location.
+        path: String,
+        /// The disk's error.
+        source: io::Error,
+    },
+    /// The file is damaged or has another format.
+    #[error("cannot recover the Raft log {path}: {source}; restore the file, or delete the node's data to start empty")]
+    Format {
+        /// The file's location.
+        path: String,
+        /// The defect.
+        source: FormatError,
+    },
+}
+
+/// The latest fsynced write of a group, for [`Member::on_written`](crate::Member::on_written).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Written {
+    /// The group, which may have been deleted since.
+    pub group: GroupId,
+    /// The write's sequence number.
+    pub sequence: u64,
+}
+
+/// The records that wait for the next fsync.
+#[derive(Default)]
+struct Batch {
+    records: Writer,
+    sequences: sorted::Map<GroupId, u64>,
+}
+
+/// The open file.
+struct OpenFile {
+    file: File,
+    /// The file's length when it was last rewritten.
+    initial_length: u64,
+}
+
+/// A node's write-ahead log. Any task may append, and one task calls [`Wal::flush`] in a loop.
+///
+/// When the file has doubled, it is replaced with the snapshots and the entries that the groups still need.
+pub struct Wal {
+    disk: Disk,
+    path: String,
+    min_rollover_bytes: u64,
+    /// Includes `batch`. Commands and snapshots share their buffers with the members.
+    groups: RefCell<Groups>,
+    batch: RefCell<Batch>,
+    appended: Notify,
+    /// `None` during a write and after a failed one.
+    output: RefCell<Option<OpenFile>>,
+}
+
+impl Wal {
+    /// Opens or creates the file `name` in the root of the disk, and cuts off a torn batch.
+    pub async fn open(disk: Disk, name: &str) -> Result<Wal, WalError> {
+        assert!(!name.contains('/'), "the log is in the root directory, which needs no fsync of a parent");
+        let io_error = |source| WalError::Io { path: disk.location(name), source };
+        if !disk.exists(name) {
+            disk.write_atomically(name, &format::encode_file(&Groups::new())).await.map_err(io_error)?;
+        }
+        let recovered = format::recover(&disk.read(name).map_err(io_error)?.into())
+            .map_err(|source| WalError::Format { path: disk.location(name), source })?;
+        let file = disk.open(name, Open::Existing).map_err(io_error)?;
+        file.set_len(recovered.length).map_err(io_error)?;
+        // After a kill, the last batch or the last rename may exist only in the page cache.
+        file.sync().await.map_err(io_error)?;
+        disk.sync_dir("").await.map_err(io_error)?;
+        Ok(Wal {
+            disk,
+            path: name.to_owned(),
+            min_rollover_bytes: MIN_ROLLOVER_BYTES,
+            groups: RefCell::new(recovered.groups),
+            batch: RefCell::default(),
+            appended: Notify::new(),
+            output: RefCell::new(Some(OpenFile { file, initial_length: recovered.initial_length })),
+        })
+    }
+
+    /// Sets the size in bytes below which the file is not rewritten. The default is 8 MiB.
+    pub fn with_min_rollover_bytes(self, min_rollover_bytes: u64) -> Wal {
+        Wal { min_rollover_bytes, ..self }
+    }
+
+    /// The groups that have records, in order.
+    pub fn groups(&self) -> Vec<GroupId> {
+        self.groups.borrow().keys().copied().collect()
+    }
+
+    /// Returns a group's state for [`Member::new`](crate::Member::new); for an unknown group, that of a new member.
+    ///
+    /// The state includes queued records, so a group gets at most one member after each [`Wal::open`].
+    pub fn state(&self, group: GroupId) -> DurableState {
+        self.groups.borrow().get(&group).cloned().unwrap_or_default()
+    }
+
+    /// Queues the record of an [`Output::Write`](crate::Output::Write).
+    ///
+    /// # Panics
+    /// If the record does not continue the group's earlier records.
+    pub fn append(&self, group: GroupId, sequence: u64, record: Record) {
+        let mut batch = self.batch.borrow_mut();
+        format::encode_record(&mut batch.records, group, &record);
+        batch.sequences.insert(group, sequence);
+        self.groups.borrow_mut().entry(group).or_default().apply(record).expect("a record continues its group's log");
+        self.appended.notify_one();
+    }
+
+    /// Queues the deletion of all records of a group.
+    pub fn delete_group(&self, group: GroupId) {
+        if self.groups.borrow_mut().remove(&group).is_some() {
+            format::encode_deletion(&mut self.batch.borrow_mut().records, group);
+            self.appended.notify_one();
+        }
+    }
+
+    /// Waits for queued records, writes and fsyncs all of them, and returns the groups that made progress.
+    ///
+    /// # Errors
+    /// The disk failed. Every later call fails too, as it does after a call that was dropped during its write.
+    pub async fn flush(&self) -> Result<Vec<Written>, WalError> {
+        while self.batch.borrow().records.as_slice().is_empty() {
+            self.appended.notified().await;
+        }
+        let batch = self.batch.take();
+        let result = self.write(batch.records.as_slice()).await;
+        result.map_err(|source| WalError::Io { path: self.disk.location(&self.path), source })?;
+        Ok(batch.sequences.into_iter().map(|(group, sequence)| Written { group, sequence }).collect())
+    }
+
+    async fn write(&self, records: &[u8]) -> io::Result<()> {
+        let mut output = self.output.take().ok_or_else(|| io::Error::other("an earlier write did not complete"))?;
+        let length = output.file.len();
+        if length < self.min_rollover_bytes.max(2 * output.initial_length) {
+            let batch = format::encode_batch(length, records);
+            self.disk.admit(batch.len()).await;
+            output.file.append(&batch)?;
+            output.file.sync().await?;
+        } else {
+            let content = format::encode_file(&self.groups.borrow());
+            self.disk.admit(content.len()).await;
+            self.disk.write_atomically(&self.path, &content).await?;
+            output =
+                OpenFile { file: self.disk.open(&self.path, Open::Existing)?, initial_length: content.len() as u64 };
+        }
+        self.output.replace(Some(output));
+        Ok(())
+    }
+}
