@@ -1,0 +1,79 @@
+//! Reads the values of field tables, and names them as RabbitMQ's error texts do.
+
+use amqp::v091::AMQPValue;
+
+/// The longest time to live: ten years, in milliseconds.
+const MAX_EXPIRY: i64 = 315_360_000_000;
+
+pub(crate) fn integer(value: &AMQPValue) -> Option<i64> {
+    Some(match *value {
+        AMQPValue::ShortShortInt(number) => number.into(),
+        AMQPValue::ShortShortUInt(number) => number.into(),
+        AMQPValue::ShortInt(number) => number.into(),
+        AMQPValue::ShortUInt(number) => number.into(),
+        AMQPValue::LongInt(number) => number.into(),
+        AMQPValue::LongUInt(number) => number.into(),
+        AMQPValue::LongLongInt(number) => number,
+        _ => return None,
+    })
+}
+
+pub(crate) fn string(value: &AMQPValue) -> Option<String> {
+    match value {
+        AMQPValue::LongString(text) => Some(String::from_utf8_lossy(text.as_bytes()).into_owned()),
+        AMQPValue::ShortString(text) => Some(text.to_string()),
+        _ => None,
+    }
+}
+
+pub(crate) fn text_value(text: &str) -> AMQPValue {
+    AMQPValue::LongString(text.into())
+}
+
+pub(crate) fn type_name(value: &AMQPValue) -> &'static str {
+    match value {
+        AMQPValue::Boolean(_) => "bool",
+        AMQPValue::ShortShortInt(_) => "byte",
+        AMQPValue::ShortShortUInt(_) => "unsignedbyte",
+        AMQPValue::ShortInt(_) => "short",
+        AMQPValue::ShortUInt(_) => "unsignedshort",
+        AMQPValue::LongInt(_) => "signedint",
+        AMQPValue::LongUInt(_) => "unsignedint",
+        AMQPValue::LongLongInt(_) => "long",
+        AMQPValue::Float(_) => "float",
+        AMQPValue::Double(_) => "double",
+        AMQPValue::DecimalValue(_) => "decimal",
+        AMQPValue::ShortString(_) | AMQPValue::LongString(_) => "longstr",
+        AMQPValue::FieldArray(_) => "array",
+        AMQPValue::Timestamp(_) => "timestamp",
+        AMQPValue::FieldTable(_) => "table",
+        AMQPValue::ByteArray(_) => "binary",
+        AMQPValue::Void => "void",
+    }
+}
+
+/// Formats a value for an error text. Integers of different widths give the same text.
+pub(super) fn display(value: &AMQPValue) -> String {
+    match value {
+        AMQPValue::Boolean(flag) => flag.to_string(),
+        AMQPValue::Float(number) => format!("{number:?}"),
+        AMQPValue::Double(number) => format!("{number:?}"),
+        AMQPValue::Void => "undefined".to_owned(),
+        _ => integer(value)
+            .map(|number| number.to_string())
+            .or_else(|| string(value))
+            .unwrap_or_else(|| format!("{value:?}")),
+    }
+}
+
+/// Checks the range of a time to live. The error is the reason in RabbitMQ's text.
+pub(crate) fn check_expiry(milliseconds: i64) -> Result<u64, String> {
+    if milliseconds > MAX_EXPIRY {
+        return Err(format!("{{value_too_large,{milliseconds}}}"));
+    }
+    check_non_negative(milliseconds)
+}
+
+pub(super) fn check_non_negative(number: i64) -> Result<u64, String> {
+    u64::try_from(number).map_err(|_| format!("{{value_negative,{number}}}"))
+}

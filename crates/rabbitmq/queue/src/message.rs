@@ -1,0 +1,187 @@
+//! A message as queues hold it.
+
+use std::rc::Rc;
+
+use amqp::v091::{AMQPValue, Content, Exception, FieldTable, Properties, Publish, ReplyCode};
+use bytes::Bytes;
+
+use crate::arguments::{check_expiry, type_name};
+use crate::codec::Codec;
+
+/// An estimate of the memory for a message in addition to its content, in bytes.
+const OVERHEAD_BYTES: u64 = 256;
+
+/// The longest exchange name or routing key that fits into a delivery, in bytes.
+const MAX_NAME_BYTES: usize = 255;
+
+/// A published message. Clones share one copy.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Message(Rc<Inner>);
+
+#[derive(Debug, PartialEq)]
+struct Inner {
+    route: Route,
+    content: Content,
+    id: u64,
+    persistent: bool,
+    priority: u8,
+    expiration: Option<u64>,
+}
+
+/// The way by which a message reaches its queues.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Route {
+    pub exchange: String,
+    /// The routing key, then the keys of `CC`, then those of `BCC`.
+    pub keys: Vec<String>,
+    /// The number of keys that are not from `BCC`.
+    pub visible_keys: u32,
+    pub is_dead_letter: bool,
+}
+
+struct_codec!(Route { exchange, keys, visible_keys, is_dead_letter });
+
+impl Message {
+    /// Checks a published message's `expiration`, `CC` and `BCC`, and removes `BCC`.
+    pub fn from_publish(publish: &Publish) -> Result<Message, Exception> {
+        Message::new(publish.exchange.as_str(), publish.routing_key.as_str(), &publish.content, &publish.properties)
+    }
+
+    /// The same as [`Message::from_publish`]. `properties` must be the decoded properties of `content`.
+    pub fn new(exchange: &str, key: &str, content: &Content, properties: &Properties) -> Result<Message, Exception> {
+        let expiration = parse_expiration(properties)?;
+        let mut keys = vec![key.to_owned()];
+        keys.extend(header_keys(properties, "CC")?);
+        let visible_keys = keys.len() as u32;
+        keys.extend(header_keys(properties, "BCC")?);
+
+        let mut content = content.clone();
+        if let Some(headers) = properties.headers.as_ref().filter(|headers| headers.contains_key("BCC")) {
+            let mut headers = headers.inner().clone();
+            headers.remove("BCC");
+            content.properties = Properties { headers: Some(headers.into()), ..properties.clone() }.encode();
+        }
+        let route = Route { exchange: exchange.to_owned(), keys, visible_keys, is_dead_letter: false };
+        Ok(Message::from_parts(route, content, properties, expiration))
+    }
+
+    pub(crate) fn from_parts(route: Route, content: Content, properties: &Properties, expiration: Option<u64>) -> Self {
+        let id = trace::message_id(properties.message_id.as_ref().map_or(&content.body, |id| id.as_str().as_bytes()));
+        let (persistent, priority) = (properties.delivery_mode == Some(2), properties.priority.unwrap_or(0));
+        Message(Rc::new(Inner { route, content, id, persistent, priority, expiration }))
+    }
+
+    pub(crate) fn route(&self) -> &Route {
+        &self.0.route
+    }
+
+    /// The exchange that the message was published or dead-lettered to.
+    pub fn exchange(&self) -> &str {
+        &self.0.route.exchange
+    }
+
+    /// The routing key that deliveries name.
+    pub fn routing_key(&self) -> &str {
+        &self.0.route.keys[0]
+    }
+
+    /// All keys to route by: the routing key and those of the headers `CC` and `BCC`.
+    pub fn routing_keys(&self) -> &[String] {
+        &self.0.route.keys
+    }
+
+    /// The encoded properties and the body.
+    pub fn content(&self) -> &Content {
+        &self.0.content
+    }
+
+    /// Decodes the properties again.
+    pub fn properties(&self) -> Properties {
+        Properties::decode(&self.0.content.properties).expect("the properties were decoded when the message was made")
+    }
+
+    /// The message's id in the trace.
+    pub fn id(&self) -> u64 {
+        self.0.id
+    }
+
+    /// Whether the delivery mode is 2.
+    pub fn is_persistent(&self) -> bool {
+        self.0.persistent
+    }
+
+    /// Whether the message came from another queue.
+    pub fn is_dead_letter(&self) -> bool {
+        self.0.route.is_dead_letter
+    }
+
+    /// The `priority` property, or 0.
+    pub fn priority(&self) -> u8 {
+        self.0.priority
+    }
+
+    /// The `expiration` property, in milliseconds.
+    pub fn expiration(&self) -> Option<u64> {
+        self.0.expiration
+    }
+
+    /// The size that counts towards `x-max-length-bytes`.
+    pub fn body_bytes(&self) -> u64 {
+        self.0.content.body.len() as u64
+    }
+
+    /// An estimate of the memory that the message takes in a queue, in bytes.
+    pub fn memory_bytes(&self) -> u64 {
+        self.body_bytes() + self.0.content.properties.len() as u64 + OVERHEAD_BYTES
+    }
+}
+
+impl Codec for Message {
+    fn write(&self, out: &mut Vec<u8>) {
+        self.0.route.write(out);
+        self.0.content.properties.write(out);
+        self.0.content.body.write(out);
+    }
+
+    fn read(input: &mut Bytes) -> Option<Message> {
+        let route = Route::read(input)?;
+        let is_valid = (1..=route.keys.len()).contains(&(route.visible_keys as usize))
+            && route.exchange.len().max(route.keys[0].len()) <= MAX_NAME_BYTES;
+        let content = Content { properties: Bytes::read(input)?, body: Bytes::read(input)? };
+        let properties = Properties::decode(&content.properties)?;
+        let expiration = parse_expiration(&properties).ok()?;
+        is_valid.then(|| Message::from_parts(route, content, &properties, expiration))
+    }
+}
+
+public_codec!(Message, "message");
+
+fn parse_expiration(properties: &Properties) -> Result<Option<u64>, Exception> {
+    let Some(text) = properties.expiration.as_ref().map(|text| text.as_str()) else { return Ok(None) };
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let leftover = unsigned.trim_start_matches(|character: char| character.is_ascii_digit());
+    let result = if leftover.len() == unsigned.len() {
+        Err("no_integer".to_owned())
+    } else if !leftover.is_empty() {
+        Err(format!("{{leftover_string,{leftover:?}}}"))
+    } else {
+        text.parse().map_err(|_| format!("{{value_too_large,{text}}}")).and_then(check_expiry)
+    };
+    result.map(Some).map_err(|reason| {
+        Exception::new(ReplyCode::PreconditionFailed, format!("invalid expiration '{text}': {reason}"))
+    })
+}
+
+/// The routing keys in the header `CC` or `BCC`. Elements that are not strings are ignored.
+fn header_keys(properties: &Properties, header: &str) -> Result<Vec<String>, Exception> {
+    match properties.headers.as_ref().map(FieldTable::inner).and_then(|headers| headers.get(header)) {
+        None => Ok(Vec::new()),
+        Some(AMQPValue::FieldArray(values)) => {
+            Ok(values.into_iter().filter_map(AMQPValue::as_long_string).map(ToString::to_string).collect())
+        }
+        Some(other) => Err(Exception::new(
+            ReplyCode::PreconditionFailed,
+            format!("invalid message: {{unacceptable_type_in_header,\"{header}\",{}}}", type_name(other)),
+        )),
+    }
+}
