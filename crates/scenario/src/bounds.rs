@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::{Comparison, Condition, Duration, Function, Operator, Plan, Target, Unit};
+use crate::{Comparison, Condition, Duration, Function, Operator, Plan, System, Target, Unit};
 
 /// Functions that stay 0 while no record is written to their target.
 const RECORD_FUNCTIONS: [&str; 9] =
@@ -18,7 +18,7 @@ const LEADER_FUNCTIONS: [&str; 3] = ["hw", "leo", "cleaned"];
 pub struct Bounds<'a> {
     /// The plan from which the bounds are derived.
     pub plan: &'a Plan,
-    /// Whether records are written to a topic, or to one partition of it.
+    /// Whether records are written to a topic, or to one partition of it. Not called for queues.
     pub is_written: &'a dyn Fn(&str, Option<u32>) -> bool,
 }
 
@@ -37,12 +37,14 @@ pub enum Bound {
     Truth,
     /// No maximum is known.
     None,
+    /// This queue has no dead-letter exchange.
+    NoDeadLetterExchange(String),
 }
 
 impl Bound {
     fn max(&self) -> i64 {
         match self {
-            Bound::Unwritten(_) | Bound::NoZooKeeper => 0,
+            Bound::Unwritten(_) | Bound::NoZooKeeper | Bound::NoDeadLetterExchange(_) => 0,
             Bound::Replicas(count) => i64::from(*count),
             // Topics are created after the start, so no outage lasts for the whole run.
             Bound::RunDuration(duration) => i64::try_from(duration.nanos()).map_or(i64::MAX, |nanos| nanos - 1),
@@ -66,6 +68,7 @@ impl fmt::Display for Bound {
             Bound::Replicas(count) => write!(f, "the ISR has 0 to {count} members"),
             Bound::RunDuration(duration) => write!(f, "durations lie between 0s and the run's {duration}"),
             Bound::NoZooKeeper => f.write_str("a KRaft cluster has no ZooKeeper sessions"),
+            Bound::NoDeadLetterExchange(queue) => write!(f, "`{queue}` has no dead-letter exchange"),
             Bound::Truth => f.write_str("the value is 0 or 1"),
             Bound::None => f.write_str("a count is never negative"),
         }
@@ -124,6 +127,11 @@ impl Bounds<'_> {
     }
 
     fn bound(&self, function: &Function, target: &Target) -> Bound {
+        if self.plan.system != System::Kafka
+            && let Some(bound) = crate::queue::bounds::zero_bound(self.plan, function, target)
+        {
+            return bound;
+        }
         if let Some(topics) = self.unwritten_topics(function, target) {
             let partition = if let Target::Partition(_, index) = target { format!("/{index}") } else { String::new() };
             return Bound::Unwritten(topics.iter().map(|topic| format!("{topic}{partition}")).collect());
@@ -150,7 +158,7 @@ impl Bounds<'_> {
     /// The topics that the function measures, if it counts records and none is written to them.
     fn unwritten_topics<'t>(&'t self, function: &Function, target: &'t Target) -> Option<Vec<&'t str>> {
         let (topics, partition) = match target {
-            _ if !RECORD_FUNCTIONS.contains(&function.name) => return None,
+            _ if self.plan.system != System::Kafka || !RECORD_FUNCTIONS.contains(&function.name) => return None,
             Target::Cluster => return None,
             Target::Error(inner, _) => return self.unwritten_topics(function, inner),
             Target::Partition(topic, partition) => (vec![topic.as_str()], Some(*partition)),
@@ -176,8 +184,11 @@ impl Bounds<'_> {
 }
 
 impl Plan {
-    /// Whether a producer or processor of the plan names this topic as its output.
+    /// Whether a producer or processor of the plan names this topic as its output, or whether a message may reach this queue.
     pub fn has_writer(&self, topic: &str) -> bool {
+        if self.system != System::Kafka {
+            return self.reachable_queues().contains(topic);
+        }
         let mut outputs = self.consumers.iter().filter_map(|it| it.output.as_ref());
         self.producers.iter().any(|it| it.topic == topic) || outputs.any(|it| it.to == topic)
     }

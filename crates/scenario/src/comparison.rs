@@ -3,10 +3,10 @@
 use std::fmt;
 
 use crate::diagnostic::unknown;
+use crate::foreign::Section;
 use crate::functions::{Argument, Function, Unit};
 use crate::syntax::Call;
-use crate::system::all_catalogue_entries;
-use crate::{Duration, Problem};
+use crate::{Duration, Problem, System};
 
 /// `FUNCTION(ARGUMENT) OPERATOR VALUE`, evaluated by [`Comparison::holds`].
 #[derive(Clone, Debug, PartialEq)]
@@ -160,8 +160,8 @@ impl Comparison {
 
     /// Parses the operator and value in `rest`, which follow `call`. `text` is the whole comparison, for error
     /// messages.
-    pub(crate) fn parse(call: &Call, rest: &str, text: &str) -> Result<Self, Problem> {
-        let (function, target) = parse_operand(call)?;
+    pub(crate) fn parse(system: System, call: &Call, rest: &str, text: &str) -> Result<Self, Problem> {
+        let (function, target) = parse_operand(system, call)?;
         let rest = rest.trim();
         if rest.is_empty() && function.unit == Unit::Truth {
             return Ok(Comparison { function, target, operator: Operator::Equal, value: 1 });
@@ -178,34 +178,21 @@ impl Comparison {
 }
 
 /// Parses the function and its target. A bare mark is short for `reached(MARK)`.
-fn parse_operand(call: &Call) -> Result<(&'static Function, Target), Problem> {
-    let functions = || all_catalogue_entries(|it| it.functions).map(|function| function.name);
-    if let Some(function) = all_catalogue_entries(|it| it.functions).find(|function| function.name == call.name) {
+fn parse_operand(system: System, call: &Call) -> Result<(&'static Function, Target), Problem> {
+    let (catalogue, name) = (system.catalogue(), &call.name);
+    if let Some(function) = catalogue.functions.iter().find(|function| function.name == *name) {
         return Ok((function, parse_target(function, call)?));
     }
+    let functions = catalogue.functions.iter().map(|function| function.name);
     if call.has_parentheses {
-        return Err(unknown("function", &call.name, functions()));
+        return Err(Section::Functions.explain(system, name, unknown("function", name, functions)));
     }
-    match is_mark(&call.name) {
-        true => Ok((mark_function(), Target::Name(call.name.clone()))),
-        false => Err(unknown(
-            "function or mark",
-            &call.name,
-            functions().chain(all_catalogue_entries(|it| it.marks).map(|mark| mark.slug)),
-        )),
+    if !catalogue.has_mark(name) {
+        let known = functions.chain(catalogue.marks.iter().map(|mark| mark.slug));
+        return Err(Section::Marks.explain(system, name, unknown("function or mark", name, known)));
     }
-}
-
-fn mark_function() -> &'static Function {
-    all_catalogue_entries(|it| it.functions)
-        .find(|function| function.argument == Argument::Mark)
-        .expect("the catalogue has a function for marks")
-}
-
-/// Whether any system has a mark or buggify mark with this name.
-pub(crate) fn is_mark(name: &str) -> bool {
-    all_catalogue_entries(|it| it.marks).any(|mark| mark.slug == name)
-        || all_catalogue_entries(|it| it.buggify).any(|mark| mark.name == name)
+    let reached = catalogue.functions.iter().find(|function| function.argument == Argument::Mark);
+    Ok((reached.expect("the catalogue has a function for marks"), Target::Name(name.clone())))
 }
 
 fn parse_target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
@@ -216,13 +203,13 @@ fn parse_target(function: &'static Function, call: &Call) -> Result<Target, Prob
         )
     };
     let argument = match (function.argument, call.arguments.as_slice()) {
-        (Argument::None | Argument::Replicas, []) => return Ok(Target::Cluster),
+        (Argument::None | Argument::Replicas | Argument::QueueOrCluster, []) => return Ok(Target::Cluster),
         (Argument::None, _) => return Err(Problem::new(format!("`{}` does not accept arguments", function.name))),
         (_, [argument]) => argument,
         (_, [argument, error]) if function.by_error => {
             return Ok(Target::Error(Box::new(parse_argument(function, argument)?), error.word()?));
         }
-        (Argument::Replicas, _) => return Err(arity_error("one argument, or none")),
+        (Argument::Replicas | Argument::QueueOrCluster, _) => return Err(arity_error("one argument, or none")),
         _ if function.by_error => return Err(arity_error("one argument, or two")),
         _ => return Err(arity_error("one argument")),
     };

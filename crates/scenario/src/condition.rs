@@ -3,9 +3,9 @@
 
 use std::fmt;
 
-use crate::Problem;
 use crate::comparison::{Comparison, Metrics};
 use crate::syntax::{Call, MAX_DEPTH, is_name_char};
+use crate::{Problem, System};
 
 /// A boolean expression such as `isr(orders/1) == 1 and not done(cut)`.
 ///
@@ -34,12 +34,21 @@ fn foreign_operator(word: &str) -> Option<(&str, &'static str)> {
 }
 
 impl Condition {
-    /// Parses `isr(orders/1) == 1 or blocked(orders) > 10s`. `done(cut)` is short for `done(cut) == 1`, and a mark such
+    /// Parses a condition on Kafka, such as
+    /// `isr(orders/1) == 1 or blocked(orders) > 10s`. `done(cut)` is short for `done(cut) == 1`, and a mark such
     /// as `send-failed` is true once the run has reached it.
     ///
     /// # Errors
     /// If the text is not a valid condition. Names are checked against the scenario elsewhere.
     pub fn parse(text: &str) -> Result<Self, Problem> {
+        Self::parse_for(System::Kafka, text)
+    }
+
+    /// Parses a condition with the functions and marks of this system.
+    ///
+    /// # Errors
+    /// As [`Condition::parse`].
+    pub fn parse_for(system: System, text: &str) -> Result<Self, Problem> {
         if let Some((word, keyword)) = text.split_whitespace().find_map(foreign_operator) {
             return Err(Problem::with_help(
                 format!("unexpected `{word}` in a condition"),
@@ -47,7 +56,7 @@ impl Condition {
             ));
         }
         let mut rest = text;
-        let condition = parse_disjunction(text, &mut rest, 0)?;
+        let condition = parse_disjunction(system, text, &mut rest, 0)?;
         match rest.trim() {
             "" => Ok(condition),
             left => Err(Problem::new(format!("unexpected `{left}` in `{text}`"))),
@@ -119,44 +128,47 @@ fn evaluate_junction(parts: &[Condition], result: &ComparisonEvaluator<'_>, deci
     combined
 }
 
-fn parse_disjunction(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
-    parse_separated(text, rest, "or", depth, &parse_conjunction).map(|parts| join_unless_single(parts, Condition::Any))
+fn parse_disjunction(system: System, text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
+    parse_separated(system, text, rest, "or", depth, &parse_conjunction)
+        .map(|parts| join_unless_single(parts, Condition::Any))
 }
 
-fn parse_conjunction(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
-    parse_separated(text, rest, "and", depth, &parse_operand).map(|parts| join_unless_single(parts, Condition::All))
+fn parse_conjunction(system: System, text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
+    parse_separated(system, text, rest, "and", depth, &parse_operand)
+        .map(|parts| join_unless_single(parts, Condition::All))
 }
 
 fn join_unless_single(mut parts: Vec<Condition>, join: fn(Vec<Condition>) -> Condition) -> Condition {
     if parts.len() == 1 { parts.remove(0) } else { join(parts) }
 }
 
-type OperandParser = dyn Fn(&str, &mut &str, usize) -> Result<Condition, Problem>;
+type OperandParser = dyn Fn(System, &str, &mut &str, usize) -> Result<Condition, Problem>;
 
 fn parse_separated(
+    system: System,
     text: &str,
     rest: &mut &str,
     keyword: &str,
     depth: usize,
     parse_part: &OperandParser,
 ) -> Result<Vec<Condition>, Problem> {
-    let mut parts = vec![parse_part(text, rest, depth)?];
+    let mut parts = vec![parse_part(system, text, rest, depth)?];
     while consume_keyword(rest, keyword) {
-        parts.push(parse_part(text, rest, depth)?);
+        parts.push(parse_part(system, text, rest, depth)?);
     }
     Ok(parts)
 }
 
-fn parse_operand(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
+fn parse_operand(system: System, text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
     if depth > MAX_DEPTH {
         return Err(Problem::new(format!("`{text}` is nested too deeply")));
     }
     if consume_keyword(rest, "not") {
-        return parse_operand(text, rest, depth + 1).map(|inner| Condition::Not(Box::new(inner)));
+        return parse_operand(system, text, rest, depth + 1).map(|inner| Condition::Not(Box::new(inner)));
     }
     if let Some(inside) = rest.trim_start().strip_prefix('(') {
         *rest = inside;
-        let inner = parse_disjunction(text, rest, depth + 1)?;
+        let inner = parse_disjunction(system, text, rest, depth + 1)?;
         *rest =
             rest.trim_start().strip_prefix(')').ok_or_else(|| Problem::new(format!("a `)` is missing in `{text}`")))?;
         return Ok(inner);
@@ -168,7 +180,7 @@ fn parse_operand(text: &str, rest: &mut &str, depth: usize) -> Result<Condition,
         .find(|(at, c)| *c == ')' || is_connective_at(after, *at))
         .map_or(after.len(), |(at, _)| at);
     *rest = &after[end..];
-    Comparison::parse(&call, &after[..end], &from[..from.len() - rest.len()]).map(Condition::Compare)
+    Comparison::parse(system, &call, &after[..end], &from[..from.len() - rest.len()]).map(Condition::Compare)
 }
 
 /// Whether the keyword `and` or `or` starts at byte `at`.

@@ -67,7 +67,7 @@ impl Config {
     /// The subset that belongs to `scope`, such as the broker settings of a cluster.
     #[must_use]
     pub fn only(&self, scope: Scope) -> Config {
-        let is_in_scope = |name: &String| settings::find(scope, name).is_some();
+        let is_in_scope = |name: &String| settings::find_in_any(scope, name).is_some();
         let values = self.values.iter().filter(|(name, _)| is_in_scope(name));
         Config { scope, values: values.map(|(name, value)| (name.clone(), value.clone())).collect() }
     }
@@ -143,7 +143,7 @@ impl Config {
     }
 
     fn setting(&self, name: &str) -> &'static Setting {
-        settings::find(self.scope, name).unwrap_or_else(|| panic!("{:?} has no setting {name}", self.scope))
+        settings::find_in_any(self.scope, name).unwrap_or_else(|| panic!("{:?} has no setting {name}", self.scope))
     }
 }
 

@@ -2,12 +2,13 @@
 
 use std::fmt::Write;
 
+use indexmap::IndexSet;
+
 use crate::glossary::terms;
 use crate::kafka::exits::EXITS;
-use crate::system::all_catalogue_entries;
 use crate::{
-    ALLOWANCES, FAULTS, Key, ORACLES, SERVICE_KEYS, Setting, TABLES, TableForm, Unit, WRITE_ERRORS, fault_form, keys,
-    keys_of, oracle, settings,
+    ALLOWANCES, FAULTS, Key, ORACLES, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS,
+    fault_form, oracle,
 };
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
@@ -16,31 +17,50 @@ use crate::{
 pub fn explain(word: &str) -> Option<String> {
     let named = terms().filter(|term| term.names.iter().any(|name| name.eq_ignore_ascii_case(word)));
     let mut parts: Vec<String> = named.map(|term| format!("{}\n  {}\n", term.names.join(", "), term.meaning)).collect();
-    if let Some(catalogue) = explain_catalogue(word) {
-        parts.push(catalogue);
-        return Some(parts.join("\n"));
+    parts.extend(explain_for(System::default(), word));
+    for system in System::ALL.iter().filter(|system| **system != System::default()) {
+        let own: Vec<String> = explain_for(*system, word).into_iter().filter(|part| !parts.contains(part)).collect();
+        if !own.is_empty() {
+            parts.push(format!("With system = \"{system}\":\n"));
+            parts.extend(own);
+        }
     }
+    (!parts.is_empty()).then(|| parts.join("\n"))
+}
+
+/// The meanings of `word` in a scenario of one system.
+fn explain_for(system: System, word: &str) -> Vec<String> {
+    if let Some(listing) = explain_catalogue(system, word) {
+        return vec![listing];
+    }
+    if word == system.name() {
+        let listing = |name: &&str| Some(format!("{name}:\n{}", explain_catalogue(system, name)?));
+        return SYSTEM_CATALOGUES.iter().filter_map(listing).collect();
+    }
+    let (catalogue, mut parts) = (system.catalogue(), Vec::new());
     let has_name =
         |form: &&TableForm| !word.is_empty() && (form.name == word || form.name.ends_with(&format!(".{word}")));
-    parts.extend(TABLES.iter().filter(has_name).map(explain_table));
+    parts.extend(system.tables().filter(has_name).map(|form| explain_table(system, form)));
     parts.extend(fault_form(word).map(|_| explain_fault(word)));
     let stem = word.split('(').next().unwrap_or(word);
     parts.extend(
-        all_catalogue_entries(|it| it.selectors)
+        catalogue
+            .selectors
+            .iter()
             .filter(|selector| selector.name == stem)
             .map(|selector| format!("{}: a selector\n  {}\n", selector.form, selector.meaning)),
     );
-    parts.extend(all_catalogue_entries(|it| it.functions).filter(|function| function.name == stem).map(|function| {
+    parts.extend(catalogue.functions.iter().filter(|function| function.name == stem).map(|function| {
         let unit = unit_label(function.unit);
         format!(
             "{}: a function in conditions ({unit})\n  {}\n  Example: {}\n",
             function.name, function.meaning, function.example
         )
     }));
-    parts.extend(keys().filter(|key| key.name == word).map(explain_key));
+    parts.extend(system.keys().filter(|key| key.name == word).map(|key| explain_key(system, key)));
     parts.extend(explain_parameter(word));
-    parts.extend(settings().filter(|setting| setting.name == word).map(explain_setting));
-    parts.extend(all_catalogue_entries(|it| it.flaws).filter(|flaw| flaw.name == word).map(|flaw| {
+    parts.extend(catalogue.all_settings().filter(|setting| setting.name == word).map(explain_setting));
+    parts.extend(catalogue.flaws.iter().filter(|flaw| flaw.name == word).map(|flaw| {
         let state = unsupported_clause(flaw.implemented);
         let reference = if flaw.reference.is_empty() { "from memory" } else { flaw.reference };
         format!(
@@ -59,10 +79,10 @@ pub fn explain(word: &str) -> Option<String> {
             .filter(|entry| entry.slug == word)
             .map(|entry| format!("{}: an anomaly that `expect.allow` may permit\n  {}\n", entry.slug, entry.meaning)),
     );
-    parts.extend(all_catalogue_entries(|it| it.marks).filter(|mark| mark.slug == word).map(|mark| {
+    parts.extend(catalogue.marks.iter().filter(|mark| mark.slug == word).map(|mark| {
         format!("{}: a mark that `expect.sometimes` and conditions may name\n  {}\n", mark.slug, mark.meaning)
     }));
-    parts.extend(all_catalogue_entries(|it| it.buggify).filter(|mark| mark.name == word).map(|mark| {
+    parts.extend(catalogue.buggify.iter().filter(|mark| mark.name == word).map(|mark| {
         format!("{}: a buggify mark, a rare path that a run may take often\n  {}\n", mark.name, mark.meaning)
     }));
     parts.extend(WRITE_ERRORS.iter().filter(|error| error.name == word).map(|error| {
@@ -75,13 +95,18 @@ pub fn explain(word: &str) -> Option<String> {
     parts.extend(
         exit.map(|(name, meaning)| format!("{name}: a reason why a broker or a controller exits\n  {meaning}\n")),
     );
-    (!parts.is_empty()).then(|| parts.join("\n"))
+    if system == System::RabbitMq {
+        parts.extend(QUEUE_ARGUMENTS.iter().filter(|argument| argument.name == word).map(explain_argument));
+    }
+    parts
 }
 
 /// All words that [`explain`] knows, by kind.
 pub fn explain_index() -> String {
     let mut out = String::new();
+    let systems = || System::ALL.iter().copied();
     let mut line = |title: &str, words: Vec<&str>| {
+        let words: Vec<&str> = words.into_iter().collect::<IndexSet<_>>().into_iter().collect();
         writeln!(out, "{title}:\n  {}\n", words.join(", ")).expect("writing to a String cannot fail");
     };
     let unique = |mut names: Vec<&'static str>| {
@@ -90,22 +115,30 @@ pub fn explain_index() -> String {
         names
     };
     line("catalogues", CATALOGUES.to_vec());
+    line("systems", systems().map(System::name).collect());
     line("glossary", terms().flat_map(|term| term.names).copied().collect());
-    line("tables", TABLES.iter().map(|table| table.name).filter(|name| !name.is_empty()).collect());
-    line("keys", unique(keys().map(|key| key.name).collect()));
+    line(
+        "tables",
+        systems().flat_map(System::tables).map(|table| table.name).filter(|name| !name.is_empty()).collect(),
+    );
+    line("keys", unique(systems().flat_map(System::keys).map(|key| key.name).collect()));
+    line("arguments", QUEUE_ARGUMENTS.iter().map(|argument| argument.name).collect());
     line("faults", FAULTS.iter().map(|form| form.name).collect());
     let parameters = FAULTS.iter().flat_map(|form| form.parameters).map(|parameter| parameter.name);
     line("parameters of faults", unique(parameters.collect()));
-    line("selectors", all_catalogue_entries(|it| it.selectors).map(|selector| selector.name).collect());
-    line("conditions", all_catalogue_entries(|it| it.functions).map(|function| function.name).collect());
+    line("selectors", systems().flat_map(|it| it.catalogue().selectors).map(|selector| selector.name).collect());
+    line("conditions", systems().flat_map(|it| it.catalogue().functions).map(|function| function.name).collect());
     line("oracles", ORACLES.iter().map(|oracle| oracle.slug).collect());
     line("allowances", ALLOWANCES.iter().map(|entry| entry.slug).collect());
-    line("marks", all_catalogue_entries(|it| it.marks).map(|mark| mark.slug).collect());
-    line("buggify", all_catalogue_entries(|it| it.buggify).map(|mark| mark.name).collect());
-    line("flaws", all_catalogue_entries(|it| it.flaws).map(|flaw| flaw.name).collect());
+    line("marks", systems().flat_map(|it| it.catalogue().marks).map(|mark| mark.slug).collect());
+    line("buggify", systems().flat_map(|it| it.catalogue().buggify).map(|mark| mark.name).collect());
+    line("flaws", systems().flat_map(|it| it.catalogue().flaws).map(|flaw| flaw.name).collect());
     line("errors", WRITE_ERRORS.iter().map(|error| error.name).collect());
     line("exits", EXITS.iter().map(|(name, _)| *name).collect());
-    line("settings", unique(settings().map(|setting| setting.name).collect()));
+    line(
+        "settings",
+        unique(systems().flat_map(|it| it.catalogue().all_settings()).map(|setting| setting.name).collect()),
+    );
     out
 }
 
@@ -120,6 +153,7 @@ const CATALOGUES: &[&str] = &[
     "glossary",
     "scenario",
     "services",
+    "arguments",
     "faults",
     "selectors",
     "conditions",
@@ -133,21 +167,32 @@ const CATALOGUES: &[&str] = &[
     "settings",
 ];
 
-fn explain_catalogue(name: &str) -> Option<String> {
+/// The catalogues that differ between systems.
+const SYSTEM_CATALOGUES: &[&str] =
+    &["scenario", "services", "arguments", "selectors", "conditions", "marks", "flaws", "settings"];
+
+fn explain_catalogue(system: System, name: &str) -> Option<String> {
+    let catalogue = system.catalogue();
     let rows: Vec<(String, String)> = match name {
         "glossary" => terms().map(|term| (term.names[0].into(), term.meaning.into())).collect(),
-        "scenario" => TABLES.iter().map(|table| (table.header.into(), table.meaning.to_owned())).collect(),
-        "services" => SERVICE_KEYS
-            .iter()
+        "scenario" => system.tables().map(|table| (table.header.into(), table.meaning.to_owned())).collect(),
+        "services" => system
+            .keys()
+            .filter(|key| matches!(key.table, "producer" | "consumer"))
             .map(|key| (format!("[[{}]] {} = {}", key.table, key.name, key.example), key.meaning.into()))
             .collect(),
+        "arguments" if system == System::RabbitMq => {
+            QUEUE_ARGUMENTS.iter().map(|it| (format!("{} = {}", it.name, it.example), it.meaning.into())).collect()
+        }
         "faults" => FAULTS.iter().map(|form| (form.name.into(), form.meaning.to_owned())).collect(),
-        "selectors" => all_catalogue_entries(|it| it.selectors)
-            .map(|selector| (selector.form.into(), selector.meaning.into()))
-            .collect(),
-        "conditions" => all_catalogue_entries(|it| it.functions)
+        "selectors" => {
+            catalogue.selectors.iter().map(|selector| (selector.form.into(), selector.meaning.into())).collect()
+        }
+        "conditions" => catalogue
+            .functions
+            .iter()
             .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit_label(function.unit))))
-            .chain([("send-failed".into(), "Any mark: true once the run has reached it.".into()), operators_row()])
+            .chain(syntax_rows(system))
             .collect(),
         "oracles" => ORACLES
             .iter()
@@ -159,11 +204,11 @@ fn explain_catalogue(name: &str) -> Option<String> {
             })
             .collect(),
         "allowances" => ALLOWANCES.iter().map(|entry| (entry.slug.into(), entry.meaning.into())).collect(),
-        "marks" => all_catalogue_entries(|it| it.marks).map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
-        "buggify" => {
-            all_catalogue_entries(|it| it.buggify).map(|mark| (mark.name.into(), mark.meaning.into())).collect()
-        }
-        "flaws" => all_catalogue_entries(|it| it.flaws)
+        "marks" => catalogue.marks.iter().map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
+        "buggify" => catalogue.buggify.iter().map(|mark| (mark.name.into(), mark.meaning.into())).collect(),
+        "flaws" => catalogue
+            .flaws
+            .iter()
             .map(|flaw| {
                 (
                     format!("{} {}", flaw.number, flaw.name),
@@ -173,7 +218,8 @@ fn explain_catalogue(name: &str) -> Option<String> {
             .collect(),
         "errors" => WRITE_ERRORS.iter().map(|error| (error.name.into(), error.meaning.into())).collect(),
         "exits" => EXITS.iter().map(|(name, meaning)| ((*name).into(), (*meaning).into())).collect(),
-        "settings" => settings()
+        "settings" => catalogue
+            .all_settings()
             .map(|setting| {
                 (
                     format!("{} {}", setting.scope.name(), setting.name),
@@ -183,13 +229,19 @@ fn explain_catalogue(name: &str) -> Option<String> {
             .collect(),
         _ => return None,
     };
-    Some(format_columns(&rows))
+    (!rows.is_empty()).then(|| format_columns(&rows))
 }
 
-/// The row that explains the boolean operators.
-fn operators_row() -> (String, String) {
-    let example = "isr(orders/0) < 3 and not done(cut)";
-    (example.into(), "Conditions are joined by `and`, `or`, `not` and parentheses.".into())
+/// The rows that explain marks as conditions, and the boolean operators.
+fn syntax_rows(system: System) -> [(String, String); 2] {
+    let (mark, example) = match system {
+        System::Kafka => ("send-failed", "isr(orders/0) < 3 and not done(cut)"),
+        System::RabbitMq => ("dead-lettered", "depth(mail) > 0 and not done(cut)"),
+    };
+    [
+        (mark.into(), "Any mark: true once the run has reached it.".into()),
+        (example.into(), "Conditions are joined by `and`, `or`, `not` and parentheses.".into()),
+    ]
 }
 
 fn format_columns(rows: &[(String, String)]) -> String {
@@ -198,14 +250,14 @@ fn format_columns(rows: &[(String, String)]) -> String {
 }
 
 /// Explains a table with all its keys.
-fn explain_table(form: &TableForm) -> String {
+fn explain_table(system: System, form: &TableForm) -> String {
     let row = |key: &Key| (format!("  {} = {}", key.name, key.example), key.meaning.to_owned());
-    let rows: Vec<(String, String)> = keys_of(form.name).map(row).collect();
+    let rows: Vec<(String, String)> = system.keys_of(form.name).map(row).collect();
     format!("{}: a table of a scenario\n  {}\n{}", form.header, form.meaning, format_columns(&rows))
 }
 
-fn explain_key(key: &Key) -> String {
-    let header = TABLES.iter().find(|table| table.name == key.table).map_or("", |table| table.header);
+fn explain_key(system: System, key: &Key) -> String {
+    let header = system.tables().find(|table| table.name == key.table).map_or("", |table| table.header);
     let (name, meaning) = (key.name, key.meaning);
     format!("{name}: a key of {header}\n  {meaning}\n  Example: {name} = {}\n", key.example)
 }
@@ -249,6 +301,15 @@ fn explain_setting(setting: &Setting) -> String {
         unsupported_suffix(setting.implemented()),
         setting.meaning,
         setting.kind
+    )
+}
+
+fn explain_argument(argument: &QueueArgument) -> String {
+    let QueueArgument { name, meaning, kind, example, .. } = argument;
+    let types: Vec<&str> = argument.queue_types.iter().map(|queue_type| queue_type.name()).collect();
+    format!(
+        "{name}: an argument of a queue ({})\n  {meaning}\n  Takes {kind}. Example: {name} = {example}\n",
+        types.join(", ")
     )
 }
 

@@ -1,6 +1,7 @@
 //! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and docs/scenario.md.
 
 use crate::services::SERVICE_KEYS;
+use crate::{System, rabbitmq};
 
 /// A table of a scenario.
 #[derive(Debug)]
@@ -26,15 +27,15 @@ pub struct Key {
     pub example: &'static str,
 }
 
-const fn table(name: &'static str, header: &'static str, meaning: &'static str) -> TableForm {
+pub(crate) const fn table(name: &'static str, header: &'static str, meaning: &'static str) -> TableForm {
     TableForm { name, header, meaning }
 }
 
-const fn key(table: &'static str, name: &'static str, example: &'static str, meaning: &'static str) -> Key {
+pub(crate) const fn key(table: &'static str, name: &'static str, example: &'static str, meaning: &'static str) -> Key {
     Key { table, name, meaning, example }
 }
 
-/// Every table, in the usual order of a scenario file.
+/// Every table of a Kafka scenario, in the usual order of a scenario file.
 #[rustfmt::skip] // one row per line
 pub static TABLES: &[TableForm] = &[
     table("", "the scenario", "The top-level keys."),
@@ -67,7 +68,7 @@ static KEYS: &[Key] = &[
     key("", "buggify", "[\"client/fetches-little\"]", "Rare but legal paths that this run takes often."),
     key("", "seed", "1", "In a plan: the seed of all randomness. A file with a seed is a plan, in which all faults and settings are already drawn."),
     key("", "schedule_seed", "1", "In a plan: the seed for the order in which ready tasks run."),
-    key("cluster", "system", "\"kafka\"", "The kind of broker; default: \"kafka\", which is the only one."),
+    key("cluster", "system", "\"kafka\"", "The kind of broker: \"kafka\", the default, or \"rabbitmq\", which has other tables and keys."),
     key("cluster", "brokers", "3", "The number of brokers: broker-1, broker-2 and so on."),
     key("cluster", "zookeepers", "3", "The number of members of the ZooKeeper ensemble: zk-1, zk-2 and so on."),
     key("cluster", "controllers", "3", "The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer."),
@@ -137,12 +138,48 @@ static KEYS: &[Key] = &[
     key("reseed", "faults", "false", "Whether faults still start after the reseed; default: true."),
 ];
 
-/// Every key of every table.
+/// Every key of every table of a Kafka scenario.
 pub fn keys() -> impl Iterator<Item = &'static Key> {
     KEYS.iter().chain(SERVICE_KEYS)
 }
 
-/// The keys of one table, by its path.
+/// The keys of one table of a Kafka scenario, by its path.
 pub fn keys_of(table: &str) -> impl Iterator<Item = &'static Key> {
     keys().filter(move |key| key.table == table)
+}
+
+/// The entries of [`TABLES`] that describe a Kafka cluster and its services. Every system has the others.
+const KAFKA_TABLES: [&str; 6] = ["cluster", "cluster.broker", "topic", "producer", "consumer", "processor"];
+
+impl System {
+    /// The tables of a scenario of this system.
+    pub fn tables(self) -> impl Iterator<Item = &'static TableForm> {
+        self.replacements().0.iter().chain(TABLES.iter().filter(move |table| self.keeps(table.name)))
+    }
+
+    /// The keys of all tables of a scenario of this system.
+    pub fn keys(self) -> impl Iterator<Item = &'static Key> {
+        self.replacements().1.iter().chain(keys().filter(move |key| self.keeps(key.table)))
+    }
+
+    /// The keys of one table, by its path.
+    pub fn keys_of(self, table: &str) -> impl Iterator<Item = &'static Key> {
+        self.keys().filter(move |key| key.table == table)
+    }
+
+    pub(crate) fn has_table(self, path: &str) -> bool {
+        self.tables().any(|table| table.name == path)
+    }
+
+    /// The tables and keys that the system has instead of [`KAFKA_TABLES`].
+    fn replacements(self) -> (&'static [TableForm], &'static [Key]) {
+        match self {
+            System::Kafka => (&[], &[]),
+            System::RabbitMq => (rabbitmq::grammar::TABLES, rabbitmq::grammar::KEYS),
+        }
+    }
+
+    fn keeps(self, table: &str) -> bool {
+        self == System::Kafka || !KAFKA_TABLES.contains(&table)
+    }
 }

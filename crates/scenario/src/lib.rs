@@ -3,8 +3,8 @@
 //! This crate reads no files and no clock. [`Scenario::parse`] reports all errors at once, each with its location.
 //! [`Scenario::resolve`] turns a scenario and a seed into a plan.
 //!
-//! The statics [`SELECTORS`], [`FUNCTIONS`], [`MARKS`], [`BUGGIFY`], [`FLAWS`] and [`APIS`] are Kafka's. Code that
-//! serves any kind of broker uses [`System::catalogue`].
+//! The statics [`SELECTORS`], [`FUNCTIONS`], [`MARKS`], [`BUGGIFY`], [`FLAWS`], [`APIS`] and [`TABLES`] are Kafka's, and so
+//! are [`keys`] and [`settings()`]. Code that serves any kind of broker uses the methods of [`System`].
 
 mod bounds;
 mod buggify;
@@ -17,6 +17,7 @@ mod diagnostic;
 mod document;
 mod explain;
 mod fault;
+mod foreign;
 mod functions;
 mod glossary;
 mod grammar;
@@ -83,6 +84,7 @@ pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, R
 pub use queue::{
     Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,
 };
+pub use rabbitmq::{QUEUE_ARGUMENTS, QueueArgument};
 pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use scenario::{Options, Scenario};
 pub use secrets::hide_secrets;

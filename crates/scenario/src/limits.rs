@@ -19,6 +19,12 @@ pub const CLIENT_NODES: u32 = 1_000;
 pub const PARTITIONS: u32 = 1_000;
 /// Partitions of an internal or auto-created topic: the maximum that one request may create.
 pub const INTERNAL_PARTITIONS: u32 = 10_000;
+/// Queues, exchanges or bindings.
+pub const QUEUES: usize = 1_000;
+/// Bytes of a routing key or of the name of a header, as in AMQP.
+pub const ROUTING_KEY_BYTES: usize = 255;
+/// Bytes of the headers of a message or a binding.
+pub const HEADER_BYTES: usize = 2_048;
 /// Records per second, for each node of a producer.
 pub const RATE: u64 = 10_000_000;
 /// Bytes of a record's value.
@@ -47,6 +53,9 @@ pub const REPORTED_ERRORS: usize = 100;
 /// The length of one phase.
 pub(crate) const PHASE: Duration = Duration::from_secs(PHASE_DAYS * 24 * 3600);
 
+/// The time to live of a message or a queue: ten years, as in RabbitMQ.
+pub(crate) const TIME_TO_LIVE: Duration = Duration::from_secs(3_650 * 24 * 3600);
+
 /// Every limit as a description and a formatted value.
 pub fn table() -> Vec<(String, String)> {
     let row = |label: &str, limit: &dyn ToString| (label.to_owned(), limit.to_string());
@@ -63,6 +72,9 @@ pub fn table() -> Vec<(String, String)> {
         row("`count` of a service", &CLIENT_NODES),
         row("partitions of a `[[topic]]`", &PARTITIONS),
         row(internal, &INTERNAL_PARTITIONS),
+        row("queues, exchanges or bindings", &QUEUES),
+        row("bytes of a routing key, in which `{k}` counts as 10", &ROUTING_KEY_BYTES),
+        row("bytes of the `headers` of a producer or a binding", &HEADER_BYTES),
         row("`rate` of a producer", &format!("{RATE}/s")),
         row("`value` of a producer", &Size(VALUE_BYTES)),
         row(&run_bytes, &Size(RUN_BYTES)),
@@ -88,6 +100,6 @@ pub(crate) fn setting_max(setting: &Setting) -> i64 {
         "buffer.memory" => u32::MAX.into(),
         "min.insync.replicas" | "transaction.state.log.min.isr" => i32::MAX.into(),
         name if setting.scope == Scope::ZooKeeper || (is_client && !name.ends_with(".ms")) => i32::MAX.into(),
-        _ => i64::MAX,
+        name => crate::rabbitmq::settings::max(name).unwrap_or(i64::MAX),
     }
 }

@@ -1,59 +1,69 @@
 //! Suggests the right table for a key or setting that was written in the wrong one.
 
 use crate::document::Entry;
-use crate::grammar::{self, TABLES};
 use crate::overrides::flatten;
-use crate::settings::{self, BROKER_DEFAULT_OF, Scope};
+use crate::settings::{BROKER_DEFAULT_OF, Scope};
+use crate::{QUEUE_ARGUMENTS, System};
 
 /// Help for a setting that `scope` lacks: its proper table, or its name in `scope`.
-pub(crate) fn setting_help(scope: Scope, name: &str) -> Option<String> {
+pub(crate) fn setting_help(system: System, scope: Scope, name: &str) -> Option<String> {
+    if let Some(help) = argument_help(system, name) {
+        return Some(help);
+    }
     let is_equivalent = |(topic, broker): &&(&'static str, &'static str)| match scope {
         Scope::Topic => *broker == name,
         Scope::Cluster | Scope::Broker => *topic == name,
         _ => false,
     };
-    if let Some((topic, broker)) = BROKER_DEFAULT_OF.iter().find(is_equivalent) {
+    if let Some((topic, broker)) = BROKER_DEFAULT_OF.iter().find(is_equivalent).filter(|_| system == System::Kafka) {
         return Some(match scope {
             Scope::Topic => format!("that is the broker setting; the topic setting is `{topic}`"),
             _ => format!("brokers call it `{broker}`; `{topic}` belongs in the `config` of [[topic]]"),
         });
     }
-    let mut tables: Vec<&str> = settings::all().filter(|it| it.name == name).map(|it| header_of(it.scope)).collect();
+    let mut tables: Vec<&str> =
+        system.catalogue().all_settings().filter(|it| it.name == name).map(|it| header_of(it.scope)).collect();
     tables.dedup();
     if tables.is_empty() {
         let table = table_of(scope);
-        let is_key = grammar::keys_of(table).any(|key| key.name == name);
-        return is_key.then(|| format!("it is not a Kafka setting: write `{name}` beside `config`, not in it"));
+        let is_key = system.keys_of(table).any(|key| key.name == name);
+        return is_key
+            .then(|| format!("it is not a {} setting: write `{name}` beside `config`, not in it", system.title()));
     }
     Some(format!("it belongs in the `config` of {}", tables.join(" or ")))
 }
 
 /// Help for an unknown key of `table` that is really a setting, in this table's `config` or in another's.
-pub(crate) fn key_help(table: &str, entry: &Entry) -> Option<String> {
+pub(crate) fn key_help(system: System, table: &str, entry: &Entry) -> Option<String> {
     let own_scope = scope_of(table);
     for (name, ..) in flatten(std::slice::from_ref(entry)) {
-        let owners = || settings::all().filter(|setting| setting.name == name);
+        let owners = || system.catalogue().all_settings().filter(|setting| setting.name == name);
         if let Some(scope) = own_scope.filter(|scope| owners().any(|setting| scope.accepts(setting.scope))) {
             let example = if scope == Scope::Cluster { "the cluster's" } else { "the table's" };
             return Some(format!("it is a setting: write it in {example} `config`, as in config = {{ {name} = ... }}"));
         }
-        if owners().next().is_some() {
-            return setting_help(own_scope.unwrap_or(Scope::Cluster), &name);
+        if owners().next().is_some() || argument_help(system, &name).is_some() {
+            return setting_help(system, own_scope.unwrap_or(Scope::Cluster), &name);
         }
     }
     None
 }
 
 /// Help that names the tables that have this key.
-pub(crate) fn other_table_help(name: &str) -> Option<String> {
-    let has_key = |path: &str| grammar::keys_of(path).any(|key| key.name == name);
-    let headers: Vec<&str> = TABLES.iter().filter(|table| has_key(table.name)).map(|table| table.header).collect();
+pub(crate) fn other_table_help(system: System, name: &str) -> Option<String> {
+    let has_key = |path: &str| system.keys_of(path).any(|key| key.name == name);
+    let headers: Vec<&str> = system.tables().filter(|table| has_key(table.name)).map(|table| table.header).collect();
     match headers.as_slice() {
         [] => None,
         // A key that many tables have gives no useful hint.
         [_, _, _, ..] => None,
         few => Some(format!("`{name}` belongs in {}", few.join(" or "))),
     }
+}
+
+fn argument_help(system: System, name: &str) -> Option<String> {
+    let is_argument = system == System::RabbitMq && QUEUE_ARGUMENTS.iter().any(|argument| argument.name == name);
+    is_argument.then(|| format!("it is an argument: write arguments = {{ {name} = ... }} in [[queue]]"))
 }
 
 fn header_of(scope: Scope) -> &'static str {

@@ -56,7 +56,7 @@ impl Cluster {
         version.split('.').filter_map(|part| part.parse::<u32>().ok()).ge([major, minor])
     }
 
-    /// The members of the ZooKeeper ensemble, or KRaft's controllers.
+    /// The members of the ZooKeeper ensemble, or KRaft's controllers. A queue broker has none.
     pub fn metadata_nodes(&self) -> MetadataNodes {
         match self.controllers {
             0 => MetadataNodes { group: "zookeepers", stem: "zk", count: self.zookeepers },

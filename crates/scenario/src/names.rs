@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use sorted::{Map, Set};
 
 use crate::diagnostic::unknown;
+use crate::foreign::Section;
 use crate::report::{Report, Span};
-use crate::{Argument, Condition, Function, Problem, Selector, System, Target, WRITE_ERRORS};
+use crate::{Argument, Condition, ExchangeType, Function, Problem, Selector, System, Target, WRITE_ERRORS};
 
 /// All names that selectors and conditions may use.
 #[derive(Debug, Default)]
@@ -22,7 +23,7 @@ pub(crate) struct Names {
     /// The number of nodes, by client.
     pub(crate) clients: Map<String, u32>,
     pub(crate) groups: Set<String>,
-    /// Consumers with a group.
+    /// Consumers with a group, and all consumers of a queue broker.
     pub(crate) members: Set<String>,
     /// Consumers without a group.
     pub(crate) readers: Set<String>,
@@ -31,6 +32,13 @@ pub(crate) struct Names {
     pub(crate) added_nodes: Map<String, u32>,
     /// Consumers that producers call directly, with the span of the `direct` value.
     pub(crate) direct_targets: Map<String, Span>,
+    pub(crate) queues: Set<String>,
+    /// The declared and the standard exchanges.
+    pub(crate) exchanges: Map<String, ExchangeType>,
+    /// The span of `owner`, by queue.
+    pub(crate) owner_spans: Map<String, Span>,
+    /// Whether a queue broker's metadata store has a leader.
+    pub(crate) has_metadata_leader: bool,
 }
 
 impl Names {
@@ -44,6 +52,8 @@ impl Names {
                     self.check_partition(topic, *partition)
                 }
                 Selector::GroupCoordinator(group) => self.check_group(group),
+                Selector::QueueLeader(queue) | Selector::QueueFollower(queue) => self.check_queue(queue),
+                Selector::MetadataLeader => self.check_metadata_leader(),
                 _ => Ok(()),
             };
             report.check(span, result);
@@ -70,6 +80,9 @@ impl Names {
             (Argument::Fault, Target::Name(name)) => self.check_fault(name),
             (Argument::Records, Target::Name(name)) => self.check_topic_or_client(name),
             (Argument::Mark, Target::Name(name)) => check_mark(self.system, name),
+            (Argument::Queue | Argument::QueueOrCluster, Target::Name(name)) => self.check_queue(name),
+            (Argument::QueueOrProducer, Target::Name(name)) => self.check_queue_or_client(name, false),
+            (Argument::QueueOrConsumer, Target::Name(name)) => self.check_queue_or_client(name, true),
             (_, Target::Name(name)) => self.check_topic(name),
         }
     }
@@ -97,7 +110,7 @@ impl Names {
         let number: u32 = number.parse().unwrap_or(u32::MAX);
         let (first, count) = match stem {
             "broker" => (1, self.brokers),
-            "zk" => (1, self.zookeepers),
+            "zk" if self.system == System::Kafka => (1, self.zookeepers),
             "controller" if self.combined => {
                 let help = "write `quorum-leader`, `controllers`, or a broker's name";
                 return Err(Problem::with_help(format!("unknown node `{name}`: brokers are the controllers"), help));
@@ -120,7 +133,8 @@ impl Names {
 
     fn node_group_names(&self) -> Vec<&str> {
         let controllers = (self.controllers > 0).then_some("controllers");
-        let groups = ["brokers", "zookeepers"].into_iter().chain(controllers).chain(["clients"]);
+        let zookeepers = (self.system == System::Kafka).then_some("zookeepers");
+        let groups = ["brokers"].into_iter().chain(zookeepers).chain(controllers).chain(["clients"]);
         groups.chain(self.clients.keys().map(String::as_str)).collect()
     }
 
@@ -130,7 +144,7 @@ impl Names {
             return Ok(());
         }
         known.extend(self.system.catalogue().selectors.iter().map(|selector| selector.name));
-        Err(self.unknown_node("node or selector", name, known))
+        Err(Section::Selectors.explain(self.system, name, self.unknown_node("node or selector", name, known)))
     }
 
     /// The problem for an unknown node or group. Suggests the node that it resembles, or else the nearest of `known`.
@@ -138,13 +152,17 @@ impl Names {
         let lower = name.to_ascii_lowercase();
         let stem = lower.trim_end_matches(|c: char| c.is_ascii_digit());
         let (number, stem) = (lower[stem.len()..].parse::<u32>(), stem.trim_end_matches(['-', '_', '.']));
+        if self.system != System::Kafka && matches!(stem, "zk" | "zookeeper" | "controller" | "controllers") {
+            let help = "the brokers store the metadata themselves: write `metadata-leader` or a broker's name";
+            return Problem::with_help(format!("unknown {kind} `{name}`"), help);
+        }
         if self.controllers == 0 && (stem == "controllers" || (stem == "controller" && number.is_ok())) {
             let help = "write `zookeepers` for the ensemble or `controller` for the active controller; \
                         for KRaft, write controllers = 3 instead of zookeepers in [cluster]";
             return Problem::with_help(format!("`{name}` needs a KRaft cluster, and this one has ZooKeeper"), help);
         }
         let stem = match stem {
-            "broker" | "kafka" => Some("broker"),
+            "broker" | "kafka" | "rabbit" | "rabbitmq" => Some("broker"),
             "zk" | "zookeeper" => Some("zk"),
             "controller" => Some("controller"),
             _ => self.clients.keys().map(String::as_str).find(|client| client.eq_ignore_ascii_case(stem)),
@@ -194,9 +212,12 @@ impl Names {
 
 /// Checks that the mark exists.
 pub(crate) fn check_mark(system: System, name: &str) -> Result<(), Problem> {
-    match crate::comparison::is_mark(name) {
+    match system.catalogue().has_mark(name) {
         true => Ok(()),
-        false => Err(unknown("mark", name, system.catalogue().marks.iter().map(|mark| mark.slug))),
+        false => {
+            let problem = unknown("mark", name, system.catalogue().marks.iter().map(|mark| mark.slug));
+            Err(Section::Marks.explain(system, name, problem))
+        }
     }
 }
 

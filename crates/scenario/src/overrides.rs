@@ -8,7 +8,19 @@ use crate::document::{Entry, Item, Node};
 use crate::report::Span;
 
 /// The arrays of tables in the grammar. The next segment of a path names an element.
-const ARRAY_TABLES: [&str; 8] = ["topic", "producer", "consumer", "processor", "fault", "note", "variant", "reseed"];
+const ARRAY_TABLES: [&str; 11] = [
+    "topic",
+    "queue",
+    "exchange",
+    "binding",
+    "producer",
+    "consumer",
+    "processor",
+    "fault",
+    "note",
+    "variant",
+    "reseed",
+];
 
 /// The mutually exclusive keys of `[cluster]` for the metadata nodes.
 const METADATA_NODE_KEYS: [&str; 2] = ["zookeepers", "controllers"];

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::limits::REPORTED_ERRORS;
 use crate::location::{Location, SourceText, locate};
 use crate::secrets::hide_secrets;
-use crate::{Diagnostic, Problem, ScenarioError};
+use crate::{Diagnostic, Problem, ScenarioError, System};
 
 /// A byte range in the file (source 0) or in a `--set` flag (source 1 and up).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +29,8 @@ impl Span {
 
 /// The errors so far.
 pub(crate) struct Report {
+    /// The scenario's kind of broker, which decides the names that are known and the help for others.
+    pub(crate) system: System,
     file: String,
     text: Arc<SourceText>,
     flags: Vec<String>,
@@ -38,7 +40,7 @@ pub(crate) struct Report {
 impl Report {
     pub(crate) fn new(file: &str, text: &str, flags: &[String]) -> Self {
         let flags = flags.iter().map(|flag| format!("--set {}", hide_secrets(flag))).collect();
-        Report { file: file.into(), text: SourceText::new(text), flags, errors: Vec::new() }
+        Report { system: System::default(), file: file.into(), text: SourceText::new(text), flags, errors: Vec::new() }
     }
 
     /// Records an error.

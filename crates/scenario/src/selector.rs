@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use crate::Problem;
+use crate::foreign::Section;
 use crate::syntax::Call;
+use crate::{Problem, System};
 
 /// Names nodes by their role at the moment a fault fires; resolved by [`Selector::resolve`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,20 +94,30 @@ impl<F: FnMut(usize) -> usize> Draw for F {
 }
 
 impl Selector {
-    /// Parses a selector such as `other(brokers)`. Names are checked against the scenario elsewhere.
+    /// Parses a selector of Kafka, such as `other(brokers)`. Names are checked against the scenario elsewhere.
     ///
     /// # Errors
     /// If the text is not a valid selector.
     pub fn parse(text: &str) -> Result<Self, Problem> {
-        Self::from_call(&Call::parse(text)?)
+        Self::parse_for(System::Kafka, text)
     }
 
-    fn from_call(call: &Call) -> Result<Self, Problem> {
+    /// Parses a selector of this system.
+    ///
+    /// # Errors
+    /// If the text is not a valid selector.
+    pub fn parse_for(system: System, text: &str) -> Result<Self, Problem> {
+        Self::from_call(system, &Call::parse(text)?)
+    }
+
+    fn from_call(system: System, call: &Call) -> Result<Self, Problem> {
+        let is_kafka = system == System::Kafka;
         if !call.has_parentheses {
             return Ok(match call.name.as_str() {
-                "controller" => Selector::Controller,
-                "zk-leader" => Selector::ZkLeader,
-                "quorum-leader" => Selector::QuorumLeader,
+                "controller" if is_kafka => Selector::Controller,
+                "zk-leader" if is_kafka => Selector::ZkLeader,
+                "quorum-leader" if is_kafka => Selector::QuorumLeader,
+                "metadata-leader" if !is_kafka => Selector::MetadataLeader,
                 name if is_node_name(name) => Selector::Node(name.into()),
                 name => Selector::Group(name.into()),
             });
@@ -114,18 +125,20 @@ impl Selector {
         let [argument] = call.arguments.as_slice() else {
             return Err(Problem::new(format!("`{}` takes one argument", call.name)));
         };
-        let inner = || Self::from_call(argument).map(Box::new);
+        let inner = || Self::from_call(system, argument).map(Box::new);
         Ok(match call.name.as_str() {
+            "leader" if !is_kafka => Selector::QueueLeader(argument.word()?),
+            "follower" if !is_kafka => Selector::QueueFollower(argument.word()?),
             "leader" => argument.partition().map(|(topic, partition)| Selector::Leader(topic, partition))?,
             "follower" => argument.partition().map(|(topic, partition)| Selector::Follower(topic, partition))?,
-            "group-coordinator" => Selector::GroupCoordinator(argument.word()?),
-            "transaction-coordinator" => Selector::TransactionCoordinator(argument.word()?),
+            "group-coordinator" if is_kafka => Selector::GroupCoordinator(argument.word()?),
+            "transaction-coordinator" if is_kafka => Selector::TransactionCoordinator(argument.word()?),
             "any" => Selector::Any(inner()?),
             "all" => Selector::All(inner()?),
             "other" => Selector::Other(inner()?),
             "minority" => Selector::Minority(inner()?),
             "majority" => Selector::Majority(inner()?),
-            name => return Err(unknown(name)),
+            name => return Err(unknown(system, name)),
         })
     }
 
@@ -210,9 +223,9 @@ fn is_node_name(name: &str) -> bool {
     })
 }
 
-fn unknown(name: &str) -> Problem {
-    let names = crate::system::all_catalogue_entries(|catalogue| catalogue.selectors).map(|selector| selector.name);
-    crate::diagnostic::unknown("selector", name, names)
+fn unknown(system: System, name: &str) -> Problem {
+    let names = system.catalogue().selectors.iter().map(|selector| selector.name);
+    Section::Selectors.explain(system, name, crate::diagnostic::unknown("selector", name, names))
 }
 
 impl fmt::Display for Selector {

@@ -1,9 +1,8 @@
-//! Defines the catalogue entry for settings, with type, unit and default. Kafka's tables are in `kafka/`.
+//! Defines the catalogue entry for settings, with type, unit and default. The tables are in `kafka/` and `rabbitmq/`.
 
 use std::fmt;
 
-use crate::Value;
-use crate::system::all_catalogue_entries;
+use crate::{System, Value};
 
 /// The kind of component that a setting configures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -134,16 +133,26 @@ impl fmt::Display for Kind {
     }
 }
 
-/// The setting `name` of `scope`.
+/// Kafka's setting `name` of `scope`.
 pub fn find(scope: Scope, name: &str) -> Option<&'static Setting> {
-    // Searched table by table, which is faster than `all()`: conditions look settings up during a run.
-    all_catalogue_entries(|catalogue| catalogue.settings)
-        .find_map(|table| table.iter().find(|setting| scope.accepts(setting.scope) && setting.name == name))
+    find_in(System::Kafka, scope, name)
 }
 
-/// Every setting: of brokers, ZooKeeper, topics, producers, consumers.
+/// The setting `name` of `scope` in one system.
+pub(crate) fn find_in(system: System, scope: Scope, name: &str) -> Option<&'static Setting> {
+    // Searched table by table, which is faster than `all()`: conditions look settings up during a run.
+    let mut tables = system.catalogue().settings.iter();
+    tables.find_map(|table| table.iter().find(|setting| scope.accepts(setting.scope) && setting.name == name))
+}
+
+/// The setting `name` of `scope` in any system. No two systems have a setting of the same name.
+pub(crate) fn find_in_any(scope: Scope, name: &str) -> Option<&'static Setting> {
+    System::ALL.iter().find_map(|system| find_in(*system, scope, name))
+}
+
+/// Every setting of Kafka: of brokers, ZooKeeper, topics, producers, consumers.
 pub fn all() -> impl Iterator<Item = &'static Setting> {
-    all_catalogue_entries(|catalogue| catalogue.settings).copied().flatten()
+    System::Kafka.catalogue().all_settings()
 }
 
 /// Each topic setting, with the broker setting that provides its default.

@@ -24,8 +24,10 @@ pub struct Catalogue {
     pub selectors: &'static [SelectorForm],
     /// The functions in conditions.
     pub functions: &'static [Function],
-    /// The faults of [`FaultGroup::Operator`] that the system has. The other groups apply to every system.
+    /// The faults of [`FaultGroup::Operator`] that the system has.
     pub operator_actions: &'static [FaultType],
+    /// The faults of the other groups that the system does not have, each with the reason and an alternative.
+    pub refused_faults: &'static [(FaultType, &'static str)],
     /// The requests that a `hold` fault can delay.
     pub apis: &'static [&'static str],
     /// The historical bugs, implemented or not.
@@ -40,13 +42,34 @@ pub struct Catalogue {
 
 impl System {
     /// Every system.
-    pub const ALL: &[System] = &[System::Kafka];
+    pub const ALL: &[System] = &[System::Kafka, System::RabbitMq];
 
     /// The value of `[cluster] system`.
     pub const fn name(self) -> &'static str {
         match self {
             System::Kafka => "kafka",
             System::RabbitMq => "rabbitmq",
+        }
+    }
+
+    /// The product's name in sentences.
+    pub const fn title(self) -> &'static str {
+        match self {
+            System::Kafka => "Kafka",
+            System::RabbitMq => "RabbitMQ",
+        }
+    }
+
+    /// The system with this value of `[cluster] system`.
+    pub fn parse(name: &str) -> Option<System> {
+        System::ALL.iter().copied().find(|system| system.name() == name)
+    }
+
+    /// A commented example scenario with this name.
+    pub fn template(self, name: &str) -> String {
+        match self {
+            System::Kafka => crate::kafka::template(name),
+            System::RabbitMq => crate::rabbitmq::template(name),
         }
     }
 
@@ -69,13 +92,20 @@ impl Catalogue {
     /// The kinds of fault that a scenario of this system can inject.
     pub fn faults(&self) -> impl Iterator<Item = FaultType> {
         let applies = |it: &FaultType| it.group() != FaultGroup::Operator || self.operator_actions.contains(it);
-        FaultType::ALL.iter().copied().filter(applies)
+        FaultType::ALL
+            .iter()
+            .copied()
+            .filter(applies)
+            .filter(|it| self.refused_faults.iter().all(|(refused, _)| refused != it))
     }
-}
 
-/// The entries of one table of every system's catalogue.
-pub(crate) fn all_catalogue_entries<T>(
-    table: fn(&Catalogue) -> &'static [T],
-) -> impl Iterator<Item = &'static T> + Clone {
-    System::ALL.iter().flat_map(move |system| table(system.catalogue()))
+    /// Whether a mark or a buggify mark has this name.
+    pub(crate) fn has_mark(&self, name: &str) -> bool {
+        self.marks.iter().any(|mark| mark.slug == name) || self.buggify.iter().any(|mark| mark.name == name)
+    }
+
+    /// Every setting.
+    pub(crate) fn all_settings(&self) -> impl Iterator<Item = &'static Setting> + use<> {
+        self.settings.iter().copied().flatten()
+    }
 }

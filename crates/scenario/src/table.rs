@@ -6,8 +6,8 @@ use crate::diagnostic::{nearest, suggest};
 use crate::document::{Entry, Item, Node};
 use crate::report::{Report, Span};
 use crate::{
-    Bandwidth, Condition, Distribution, Duration, FAULTS, Latency, Problem, Range, Rate, Ratio, Selector, Size, TABLES,
-    keys_of, misplaced,
+    Bandwidth, Condition, Distribution, Duration, FAULTS, Latency, Problem, Range, Rate, Ratio, Selector, Size, System,
+    foreign, misplaced,
 };
 
 /// A table being read.
@@ -68,6 +68,11 @@ impl<'d> Table<'d> {
         self.entries.iter().find(|entry| entry.key == key)
     }
 
+    /// Whether the table has `key`. Does not mark the key as known.
+    pub(crate) fn has(&self, key: &str) -> bool {
+        self.entries.iter().any(|entry| entry.key == key)
+    }
+
     /// The span of the value of `key`, or of the table if the key is missing.
     pub(crate) fn value_span(&self, key: &str) -> Span {
         self.entries.iter().find(|entry| entry.key == key).map_or(self.span, |entry| entry.item.span)
@@ -121,8 +126,8 @@ impl<'d> Table<'d> {
     /// Reports every key that was never requested, or that the grammar does not list.
     pub(crate) fn finish(self, report: &mut Report) {
         for entry in self.entries {
-            if !self.known.contains(&entry.key.as_str()) || !self.is_in_grammar(&entry.key) {
-                let help = self.help_for(entry);
+            if !self.known.contains(&entry.key.as_str()) || !self.is_in_grammar(report.system, &entry.key) {
+                let help = self.help_for(report.system, entry);
                 report.error(
                     entry.span,
                     Problem { message: format!("unknown key `{}` in {}", entry.key, self.label), help },
@@ -134,33 +139,35 @@ impl<'d> Table<'d> {
 
 impl Table<'_> {
     /// Whether the grammar has `key` in this table; a fault also has the parameters of its kind.
-    fn is_in_grammar(&self, key: &str) -> bool {
-        let has_table = |path: &str| TABLES.iter().any(|table| table.name == path);
+    fn is_in_grammar(&self, system: System, key: &str) -> bool {
+        let has_table = |path: &str| system.has_table(path);
         let Some(path) = self.path.as_deref().filter(|path| has_table(path)) else { return true };
         let is_parameter = || FAULTS.iter().flat_map(|form| form.parameters).any(|parameter| parameter.name == key);
-        keys_of(path).any(|known| known.name == key)
+        system.keys_of(path).any(|known| known.name == key)
             || has_table(&child_path(path, key))
             || (path == "fault" && is_parameter())
     }
 
-    /// Help for an unknown key. In order of preference: the table of a misplaced setting, the nearest unused key, the
-    /// nearest key, the table that has this key, or a list of the unused keys.
-    fn help_for(&self, entry: &Entry) -> Option<String> {
+    /// Help for an unknown key. In order of preference: the table of a misplaced setting, the equivalent of another
+    /// system's key, the nearest unused key, the nearest key, the table that has this key, or a list of the unused keys.
+    fn help_for(&self, system: System, entry: &Entry) -> Option<String> {
         let key = entry.key.as_str();
-        if let Some(help) = self.path.as_deref().and_then(|path| misplaced::key_help(path, entry)) {
+        let of_table =
+            |path| misplaced::key_help(system, path, entry).or_else(|| foreign::key_help(system, path, entry));
+        if let Some(help) = self.path.as_deref().and_then(of_table) {
             return Some(help);
         }
         let unused_keys: Vec<&str> =
             self.known.iter().copied().filter(|known| !self.entries.iter().any(|entry| entry.key == *known)).collect();
         match nearest(key, &unused_keys).or_else(|| nearest(key, &self.known)) {
             Some(near) => Some(format!("did you mean `{near}`?")),
-            None => misplaced::other_table_help(key).or_else(|| suggest(key, &unused_keys)),
+            None => misplaced::other_table_help(system, key).or_else(|| suggest(key, &unused_keys)),
         }
     }
 }
 
 /// Appends `key` to a table's path.
-fn child_path(path: &str, key: &str) -> String {
+pub(crate) fn child_path(path: &str, key: &str) -> String {
     if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
 }
 
@@ -266,7 +273,18 @@ read_text! {
     Bandwidth, "a bandwidth with a unit (bit/s, kbit/s, Mbit/s or Gbit/s)", "\"1Mbit/s\"";
     Ratio, "a share with a unit (ppm or %)", "\"200ppm\"";
     Distribution, "a distribution", "\"exp(2s)\"";
-    Condition, "a condition", "\"isr(orders/0) == 1\"";
+}
+
+impl Read for Condition {
+    const EXPECTED: &'static str = "a condition";
+    fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        let system = report.system;
+        let problem = || {
+            let help = format!("write for example \"{}\"", system.catalogue().functions[0].example);
+            Problem::with_help(format!("expected a condition, not {}", item.type_name()), help)
+        };
+        report.check(item.span, item.text().ok_or_else(problem).and_then(|text| Condition::parse_for(system, text)))
+    }
 }
 
 impl Read for Range {
@@ -287,7 +305,7 @@ impl Read for Selector {
     const EXPECTED: &'static str = "a selector, or a list of them";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         match &item.node {
-            Node::Text(text) => report.check(item.span, Selector::parse(text)),
+            Node::Text(text) => report.check(item.span, Selector::parse_for(report.system, text)),
             Node::Array(_) => {
                 let parts = Vec::<Selector>::read(item, report)?;
                 if parts.is_empty() {
@@ -301,7 +319,12 @@ impl Read for Selector {
                 }
             }
             _ => {
-                report_wrong_type(item, "expected a selector such as \"leader(orders/0)\", or a list of them", report);
+                let example = if report.system == System::Kafka { "leader(orders/0)" } else { "leader(mail)" };
+                report_wrong_type(
+                    item,
+                    &format!("expected a selector such as \"{example}\", or a list of them"),
+                    report,
+                );
                 None
             }
         }

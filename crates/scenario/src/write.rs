@@ -6,8 +6,8 @@ use std::fmt::{Display, Write};
 use crate::document::{Item, Node};
 use crate::fault::ParameterValue;
 use crate::{
-    Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, SCHEMA, Selector, System, Trigger,
-    Value,
+    Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, Producer, SCHEMA, Selector, System,
+    Trigger, Value,
 };
 
 pub(crate) fn plan(plan: &Plan) -> String {
@@ -21,8 +21,13 @@ pub(crate) fn plan(plan: &Plan) -> String {
         out.key("buggify", string_array(&plan.buggify));
     }
     out.cluster(plan);
-    out.topics(plan);
-    out.clients(plan);
+    match plan.system {
+        System::Kafka => {
+            out.topics(plan);
+            out.clients(plan);
+        }
+        System::RabbitMq => crate::queue::write::deployment(&mut out, plan),
+    }
     out.header("[network]");
     out.key("latency", latency(&plan.network.latency));
     if let Some(bandwidth) = plan.network.bandwidth {
@@ -85,7 +90,7 @@ pub(crate) fn item(item: &Item) -> String {
     }
 }
 
-struct Writer {
+pub(crate) struct Writer {
     out: String,
 }
 
@@ -94,11 +99,15 @@ impl Writer {
         writeln!(self.out, "{line}").expect("writing to a String cannot fail");
     }
 
-    fn key(&mut self, name: &str, value: impl Display) {
+    pub(crate) fn key(&mut self, name: &str, value: impl Display) {
         self.line(format_args!("{name} = {value}"));
     }
 
-    fn header(&mut self, header: &str) {
+    pub(crate) fn optional(&mut self, name: &str, value: Option<impl Display>) {
+        value.into_iter().for_each(|value| self.key(name, value));
+    }
+
+    pub(crate) fn header(&mut self, header: &str) {
         self.line(format_args!("\n{header}"));
     }
 
@@ -121,9 +130,10 @@ impl Writer {
         }
         self.key("brokers", cluster.brokers);
         let metadata_nodes = cluster.metadata_nodes();
-        match cluster.combined {
-            true => self.key(metadata_nodes.group, text(Cluster::COMBINED)),
-            false => self.key(metadata_nodes.group, metadata_nodes.count),
+        match plan.system {
+            System::Kafka if cluster.combined => self.key(metadata_nodes.group, text(Cluster::COMBINED)),
+            System::Kafka => self.key(metadata_nodes.group, metadata_nodes.count),
+            System::RabbitMq => self.key("version", text(&plan.queueing.version)),
         }
         // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {
@@ -167,18 +177,7 @@ impl Writer {
                 Some(consumer) => self.key("direct", text(consumer)),
                 None => self.key("topic", text(&producer.topic)),
             }
-            self.key("rate", quoted(producer.rate));
-            self.key("keys", producer.keys);
-            self.key("key", text(&producer.key));
-            match &producer.payload {
-                Payload::Bytes(size) => self.key("value", quoted(size)),
-                Payload::Template(template) => self.key("template", text(template)),
-                Payload::Fields(fields) => {
-                    let parts: Vec<String> =
-                        fields.iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
-                    self.key("fields", inline_table(&parts));
-                }
-            }
+            self.workload(producer);
             if let Some(transactions) = producer.transactions {
                 self.key("transaction", transactions.records);
                 self.key("aborts", quoted(transactions.aborted));
@@ -211,6 +210,22 @@ impl Writer {
         for consumer in &plan.consumers {
             if let Some(output) = &consumer.output {
                 self.processor(consumer, output);
+            }
+        }
+    }
+
+    /// Writes the rate, the keys and the payload.
+    pub(crate) fn workload(&mut self, producer: &Producer) {
+        self.key("rate", quoted(producer.rate));
+        self.key("keys", producer.keys);
+        self.key("key", text(&producer.key));
+        match &producer.payload {
+            Payload::Bytes(size) => self.key("value", quoted(size)),
+            Payload::Template(template) => self.key("template", text(template)),
+            Payload::Fields(fields) => {
+                let parts: Vec<String> =
+                    fields.iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
+                self.key("fields", inline_table(&parts));
             }
         }
     }
@@ -289,21 +304,21 @@ pub(crate) fn text(value: &str) -> String {
     format!("\"{}\"", value.chars().map(escape).collect::<String>())
 }
 
-fn quoted(value: impl Display) -> String {
+pub(crate) fn quoted(value: impl Display) -> String {
     text(&value.to_string())
 }
 
-fn string_array(values: &[String]) -> String {
+pub(crate) fn string_array(values: &[String]) -> String {
     format!("[{}]", values.iter().map(|value| text(value)).collect::<Vec<_>>().join(", "))
 }
 
 /// A TOML key, quoted unless it is valid as a bare key.
-fn key(name: &str) -> String {
+pub(crate) fn key(name: &str) -> String {
     let bare = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
     if bare { name.to_string() } else { text(name) }
 }
 
-fn inline_table(parts: &[String]) -> String {
+pub(crate) fn inline_table(parts: &[String]) -> String {
     if parts.is_empty() { "{}".to_string() } else { format!("{{ {} }}", parts.join(", ")) }
 }
 

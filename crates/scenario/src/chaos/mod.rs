@@ -4,12 +4,14 @@
 //! the rest widely, because some bugs appear only when certain faults are absent. The plan lists each drawn fault with
 //! its time and target, so that shrinking can edit them one by one.
 
+pub(crate) mod generator;
 mod settings;
 
 use std::collections::BTreeMap;
 
+use self::generator::Generator;
 use crate::random::Stream;
-use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, Trigger, kafka};
+use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, Trigger, kafka, rabbitmq};
 
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
@@ -17,12 +19,12 @@ pub(crate) use settings::{check_range, draw_settings, extremes};
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     let catalogue = plan.system.catalogue();
     let weights = draw_kinds(chaos, catalogue, plan.seed);
-    let mut generator = match plan.system {
+    let mut generator: Box<dyn Generator + '_> = match plan.system {
         System::Kafka => {
             kafka::chaos::adapt_settings(chaos, &weights, plan);
-            kafka::chaos::FaultGenerator::new(chaos, plan, &weights)
+            Box::new(kafka::chaos::FaultGenerator::new(chaos, plan, &weights))
         }
-        System::RabbitMq => unreachable!("`System::ALL` does not list it"),
+        System::RabbitMq => Box::new(rabbitmq::chaos::FaultGenerator::new(chaos, plan.seed)),
     };
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());
@@ -64,7 +66,7 @@ pub(crate) fn draw_core(plan: &mut Plan) {
     let mut names = Vec::new();
     for group in ["brokers", plan.cluster.metadata_nodes().group] {
         let mut candidates = plan.group(group).unwrap_or_default();
-        for _ in 0..candidates.len() / 2 + 1 {
+        for _ in 0..(candidates.len() / 2 + 1).min(candidates.len()) {
             names.push(candidates.remove(stream.below(candidates.len() as u64) as usize));
         }
     }

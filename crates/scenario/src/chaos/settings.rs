@@ -1,7 +1,8 @@
 //! Draws the settings of `[chaos] vary` for a seed.
 
 use crate::random::Stream;
-use crate::{Chaos, Duration, Range, Size};
+use crate::settings::{self, Scope};
+use crate::{Chaos, Duration, Kind, Range, Size};
 
 /// A range or list of alternatives to draw from.
 enum Choice {
@@ -50,6 +51,12 @@ fn expand_path(path: &str) -> String {
     }
 }
 
+/// Whether the path ends with the name of a setting in seconds. A client's `heartbeat` has such a name too.
+fn takes_seconds(path: &str) -> bool {
+    let name = path.rsplit('.').next().unwrap_or(path);
+    settings::find_in_any(Scope::Cluster, name).is_some_and(|setting| setting.kind == Kind::Seconds)
+}
+
 fn build_overrides(chaos: &Chaos, mut choose: impl FnMut(&str, Choice) -> String) -> Vec<String> {
     let parsed = chaos.vary.iter().filter_map(|(name, range)| Some((name, parse(range)?)));
     parsed.map(|(name, choice)| format!("{}={}", expand_path(name), choose(name, choice))).collect()
@@ -63,8 +70,9 @@ pub(crate) fn draw_settings(chaos: &Chaos, seed: u64) -> Vec<String> {
             Choice::Numbers(range) if range.high - range.low < 16 => stream.between(range.low, range.high).to_string(),
             Choice::Numbers(range) => stream.log_uniform(range.low, range.high).to_string(),
             Choice::Durations(low, high) => {
-                // Whole milliseconds, which Kafka's settings need, unless an end of the range is finer.
-                let unit = if [low, high].iter().all(|end| end.is_multiple_of(1_000_000)) { 1_000_000 } else { 1 };
+                // Whole seconds or milliseconds, which settings need, unless an end of the range is finer.
+                let unit = if takes_seconds(name) { 1_000_000_000 } else { 1_000_000 };
+                let unit = if [low, high].iter().all(|end| end.is_multiple_of(unit)) { unit } else { 1 };
                 format!("\"{}\"", Duration::from_nanos(stream.log_uniform(low / unit, high / unit) * unit))
             }
             Choice::Sizes(low, high) => format!("\"{}\"", Size(stream.log_uniform(low, high))),

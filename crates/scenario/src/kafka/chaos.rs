@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::chaos::generator::{Generator, draw_kind, fault_stream, other, takes_machine_down};
 use crate::random::Stream;
 use crate::settings::Scope;
 use crate::{
-    Bandwidth, Chaos, Condition, Config, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Plan, Ratio,
-    Selector, Trigger, Until, Value,
+    Bandwidth, Chaos, Condition, Config, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, Until, Value,
 };
 
 /// The key in `[chaos] weights` that stands for any fault that changes the members of a consumer group.
@@ -33,11 +33,6 @@ pub(crate) struct FaultGenerator<'a> {
     data_loss_broker: Selector,
     /// Whether all machines may lose power at once. Without `unrestricted`, not if a copy may also be destroyed.
     correlated: bool,
-}
-
-/// The group without the nodes of the other side.
-fn other(group: &str) -> Selector {
-    Selector::Other(Box::new(Selector::Group(group.into())))
 }
 
 /// The clients that use transactions version 2. With version 1 a late request may affect the next transaction
@@ -79,33 +74,15 @@ pub(crate) fn adapt_settings(chaos: &Chaos, kinds: &BTreeMap<&'static str, u32>,
     }
 }
 
-impl<'a> FaultGenerator<'a> {
-    pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> FaultGenerator<'a> {
-        let destroys_data =
-            [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));
-        let correlated = chaos.correlated && (chaos.unrestricted || !destroys_data);
-        let mut stream = Stream::new(plan.seed, "chaos/atlas");
-        let data_loss_broker = Selector::Node(format!("broker-{}", stream.between(1, u64::from(plan.cluster.brokers))));
-        FaultGenerator {
-            chaos,
-            seed: plan.seed,
-            stream,
-            id: String::new(),
-            trigger_partition: None,
-            data_loss_broker,
-            correlated,
-        }
-    }
-
-    /// Starts the next fault on its own random stream, so that removing another fault does not change its draws.
-    pub(crate) fn begin(&mut self, id: &str) {
+impl Generator for FaultGenerator<'_> {
+    fn begin(&mut self, id: &str) {
         self.id = id.to_string();
         self.trigger_partition = None;
-        self.stream = Stream::new(self.seed, &format!("chaos/fault/{id}"));
+        self.stream = fault_stream(self.seed, id);
     }
 
     /// Draws a trigger condition for one fault in six. The others fire at a fixed time.
-    pub(crate) fn conditional_trigger(&mut self, plan: &Plan) -> Option<Trigger> {
+    fn conditional_trigger(&mut self, plan: &Plan) -> Option<Trigger> {
         if !self.stream.one_in(6) || plan.topics.is_empty() {
             return None;
         }
@@ -118,6 +95,60 @@ impl<'a> FaultGenerator<'a> {
         self.trigger_partition = Some((topic, partition));
         let condition = Condition::parse(&text).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
+    }
+
+    fn stream(&mut self) -> &mut Stream {
+        &mut self.stream
+    }
+
+    fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
+        let kind = match self.kind(plan, kind)? {
+            FaultKind::ReplaceDisk { node, down } if !self.chaos.unrestricted => FaultKind::ReplaceDisk {
+                node,
+                down: Some(replacement_downtime(plan, &trigger, down.unwrap_or_default())?),
+            },
+            kind => kind,
+        };
+        let max_down = self.max_down(&kind);
+        Some(Fault { id: self.id.clone(), trigger, kind, optional: true, max_down })
+    }
+
+    /// Draws a broker or, less often, a metadata node.
+    fn machine(&mut self, plan: &Plan) -> Selector {
+        if self.stream.one_in(4) { self.metadata_node(plan) } else { self.broker(plan) }
+    }
+
+    fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector) {
+        match self.stream.below(10) {
+            0..3 => (self.broker(plan), other("brokers")),
+            3..5 => (self.broker(plan), Selector::Group(plan.cluster.metadata_nodes().group.into())),
+            5 => (self.metadata_node(plan), other(plan.cluster.metadata_nodes().group)),
+            6 if !plan.topics.is_empty() => self.follower_and_leader(plan),
+            7 if plan.clients().next().is_some() => (self.broker(plan), Selector::Group("clients".into())),
+            8 if plan.clients().next().is_some() => {
+                (self.stream.client(plan), Selector::Majority(Box::new(Selector::Group("brokers".into()))))
+            }
+            _ => (self.broker(plan), Selector::Any(Box::new(other("brokers")))),
+        }
+    }
+}
+
+impl<'a> FaultGenerator<'a> {
+    pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> FaultGenerator<'a> {
+        let destroys_data =
+            [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));
+        let correlated = chaos.correlated && (chaos.unrestricted || !destroys_data);
+        let mut stream = Stream::new(plan.seed, "chaos/atlas");
+        let data_loss_broker = stream.broker(plan);
+        FaultGenerator {
+            chaos,
+            seed: plan.seed,
+            stream,
+            id: String::new(),
+            trigger_partition: None,
+            data_loss_broker,
+            correlated,
+        }
     }
 
     fn replication(&self, plan: &Plan, topic: &str) -> u32 {
@@ -144,7 +175,7 @@ impl<'a> FaultGenerator<'a> {
                 let (topic, partition) = self.partition(plan);
                 Selector::Leader(topic, partition)
             }
-            _ => Selector::Node(format!("broker-{}", self.stream.between(1, u64::from(plan.cluster.brokers)))),
+            _ => self.stream.broker(plan),
         }
     }
 
@@ -190,63 +221,15 @@ impl<'a> FaultGenerator<'a> {
         }
     }
 
-    /// Draws a broker or, less often, a metadata node.
-    fn machine(&mut self, plan: &Plan) -> Selector {
-        if self.stream.one_in(4) { self.metadata_node(plan) } else { self.broker(plan) }
-    }
-
     /// Draws all brokers or all metadata nodes, as if they shared a power supply.
     fn whole_group(&mut self, plan: &Plan) -> Selector {
         Selector::Group(if self.stream.one_in(3) { plan.cluster.metadata_nodes().group } else { "brokers" }.into())
-    }
-
-    /// Draws the two sides of a link.
-    fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector) {
-        match self.stream.below(10) {
-            0..3 => (self.broker(plan), other("brokers")),
-            3..5 => (self.broker(plan), Selector::Group(plan.cluster.metadata_nodes().group.into())),
-            5 => (self.metadata_node(plan), other(plan.cluster.metadata_nodes().group)),
-            6 if !plan.topics.is_empty() => self.follower_and_leader(plan),
-            7 if plan.clients().next().is_some() => (self.broker(plan), Selector::Group("clients".into())),
-            8 if plan.clients().next().is_some() => {
-                (self.client(plan), Selector::Majority(Box::new(Selector::Group("brokers".into()))))
-            }
-            _ => (self.broker(plan), Selector::Any(Box::new(other("brokers")))),
-        }
     }
 
     /// Draws a follower and its leader, to affect one replication link while the others keep working.
     fn follower_and_leader(&mut self, plan: &Plan) -> (Selector, Selector) {
         let (topic, partition) = self.partition(plan);
         (Selector::Follower(topic.clone(), partition), Selector::Leader(topic, partition))
-    }
-
-    fn client(&mut self, plan: &Plan) -> Selector {
-        let clients: Vec<(&str, u32)> = plan.clients().collect();
-        let (name, count) = *self.stream.pick(&clients);
-        Selector::Node(format!("{name}-{}", self.stream.below(u64::from(count.max(1)))))
-    }
-
-    fn direction(&mut self) -> Direction {
-        *self.stream.pick(&[Direction::Both, Direction::Both, Direction::Outbound, Direction::Inbound])
-    }
-
-    fn latency(&mut self, low_ms: u64, high_ms: u64) -> Latency {
-        let p50 = self.stream.duration(low_ms, high_ms);
-        Latency { p50, p99: Duration::from_nanos(p50.nanos() * self.stream.between(1, 8)) }
-    }
-
-    /// Draws a fault of this kind. Returns `None` if the cluster has no target for it.
-    pub(crate) fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
-        let kind = match self.kind(plan, kind)? {
-            FaultKind::ReplaceDisk { node, down } if !self.chaos.unrestricted => FaultKind::ReplaceDisk {
-                node,
-                down: Some(replacement_downtime(plan, &trigger, down.unwrap_or_default())?),
-            },
-            kind => kind,
-        };
-        let max_down = self.max_down(&kind);
-        Some(Fault { id: self.id.clone(), trigger, kind, optional: true, max_down })
     }
 
     /// Draws a duration of any order of magnitude. Some exceed session timeouts, the replica lag limit and whole
@@ -266,21 +249,19 @@ impl<'a> FaultGenerator<'a> {
         let kind = FaultType::parse(name)?;
         let lasts = Some(time);
         Some(match kind {
-            FaultType::Crash => FaultKind::Crash { node: self.machine(plan), down: lasts },
             FaultType::Shutdown => FaultKind::Shutdown { node: self.broker(plan), down: lasts },
             FaultType::PowerLoss => {
-                let keep = *self.stream.pick(&[Keep::Random, Keep::Random, Keep::None, Keep::All]);
+                let keep = self.stream.keep();
                 let hits_whole_group = self.correlated && self.stream.one_in(4);
                 let node = if hits_whole_group { self.whole_group(plan) } else { self.machine(plan) };
                 FaultKind::PowerLoss { node, down: lasts, keep }
             }
-            FaultType::Pause => FaultKind::Pause { node: self.machine(plan), lasts },
             FaultType::ReplaceDisk => FaultKind::ReplaceDisk { node: self.data_loss_target(plan), down: lasts },
             FaultType::Isolate => {
                 let node = self.machine(plan);
                 let except = match self.stream.below(6) {
                     0 => Some(Selector::Group(plan.cluster.metadata_nodes().group.into())),
-                    1 if plan.clients().next().is_some() => Some(self.client(plan)),
+                    1 if plan.clients().next().is_some() => Some(self.stream.client(plan)),
                     _ => None,
                 };
                 FaultKind::Isolate { node, except, lasts }
@@ -293,19 +274,6 @@ impl<'a> FaultGenerator<'a> {
                 let (topic, partition) = (!plan.topics.is_empty()).then(|| self.partition(plan))?;
                 let count = self.stream.between(1, 8) as u32;
                 FaultKind::BitRot { node: self.data_loss_target(plan), topic, partition, count, lasts }
-            }
-            FaultType::SlowDisk => {
-                let (node, sync) = (self.machine(plan), self.latency(20, 2_000));
-                let bandwidth = self.stream.one_in(2).then(|| Bandwidth(self.stream.log_uniform(50_000, 50_000_000)));
-                FaultKind::SlowDisk { node, sync, bandwidth, lasts }
-            }
-            FaultType::StallDisk => FaultKind::StallDisk { node: self.machine(plan), lasts },
-            FaultType::FullDisk => FaultKind::FullDisk { node: self.machine(plan), lasts },
-            FaultType::DiskError => FaultKind::DiskError { node: self.machine(plan), lasts },
-            FaultType::Clock => self.clock(plan, lasts),
-            FaultType::KillClient => {
-                plan.clients().next()?;
-                FaultKind::KillClient { node: self.client(plan), down: lasts }
             }
             FaultType::AddMember | FaultType::RemoveMember | FaultType::SlowConsumer => {
                 return self.rebalance(plan, Some(kind), time);
@@ -324,7 +292,8 @@ impl<'a> FaultGenerator<'a> {
             | FaultType::SetConfig => {
                 return self.operator_action(plan, kind);
             }
-            _ => return self.link(plan, kind, lasts),
+            FaultType::Hold => self.hold(plan),
+            _ => return draw_kind(self, plan, kind, time),
         })
     }
 
@@ -357,34 +326,6 @@ impl<'a> FaultGenerator<'a> {
                 let throttle = self.stream.one_in(3).then(|| Bandwidth(self.stream.log_uniform(80_000, 80_000_000)));
                 FaultKind::Reassign { topic, partition, replicas, throttle }
             }
-        })
-    }
-
-    fn clock(&mut self, plan: &Plan, lasts: Option<Duration>) -> FaultKind {
-        let jump = if self.stream.one_in(2) { Duration::ZERO } else { self.stream.duration(10, 3_600_000) };
-        let drift = Ratio(self.stream.log_uniform(10, 50_000) as u32);
-        FaultKind::Clock { node: self.machine(plan), jump, drift, back: self.stream.one_in(2), lasts }
-    }
-
-    fn link(&mut self, plan: &Plan, kind: FaultType, lasts: Option<Duration>) -> Option<FaultKind> {
-        if kind == FaultType::Hold {
-            return Some(self.hold(plan));
-        }
-        let (from, to) = self.link_sides(plan);
-        let direction = self.direction();
-        Some(match kind {
-            FaultType::Partition => FaultKind::Partition { from, to, direction, lasts },
-            FaultType::Flap => {
-                let (down, up) = (self.stream.duration(50, 5_000), self.stream.duration(50, 5_000));
-                FaultKind::Flap { from, to, direction, down, up, lasts }
-            }
-            FaultType::SlowLink => FaultKind::SlowLink { from, to, latency: self.latency(20, 2_000), direction, lasts },
-            FaultType::LossyLink => {
-                let loss = Ratio(self.stream.log_uniform(1_000, 500_000) as u32);
-                FaultKind::LossyLink { from, to, loss, direction, lasts }
-            }
-            FaultType::ResetConnections => FaultKind::ResetConnections { from, to },
-            _ => return None,
         })
     }
 
@@ -426,20 +367,6 @@ impl<'a> FaultGenerator<'a> {
         if let FaultKind::KillClient { .. } = kind {
             return self.chaos.max_down.get("clients").copied();
         }
-        let takes_node_down = matches!(
-            kind,
-            FaultKind::Crash { .. }
-                | FaultKind::Shutdown { .. }
-                | FaultKind::PowerLoss { .. }
-                | FaultKind::Pause { .. }
-                | FaultKind::ReplaceDisk { .. }
-                | FaultKind::NewAddress { .. }
-                | FaultKind::BitRot { .. }
-                | FaultKind::StallDisk { .. }
-                | FaultKind::FullDisk { .. }
-                | FaultKind::DiskError { .. }
-                | FaultKind::LogDirError { .. }
-        );
         if matches!(kind.selectors().0, Selector::Group(_)) {
             return None; // that is what `correlated` asks for
         }
@@ -456,6 +383,6 @@ impl<'a> FaultGenerator<'a> {
         // Without a limit, a disk that loses data must still leave a good copy elsewhere.
         let destroys_data = matches!(kind, FaultKind::ReplaceDisk { .. } | FaultKind::BitRot { .. });
         let data_loss_limit = (destroys_data && !self.chaos.unrestricted).then_some(1);
-        if takes_node_down { data_loss_limit.or(limit) } else { None }
+        if takes_machine_down(kind) { data_loss_limit.or(limit) } else { None }
     }
 }

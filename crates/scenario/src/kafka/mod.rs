@@ -50,6 +50,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         FaultType::CreateTopic,
         FaultType::SetConfig,
     ],
+    refused_faults: &[],
     apis: apis::NAMES,
     flaws: FLAWS,
     marks: MARKS,

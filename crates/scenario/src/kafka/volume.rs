@@ -1,7 +1,7 @@
 //! Estimates how much a plan's producers send, and the memory that a run needs for it.
 
 use crate::limits::RECORD_OVERHEAD_BYTES;
-use crate::{Config, FaultKind, Payload, Plan, Producer};
+use crate::{Config, FaultKind, Payload, Plan, Producer, System};
 
 /// Bytes of memory for each byte of a value: the log, which replicas share, its spare capacity and the final read.
 /// Measured with values of 900 kB.
@@ -60,7 +60,7 @@ impl Volume {
 
 impl Plan {
     /// Returns an error message if the run's estimated memory exceeds `limit` bytes. There is no estimate for a run
-    /// that may delete or compress records.
+    /// that may delete or compress records, as a queue does.
     pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
         let needed = Volume::of(self).memory(traced);
         (needed > limit.into() && self.keeps_all_bytes()).then(|| {
@@ -82,7 +82,9 @@ impl Plan {
         let topics = self.topics.iter().flat_map(|topic| self.versions(topic)).map(|topic| topic.config);
         let producers = self.producers.iter().map(|producer| producer.config.clone());
         let deletes_topic = self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::DeleteTopic { .. }));
-        !deletes_topic && !brokers.chain(topics).chain(producers).any(|config| reduces_stored_bytes(&config))
+        self.system == System::Kafka
+            && !deletes_topic
+            && !brokers.chain(topics).chain(producers).any(|config| reduces_stored_bytes(&config))
     }
 }
 

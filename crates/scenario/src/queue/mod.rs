@@ -1,12 +1,19 @@
 //! The parts of a scenario that every queue broker has.
 
+pub(crate) mod bounds;
 mod clients;
+mod names;
+pub(crate) mod read;
 mod routing;
 mod topology;
+pub(crate) mod write;
 
 pub use self::clients::{Ack, Failures, OnFailure, Publisher, Subscriber};
 pub use self::topology::{Binding, Exchange, ExchangeType, Queue, QueueType};
 use crate::Plan;
+
+pub(crate) const DEAD_LETTER_EXCHANGE: &str = "x-dead-letter-exchange";
+pub(crate) const DEAD_LETTER_ROUTING_KEY: &str = "x-dead-letter-routing-key";
 
 /// The queues of a plan, the routes to them, and the way in which its services use them. Empty in a plan for Kafka.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::{DEAD_LETTER_EXCHANGE, DEAD_LETTER_ROUTING_KEY};
 use crate::{Binding, ExchangeType, Plan, Producer, Publisher, Queueing};
 
 /// The exchanges that exist without a declaration, besides the default exchange (AMQP 0-9-1, section 3.1.3).
@@ -66,6 +67,38 @@ impl Plan {
         let route =
             |k| self.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
         publisher.examined_keys(producer.keys).flat_map(route).collect()
+    }
+
+    /// The queues that a message of a producer may reach, directly or as a dead letter.
+    pub(crate) fn reachable_queues(&self) -> BTreeSet<&str> {
+        let queueing = &self.queueing;
+        let mut reachable = BTreeSet::new();
+        for producer in &self.producers {
+            let Some(publisher) = queueing.publisher(&producer.name) else { continue };
+            let keys = publisher.examined_keys(producer.keys);
+            if keys.end > 1 && keys.end < producer.keys {
+                // The other keys may reach any queue.
+                return queueing.queues.iter().map(|queue| queue.name.as_str()).collect();
+            }
+            for k in keys {
+                let (routing_key, headers) = (publisher.routing_key_for(k), publisher.headers_for(k));
+                let (mut pending, mut visited) =
+                    (vec![(publisher.exchange.as_str(), routing_key.as_str())], BTreeSet::new());
+                while let Some((exchange, key)) = pending.pop() {
+                    let queues = if visited.insert((exchange, key)) {
+                        queueing.route(exchange, key, &headers)
+                    } else {
+                        continue;
+                    };
+                    pending.extend(queues.iter().filter_map(|name| {
+                        let queue = queueing.queue(name)?;
+                        Some((queue.text(DEAD_LETTER_EXCHANGE)?, queue.text(DEAD_LETTER_ROUTING_KEY).unwrap_or(key)))
+                    }));
+                    reachable.extend(queues);
+                }
+            }
+        }
+        reachable
     }
 }
 

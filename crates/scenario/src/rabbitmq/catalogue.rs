@@ -9,6 +9,15 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     selectors: SELECTORS,
     functions: FUNCTIONS,
     operator_actions: &[],
+    refused_faults: &[
+        (FaultType::NewAddress, "nodes and clients find a broker by its name: write `crash` or `shutdown`"),
+        (
+            FaultType::ReplaceDisk,
+            "an operator must remove such a node and add it again, which is not simulated: write `power-loss`",
+        ),
+        (FaultType::BitRot, "it names a partition's log: write `disk-error` or `power-loss`"),
+        (FaultType::LogDirError, "a broker has one data directory: write `disk-error`"),
+    ],
     apis: METHODS,
     flaws: flaws::rabbitmq::CATALOGUE,
     marks: MARKS,

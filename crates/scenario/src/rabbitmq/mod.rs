@@ -1,13 +1,28 @@
 //! The parts of a scenario that only a RabbitMQ cluster has.
 
+mod arguments;
 mod catalogue;
-mod settings;
+pub(crate) mod chaos;
+pub(crate) mod equivalents;
+pub(crate) mod grammar;
+pub(crate) mod read;
+pub(crate) mod settings;
+mod template;
+pub(crate) mod warnings;
 
+pub use self::arguments::{QUEUE_ARGUMENTS, QueueArgument};
 pub(crate) use self::catalogue::CATALOGUE;
-use crate::{Cluster, Queueing};
+pub(crate) use self::template::template;
+use crate::{Cluster, Duration, Plan, Queueing};
 
 /// The values of `[cluster] version`, the default first.
 const VERSIONS: [&str; 2] = ["4.2", "3.10"];
+
+/// The longest `net_ticktime` of the brokers.
+fn net_ticktime(plan: &Plan) -> Duration {
+    let seconds = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer("net_ticktime"));
+    Duration::from_secs(seconds.max().unwrap_or(0).unsigned_abs())
+}
 
 impl Queueing {
     /// Whether the cluster behaves like RabbitMQ 3.10.

@@ -1,8 +1,8 @@
-//! The settings of a RabbitMQ node, with the names, units and defaults of rabbitmq.conf in version 4.2.
+//! The settings of a RabbitMQ node, with the names, units and defaults of its configuration in version 4.2.
 
 use crate::settings::Scope::Broker;
 use crate::settings::{Setting, bytes, choice, count, millis, seconds};
-use crate::{Fallback, Kind};
+use crate::{Fallback, Kind, limits};
 
 #[rustfmt::skip] // one row per line
 pub(super) const BROKER: &[Setting] = &[
@@ -20,3 +20,16 @@ pub(super) const BROKER: &[Setting] = &[
     millis(Broker, "dead_letter_worker_publisher_confirm_timeout", 180_000, 1, "The time after which a quorum queue sends an unconfirmed at-least-once dead letter again."),
     millis(Broker, "raft.adaptive_failure_detector.poll_interval", 5_000, 1, "The interval at which the failure detector of quorum queues examines the other nodes."),
 ];
+
+/// The largest value of a numeric setting; `None` if RabbitMQ has no such setting.
+pub(crate) fn max(name: &str) -> Option<i64> {
+    let setting = BROKER.iter().find(|setting| setting.name == name)?;
+    Some(match (name, setting.kind) {
+        ("frame_max", _) => 128 << 20,
+        ("max_message_size", _) => 512 << 20,
+        (_, Kind::Count) => limits::NODES.into(),
+        (_, Kind::Seconds) => u16::MAX.into(),
+        (_, Kind::Milliseconds) => u32::MAX.into(),
+        _ => i64::MAX,
+    })
+}

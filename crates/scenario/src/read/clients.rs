@@ -14,7 +14,7 @@ use crate::pattern;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
 use crate::table::{Read, Spanned, Table};
-use crate::{Commit, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio, Size, Transactions, limits};
+use crate::{Commit, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio, Size, System, Transactions, limits};
 
 /// The size of a value if a producer sets no `value`, `template` or `fields`.
 const DEFAULT_VALUE: Size = Size(100);
@@ -47,12 +47,12 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     if let Some(count) = count.as_ref().filter(|count| count.value == 0 || count.value > limits::CLIENT_NODES) {
         reader.report.error(count.span, Problem::new(format!("`count` must be from 1 to {}", limits::CLIENT_NODES)));
     }
-    let count = count.map_or(1, |count| count.value);
+    let count = count.map_or(1, |count| count.value.min(limits::CLIENT_NODES));
     let Some(Spanned { value, span }) = given else { return (String::new(), count) };
     reader.report.check(span, check_name(&value));
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
     let numbered = value.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
-    if reserved.contains(&value.as_str()) {
+    if reserved.contains(&value.as_str()) || (value == "metadata-leader" && reader.names.system != System::Kafka) {
         reader.report.error(span, Problem::new(format!("`{value}` is a reserved word in selectors")));
     } else if numbered {
         let help = "a client's nodes are numbered anyway: NAME-0, NAME-1, ...";
@@ -99,23 +99,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     if let Some(direct) = &direct {
         reader.names.direct_targets.insert(direct.value.clone(), direct.span);
     }
-    let rate = table.required::<Rate>("rate", &mut reader.report);
-    reader.record_location(format!("producer.{name}.rate"), table.value_span("rate"));
-    if rate.is_some_and(|rate| rate.count / (rate.per.millis() / 1_000) > limits::RATE) {
-        reader
-            .report
-            .error(table.value_span("rate"), Problem::new(format!("`rate` must be at most {}/s", limits::RATE)));
-    }
-    let keys = table.optional::<u32>("keys", &mut reader.report).unwrap_or(64);
-    if keys == 0 {
-        reader.report.error(table.value_span("keys"), Problem::new("`keys` must be at least 1"));
-    }
-    let key = table.optional::<Spanned<String>>("key", &mut reader.report);
-    if let Some(key) = &key {
-        check_placeholders(&key.value, key.span, &["k"], &mut reader.report);
-    }
-    reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
-    let payload = payload(&mut table, &mut reader.report);
+    let workload = workload(reader, &mut table, &name);
     let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
     let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
@@ -134,22 +118,40 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         reader.report.error(config::setting_span(&table, "config", setting), problem);
     }
     table.finish(&mut reader.report);
-    let key = key.map_or_else(|| "key-{k}".to_string(), |key| key.value);
+    let Workload { rate, keys, key, payload } = workload?;
     let direct = direct.map(|direct| direct.value);
     let topic = direct.clone().or(target.map(|target| target.value))?;
-    Some(Producer {
-        name,
-        count,
-        topic,
-        direct,
-        rate: rate?,
-        keys,
-        key,
-        payload: payload?,
-        transactions,
-        resends,
-        config,
-    })
+    Some(Producer { name, count, topic, direct, rate, keys, key, payload, transactions, resends, config })
+}
+
+/// The records that a producer sends, on any kind of broker.
+pub(crate) struct Workload {
+    pub(crate) rate: Rate,
+    pub(crate) keys: u32,
+    pub(crate) key: String,
+    pub(crate) payload: Payload,
+}
+
+pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str) -> Option<Workload> {
+    let rate = table.required::<Rate>("rate", &mut reader.report);
+    reader.record_location(format!("producer.{name}.rate"), table.value_span("rate"));
+    if rate.is_some_and(|rate| rate.count / (rate.per.millis() / 1_000) > limits::RATE) {
+        reader
+            .report
+            .error(table.value_span("rate"), Problem::new(format!("`rate` must be at most {}/s", limits::RATE)));
+    }
+    let keys = table.optional::<u32>("keys", &mut reader.report).unwrap_or(64);
+    if keys == 0 {
+        reader.report.error(table.value_span("keys"), Problem::new("`keys` must be at least 1"));
+    }
+    let key = table.optional::<Spanned<String>>("key", &mut reader.report);
+    if let Some(key) = &key {
+        check_placeholders(&key.value, key.span, &["k"], &mut reader.report);
+    }
+    reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
+    let payload = payload(table, &mut reader.report);
+    let key = key.map_or_else(|| "key-{k}".to_string(), |key| key.value);
+    Some(Workload { rate: rate?, keys, key, payload: payload? })
 }
 
 fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {
@@ -216,7 +218,7 @@ impl Read for Fields {
 }
 
 /// Reports unknown placeholders, because a typo would otherwise be sent literally.
-fn check_placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
+pub(crate) fn check_placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
     for part in text.split('{').skip(1) {
         let Some((word, _)) = part.split_once('}') else { continue };
         if !word.is_empty() && word.chars().all(|c| c.is_ascii_lowercase()) && !known.contains(&word) {

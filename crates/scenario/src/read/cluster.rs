@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use super::Reader;
 use crate::diagnostic::unknown;
 use crate::document::Item;
+use crate::foreign::Section;
 use crate::report::{Report, Span};
 use crate::table::{Read, Spanned, Table};
-use crate::{Cluster, Core, Disk, Duration, Latency, Network, Phases, Problem, Ratio, System, limits};
+use crate::{Cluster, Core, Disk, Duration, Latency, MetadataNodes, Network, Phases, Problem, Ratio, System, limits};
 
 /// Reads `[cluster] system` ahead of the rest, whose names depend on it. Returns `None` if the value is invalid.
 pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
@@ -15,7 +16,7 @@ pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
         return Some(System::default());
     };
     let name = String::read(item, report)?;
-    let found = System::ALL.iter().copied().find(|system| system.name() == name);
+    let found = System::parse(&name);
     report.check(item.span, found.ok_or_else(|| unknown("system", &name, System::ALL.iter().map(|it| it.name()))))
 }
 
@@ -31,6 +32,26 @@ pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static st
     Some(count.value)
 }
 
+/// Reads `restart`: a delay, or `None` for "never".
+pub(crate) fn restart(reader: &mut Reader, table: &mut Table<'_>, default: Duration) -> Option<Duration> {
+    match table.optional::<Spanned<String>>("restart", &mut reader.report) {
+        Some(given) if given.value == "never" => None,
+        Some(given) => reader.report.check(given.span, Duration::parse(&given.value)).or(Some(default)),
+        None => Some(default),
+    }
+}
+
+/// Checks that the broker exists, and has no `[[cluster.broker]]` yet.
+pub(crate) fn check_broker_override(cluster: &Cluster, id: u32) -> Result<(), Problem> {
+    if id == 0 || id > cluster.brokers {
+        Err(Problem::new(format!("unknown broker {id}: ids are 1 to {}", cluster.brokers)))
+    } else if cluster.overrides.iter().any(|broker| broker.id == id) {
+        Err(Problem::new(format!("duplicate broker {id}")))
+    } else {
+        Ok(())
+    }
+}
+
 pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> Vec<String> {
     let known = reader.names.system.catalogue().flaws;
     let mut names: Vec<String> = Vec::new();
@@ -38,7 +59,11 @@ pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers:
         table.optional::<Vec<Spanned<String>>>("flaws", &mut reader.report).unwrap_or_default()
     {
         let problem = match known.iter().find(|flaw| flaw.name == name) {
-            None => unknown("flaw", &name, known.iter().map(|flaw| flaw.name)),
+            None => Section::Flaws.explain(
+                reader.names.system,
+                &name,
+                unknown("flaw", &name, known.iter().map(|flaw| flaw.name)),
+            ),
             Some(flaw) if !flaw.implemented => Problem::with_help(
                 format!("flaw `{name}` is in the catalogue but not supported yet"),
                 "`odradek flaws` lists those that are",
@@ -114,7 +139,11 @@ fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> 
     }
     let names = settle.optional::<Vec<String>>("core", &mut reader.report).unwrap_or_default();
     let machines = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
-    let metadata_nodes = cluster.metadata_nodes();
+    let metadata_nodes = match cluster.metadata_nodes() {
+        // The brokers store the metadata themselves.
+        MetadataNodes { count: 0, .. } => MetadataNodes { group: "brokers", stem: "broker", count: cluster.brokers },
+        separate => separate,
+    };
     let ensemble = machines(metadata_nodes.stem, metadata_nodes.count);
     let known: BTreeSet<String> = machines("broker", cluster.brokers).into_iter().chain(ensemble.clone()).collect();
     for name in names.iter().filter(|name| !known.contains(*name)) {

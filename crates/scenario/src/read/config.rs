@@ -1,12 +1,13 @@
-//! Reads tables of Kafka settings.
+//! Reads tables of settings.
 
 use crate::diagnostic::suggest;
 use crate::document::{Item, Node};
+use crate::foreign::Section;
 use crate::overrides::flatten;
 use crate::report::{Report, Span};
 use crate::settings::{self, Scope, Setting};
 use crate::table::{Table, report_wrong_type};
-use crate::{Config, Duration, Kind, Problem, Size, Value, misplaced};
+use crate::{Config, Duration, Kind, Problem, Size, System, Value, misplaced};
 
 /// Reads the settings under `key`. Returns an empty config if the key is missing.
 pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, report: &mut Report) -> Config {
@@ -20,13 +21,14 @@ pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, rep
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
     let mut config = Config::new(scope);
     let Some(entries) = item.entries() else {
-        report_wrong_type(item, "settings must be a table such as { min.insync.replicas = 2 }", report);
+        let example = if report.system == System::Kafka { "min.insync.replicas = 2" } else { "heartbeat = 10" };
+        report_wrong_type(item, &format!("settings must be a table such as {{ {example} }}"), report);
         return config;
     };
     let mut from_flag = Vec::new();
     for (name, span, item) in flatten(entries) {
-        let Some(setting) = settings::find(scope, &name) else {
-            report.error(span, unknown_setting(scope, &name));
+        let Some(setting) = settings::find_in(report.system, scope, &name) else {
+            report.error(span, unknown_setting(report.system, scope, &name));
             continue;
         };
         if !setting.implemented() {
@@ -34,7 +36,7 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
             report.error(span, Problem::new(message));
             continue;
         }
-        let Some(value) = report.check(item.span, value(setting, item)) else { continue };
+        let Some(value) = report.check(item.span, parse_value(setting, item)) else { continue };
         if config.gives(&name) && span.source == 0 {
             // The file has the setting twice, once quoted and once dotted. A flag may replace either.
             if !from_flag.contains(&name) {
@@ -50,22 +52,29 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
     config
 }
 
-fn unknown_setting(scope: Scope, name: &str) -> Problem {
+fn unknown_setting(system: System, scope: Scope, name: &str) -> Problem {
     let message = format!("unknown {} setting `{name}`", scope.name());
-    if let Some(help) = misplaced::setting_help(scope, name) {
+    if let Some(help) = misplaced::setting_help(system, scope, name) {
         return Problem::with_help(message, help);
     }
-    let known: Vec<&str> =
-        settings::all().filter(|other| scope.accepts(other.scope)).map(|setting| setting.name).collect();
-    Problem { message, help: suggest(name, &known) }
+    let known: Vec<&str> = system
+        .catalogue()
+        .all_settings()
+        .filter(|other| scope.accepts(other.scope))
+        .map(|setting| setting.name)
+        .collect();
+    Section::Settings.explain(system, name, Problem { message, help: suggest(name, &known) })
 }
 
 /// The value in the setting's own unit.
-fn value(setting: &Setting, item: &Item) -> Result<Value, Problem> {
+pub(crate) fn parse_value(setting: &Setting, item: &Item) -> Result<Value, Problem> {
     let value = match (&setting.kind, &item.node) {
         (Kind::Milliseconds, Node::Text(text)) => Value::Integer(milliseconds(text)?),
+        (Kind::Seconds, Node::Text(text)) => Value::Integer(seconds(text)?),
         (Kind::Bytes, Node::Text(text)) => Value::Integer(to_i64(Size::parse(text)?.0)?),
-        (Kind::Milliseconds | Kind::Bytes | Kind::Count, Node::Integer(value)) => Value::Integer(*value),
+        (Kind::Milliseconds | Kind::Seconds | Kind::Bytes | Kind::Count, Node::Integer(value)) => {
+            Value::Integer(*value)
+        }
         (Kind::Boolean, Node::Boolean(value)) => Value::Boolean(*value),
         (Kind::Decimal, Node::Decimal(value)) => Value::Decimal(*value),
         (Kind::Decimal, Node::Integer(value)) => Value::Decimal(*value as f64),
@@ -87,6 +96,14 @@ fn milliseconds(text: &str) -> Result<i64, Problem> {
     match duration.nanos() % 1_000_000 {
         0 => to_i64(duration.millis()),
         _ => Err(Problem::new(format!("`{text}` must be a whole number of milliseconds"))),
+    }
+}
+
+fn seconds(text: &str) -> Result<i64, Problem> {
+    let nanos = Duration::parse(text)?.nanos();
+    match nanos % 1_000_000_000 {
+        0 => to_i64(nanos / 1_000_000_000),
+        _ => Err(Problem::new(format!("`{text}` must be a whole number of seconds"))),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reads `[[fault]]`, `[[note]]`, `[[reseed]]`, `buggify` and `[chaos]`.
+//! Reads `[[fault]]`, `[[note]]`, `[[reseed]]` and `buggify`.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,14 @@ use super::config;
 use crate::diagnostic::{suggest, unknown};
 use crate::document::{Entry, Item, Node};
 use crate::fault::ParameterValue;
+use crate::foreign::Section;
 use crate::overrides::default_ids;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
-use crate::table::{Read, Spanned, Table, report_wrong_type};
+use crate::table::{Read, Spanned, Table};
 use crate::{
-    Bandwidth, Catalogue, Chaos, Condition, Direction, Distribution, Duration, Fault, FaultKind, Keep, Latency, Note,
-    Phases, Problem, Range, Ratio, Reseed, SEED_LIMIT, Selector, Takes, Trigger, Until, limits,
+    Bandwidth, Condition, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Note, Phases, Problem,
+    Ratio, Reseed, SEED_LIMIT, Selector, System, Takes, Trigger, Until, limits,
 };
 
 /// Declares the ids of all faults, so that a condition can name a later one, and counts the nodes that `add-member`
@@ -61,7 +62,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let kind = table.required::<Spanned<String>>("kind", &mut reader.report)?;
     let catalogue = reader.names.system.catalogue();
     let Some(fault_type) = catalogue.faults().find(|fault_type| fault_type.name() == kind.value) else {
-        reader.report.error(kind.span, unknown_kind(&kind.value, catalogue));
+        reader.report.error(kind.span, unknown_kind(&kind.value, reader.names.system));
         return None; // without its kind, no other key has a meaning
     };
     let form = fault_type.form();
@@ -83,8 +84,13 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let id = id?;
     reader.record_location(format!("fault.{id}"), kind.span);
+    let response_span = table.key_span("response");
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
+    if matches!(kind, FaultKind::Hold { response: true, .. }) && reader.names.system != System::Kafka {
+        let help = "name the method that the broker sends, such as basic.ack, with the brokers in `from`";
+        reader.report.error(response_span, Problem::with_help("`response` is only for Kafka's requests", help));
+    }
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
 }
 
@@ -103,7 +109,13 @@ const SYNONYMS: [(&[&str], &str); 8] = [
     (&["wipe", "wipe-disk", "disk-loss"], "did you mean `replace-disk`?"),
 ];
 
-fn unknown_kind(kind: &str, catalogue: &Catalogue) -> Problem {
+pub(super) fn unknown_kind(kind: &str, system: System) -> Problem {
+    let catalogue = system.catalogue();
+    if let Some(fault_type) = FaultType::parse(kind) {
+        let refused = catalogue.refused_faults.iter().find(|(refused, _)| *refused == fault_type);
+        let help = refused.map_or("it is an operator's action on a topic of Kafka", |(_, help)| help);
+        return Problem::with_help(format!("the fault `{kind}` is not available with {}", system.title()), help);
+    }
     let word = kind.to_ascii_lowercase().replace(['_', ' '], "-");
     let synonym = SYNONYMS.iter().find(|(words, _)| words.contains(&word.as_str()));
     let kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
@@ -124,7 +136,8 @@ fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> 
             let api = String::read(item, report)?;
             let apis = reader.names.system.catalogue().apis;
             if !apis.contains(&api.as_str()) {
-                report.error(item.span, unknown("API", &api, apis.iter().copied()));
+                let problem = unknown("API", &api, apis.iter().copied());
+                report.error(item.span, Section::Apis.explain(reader.names.system, &api, problem));
             }
             ParameterValue::Text(api)
         }
@@ -193,10 +206,12 @@ fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
     Some(name)
 }
 
-/// Reads the name of a consumer with a group, as a selector for all its nodes.
+/// Reads the name of a consumer, which with Kafka must have a group, as a selector for all its nodes.
 fn consumer(reader: &mut Reader, item: &Item) -> Option<Selector> {
     let name = String::read(item, &mut reader.report)?;
-    if !reader.names.members.contains(&name) {
+    if reader.names.system != System::Kafka {
+        reader.report.check(item.span, reader.names.check_consumer(&name));
+    } else if !reader.names.members.contains(&name) {
         let known = reader.names.members.iter().map(String::as_str);
         reader.report.error(item.span, unknown("consumer with a group", &name, known));
     }
@@ -216,7 +231,7 @@ fn selector(reader: &mut Reader, item: &Item, key: &str) -> Option<Selector> {
     Some(selector)
 }
 
-fn one_of<T: Copy>(item: &Item, kind: &str, names: &[(&str, T)], report: &mut Report) -> Option<T> {
+pub(crate) fn one_of<T: Copy>(item: &Item, kind: &str, names: &[(&str, T)], report: &mut Report) -> Option<T> {
     let text = String::read(item, report)?;
     let found = names.iter().find(|(name, _)| *name == text).map(|(_, value)| *value);
     report.check(item.span, found.ok_or_else(|| unknown(kind, &text, names.iter().map(|(name, _)| *name))))
@@ -245,7 +260,8 @@ fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Optio
     let has = |key: &str| table.all().iter().any(|entry| entry.key == key);
     match (has("at"), has("when")) {
         (false, false) => {
-            let help = "at = \"5s\" (from the start of chaos), or when = \"isr(orders/0) == 1\"";
+            let example = reader.names.system.catalogue().functions[0].example;
+            let help = format!("at = \"5s\" (from the start of chaos), or when = \"{example}\"");
             reader.report.error(table.span, Problem::with_help("`at` or `when` is missing", help));
         }
         (true, true) => {
@@ -317,62 +333,4 @@ pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> 
         reader.report.error(mark.span, unknown("buggify mark", &mark.value, known()));
     }
     marks.into_iter().map(|mark| mark.value).collect()
-}
-
-pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
-    let mut table = root.table("chaos", &mut reader.report)?;
-    let span = root.key_span("chaos");
-    if is_plan {
-        reader.report.error(span, Problem::new("a plan cannot have [chaos]: its faults are already drawn"));
-    }
-    let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
-    let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
-    let max_down =
-        counts(&mut table, "max_down", &["brokers", "zookeepers", "controllers", "clients"], &mut reader.report);
-    let catalogue = reader.names.system.catalogue();
-    let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();
-    // A weight can also name a mix of kinds, such as `rebalance`.
-    let mut known_kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
-    known_kinds.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
-    let weights = counts(&mut table, "weights", &known_kinds, &mut reader.report);
-    if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry("weights") {
-        let is_not_drawable =
-            |entry: &&Entry| known_kinds.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
-        for entry in entries.iter().filter(is_not_drawable) {
-            let message = format!("drawing `{}` is not supported yet", entry.key);
-            reader.report.error(entry.span, Problem::new(message));
-        }
-    }
-    let unrestricted = table.optional::<bool>("unrestricted", &mut reader.report).unwrap_or(false);
-    let buggify = table.optional::<bool>("buggify", &mut reader.report).unwrap_or(true);
-    let correlated = table.optional::<bool>("correlated", &mut reader.report).unwrap_or(false);
-    let mut vary = BTreeMap::new();
-    if let Some(entry) = table.entry("vary") {
-        if entry.item.entries().is_none() {
-            report_wrong_type(&entry.item, "`vary` must be a table of paths and ranges", &mut reader.report);
-        }
-        for (path, _, item) in crate::overrides::flatten(entry.item.entries().unwrap_or(&[])) {
-            let Some(range) = String::read(item, &mut reader.report) else { continue };
-            if crate::chaos::check_range(&range).is_none() {
-                let help = "write a range such as \"1..3\" or \"2s..30s\", or alternatives such as \"all|1\"";
-                let message = format!("`{range}` is not a range or a list of alternatives");
-                reader.report.error(item.span, Problem::with_help(message, help));
-            }
-            vary.insert(path, range);
-        }
-    }
-    table.finish(&mut reader.report);
-    Some(Chaos { kinds, gap, max_down, weights, vary, unrestricted, buggify, correlated })
-}
-
-fn counts(table: &mut Table<'_>, key: &'static str, known: &[&str], report: &mut Report) -> BTreeMap<String, u32> {
-    let Some(inner) = table.table(key, report) else { return BTreeMap::new() };
-    let mut counts = BTreeMap::new();
-    for entry in inner.all() {
-        if !known.contains(&entry.key.as_str()) {
-            report.error(entry.span, unknown("name", &entry.key, known.iter().copied()));
-        }
-        counts.extend(u32::read(&entry.item, report).map(|count| (entry.key.clone(), count)));
-    }
-    counts
 }

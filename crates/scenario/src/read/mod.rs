@@ -1,10 +1,11 @@
 //! Reads a scenario: parses the document, applies overrides, then validates each section and collects all errors.
 
+mod chaos;
 pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod config;
 mod expect;
-mod faults;
+pub(crate) mod faults;
 mod size;
 
 use std::collections::BTreeMap;
@@ -18,8 +19,8 @@ use crate::report::{Report, Span};
 use crate::scenario::Source;
 use crate::table::{Spanned, Table};
 use crate::{
-    Cluster, Config, Consumer, Options, Plan, Problem, Producer, SCHEMA, Scenario, ScenarioError, System, Topic, kafka,
-    overrides,
+    Cluster, Config, Consumer, Options, Plan, Problem, Producer, Queueing, SCHEMA, Scenario, ScenarioError, System,
+    Topic, kafka, overrides, rabbitmq,
 };
 
 /// The state that the readers of all sections share.
@@ -33,6 +34,7 @@ pub(crate) struct Reader {
 pub(crate) struct Deployment {
     pub(crate) cluster: Cluster,
     pub(crate) topics: Vec<Topic>,
+    pub(crate) queueing: Queueing,
     pub(crate) producers: Vec<Producer>,
     pub(crate) consumers: Vec<Consumer>,
 }
@@ -224,21 +226,21 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     }
     let (seed, schedule_seed) = seeds(reader, &mut table);
     let system = cluster::system(document, &mut reader.report)?;
-    reader.names.system = system;
+    (reader.names.system, reader.report.system) = (system, system);
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;
     faults::declare_ids(reader, &mut table);
-    let Deployment { cluster, topics, producers, consumers } = match system {
+    let Deployment { cluster, topics, queueing, producers, consumers } = match system {
         System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
-        System::RabbitMq => unreachable!("`System::ALL` does not list it"),
+        System::RabbitMq => rabbitmq::read::deployment(reader, &mut table),
     };
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
     let (phases, core) = cluster::phases(reader, &mut table, &cluster);
     let faults = faults::faults(reader, &mut table, &phases);
     let reseeds = faults::reseeds(reader, &mut table, &phases);
-    let chaos = faults::chaos(reader, &mut table, seed.is_some());
+    let chaos = chaos::chaos(reader, &mut table, seed.is_some());
     let variants = expect::variants(reader, &mut table, seed.is_some());
     let notes = faults::notes(reader, &mut table, &phases);
     let expect = expect::expect(reader, &mut table, &phases);
@@ -256,7 +258,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         system,
         cluster,
         topics,
-        queueing: crate::Queueing::default(),
+        queueing,
         producers,
         consumers,
         network,

@@ -1,15 +1,16 @@
 //! Warns about consumers and expectations that are vacuous in this scenario.
 
 use super::Warnings;
-use crate::{Bound, Bounds, Comparison, Plan, Problem};
+use crate::{Bound, Bounds, Comparison, Plan, Problem, System};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let is_written = |topic: &str, _| plan.has_writer(topic) || plan.is_called(topic);
     let bounds = Bounds { plan, is_written: &is_written };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
         if !consumer.topics.iter().any(|topic| topic.starts_with("__") || plan.has_writer(topic)) {
-            let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(&consumer.topics));
-            warnings.add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, ADD_PRODUCER_HELP));
+            let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(plan, &consumer.topics));
+            warnings
+                .add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, add_producer_help(plan)));
         }
     }
     for (index, condition) in plan.expect.never.iter().enumerate() {
@@ -24,17 +25,27 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     }
 }
 
-const ADD_PRODUCER_HELP: &str = "add a [[producer]] for the topic, or name another one";
+fn add_producer_help(plan: &Plan) -> &'static str {
+    match plan.system {
+        System::Kafka => "add a [[producer]] for the topic, or name another one",
+        System::RabbitMq => "add a [[producer]] or a [[binding]] for the queue, or name another one",
+    }
+}
 
-fn describe_unwritten(topics: &[impl AsRef<str>]) -> String {
+fn describe_unwritten(plan: &Plan, topics: &[impl AsRef<str>]) -> String {
     let names: Vec<String> = topics.iter().map(|topic| format!("`{}`", topic.as_ref())).collect();
-    format!("{}, which no producer or processor of the scenario writes", names.join(", "))
+    match plan.system {
+        System::Kafka => format!("{}, which no producer or processor of the scenario writes", names.join(", ")),
+        System::RabbitMq => format!("{}, which no message of the scenario reaches", names.join(", ")),
+    }
 }
 
 /// The warning about a comparison that has one result in every state.
 fn fixed_result_warning(comparison: &Comparison, bounds: &Bounds<'_>) -> Option<Problem> {
     let (reason, help) = match bounds.reason(comparison)? {
-        Bound::Unwritten(topics) => (format!("it is about {}", describe_unwritten(&topics)), ADD_PRODUCER_HELP),
+        Bound::Unwritten(topics) => {
+            (format!("it is about {}", describe_unwritten(bounds.plan, &topics)), add_producer_help(bounds.plan))
+        }
         bound @ Bound::RunDuration(_) => (bound.to_string(), "change the bound, or make `chaos` under [phases] longer"),
         bound => (bound.to_string(), "change the bound, or remove the comparison"),
     };

@@ -3,16 +3,19 @@
 //! A warning predicts what the run does, so it must match the behaviour of the simulated brokers and clients.
 
 mod expectations;
+pub(crate) mod faults;
 
 use crate::location::{Location, locate};
-use crate::{Diagnostic, Plan, Problem, System, kafka};
+use crate::{Diagnostic, Plan, Problem, System, kafka, rabbitmq};
+
+type Check = fn(&Plan, &mut Warnings<'_>);
 
 /// Every warning, in the order of the file's sections.
 pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
     let mut found = Warnings { plan, warnings: Vec::new() };
-    let (check_settings, check_faults) = match plan.system {
+    let (check_settings, check_faults): (Check, Check) = match plan.system {
         System::Kafka => (kafka::warnings::check_settings, kafka::warnings::check_faults),
-        System::RabbitMq => unreachable!("`System::ALL` does not list it"),
+        System::RabbitMq => (rabbitmq::warnings::check_settings, rabbitmq::warnings::check_faults),
     };
     check_settings(plan, &mut found);
     expectations::check(plan, &mut found);

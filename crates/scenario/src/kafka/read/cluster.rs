@@ -2,11 +2,11 @@
 
 use super::version::{self, ELR};
 use crate::read::Reader;
-use crate::read::cluster::{flaws, nodes};
+use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
-use crate::{BrokerOverride, Cluster, Config, Duration, Problem};
+use crate::{BrokerOverride, Cluster, Config, Problem};
 
 pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Cluster {
     let mut cluster = Cluster {
@@ -53,12 +53,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     reader.record_location("cluster.zookeepers", table.value_span("zookeepers"));
     cluster.config = config(&mut table, "config", Scope::Cluster, &mut reader.report);
     reader.record_config_locations("cluster", &table, "config", &cluster.config);
-    if let Some(restart) = table.optional::<Spanned<String>>("restart", &mut reader.report) {
-        cluster.restart = match restart.value.as_str() {
-            "never" => None,
-            text => reader.report.check(restart.span, Duration::parse(text)).or(cluster.restart),
-        };
-    }
+    cluster.restart = restart(reader, &mut table, Cluster::RESTART);
     version::resolve(reader, &mut table, &mut cluster, is_plan);
     cluster.flaws = flaws(reader, &mut table, cluster.controllers > 0);
     reader.record_location("cluster.broker", table.key_span("broker"));
@@ -75,10 +70,8 @@ fn broker_override(reader: &mut Reader, mut table: Table<'_>, cluster: &mut Clus
     let config = config(&mut table, "config", Scope::Broker, &mut reader.report);
     table.finish(&mut reader.report);
     let Some(Spanned { value: id, span }) = id else { return };
-    if id == 0 || id > cluster.brokers {
-        reader.report.error(span, Problem::new(format!("unknown broker {id}: ids are 1 to {}", cluster.brokers)));
-    } else if cluster.overrides.iter().any(|broker| broker.id == id) {
-        reader.report.error(span, Problem::new(format!("duplicate broker {id}")));
+    if let Err(problem) = check_broker_override(cluster, id) {
+        reader.report.error(span, problem);
     } else if config.gives("log.dirs") {
         let help = "put `log.dirs` into [cluster.config]";
         reader.report.error(span, Problem::with_help("all brokers must have the same number of log directories", help));

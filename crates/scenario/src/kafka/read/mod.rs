@@ -7,6 +7,7 @@ mod processors;
 mod topics;
 mod version;
 
+use crate::Queueing;
 use crate::read::{Deployment, Reader, clients};
 use crate::table::Table;
 
@@ -17,5 +18,5 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>, is_plan: boo
     let producers = clients::producers(reader, root);
     let mut consumers = clients::consumers(reader, root);
     consumers.extend(processors::processors(reader, root));
-    Deployment { cluster, topics, producers, consumers }
+    Deployment { cluster, topics, queueing: Queueing::default(), producers, consumers }
 }

@@ -1,6 +1,7 @@
 //! Warns about faults that cannot have their intended effect.
 
 use super::ensemble::session_timeouts;
+pub(super) use crate::warnings::faults::{duration, excessive_drift};
 use crate::{Consumer, Duration, Fault, FaultKind, Plan, Problem, Selector, Trigger};
 
 /// The kinds of node that a selector can resolve to.
@@ -42,13 +43,6 @@ pub(super) fn missing_log_dir(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let message =
         format!("log-dir-error targets directory {log_dir}, and `log.dirs` names {available}: it hits nothing");
     (log_dir > available).then(|| Problem::with_help(message, help))
-}
-
-/// Warns about a drift above 50%, the maximum of a simulated clock.
-pub(super) fn excessive_drift(_: &Plan, fault: &Fault) -> Option<Problem> {
-    let FaultKind::Clock { drift, .. } = fault.kind else { return None };
-    (drift.0 > 500_000)
-        .then(|| Problem::with_help(format!("a drift of {drift} is applied as 50%"), "use `jump` for more"))
 }
 
 /// Warns if a fault ends before any timeout reacts to it, or if settle cuts a rolling restart short.
@@ -122,18 +116,4 @@ pub(super) fn no_partitions_added(plan: &Plan, fault: &Fault) -> Option<Problem>
         let message = format!("topic `{topic}` has {count} partitions already: brokers refuse {partitions}");
         Problem::with_help(message, format!("write partitions = {}, or more", count + 1))
     })
-}
-
-/// The fault's maximum duration, and whether settle ends it. `None` if the duration is not known before the run.
-pub(super) fn duration(plan: &Plan, fault: &Fault) -> Option<(Duration, bool)> {
-    let chaos_remaining = match fault.trigger {
-        Trigger::At(at) => Some(Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()))),
-        Trigger::When { .. } => None,
-    };
-    match (fault.kind.lasts(), chaos_remaining) {
-        (Some(lasts), Some(chaos_remaining)) if chaos_remaining < lasts => Some((chaos_remaining, true)),
-        (Some(lasts), _) => Some((lasts, false)),
-        (None, Some(chaos_remaining)) => Some((chaos_remaining, true)),
-        (None, None) => None,
-    }
 }

@@ -1,0 +1,122 @@
+//! Draws the faults that are the same for every kind of broker, on targets that the broker's generator chooses.
+
+use crate::random::Stream;
+use crate::{
+    Bandwidth, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Plan, Ratio, Selector, Trigger,
+};
+
+/// Draws the faults of one plan for one kind of broker.
+pub(crate) trait Generator {
+    /// Starts the next fault on the stream of [`fault_stream`].
+    fn begin(&mut self, id: &str);
+    /// The random stream of the current fault.
+    fn stream(&mut self) -> &mut Stream;
+    /// Draws a trigger condition, or `None` for a fault at a fixed time.
+    fn conditional_trigger(&mut self, plan: &Plan) -> Option<Trigger>;
+    /// Draws a fault of this kind. Returns `None` if the cluster has no target for it.
+    fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault>;
+    /// Draws a node of the cluster, by name or by its role when the fault fires.
+    fn machine(&mut self, plan: &Plan) -> Selector;
+    /// Draws the two sides of a link.
+    fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector);
+}
+
+/// Each fault has its own random stream, so that removing another fault does not change its draws.
+pub(crate) fn fault_stream(seed: u64, id: &str) -> Stream {
+    Stream::new(seed, &format!("chaos/fault/{id}"))
+}
+
+/// The group without the nodes of the other side.
+pub(crate) fn other(group: &str) -> Selector {
+    Selector::Other(Box::new(Selector::Group(group.into())))
+}
+
+/// Whether `max_down` limits the fault.
+pub(crate) fn takes_machine_down(kind: &FaultKind) -> bool {
+    use FaultType::*;
+    let stops_process = matches!(kind.fault_type(), Crash | Shutdown | PowerLoss | Pause | ReplaceDisk | NewAddress);
+    stops_process || matches!(kind.fault_type(), BitRot | StallDisk | FullDisk | DiskError | LogDirError)
+}
+
+/// Draws a fault on one machine, one client or a link. Returns `None` for other kinds.
+pub(crate) fn draw_kind(
+    generator: &mut dyn Generator,
+    plan: &Plan,
+    kind: FaultType,
+    time: Duration,
+) -> Option<FaultKind> {
+    let lasts = Some(time);
+    Some(match kind {
+        FaultType::Crash => FaultKind::Crash { node: generator.machine(plan), down: lasts },
+        FaultType::Pause => FaultKind::Pause { node: generator.machine(plan), lasts },
+        FaultType::SlowDisk => {
+            let (node, stream) = (generator.machine(plan), generator.stream());
+            let sync = stream.latency(20, 2_000);
+            let bandwidth = stream.one_in(2).then(|| Bandwidth(stream.log_uniform(50_000, 50_000_000)));
+            FaultKind::SlowDisk { node, sync, bandwidth, lasts }
+        }
+        FaultType::StallDisk => FaultKind::StallDisk { node: generator.machine(plan), lasts },
+        FaultType::FullDisk => FaultKind::FullDisk { node: generator.machine(plan), lasts },
+        FaultType::DiskError => FaultKind::DiskError { node: generator.machine(plan), lasts },
+        FaultType::Clock => {
+            let stream = generator.stream();
+            let jump = if stream.one_in(2) { Duration::ZERO } else { stream.duration(10, 3_600_000) };
+            let drift = Ratio(stream.log_uniform(10, 50_000) as u32);
+            FaultKind::Clock { node: generator.machine(plan), jump, drift, back: generator.stream().one_in(2), lasts }
+        }
+        FaultType::KillClient => {
+            plan.clients().next()?;
+            FaultKind::KillClient { node: generator.stream().client(plan), down: lasts }
+        }
+        _ => return draw_link(generator, plan, kind, lasts),
+    })
+}
+
+fn draw_link(
+    generator: &mut dyn Generator,
+    plan: &Plan,
+    kind: FaultType,
+    lasts: Option<Duration>,
+) -> Option<FaultKind> {
+    let (from, to) = generator.link_sides(plan);
+    let stream = generator.stream();
+    let direction = *stream.pick(&[Direction::Both, Direction::Both, Direction::Outbound, Direction::Inbound]);
+    Some(match kind {
+        FaultType::Partition => FaultKind::Partition { from, to, direction, lasts },
+        FaultType::Flap => {
+            let (down, up) = (stream.duration(50, 5_000), stream.duration(50, 5_000));
+            FaultKind::Flap { from, to, direction, down, up, lasts }
+        }
+        FaultType::SlowLink => FaultKind::SlowLink { from, to, latency: stream.latency(20, 2_000), direction, lasts },
+        FaultType::LossyLink => {
+            let loss = Ratio(stream.log_uniform(1_000, 500_000) as u32);
+            FaultKind::LossyLink { from, to, loss, direction, lasts }
+        }
+        FaultType::ResetConnections => FaultKind::ResetConnections { from, to },
+        _ => return None,
+    })
+}
+
+impl Stream {
+    /// Draws a broker by name.
+    pub(crate) fn broker(&mut self, plan: &Plan) -> Selector {
+        Selector::Node(format!("broker-{}", self.between(1, u64::from(plan.cluster.brokers))))
+    }
+
+    /// Draws one node of a client. The plan must have a client.
+    pub(crate) fn client(&mut self, plan: &Plan) -> Selector {
+        let clients: Vec<(&str, u32)> = plan.clients().collect();
+        let (name, count) = *self.pick(&clients);
+        Selector::Node(format!("{name}-{}", self.below(u64::from(count.max(1)))))
+    }
+
+    /// Draws the unsynced pages that survive a power loss.
+    pub(crate) fn keep(&mut self) -> Keep {
+        *self.pick(&[Keep::Random, Keep::Random, Keep::None, Keep::All])
+    }
+
+    fn latency(&mut self, low_ms: u64, high_ms: u64) -> Latency {
+        let p50 = self.duration(low_ms, high_ms);
+        Latency { p50, p99: Duration::from_nanos(p50.nanos() * self.between(1, 8)) }
+    }
+}

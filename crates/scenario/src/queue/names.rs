@@ -1,0 +1,67 @@
+//! Checks references to queues, exchanges and the clients of a queue broker.
+
+use crate::diagnostic::unknown;
+use crate::names::Names;
+use crate::{ExchangeType, Problem};
+
+impl Names {
+    pub(crate) fn check_queue(&self, name: &str) -> Result<(), Problem> {
+        self.check_queue_or("queue", name, &[])
+    }
+
+    /// Checks that the name is a queue, or a consumer if `consumer` and else a producer.
+    pub(crate) fn check_queue_or_client(&self, name: &str, consumer: bool) -> Result<(), Problem> {
+        let clients = self.clients.keys().filter(|client| self.members.contains(*client) == consumer);
+        let kind = if consumer { "queue or consumer" } else { "queue or producer" };
+        self.check_queue_or(kind, name, &clients.map(String::as_str).collect::<Vec<_>>())
+    }
+
+    fn check_queue_or(&self, kind: &str, name: &str, others: &[&str]) -> Result<(), Problem> {
+        if self.queues.contains(name) || others.contains(&name) {
+            return Ok(());
+        }
+        let problem = unknown(kind, name, self.queues.iter().map(String::as_str).chain(others.iter().copied()));
+        Err(match name.split_once('/') {
+            Some((queue, _)) => {
+                Problem::with_help(problem.message, format!("a queue has no partitions: write `{queue}`"))
+            }
+            None if self.exchanges.contains_key(name) => Problem::with_help(problem.message, "that is an exchange"),
+            None => problem,
+        })
+    }
+
+    /// Returns the type of a declared or standard exchange.
+    pub(crate) fn check_exchange(&self, name: &str) -> Result<ExchangeType, Problem> {
+        self.exchanges.get(name).copied().ok_or_else(|| match name {
+            "" => Problem::with_help(
+                "the default exchange cannot be named here",
+                "it routes to every queue by its name: write `queue` in [[producer]]",
+            ),
+            _ => unknown("exchange", name, self.exchanges.keys().map(String::as_str)),
+        })
+    }
+
+    pub(crate) fn check_consumer(&self, name: &str) -> Result<(), Problem> {
+        match self.members.contains(name) {
+            true => Ok(()),
+            false => Err(unknown("consumer", name, self.members.iter().map(String::as_str))),
+        }
+    }
+
+    pub(crate) fn check_broker(&self, id: u32) -> Result<(), Problem> {
+        match (1..=self.brokers).contains(&id) {
+            true => Ok(()),
+            false => Err(Problem::new(format!("unknown broker {id}: ids are 1 to {}", self.brokers))),
+        }
+    }
+
+    pub(crate) fn check_metadata_leader(&self) -> Result<(), Problem> {
+        match self.has_metadata_leader {
+            true => Ok(()),
+            false => Err(Problem::with_help(
+                "the metadata store of this version has no leader",
+                "write `leader(QUEUE)` or a broker's name",
+            )),
+        }
+    }
+}

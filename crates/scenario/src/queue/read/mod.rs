@@ -1,0 +1,61 @@
+//! Reads the sections that the scenarios of all queue brokers have.
+
+pub(crate) mod clients;
+pub(crate) mod topology;
+
+use std::collections::BTreeMap;
+
+use crate::read::Reader;
+use crate::read::faults::one_of;
+use crate::table::Table;
+use crate::{Problem, limits};
+
+/// Checks that a text fits AMQP's short string.
+pub(crate) fn check_short_string(key: &str, text: &str) -> Result<(), Problem> {
+    match text.len() <= limits::ROUTING_KEY_BYTES {
+        true => Ok(()),
+        false => Err(Problem::new(format!("`{key}` must have at most {} bytes", limits::ROUTING_KEY_BYTES))),
+    }
+}
+
+/// Reads one of `names`. Returns the default if the key is missing or invalid.
+fn choice<T: Copy + Default>(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, names: &[(&str, T)]) -> T {
+    let kind = format!("value for `{key}`");
+    table.entry(key).and_then(|entry| one_of(&entry.item, &kind, names, &mut reader.report)).unwrap_or_default()
+}
+
+/// Reads `headers`, which must fit the smallest frame together with the other properties of a message.
+fn headers(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
+    /// A header's two lengths and its type.
+    const OVERHEAD_BYTES: usize = 6;
+    let headers: BTreeMap<String, String> = table.optional("headers", &mut reader.report).unwrap_or_default();
+    let size = |(name, value): (&String, &String)| name.len() + with_largest_key(value).len() + OVERHEAD_BYTES;
+    let problem = if headers.iter().map(size).sum::<usize>() > limits::HEADER_BYTES {
+        format!("`headers` must have at most {} bytes in all", limits::HEADER_BYTES)
+    } else if headers.keys().any(|name| name.len() > limits::ROUTING_KEY_BYTES) {
+        format!("the name of a header must have at most {} bytes", limits::ROUTING_KEY_BYTES)
+    } else {
+        return headers;
+    };
+    reader.report.error(table.value_span("headers"), Problem::new(problem));
+    headers
+}
+
+/// The longest text that a template can give.
+fn with_largest_key(template: &str) -> String {
+    template.replace("{k}", &u32::MAX.to_string())
+}
+
+/// Reports an error unless the table has exactly one of two keys.
+fn require_one_of(reader: &mut Reader, table: &Table<'_>, [first, second]: [&str; 2], header: &str) {
+    match (table.has(first), table.has(second)) {
+        (true, true) => {
+            let problem = Problem::new(format!("`{first}` and `{second}` are mutually exclusive"));
+            reader.report.error(table.key_span(second), problem);
+        }
+        (false, false) => {
+            reader.report.error(table.span, Problem::new(format!("`{first}` or `{second}` is missing in {header}")));
+        }
+        _ => {}
+    }
+}

@@ -1,0 +1,78 @@
+//! Lists the tables and keys that describe a RabbitMQ cluster and its services.
+
+use crate::grammar::{Key, TableForm, key, table};
+
+#[rustfmt::skip] // one row per line
+pub(crate) static TABLES: &[TableForm] = &[
+    table("cluster", "[cluster]", "The machines and their settings."),
+    table("cluster.broker", "[[cluster.broker]]", "The settings of a single broker."),
+    table("queue", "[[queue]]", "A queue, declared before the clients start unless it has an `owner`."),
+    table("exchange", "[[exchange]]", "A durable exchange. amq.direct, amq.fanout, amq.topic, amq.headers and amq.match need no declaration."),
+    table("binding", "[[binding]]", "A route from an exchange to a queue or to another exchange."),
+    table("producer", "[[producer]]", "A service that publishes messages until halfway through settle."),
+    table("consumer", "[[consumer]]", "A service that consumes messages. All consumers of a queue share its messages."),
+];
+
+const BROKERS: &str = "The brokers that each node connects to, in the order in which it tries them; default: all, with the nodes spread over them as by a load balancer.";
+const HEARTBEAT: &str = "The heartbeat timeout of the connection, in whole seconds; 0 for no heartbeats. Default: the broker's `heartbeat`.";
+
+#[rustfmt::skip] // one row per line
+pub(crate) static KEYS: &[Key] = &[
+    key("cluster", "system", "\"rabbitmq\"", "The kind of broker."),
+    key("cluster", "version", "\"3.10\"", "The version of RabbitMQ that the brokers behave like: \"4.2\", the default, or \"3.10\"."),
+    key("cluster", "brokers", "3", "The number of brokers: broker-1, broker-2 and so on."),
+    key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, or \"never\"; default: 2s."),
+    key("cluster", "config", "{ net_ticktime = \"20s\" }", "Settings of all brokers."),
+    key("cluster", "flaws", "[\"publish-not-resent\"]", "Historical bugs that are switched on."),
+    key("cluster", "broker", "[{ id = 2, config = { heartbeat = 10 } }]", "The settings of single brokers; also written [[cluster.broker]]."),
+    key("cluster.broker", "id", "2", "The broker's id, from 1."),
+    key("cluster.broker", "config", "{ vm_memory_high_watermark.absolute = \"1MiB\" }", "Settings that override the cluster's for this broker."),
+    key("queue", "name", "\"mail\"", "The queue's name: letters, digits, `.`, `_` and `-`."),
+    key("queue", "type", "\"classic\"", "\"quorum\", the default, is replicated with Raft. \"classic\" is on one broker. \"mirrored\" has a mirror on every other broker, and needs version 3.10."),
+    key("queue", "durable", "false", "Whether the queue survives a restart of its broker; default: true, unless it is exclusive. A quorum queue is always durable."),
+    key("queue", "auto_delete", "true", "Whether the queue is deleted when its last consumer is gone; default: false. Not for quorum queues."),
+    key("queue", "owner", "\"mailer\"", "The consumer that declares the queue and the bindings to it, each time that it connects; default: the queue is declared once, before the clients start."),
+    key("queue", "exclusive", "true", "Whether a classic queue belongs to the connection of its `owner`, and is deleted with it; default: false."),
+    key("queue", "leader", "2", "The broker through which the queue is declared, and which leads it first; default: 1. Not with `owner`."),
+    key("queue", "arguments", "{ x-message-ttl = \"30s\" }", "The arguments of the declaration."),
+    key("exchange", "name", "\"orders\"", "The exchange's name: letters, digits, `.`, `_` and `-`."),
+    key("exchange", "type", "\"topic\"", "The rule by which bindings match: \"direct\", the default, \"fanout\", \"topic\" or \"headers\"."),
+    key("exchange", "alternate", "\"amq.fanout\"", "The exchange that gets the messages that match no binding; default: none."),
+    key("binding", "exchange", "\"orders\"", "The exchange that the messages come from."),
+    key("binding", "queue", "\"mail\"", "The queue that gets the matching messages."),
+    key("binding", "to_exchange", "\"amq.fanout\"", "Instead of `queue`: the exchange that gets the matching messages."),
+    key("binding", "routing_key", "\"order.*\"", "The binding key; default: empty. For a topic exchange, `*` matches one word and `#` any number of words."),
+    key("binding", "headers", "{ x-match = \"any\", region = \"eu\" }", "For a headers exchange: the headers that a message must have. `x-match` is \"all\", the default, or \"any\"."),
+    key("producer", "name", "\"shop\"", "The service's name. Its nodes are NAME-0, NAME-1 and so on."),
+    key("producer", "count", "2", "The number of nodes; default: 1."),
+    key("producer", "queue", "\"mail\"", "The queue to publish to, through the default exchange."),
+    key("producer", "exchange", "\"orders\"", "Instead of `queue`: the exchange to publish to."),
+    key("producer", "routing_key", "\"order.{k}\"", "With `exchange`: the template of the routing key; default: empty."),
+    key("producer", "rate", "\"20/s\"", "The rate at which each node publishes messages."),
+    key("producer", "keys", "16", "The number of distinct keys, which `{k}` counts from 0; default: 64."),
+    key("producer", "key", "\"member-{k}\"", "The template of `{key}` in the body."),
+    key("producer", "value", "\"100B\"", "The size of the body, as an alternative to `template` or `fields`; default: 100B."),
+    key("producer", "template", "\"order {n} of {key}\"", "The template of the body."),
+    key("producer", "fields", "{ to = \"{key}@example.org\" }", "A JSON body with these fields."),
+    key("producer", "confirms", "false", "Whether the producer uses publisher confirms; default: true."),
+    key("producer", "persistent", "false", "Whether messages are persistent; default: true. A quorum queue stores every message on disk."),
+    key("producer", "mandatory", "false", "Whether the broker returns a message that reaches no queue; default: true."),
+    key("producer", "resends", "false", "Whether the service publishes a message again that was nacked, or unconfirmed when its connection ended; default: true."),
+    key("producer", "headers", "{ region = \"eu\" }", "The headers of each message. A value may contain `{k}`."),
+    key("producer", "priority", "5", "The priority of each message, from 0 to 255; default: none."),
+    key("producer", "expiration", "\"5s\"", "The time to live of each message; default: none."),
+    key("producer", "brokers", "[2, 3, 1]", BROKERS),
+    key("producer", "heartbeat", "\"10s\"", HEARTBEAT),
+    key("consumer", "name", "\"mailer\"", "The service's name. Its nodes are NAME-0, NAME-1 and so on."),
+    key("consumer", "count", "2", "The number of nodes; default: 1."),
+    key("consumer", "queues", "[\"mail\"]", "The queues to consume from."),
+    key("consumer", "prefetch", "1", "The maximum number of unacknowledged deliveries from each queue to each node; 0 for no limit. Default: 10."),
+    key("consumer", "ack", "\"auto\"", "The point at which a delivery is acknowledged: \"after-processing\", the default, \"before-processing\", or \"auto\" when the broker sends it."),
+    key("consumer", "process", "\"2ms\"", "The processing time of one message."),
+    key("consumer", "fails", "[17, 40]", "The deliveries on which processing fails: a share such as \"5%\", drawn for each delivery, or the numbers of messages that always fail. Each producer node counts from 0."),
+    key("consumer", "on_failure", "\"crash\"", "The reaction to a failure: \"requeue\", the default; \"reject\", which dead-letters or drops the message; or \"crash\", in which the process exits."),
+    key("consumer", "restart", "\"5s\"", "The delay before a process that crashed on a message is restarted, or \"never\"; default: 1s."),
+    key("consumer", "priority", "10", "The consumer's priority (`x-priority`); default: 0."),
+    key("consumer", "brokers", "[2, 3, 1]", BROKERS),
+    key("consumer", "heartbeat", "\"10s\"", HEARTBEAT),
+];

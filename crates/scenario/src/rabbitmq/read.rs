@@ -1,0 +1,97 @@
+//! Reads the cluster of a RabbitMQ scenario, and checks its queues against the broker's rules.
+
+use super::{VERSIONS, arguments};
+
+use crate::document::Node;
+use crate::queue::read::{clients, topology};
+use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
+use crate::read::config::config;
+use crate::read::{Deployment, Reader};
+use crate::settings::Scope;
+use crate::table::{Read, Spanned, Table};
+use crate::{BrokerOverride, Cluster, Problem, Queue, QueueType, Queueing};
+
+/// Reads `[cluster]`, the queues with their routes, and the services, in the order in which they refer to each other.
+pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {
+    let mut table = root.table("cluster", &mut reader.report).expect("the table names the system");
+    let mut queueing = Queueing { version: version(reader, &mut table).to_owned(), ..Queueing::default() };
+    let is_version_3 = queueing.is_rabbitmq_3();
+    reader.names.has_metadata_leader = !is_version_3;
+    let cluster = cluster(reader, table);
+    queueing.exchanges = topology::exchanges(reader, root);
+    queueing.queues = topology::queues(reader, root, &|reader, table, queue| {
+        check_type(reader, table, queue, is_version_3);
+        if let Some(given) = table.table("arguments", &mut reader.report) {
+            queue.arguments = arguments::read(given.all(), queue.queue_type, is_version_3, &mut reader.report);
+            for entry in given.all() {
+                reader.record_location(format!("queue.{}.arguments.{}", queue.name, entry.key), entry.item.span);
+            }
+        }
+    });
+    queueing.bindings = topology::bindings(reader, root);
+    let (producers, consumers) = clients::services(reader, root, &mut queueing);
+    Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
+}
+
+fn version(reader: &mut Reader, cluster: &mut Table<'_>) -> &'static str {
+    let given = cluster.entry("version").and_then(|entry| {
+        let text = match entry.item.node {
+            // Without quotes, as in `--set cluster.version=3.10`, TOML reads 3.10 as the number 3.1.
+            Node::Decimal(3.1) => VERSIONS[1].to_owned(),
+            Node::Decimal(number) => number.to_string(),
+            _ => String::read(&entry.item, &mut reader.report)?,
+        };
+        let known = VERSIONS.into_iter().find(|version| *version == text);
+        let problem = || {
+            let help = format!("write \"{}\" or \"{}\"", VERSIONS[0], VERSIONS[1]);
+            Problem::with_help(format!("unknown version `{text}`"), help)
+        };
+        reader.report.check(entry.item.span, known.ok_or_else(problem))
+    });
+    given.unwrap_or(VERSIONS[0])
+}
+
+fn cluster(reader: &mut Reader, mut table: Table<'_>) -> Cluster {
+    table.entry("system"); // already read by `read::cluster::system`
+    let brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(3);
+    reader.names.brokers = brokers;
+    let mut cluster = Cluster {
+        brokers,
+        zookeepers: 0,
+        controllers: 0,
+        combined: false,
+        flaws: flaws(reader, &mut table, false),
+        config: config(&mut table, "config", Scope::Cluster, &mut reader.report),
+        restart: restart(reader, &mut table, Cluster::RESTART),
+        overrides: Vec::new(),
+    };
+    reader.record_config_locations("cluster", &table, "config", &cluster.config);
+    for mut broker in table.tables("broker", &mut reader.report) {
+        let id = broker.required::<Spanned<u32>>("id", &mut reader.report);
+        let config = config(&mut broker, "config", Scope::Broker, &mut reader.report);
+        broker.finish(&mut reader.report);
+        if let Some(id) =
+            id.filter(|id| reader.report.check(id.span, check_broker_override(&cluster, id.value)).is_some())
+        {
+            cluster.overrides.push(BrokerOverride { id: id.value, rack: None, config });
+        }
+    }
+    table.finish(&mut reader.report);
+    cluster
+}
+
+/// Reports the properties that RabbitMQ does not have for this type of queue.
+fn check_type(reader: &mut Reader, table: &Table<'_>, queue: &Queue, is_version_3: bool) {
+    if queue.queue_type == QueueType::Mirrored && !is_version_3 {
+        let help = "write type = \"quorum\", or version = \"3.10\" in [cluster]";
+        reader.report.error(table.value_span("type"), Problem::with_help("RabbitMQ 4 has no mirrored queues", help));
+    }
+    let (key, property) = match queue.queue_type {
+        QueueType::Quorum | QueueType::Mirrored if queue.exclusive => ("exclusive", "exclusive"),
+        QueueType::Quorum if !queue.durable => ("durable", "transient"),
+        QueueType::Quorum if queue.auto_delete => ("auto_delete", "auto-delete"),
+        _ => return,
+    };
+    let message = format!("a {} queue cannot be {property}", queue.queue_type.name());
+    reader.report.error(table.value_span(key), Problem::with_help(message, "write type = \"classic\""));
+}

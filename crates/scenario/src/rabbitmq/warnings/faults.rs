@@ -1,0 +1,47 @@
+//! Warns about faults that hit nothing, or from which the cluster has too little time to recover.
+
+use crate::warnings::Warnings;
+use crate::warnings::faults::{duration, excessive_drift};
+use crate::{Duration, Fault, FaultType, Plan, Problem, QueueType, Selector, Trigger};
+
+pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    // An optional fault is allowed to have no effect, as drawn faults often do.
+    for fault in plan.faults.iter().filter(|fault| !fault.optional) {
+        for problem in [no_follower, short_settle, excessive_drift].iter().filter_map(|check| check(plan, fault)) {
+            warnings.add(&[format!("fault.{}", fault.id)], problem);
+        }
+    }
+}
+
+fn no_follower(plan: &Plan, fault: &Fault) -> Option<Problem> {
+    let mut classic = None;
+    let (targets, other_side) = fault.kind.selectors();
+    for selector in [targets].into_iter().chain(other_side) {
+        selector.walk(&mut |part| {
+            if let Selector::QueueFollower(name) = part {
+                classic = classic.or(plan.queueing.queue(name).filter(|it| it.queue_type == QueueType::Classic));
+            }
+        });
+    }
+    classic.map(|queue| {
+        let message = format!("the classic queue `{}` has no follower, so the selector finds no node", queue.name);
+        Problem::with_help(message, format!("write `leader({})`, or a broker's name", queue.name))
+    })
+}
+
+/// Nodes that have given up their connections may need another net tick to notice that the links work again.
+fn short_settle(plan: &Plan, fault: &Fault) -> Option<Problem> {
+    let is_cut = matches!(fault.kind.fault_type(), FaultType::Partition | FaultType::Isolate);
+    let (true, Trigger::At(at)) = (is_cut, &fault.trigger) else { return None };
+    let (lasts, _) = duration(plan, fault)?;
+    let tick = super::super::net_ticktime(plan);
+    let remaining = Duration::from_nanos(plan.phases.chaos.plus(plan.phases.settle).nanos() - at.plus(lasts).nanos());
+    // A silent node is noticed after three quarters of the tick at the earliest.
+    (lasts.nanos() >= tick.nanos() / 4 * 3 && remaining < tick).then(|| {
+        let name = fault.kind.name();
+        let message = format!(
+            "{name} lasts {lasts} and the run ends {remaining} later, but net_ticktime is {tick}: the cluster may not have recovered"
+        );
+        Problem::with_help(message, format!("write settle = \"{tick}\" or more in [phases]"))
+    })
+}

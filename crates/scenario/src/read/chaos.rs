@@ -1,0 +1,86 @@
+//! Reads `[chaos]`.
+
+use std::collections::BTreeMap;
+
+use super::Reader;
+use super::faults::unknown_kind;
+use crate::diagnostic::unknown;
+use crate::document::{Entry, Item, Node};
+use crate::foreign::Section;
+use crate::report::Report;
+use crate::table::{Read, Table, report_wrong_type};
+use crate::{Chaos, Distribution, Duration, FaultType, Problem, Range, System};
+
+pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
+    let mut table = root.table("chaos", &mut reader.report)?;
+    let span = root.key_span("chaos");
+    if is_plan {
+        reader.report.error(span, Problem::new("a plan cannot have [chaos]: its faults are already drawn"));
+    }
+    let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
+    let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
+    let is_kafka = reader.names.system == System::Kafka;
+    let groups: &[&str] =
+        if is_kafka { &["brokers", "zookeepers", "controllers", "clients"] } else { &["brokers", "clients"] };
+    let max_down = counts(&mut table, "max_down", groups, &mut reader.report);
+    let catalogue = reader.names.system.catalogue();
+    let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();
+    // A weight can also name a mix of kinds, such as `rebalance`.
+    let mut known_kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
+    known_kinds.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
+    let weights = counts(&mut table, "weights", &known_kinds, &mut reader.report);
+    if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry("weights") {
+        let is_not_drawable =
+            |entry: &&Entry| known_kinds.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
+        for entry in entries.iter().filter(is_not_drawable) {
+            let message = format!("drawing `{}` is not supported yet", entry.key);
+            reader.report.error(entry.span, Problem::new(message));
+        }
+    }
+    let unrestricted = table.optional::<bool>("unrestricted", &mut reader.report).unwrap_or(false);
+    if unrestricted && !is_kafka {
+        let help = "it lets `replace-disk` and `bit-rot` destroy every copy, and those faults are only for Kafka";
+        reader
+            .report
+            .error(table.key_span("unrestricted"), Problem::with_help("`unrestricted` has no effect here", help));
+    }
+    let buggify = table.optional::<bool>("buggify", &mut reader.report).unwrap_or(true);
+    let correlated = table.optional::<bool>("correlated", &mut reader.report).unwrap_or(false);
+    let mut vary = BTreeMap::new();
+    if let Some(entry) = table.entry("vary") {
+        if entry.item.entries().is_none() {
+            report_wrong_type(&entry.item, "`vary` must be a table of paths and ranges", &mut reader.report);
+        }
+        for (path, _, item) in crate::overrides::flatten(entry.item.entries().unwrap_or(&[])) {
+            let Some(range) = String::read(item, &mut reader.report) else { continue };
+            if crate::chaos::check_range(&range).is_none() {
+                let help = "write a range such as \"1..3\" or \"2s..30s\", or alternatives such as \"all|1\"";
+                let message = format!("`{range}` is not a range or a list of alternatives");
+                reader.report.error(item.span, Problem::with_help(message, help));
+            }
+            vary.insert(path, range);
+        }
+    }
+    table.finish(&mut reader.report);
+    Some(Chaos { kinds, gap, max_down, weights, vary, unrestricted, buggify, correlated })
+}
+
+fn counts(table: &mut Table<'_>, key: &'static str, known: &[&str], report: &mut Report) -> BTreeMap<String, u32> {
+    let Some(inner) = table.table(key, report) else { return BTreeMap::new() };
+    let mut counts = BTreeMap::new();
+    for entry in inner.all() {
+        if !known.contains(&entry.key.as_str()) {
+            let problem = match FaultType::parse(&entry.key).filter(|_| key == "weights") {
+                Some(_) => unknown_kind(&entry.key, report.system),
+                None => Section::Selectors.explain(
+                    report.system,
+                    &entry.key,
+                    unknown("name", &entry.key, known.iter().copied()),
+                ),
+            };
+            report.error(entry.span, problem);
+        }
+        counts.extend(u32::read(&entry.item, report).map(|count| (entry.key.clone(), count)));
+    }
+    counts
+}
