@@ -6,10 +6,7 @@ use indexmap::IndexSet;
 
 use crate::glossary::terms;
 use crate::kafka::exits::EXITS;
-use crate::{
-    ALLOWANCES, FAULTS, Key, ORACLES, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS,
-    fault_form, oracle,
-};
+use crate::{FAULTS, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, fault_form};
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
 /// function, setting, flaw, oracle, anomaly, mark or error. A plural such as `conditions` or `settings` lists a whole
@@ -68,13 +65,14 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
             flaw.name, flaw.number, flaw.meaning, flaw.caught_by
         )
     }));
-    let by_number = ORACLES.iter().find(|oracle| !word.is_empty() && oracle.number == word);
-    parts.extend(oracle(word).or(by_number).map(|oracle| {
+    let by_number = catalogue.oracles.iter().find(|oracle| !word.is_empty() && oracle.number == word);
+    parts.extend(catalogue.oracles.iter().find(|oracle| oracle.slug == word).or(by_number).map(|oracle| {
         let kind = if oracle.number.is_empty() { "a check of what clients saw" } else { oracle.number };
         format!("{}: an oracle, {kind}{}\n  {}\n", oracle.slug, unsupported_suffix(oracle.implemented), oracle.meaning)
     }));
     parts.extend(
-        ALLOWANCES
+        catalogue
+            .allowances
             .iter()
             .filter(|entry| entry.slug == word)
             .map(|entry| format!("{}: an anomaly that `expect.allow` may permit\n  {}\n", entry.slug, entry.meaning)),
@@ -128,8 +126,8 @@ pub fn explain_index() -> String {
     line("parameters of faults", unique(parameters.collect()));
     line("selectors", systems().flat_map(|it| it.catalogue().selectors).map(|selector| selector.name).collect());
     line("conditions", systems().flat_map(|it| it.catalogue().functions).map(|function| function.name).collect());
-    line("oracles", ORACLES.iter().map(|oracle| oracle.slug).collect());
-    line("allowances", ALLOWANCES.iter().map(|entry| entry.slug).collect());
+    line("oracles", systems().flat_map(|it| it.catalogue().oracles).map(|oracle| oracle.slug).collect());
+    line("allowances", systems().flat_map(|it| it.catalogue().allowances).map(|entry| entry.slug).collect());
     line("marks", systems().flat_map(|it| it.catalogue().marks).map(|mark| mark.slug).collect());
     line("buggify", systems().flat_map(|it| it.catalogue().buggify).map(|mark| mark.name).collect());
     line("flaws", systems().flat_map(|it| it.catalogue().flaws).map(|flaw| flaw.name).collect());
@@ -168,8 +166,18 @@ const CATALOGUES: &[&str] = &[
 ];
 
 /// The catalogues that differ between systems.
-const SYSTEM_CATALOGUES: &[&str] =
-    &["scenario", "services", "arguments", "selectors", "conditions", "marks", "flaws", "settings"];
+const SYSTEM_CATALOGUES: &[&str] = &[
+    "scenario",
+    "services",
+    "arguments",
+    "selectors",
+    "conditions",
+    "oracles",
+    "allowances",
+    "marks",
+    "flaws",
+    "settings",
+];
 
 fn explain_catalogue(system: System, name: &str) -> Option<String> {
     let catalogue = system.catalogue();
@@ -194,7 +202,8 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
             .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit_label(function.unit))))
             .chain(syntax_rows(system))
             .collect(),
-        "oracles" => ORACLES
+        "oracles" => catalogue
+            .oracles
             .iter()
             .map(|oracle| {
                 (
@@ -203,7 +212,7 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
                 )
             })
             .collect(),
-        "allowances" => ALLOWANCES.iter().map(|entry| (entry.slug.into(), entry.meaning.into())).collect(),
+        "allowances" => catalogue.allowances.iter().map(|entry| (entry.slug.into(), entry.meaning.into())).collect(),
         "marks" => catalogue.marks.iter().map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
         "buggify" => catalogue.buggify.iter().map(|mark| (mark.name.into(), mark.meaning.into())).collect(),
         "flaws" => catalogue

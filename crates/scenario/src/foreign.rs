@@ -13,6 +13,7 @@ pub(crate) enum Section {
     Flaws,
     Settings,
     Apis,
+    Oracles,
 }
 
 impl Section {
@@ -23,6 +24,7 @@ impl Section {
             Section::Marks => catalogue.has_mark(name),
             Section::Flaws => catalogue.flaws.iter().any(|it| it.name == name),
             Section::Settings => catalogue.all_settings().any(|it| it.name == name),
+            Section::Oracles => catalogue.oracles.iter().any(|it| it.slug == name),
             Section::Apis => catalogue.apis.contains(&name),
         }
     }

@@ -351,17 +351,10 @@ impl Expect {
         self.always.iter().map(String::as_str).filter(|entry| *entry != "default" && !entry.starts_with('-'))
     }
 
-    /// The slugs of the oracles that judge the run, in catalogue order: `default` is every implemented one.
+    /// The slugs of the oracles that judge a run of Kafka, in catalogue order: `default` is every implemented one.
+    /// [`Plan::oracles`](crate::Plan::oracles) serves any system.
     pub fn oracles(&self) -> Vec<&'static str> {
-        let mut chosen = Vec::new();
-        for oracle in crate::ORACLES {
-            let is_listed = |slug: &str| self.always.iter().any(|entry| entry == slug);
-            let included = (is_listed("default") && oracle.implemented) || is_listed(oracle.slug);
-            if included && !is_listed(&format!("-{}", oracle.slug)) {
-                chosen.push(oracle.slug);
-            }
-        }
-        chosen
+        self.oracles_among(crate::ORACLES)
     }
 }
 

@@ -173,6 +173,11 @@ impl Plan {
         producers.chain(consumers)
     }
 
+    /// The slugs of the oracles that judge the run, in the order of the system's catalogue.
+    pub fn oracles(&self) -> Vec<&'static str> {
+        self.expect.oracles_among(self.system.catalogue().oracles)
+    }
+
     /// Warnings about legal but probably unintended input, such as a fault that is too short to have an effect.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         crate::warnings::find(self)

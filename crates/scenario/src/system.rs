@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Buggify, FaultGroup, FaultType, Flaw, Function, Mark, SelectorForm, Setting};
+use crate::{Allowance, Buggify, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting};
 
 /// A kind of broker: `[cluster] system`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -32,6 +32,10 @@ pub struct Catalogue {
     pub apis: &'static [&'static str],
     /// The historical bugs, implemented or not.
     pub flaws: &'static [Flaw],
+    /// The oracles, implemented or not, in the order of reports.
+    pub oracles: &'static [Oracle],
+    /// The anomalies that `expect.allow` can permit.
+    pub allowances: &'static [Allowance],
     /// The marks that conditions and `expect.sometimes` can name.
     pub marks: &'static [Mark],
     /// The buggify marks.

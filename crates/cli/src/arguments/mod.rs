@@ -73,7 +73,7 @@ pub enum Command {
     New(New),
     /// Explain a key, a setting, an error or a word of the output.
     Explain(Explain),
-    /// List the historical Kafka bugs that can be switched on.
+    /// List the historical bugs that can be switched on.
     Flaws(Flaws),
     /// Print a script for shell completion.
     Completions(Completions),
@@ -384,6 +384,14 @@ pub struct New {
     /// With the topics of a cluster that exists, as `kafka-topics --describe` prints them; `-` reads standard input.
     #[arg(long, value_name = "FILE")]
     pub topics: Option<PathBuf>,
+    /// The kind of broker: kafka or rabbitmq.
+    #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
+    pub system: scenario::System,
+}
+
+fn system(name: &str) -> Result<scenario::System, String> {
+    let names: Vec<&str> = scenario::System::ALL.iter().map(|system| system.name()).collect();
+    scenario::System::parse(name).ok_or_else(|| format!("expected one of: {}", names.join(", ")))
 }
 
 /// `odradek explain`

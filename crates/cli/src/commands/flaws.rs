@@ -2,6 +2,8 @@
 
 use std::io::Write;
 
+use scenario::{Flaw, System};
+
 use crate::Status;
 use crate::error::CliError;
 
@@ -16,9 +18,18 @@ pub fn flaws() -> Result<Status, CliError> {
         "Flaws marked * can be switched on with cluster.flaws: {implemented_count} of the {} numbered ones, and those with number 0.\n",
         historical().count()
     )?;
-    for flaw in scenario::FLAWS {
+    write_flaws(&mut out, scenario::FLAWS)?;
+    for system in System::ALL.iter().filter(|system| **system != System::Kafka) {
+        writeln!(out, "\nWith system = \"{system}\":\n")?;
+        write_flaws(&mut out, system.catalogue().flaws)?;
+    }
+    Ok(Status::Good)
+}
+
+fn write_flaws(out: &mut dyn Write, flaws: &[Flaw]) -> std::io::Result<()> {
+    for flaw in flaws {
         let mark = if flaw.implemented { "*" } else { " " };
         writeln!(out, "{mark} {:>2}  {:<36} {:<28} {}", flaw.number, flaw.name, flaw.reference, flaw.meaning)?;
     }
-    Ok(Status::Good)
+    Ok(())
 }

@@ -4,7 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::Path;
 
-use scenario::DescribedCluster;
+use scenario::{DescribedCluster, System};
 
 use super::program;
 use crate::Status;
@@ -22,6 +22,12 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         )));
     }
     let text = match &arguments.topics {
+        Some(_) if arguments.system != System::Kafka => {
+            let system = arguments.system;
+            return Err(CliError::input(format!(
+                "error: --topics describes a Kafka cluster, and cannot be used with --system {system}"
+            )));
+        }
         Some(file) => {
             let cluster = DescribedCluster::read(&arguments.name, &source::text(file)?);
             let cluster = cluster.map_err(|problem| CliError::problem(file, &problem))?;
@@ -30,7 +36,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
             }
             cluster.scenario
         }
-        None => scenario::template(&arguments.name),
+        None => arguments.system.template(&arguments.name),
     };
     let folder = Path::new("scenarios");
     fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;

@@ -53,6 +53,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     refused_faults: &[],
     apis: apis::NAMES,
     flaws: FLAWS,
+    oracles: crate::ORACLES,
+    allowances: crate::ALLOWANCES,
     marks: MARKS,
     buggify: BUGGIFY,
     chaos_weights: &[

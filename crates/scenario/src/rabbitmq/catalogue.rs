@@ -20,6 +20,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     ],
     apis: METHODS,
     flaws: flaws::rabbitmq::CATALOGUE,
+    oracles: crate::QUEUE_ORACLES,
+    allowances: crate::QUEUE_ALLOWANCES,
     marks: MARKS,
     buggify: &[],
     chaos_weights: &[

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use super::Reader;
 use super::clients::check_name;
 use crate::diagnostic::unknown;
+use crate::foreign::Section;
 use crate::names::check_mark;
-use crate::oracles::{ALLOWANCES, ORACLES, oracle};
 use crate::overrides::flatten;
 use crate::table::{Spanned, Table};
-use crate::{Condition, Duration, Eventually, Expect, Phases, Problem, Variant, write};
+use crate::{Condition, Duration, Eventually, Expect, Phases, Problem, System, Variant, write};
 
 pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> Expect {
     let mut expect = Expect {
@@ -21,6 +21,9 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         violation: Vec::new(),
     };
     let Some(mut table) = root.table("expect", &mut reader.report) else { return expect };
+    let system = reader.names.system;
+    let catalogue = system.catalogue();
+    let check_oracle = |slug: &str| check_oracle(system, slug);
     if let Some(always) = table.optional::<Vec<Spanned<String>>>("always", &mut reader.report) {
         expect.always = always.into_iter().map(|entry| oracle_entry(reader, entry)).collect();
         if !expect.always.is_empty() && expect.always.iter().all(|entry| entry.starts_with('-')) {
@@ -28,7 +31,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         }
         // An unknown name has its own error.
         let is_known = |entry: &String| entry == "default" || check_oracle(entry.trim_start_matches('-')).is_ok();
-        if expect.oracles().is_empty() && expect.always.iter().all(is_known) {
+        if expect.oracles_among(catalogue.oracles).is_empty() && expect.always.iter().all(is_known) {
             let help = "leave `always` out for all oracles, name those that you want, or remove some with \"-name\"";
             let problem = Problem::with_help("`always` leaves no oracle, so nothing would judge the run", help);
             reader.report.error(table.value_span("always"), problem);
@@ -39,16 +42,16 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         reader.record_location(format!("expect.never.{}", expect.never.len()), never.span);
         expect.never.push(never.value);
     }
-    let system = reader.names.system;
     expect.sometimes = slugs(reader, &mut table, "sometimes", "mark", &|slug| check_mark(system, slug));
     expect.allow = slugs(reader, &mut table, "allow", "anomaly", &|slug| {
         // A signature such as `lost-write/acked-one` begins with the oracle that raises it.
         let stem = slug.split('/').next().unwrap_or(slug);
-        if ALLOWANCES.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
+        if catalogue.allowances.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
             return Ok(());
         }
-        let oracles = ORACLES.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug);
-        Err(unknown("anomaly", slug, ALLOWANCES.iter().map(|allowance| allowance.slug).chain(oracles)))
+        let oracles = catalogue.oracles.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug);
+        let known = catalogue.allowances.iter().map(|allowance| allowance.slug).chain(oracles);
+        Err(Section::Oracles.explain(system, stem, unknown("anomaly", slug, known)))
     });
     for eventually in table.tables("eventually", &mut reader.report) {
         reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
@@ -58,7 +61,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
     for slug in &expect.violation {
         let problem = if expect.allow.contains(slug) {
             format!("`{slug}` is both expected as a violation and allowed")
-        } else if check_oracle(slug).is_ok() && !expect.oracles().contains(&slug.as_str()) {
+        } else if check_oracle(slug).is_ok() && !expect.oracles_among(catalogue.oracles).contains(&slug.as_str()) {
             format!("`{slug}` is expected as a violation, but `always` leaves it out")
         } else {
             continue;
@@ -72,28 +75,34 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
 /// An entry of `always`: `default`, a slug, or `-slug`.
 fn oracle_entry(reader: &mut Reader, entry: Spanned<String>) -> String {
     let slug = entry.value.strip_prefix('-').unwrap_or(&entry.value);
-    let result = match (slug, oracle(slug)) {
+    let system = reader.names.system;
+    let result = match (slug, system.catalogue().oracles.iter().find(|oracle| oracle.slug == slug)) {
         ("default", _) if slug == entry.value => Ok(()),
         // Excluding an unimplemented oracle is allowed, and has no effect.
         (_, Some(_)) if slug != entry.value => Ok(()),
-        _ => check_oracle(slug),
+        _ => check_oracle(system, slug),
     };
     reader.report.check(entry.span, result);
     entry.value
 }
 
-fn check_oracle(slug: &str) -> Result<(), Problem> {
-    match oracle(slug) {
+fn check_oracle(system: System, slug: &str) -> Result<(), Problem> {
+    let oracles = system.catalogue().oracles;
+    match oracles.iter().find(|oracle| oracle.slug == slug) {
         Some(oracle) if oracle.implemented => Ok(()),
         Some(_) => Err(Problem::new(format!("oracle `{slug}` is not supported yet"))),
         None => {
-            let by_number = ORACLES.iter().find(|oracle| oracle.number == slug && !slug.is_empty());
+            let by_number = oracles.iter().find(|oracle| oracle.number == slug && !slug.is_empty());
             match by_number {
                 Some(oracle) => Err(Problem::with_help(
                     format!("unknown oracle `{slug}`"),
                     format!("use the oracle's name: `{}`", oracle.slug),
                 )),
-                None => Err(unknown("oracle", slug, ORACLES.iter().map(|oracle| oracle.slug))),
+                None => Err(Section::Oracles.explain(
+                    system,
+                    slug,
+                    unknown("oracle", slug, oracles.iter().map(|it| it.slug)),
+                )),
             }
         }
     }
