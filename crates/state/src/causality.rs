@@ -121,8 +121,8 @@ impl<'a> Causes<'a> {
         let mut known = Set::new();
         for (index, event) in chain.iter().enumerate() {
             let silence = chain.get(index + 1).map_or(Vec::new(), |cause| self.find_silence(cause, event));
-            let silence =
-                if silence.is_empty() { self.find_expulsion_fault(event).into_iter().collect() } else { silence };
+            let fault = || self.find_expulsion_fault(event).or_else(|| self.find_unreachable_fault(event));
+            let silence = if silence.is_empty() { fault().into_iter().collect() } else { silence };
             for reason in std::iter::once(*event).chain(silence) {
                 if known.insert(reason.id) {
                     reasons.push(reason);

@@ -1,4 +1,5 @@
-//! Folds events into a [`ClusterState`]. Phases, nodes, faults and violations are handled here, Kafka's events in [`crate::kafka`].
+//! Folds events into a [`ClusterState`]. Phases, nodes, faults and violations are handled here, Kafka's events in [`crate::kafka`],
+//! and those of queue brokers in [`crate::queue`].
 
 use sorted::Map;
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, StopReason};
@@ -7,6 +8,7 @@ use crate::event_kinds::kafka_events;
 use crate::kafka::{
     ClientState, ConsumerGroup, MemberState, PartitionState, QuorumMember, SessionState, Transaction, ZxidFilter,
 };
+use crate::queue::QueueCluster;
 use crate::table::{Hints, Table};
 
 /// The state of a node's process.
@@ -71,6 +73,8 @@ pub struct ClusterState {
     pub groups: Map<Name, ConsumerGroup>,
     /// The last transaction of every `transactional.id`.
     pub transactions: Map<Name, Transaction>,
+    /// The queues, routes and Raft groups of a queue broker.
+    pub queueing: QueueCluster,
     /// The event and oracle name of each violation.
     pub violations: Vec<(EventId, Name)>,
     pub(crate) zxid_filter: ZxidFilter,
@@ -120,6 +124,7 @@ impl ClusterState {
             }
             EventKind::Violation { oracle, .. } => self.violations.push((event.id, *oracle)),
             kafka_events!() => self.apply_kafka(event),
+            trace::queue_events!() => self.apply_queue(event),
             _ => {}
         }
     }
@@ -139,5 +144,6 @@ impl ClusterState {
         }
         node.event = event.id;
         self.apply_kafka_node(event);
+        self.apply_queue_node(event);
     }
 }

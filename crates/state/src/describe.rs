@@ -3,7 +3,7 @@
 use trace::{EventKind, FrameInfo};
 
 use crate::event_kinds::kafka_events;
-use crate::kafka;
+use crate::{kafka, queue};
 
 /// Describes an event in one line, without its time or node.
 pub fn describe(kind: &EventKind) -> String {
@@ -42,7 +42,7 @@ pub fn describe(kind: &EventKind) -> String {
         K::Did { what, id } => format!("{what} {}", truncate_text(id)),
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
-        trace::queue_events!() => format!("{kind:?}"),
+        trace::queue_events!() => queue::describe(kind),
         kafka_events!() => kafka::describe(kind),
     }
 }

@@ -4,7 +4,7 @@ use std::fmt::{Debug, Display};
 
 use sorted::Map;
 
-use crate::{ClusterState, kafka};
+use crate::{ClusterState, kafka, queue};
 
 /// One value that differs between two states.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -43,6 +43,7 @@ pub fn difference(before: &ClusterState, after: &ClusterState) -> Vec<Change> {
         out.compare(format!("fault {name}"), "state", fault_label(old), fault_label(new));
     });
     kafka::compare_state(&mut changes, before, after);
+    queue::compare_state(&mut changes, before, after);
     changes.0
 }
 

@@ -127,6 +127,7 @@ fn story(events: &[Event]) -> Map<String, Vec<(String, &Event)>> {
             | EventKind::NodePaused
             | EventKind::NodeResumed
             | EventKind::NodePanicked { .. } => described(event.node.to_string()),
+            trace::queue_events!() => crate::queue::story_entry(event),
             _ => kafka::story_entry(event),
         };
         if let Some((subject, text)) = entry {

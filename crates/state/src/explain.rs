@@ -63,7 +63,8 @@ fn format_chain(events: &[Event], chain: &[&Event]) -> String {
 
 /// Whether an event only passes a message along.
 fn is_transport(kind: &EventKind) -> bool {
-    matches!(kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_)) || kafka::is_transport(kind)
+    matches!(kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_) | EventKind::RaftApplied { .. })
+        || kafka::is_transport(kind)
 }
 
 fn flush_transport(transport: &mut Vec<&Event>) -> String {

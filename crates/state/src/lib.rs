@@ -16,6 +16,7 @@ mod explain;
 mod kafka;
 mod key_frames;
 mod obstacle;
+mod queue;
 mod silence;
 mod table;
 mod text;
@@ -38,6 +39,10 @@ pub use kafka::{
 };
 pub use key_frames::KeyFrames;
 pub use obstacle::Obstacle;
+pub use queue::{
+    BrokerView, PublisherState, QueueCluster, QueueConsumer, QueueCopy, QueueState, RaftGroup, RaftMember, Router,
+    queue_change,
+};
 pub use silence::may_silence;
 pub use table::{Hints, MixHasher, Table};
 pub use text::{is_unprintable, one_line, printable};

@@ -68,7 +68,7 @@ impl DigestBuilder {
             EventKind::FaultBegan { fault, kind, target } => {
                 let number = self.fault_numbers.len() + 1;
                 let number = *self.fault_numbers.entry(*fault).or_insert(number);
-                let (roles, detail) = self.changes.kafka.roles(*target, state);
+                let (roles, detail) = self.changes.roles(*target, state);
                 let text = format!("#{number} {kind} {target}{roles}");
                 // A rolling restart's heading lists all its nodes, but they restart at different times.
                 let implies_process_changes = FaultType::parse(kind.as_str()) != Some(FaultType::RollingRestart);

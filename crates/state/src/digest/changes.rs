@@ -7,6 +7,7 @@ use trace::{Event, EventKind, Name};
 use super::timeline::{Step, Timeline, collapse, group_by_burst};
 use crate::ClusterState;
 use crate::kafka::KafkaChanges;
+use crate::queue::QueueChanges;
 
 /// The level of detail at which changes are rendered.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -39,8 +40,8 @@ pub(super) struct ChapterChanges {
     processes: Map<Name, Timeline<ProcessState>>,
     /// Keyed by error name.
     fatal: Map<Name, FatalExits>,
-    /// The changes that are specific to Kafka.
-    pub kafka: KafkaChanges,
+    kafka: KafkaChanges,
+    queues: QueueChanges,
 }
 
 impl ChapterChanges {
@@ -62,11 +63,13 @@ impl ChapterChanges {
             EventKind::NodeStopped { .. } => {
                 self.on_process_event(event, ProcessState::Stopped, implied_by_heading);
                 self.kafka.observe(event, state);
+                self.queues.observe(event, state);
             }
             EventKind::FatalError { error, message } => {
                 let first = || FatalExits { nodes: Vec::new(), message: message.clone() };
                 self.fatal.entry(*error).or_insert_with(first).nodes.push((at, event.node));
             }
+            trace::queue_events!() => self.queues.observe(event, state),
             _ => self.kafka.observe(event, state),
         }
     }
@@ -87,9 +90,15 @@ impl ChapterChanges {
         self.processes.values_mut().for_each(Timeline::start_chapter);
         self.fatal.clear();
         self.kafka.start_chapter();
+        self.queues.start_chapter();
     }
 
-    /// The chapter's lines with their times: fatal errors, processes, then Kafka's changes.
+    /// The roles of a fault's target for the heading, and those that only the story shows.
+    pub fn roles(&self, target: Name, state: &ClusterState) -> (String, String) {
+        if state.queueing.queues.is_empty() { self.kafka.roles(target, state) } else { self.queues.roles(target) }
+    }
+
+    /// The chapter's lines with their times: fatal errors, processes, then the broker's own changes.
     pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, String)> {
         let mut lines = Vec::new();
         for (error, FatalExits { nodes, message }) in &self.fatal {
@@ -103,6 +112,7 @@ impl ChapterChanges {
             lines.extend(self.render_processes());
         }
         lines.extend(self.kafka.render(granularity, state));
+        lines.extend(self.queues.render(granularity));
         lines
     }
 

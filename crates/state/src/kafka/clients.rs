@@ -20,6 +20,8 @@ pub struct ClientState {
     pub polled: u64,
     /// Records processed, repeats included.
     pub processed: u64,
+    /// Deliveries from a queue with the flag `redelivered`.
+    pub redelivered: u64,
     /// Counts and positions per partition, sorted.
     pub partitions: Table<Partition, ClientPartition>,
     /// The consumer's own view of its group membership.
