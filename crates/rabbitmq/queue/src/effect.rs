@@ -39,7 +39,7 @@ pub enum Effect {
     Event(EventKind),
 }
 
-/// The reason why a queue asks for its own deletion.
+/// The reason why a queue requests its own deletion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeleteReason {
     /// The last consumer of an auto-delete queue is gone.

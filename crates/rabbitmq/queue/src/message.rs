@@ -132,7 +132,8 @@ impl Message {
 
     /// An estimate of the memory that the message takes in a queue, in bytes.
     pub fn memory_bytes(&self) -> u64 {
-        self.body_bytes() + self.0.content.properties.len() as u64 + OVERHEAD_BYTES
+        let keys: usize = self.routing_keys().iter().map(|key| key.len() + size_of::<u64>()).sum();
+        self.body_bytes() + (self.0.content.properties.len() + keys) as u64 + OVERHEAD_BYTES
     }
 }
 

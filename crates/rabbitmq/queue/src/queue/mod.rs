@@ -1,4 +1,4 @@
-//! The state machine of classic and quorum queues. The two types differ only where the code asks for [`Kind`].
+//! The state machine of classic and quorum queues. The two types differ only where the code checks the [`Kind`].
 
 mod consumers;
 mod dispatch;

@@ -23,7 +23,8 @@ impl Queue {
     pub(super) fn enqueue(&mut self, step: &mut Step, publisher: Option<Publisher>, message: Message) {
         match publisher {
             Some(publisher) if self.is_quorum() => self.enqueue_in_sequence(step, publisher, message),
-            _ if self.refuses(&message) => self.refuse(step, publisher, &message),
+            // Only channels enforce a quorum queue's `reject-publish`, so it accepts every message without a publisher.
+            _ if !self.is_quorum() && self.refuses(&message) => self.refuse(step, publisher, &message),
             _ => self.accept(step, publisher, message),
         }
     }
@@ -127,7 +128,7 @@ impl Queue {
         }
     }
 
-    /// Repeats the state that a channel may have missed, and asks it to repeat its commands.
+    /// Repeats the state that a channel may have missed, and requests its unanswered commands again.
     pub(super) fn request_resend(&self, effects: &mut Vec<Effect>, channel: ChannelId) {
         let full = self.enqueuers.get(&channel).map(|enqueuer| Reply::Full { full: enqueuer.full });
         effects.extend(full.into_iter().chain([Reply::Resend]).map(|reply| Effect::Reply { channel, reply }));
