@@ -180,14 +180,16 @@ impl Comparison {
 /// Parses the function and its target. A bare mark is short for `reached(MARK)`.
 fn parse_operand(system: System, call: &Call) -> Result<(&'static Function, Target), Problem> {
     let (catalogue, name) = (system.catalogue(), &call.name);
-    if let Some(function) = catalogue.functions.iter().find(|function| function.name == *name) {
+    // `redelivered` is a mark, and with an argument a function.
+    let is_mark = !call.has_parentheses && catalogue.has_mark(name);
+    if let Some(function) = catalogue.functions.iter().find(|function| function.name == *name && !is_mark) {
         return Ok((function, parse_target(function, call)?));
     }
     let functions = catalogue.functions.iter().map(|function| function.name);
     if call.has_parentheses {
         return Err(Section::Functions.explain(system, name, unknown("function", name, functions)));
     }
-    if !catalogue.has_mark(name) {
+    if !is_mark {
         let known = functions.chain(catalogue.marks.iter().map(|mark| mark.slug));
         return Err(Section::Marks.explain(system, name, unknown("function or mark", name, known)));
     }

@@ -72,6 +72,9 @@ fn select_flaws(names: &[String]) -> Result<Vec<&'static Flaw>, CliError> {
     let find = |name: &String| match scenario::flaw(name) {
         Some(flaw) if flaw.implemented => Ok(flaw),
         Some(_) => Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not implemented yet"))),
+        None if scenario::System::ALL.iter().flat_map(|it| it.catalogue().flaws).any(|flaw| flaw.name == name) => Err(
+            CliError::input(format!("error: flaw `{name}` is not one of Kafka's, and the bench measures only those")),
+        ),
         None => Err(CliError::input(format!("error: unknown flaw `{name}`\nhelp: `odradek flaws` lists all"))),
     };
     names.iter().map(find).collect()

@@ -49,6 +49,28 @@ impl Queueing {
         }
         queues
     }
+
+    /// As [`Queueing::route`], with the queues that the message reaches if it is dead-lettered, once or repeatedly.
+    fn route_with_dead_letters(
+        &self,
+        exchange: &str,
+        routing_key: &str,
+        headers: &BTreeMap<String, String>,
+    ) -> BTreeSet<&str> {
+        let (mut reached, mut visited, mut pending) = (BTreeSet::new(), BTreeSet::new(), vec![(exchange, routing_key)]);
+        while let Some((exchange, key)) = pending.pop() {
+            if !visited.insert((exchange, key)) {
+                continue;
+            }
+            let names = self.route(exchange, key, headers);
+            for queue in self.queues.iter().filter(|queue| names.contains(queue.name.as_str())) {
+                let next_key = queue.text(DEAD_LETTER_ROUTING_KEY).unwrap_or(key);
+                pending.extend(queue.text(DEAD_LETTER_EXCHANGE).map(|next| (next, next_key)));
+            }
+            reached.extend(names);
+        }
+        reached
+    }
 }
 
 impl Publisher {
@@ -82,20 +104,7 @@ impl Plan {
             }
             for k in keys {
                 let (routing_key, headers) = (publisher.routing_key_for(k), publisher.headers_for(k));
-                let (mut pending, mut visited) =
-                    (vec![(publisher.exchange.as_str(), routing_key.as_str())], BTreeSet::new());
-                while let Some((exchange, key)) = pending.pop() {
-                    let queues = if visited.insert((exchange, key)) {
-                        queueing.route(exchange, key, &headers)
-                    } else {
-                        continue;
-                    };
-                    pending.extend(queues.iter().filter_map(|name| {
-                        let queue = queueing.queue(name)?;
-                        Some((queue.text(DEAD_LETTER_EXCHANGE)?, queue.text(DEAD_LETTER_ROUTING_KEY).unwrap_or(key)))
-                    }));
-                    reachable.extend(queues);
-                }
+                reachable.extend(queueing.route_with_dead_letters(&publisher.exchange, &routing_key, &headers));
             }
         }
         reachable

@@ -18,7 +18,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         (FaultType::BitRot, "it names a partition's log: write `disk-error` or `power-loss`"),
         (FaultType::LogDirError, "a broker has one data directory: write `disk-error`"),
     ],
-    apis: METHODS,
+    apis: super::methods::NAMES,
     flaws: flaws::rabbitmq::CATALOGUE,
     oracles: crate::QUEUE_ORACLES,
     allowances: crate::QUEUE_ALLOWANCES,
@@ -90,11 +90,4 @@ static MARKS: &[Mark] = &[
     Mark { slug: "publish-returned", meaning: "A mandatory message reached no queue, and came back to its publisher." },
     Mark { slug: "retried", meaning: "A producer published a message again." },
     Mark { slug: "alarm", meaning: "A broker raised a memory or disk alarm." },
-];
-
-/// The AMQP methods that built-in clients and brokers exchange while a scenario runs.
-#[rustfmt::skip]
-const METHODS: &[&str] = &[
-    "connection.open", "channel.open", "queue.declare", "queue.bind", "confirm.select", "basic.qos", "basic.consume",
-    "basic.cancel", "basic.publish", "basic.return", "basic.deliver", "basic.ack", "basic.nack", "basic.reject",
 ];

@@ -145,10 +145,10 @@ impl<'a> FaultGenerator<'a> {
         let consumers = plan.consumers.iter().map(|it| (&it.name, "basic.ack", "basic.deliver"));
         let clients: Vec<_> = producers.chain(consumers).collect();
         let (name, sent, received) = *(!clients.is_empty()).then(|| self.stream.pick(&clients))?;
-        let client = Selector::Any(Box::new(Selector::Group(name.clone())));
-        let (api, from, to) =
-            if self.stream.one_in(2) { (sent, client, brokers()) } else { (received, brokers(), client) };
+        let from = Selector::Any(Box::new(Selector::Group(name.clone())));
+        let response = self.stream.one_in(2);
+        let api = if response { received } else { sent }.to_owned();
         let nth = self.stream.log_uniform(1, 20) as u32;
-        Some(FaultKind::Hold { api: api.to_owned(), from, to, nth, until: Until::Elapsed(time), response: false })
+        Some(FaultKind::Hold { api, from, to: brokers(), nth, until: Until::Elapsed(time), response })
     }
 }

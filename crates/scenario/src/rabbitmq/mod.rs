@@ -5,6 +5,7 @@ mod catalogue;
 pub(crate) mod chaos;
 pub(crate) mod equivalents;
 pub(crate) mod grammar;
+pub(crate) mod methods;
 pub(crate) mod read;
 pub(crate) mod settings;
 mod template;

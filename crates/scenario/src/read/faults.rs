@@ -84,12 +84,11 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let id = id?;
     reader.record_location(format!("fault.{id}"), kind.span);
-    let response_span = table.key_span("response");
+    let api_span = table.value_span("api");
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
-    if matches!(kind, FaultKind::Hold { response: true, .. }) && reader.names.system != System::Kafka {
-        let help = "name the method that the broker sends, such as basic.ack, with the brokers in `from`";
-        reader.report.error(response_span, Problem::with_help("`response` is only for Kafka's requests", help));
+    if let (System::RabbitMq, FaultKind::Hold { api, from, response, .. }) = (reader.names.system, &kind) {
+        reader.report.check(api_span, crate::rabbitmq::methods::check_hold(api, from, *response));
     }
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
 }

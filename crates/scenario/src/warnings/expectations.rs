@@ -6,8 +6,14 @@ use crate::{Bound, Bounds, Comparison, Plan, Problem, System};
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let is_written = |topic: &str, _| plan.has_writer(topic) || plan.is_called(topic);
     let bounds = Bounds { plan, is_written: &is_written };
+    // Routes are computed once, since a plan may have many queues and consumers.
+    let reachable = plan.reachable_queues();
+    let has_writer = |topic: &String| match plan.system {
+        System::Kafka => topic.starts_with("__") || plan.has_writer(topic),
+        System::RabbitMq => reachable.contains(topic.as_str()),
+    };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
-        if !consumer.topics.iter().any(|topic| topic.starts_with("__") || plan.has_writer(topic)) {
+        if !consumer.topics.iter().any(has_writer) {
             let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(plan, &consumer.topics));
             warnings
                 .add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, add_producer_help(plan)));

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use odradek_scenario as scenario;
-use odradek_scenario::Scenario;
+use odradek_scenario::{Scenario, System};
 
 fn path(page: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(page)
@@ -27,7 +27,11 @@ fn code(text: &str) -> String {
 }
 
 /// Generates the table between `<!-- NAME -->` and `<!-- end -->`.
+/// A name may begin with a system, as in `rabbitmq queue`.
 fn generate_table(name: &str) -> String {
+    let of_system = name.split_once(' ').and_then(|(system, name)| Some((System::parse(system)?, name)));
+    let (system, name) = of_system.unwrap_or((System::Kafka, name));
+    let catalogue = system.catalogue();
     let parameters = |form: &scenario::FaultForm| {
         let name = |it: &scenario::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
         form.parameters.iter().map(name).collect::<Vec<_>>().join(" ")
@@ -41,18 +45,38 @@ fn generate_table(name: &str) -> String {
         }
         "selectors" => {
             let row = |it: &scenario::SelectorForm| format!("{} | {}", code(it.form), it.meaning);
-            table("selector | nodes", scenario::SELECTORS.iter().map(row))
+            table("selector | nodes", catalogue.selectors.iter().map(row))
         }
         "conditions" => {
             let row = |it: &scenario::Function| format!("{} | {}", code(it.example), it.meaning);
-            table("example | what is compared", scenario::FUNCTIONS.iter().map(row))
+            table("example | what is compared", catalogue.functions.iter().map(row))
+        }
+        "arguments" => {
+            let row = |it: &scenario::QueueArgument| {
+                let types: Vec<&str> = it.queue_types.iter().map(|queue_type| queue_type.name()).collect();
+                format!("{} | {} | {}", code(&format!("{} = {}", it.name, it.example)), types.join(", "), it.meaning)
+            };
+            table("argument | queues | meaning", scenario::QUEUE_ARGUMENTS.iter().map(row))
+        }
+        "settings" => {
+            let row = |it: &scenario::Setting| {
+                let default = match (it.default.value(), it.kind) {
+                    (scenario::Value::Unset, _) => "none".to_owned(),
+                    (value, scenario::Kind::Seconds) => format!("{value} s"),
+                    (value, scenario::Kind::Milliseconds) => format!("{value} ms"),
+                    (value, scenario::Kind::Bytes) => format!("{value} bytes"),
+                    (value, _) => value.to_string(),
+                };
+                format!("{} | {default} | {}", code(it.name), it.meaning)
+            };
+            table("setting | default | meaning", catalogue.settings.iter().copied().flatten().map(row))
         }
         "limits" => {
             table("what | limit", scenario::limits::table().iter().map(|(label, limit)| format!("{label} | {limit}")))
         }
         "marks" => {
             let row = |it: &scenario::Mark| format!("{} | {}", code(it.slug), it.meaning);
-            table("mark | the run has reached it when", scenario::MARKS.iter().map(row))
+            table("mark | the run has reached it when", catalogue.marks.iter().map(row))
         }
         "errors" => {
             let row = |it: &scenario::WriteError| format!("{} | {}", code(it.name), it.meaning);
@@ -62,11 +86,11 @@ fn generate_table(name: &str) -> String {
             let is_listed =
                 |it: &&scenario::Oracle| it.implemented && it.number.is_empty() == (name == "client oracles");
             let row = |it: &scenario::Oracle| format!("{} | {}", code(it.slug), it.meaning);
-            table("oracle | property", scenario::ORACLES.iter().filter(is_listed).map(row))
+            table("oracle | property", catalogue.oracles.iter().filter(is_listed).map(row))
         }
         "allowances" => {
             let row = |it: &scenario::Allowance| format!("{} | {}", code(it.slug), it.meaning);
-            table("in `allow` | meaning", scenario::ALLOWANCES.iter().map(row))
+            table("in `allow` | meaning", catalogue.allowances.iter().map(row))
         }
         "glossary" => {
             let row = |it: &scenario::Term| format!("{} | {}", it.names.join(", "), it.meaning);
@@ -79,7 +103,7 @@ fn generate_table(name: &str) -> String {
             let path = if path == "scenario" { "" } else { path };
             let row =
                 |key: &scenario::Key| format!("{} | {}", code(&format!("{} = {}", key.name, key.example)), key.meaning);
-            let keys: Vec<String> = scenario::keys_of(path).map(row).collect();
+            let keys: Vec<String> = system.keys_of(path).map(row).collect();
             assert!(!keys.is_empty(), "docs/scenario.md lists `{name}`, which the grammar does not have");
             table("key | meaning", keys.into_iter())
         }
@@ -125,6 +149,12 @@ fn the_scenario_page_lists_exactly_the_tables_and_keys_of_the_grammar() {
     for table in scenario::TABLES.iter() {
         let name = if table.name.is_empty() { "scenario" } else { table.name };
         assert!(names.contains(&name), "docs/scenario.md has no `<!-- {name} -->`");
+    }
+    for table in ["cluster", "cluster.broker", "queue", "exchange", "binding", "producer", "consumer"] {
+        assert!(
+            names.contains(&format!("rabbitmq {table}").as_str()),
+            "docs/scenario.md has no `{table}` for RabbitMQ"
+        );
     }
     for name in ["faults", "selectors", "conditions", "marks", "errors", "limits"] {
         assert!(names.contains(&name), "docs/scenario.md has no `<!-- {name} -->`");

@@ -7,6 +7,7 @@ mod errors;
 mod grammar;
 mod input;
 mod properties;
+mod rabbitmq;
 mod semantics;
 mod shipped;
 mod warnings;

@@ -34,7 +34,7 @@ fn short_settle(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let is_cut = matches!(fault.kind.fault_type(), FaultType::Partition | FaultType::Isolate);
     let (true, Trigger::At(at)) = (is_cut, &fault.trigger) else { return None };
     let (lasts, _) = duration(plan, fault)?;
-    let tick = super::super::net_ticktime(plan);
+    let tick = crate::rabbitmq::net_ticktime(plan);
     let remaining = Duration::from_nanos(plan.phases.chaos.plus(plan.phases.settle).nanos() - at.plus(lasts).nanos());
     // A silent node is noticed after three quarters of the tick at the earliest.
     (lasts.nanos() >= tick.nanos() / 4 * 3 && remaining < tick).then(|| {
