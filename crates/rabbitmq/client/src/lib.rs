@@ -24,7 +24,7 @@ pub use amqp::v091::{
     AMQPValue, ClientConfig, CloseReply, Command, Content, Disconnect, FieldTable, Method, Properties, ShortString,
 };
 
-pub use self::channel::Channel;
+pub use self::channel::{Channel, Sender};
 pub use self::connection::Connection;
 pub use self::error::{Error, ErrorKind};
 pub use self::event::{Delivery, Event};

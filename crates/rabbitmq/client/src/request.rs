@@ -78,6 +78,11 @@ pub fn consume(queue: &str, no_ack: bool, arguments: FieldTable) -> Method {
     }
 }
 
+/// Basic.Cancel of the consumer that [`consume`] started.
+pub fn cancel(queue: &str) -> Method {
+    Method::BasicCancel { consumer_tag: queue.into(), nowait: false }
+}
+
 /// Basic.Get. [`crate::Delivery::from_command`] reads the response.
 pub fn get(queue: &str, no_ack: bool) -> Method {
     Method::BasicGet { ticket: 0, queue: queue.into(), no_ack }

@@ -25,6 +25,8 @@ pub struct Inbox {
     /// The response to the latest call.
     pub response: Option<(Command, EventId)>,
     pub error: Option<Error>,
+    /// Whether the client has closed the channel.
+    pub is_dropped: bool,
 }
 
 pub struct State {
