@@ -1,16 +1,16 @@
-//! Kafka's crates are used only by code that is filed under Kafka, so that the rest of the harness can serve any broker.
+//! A broker's crates are used only by code that is filed under that broker, so that the rest of the harness can serve any broker.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::support::{file, root};
 
-/// The Rust files below `folder`, except those in folders that are Kafka's own.
-fn shared_sources(folder: &Path) -> Vec<PathBuf> {
+/// The Rust files below `folder`, except those in a broker's `own_folders`.
+fn shared_sources(folder: &Path, own_folders: &[&str]) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     // benches/compare is a workspace of its own, with other dependencies.
-    let is_skipped = |path: &PathBuf| ["kafka", "rdkafka", "target", "compare"].iter().any(|name| path.ends_with(name));
-    let below = |path: PathBuf| if path.is_dir() { shared_sources(&path) } else { vec![path] };
+    let is_skipped = |path: &PathBuf| own_folders.iter().chain(&["target", "compare"]).any(|name| path.ends_with(name));
+    let below = |path: PathBuf| if path.is_dir() { shared_sources(&path, own_folders) } else { vec![path] };
     let files = entries.filter(|path| !is_skipped(path)).flat_map(below);
     files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
 }
@@ -23,19 +23,29 @@ fn uses_crate(code: &str, name: &str) -> bool {
     })
 }
 
-#[test]
-fn no_file_outside_a_kafka_folder_uses_a_kafka_crate() {
-    let crates = fs::read_dir(file("crates/kafka")).unwrap();
-    let crates: Vec<String> = crates.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
-    let sources = ["crates", "tests", "benches"].map(|folder| shared_sources(&file(folder))).concat();
-    assert!(crates.contains(&"broker".to_owned()) && sources.len() > 100, "{crates:?}, {} files", sources.len());
+/// Asserts that only the `own_folders` use the crates in `crates/SYSTEM`, which code imports as `prefix` and the folder's name.
+fn assert_only_own_folders_use_crates(system: &str, prefix: &str, own_folders: &[&str]) {
+    let crates = fs::read_dir(file(&format!("crates/{system}"))).unwrap();
+    let crates: Vec<String> = crates.map(|entry| format!("{prefix}{}", entry.unwrap().file_name().display())).collect();
+    let sources = ["crates", "tests", "benches"].map(|folder| shared_sources(&file(folder), own_folders)).concat();
+    assert!(crates.contains(&format!("{prefix}broker")) && sources.len() > 100, "{crates:?}, {} files", sources.len());
     let mut found = Vec::new();
     for path in sources.iter().filter(|path| !path.ends_with(file!())) {
         let code = fs::read_to_string(path).unwrap();
         let used = crates.iter().filter(|name| uses_crate(&code, name));
         found.extend(used.map(|name| format!("{} uses {name}", path.strip_prefix(root()).unwrap().display())));
     }
-    assert!(found.is_empty(), "move this code into a `kafka` module: {found:#?}");
+    assert!(found.is_empty(), "move this code into a `{system}` module: {found:#?}");
+}
+
+#[test]
+fn no_file_outside_a_kafka_folder_uses_a_kafka_crate() {
+    assert_only_own_folders_use_crates("kafka", "", &["kafka", "rdkafka"]);
+}
+
+#[test]
+fn no_file_outside_a_rabbitmq_folder_uses_a_rabbitmq_crate() {
+    assert_only_own_folders_use_crates("rabbitmq", "rabbitmq_", &["rabbitmq"]);
 }
 
 #[test]
