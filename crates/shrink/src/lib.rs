@@ -4,6 +4,7 @@
 //! Candidates have a fixed order, and the first that fails is taken, whichever runner finishes first.
 
 mod compat;
+mod queue;
 mod reductions;
 
 use std::collections::BTreeSet;
@@ -53,19 +54,22 @@ pub struct Size {
     seconds: u64,
     clients: u32,
     partitions: u32,
+    /// `None` for Kafka.
+    queues: Option<usize>,
     brokers: u32,
     zookeepers: u32,
     controllers: u32,
 }
 
 impl Size {
-    /// Counts a plan's faults, seconds, clients, partitions and nodes.
+    /// Counts a plan's faults, seconds, clients, partitions or queues, and nodes.
     pub fn of(plan: &Plan) -> Size {
         Size {
             faults: plan.faults.len(),
             seconds: plan.phases.end().millis() / 1000,
             clients: plan.clients().map(|(_, count)| count).sum(),
             partitions: plan.topics.iter().map(|topic| topic.partitions).sum(),
+            queues: (plan.system != scenario::System::Kafka).then_some(plan.queueing.queues.len()),
             brokers: plan.cluster.brokers,
             zookeepers: plan.cluster.zookeepers,
             controllers: plan.cluster.controllers,
@@ -82,7 +86,11 @@ impl fmt::Display for Size {
         };
         let (faults, clients) = (count(self.faults as u64, "fault"), count(self.clients.into(), "client"));
         let (partitions, brokers) = (count(self.partitions.into(), "partition"), count(self.brokers.into(), "broker"));
-        write!(f, "{faults}, {} s, {clients}, {partitions}, {brokers}, {metadata_nodes}", self.seconds)
+        write!(f, "{faults}, {} s, {clients}, ", self.seconds)?;
+        match self.queues {
+            Some(queues) => write!(f, "{}, {brokers}", count(queues as u64, "queue")),
+            None => write!(f, "{partitions}, {brokers}, {metadata_nodes}"),
+        }
     }
 }
 

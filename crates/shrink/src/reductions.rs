@@ -2,6 +2,8 @@
 
 use scenario::{Duration, Plan, Rate, Trigger, Value};
 
+use crate::queue::{self, fewer_options, smaller_topology};
+
 /// A function from a plan to smaller candidates.
 pub type Reduction = fn(&Plan) -> Vec<Plan>;
 
@@ -9,8 +11,20 @@ pub type Reduction = fn(&Plan) -> Vec<Plan>;
 const DURATION_REDUCTIONS: &[Reduction] = &[shorter_run, shorter_settle];
 
 /// All other reductions, except for removing faults.
-const OTHER_REDUCTIONS: &[Reduction] =
-    &[fewer_clients, fewer_partitions, fewer_nodes, shorter_faults, slower_clients, without_extras];
+const OTHER_REDUCTIONS: &[Reduction] = &[
+    fewer_clients,
+    fewer_partitions,
+    smaller_topology,
+    fewer_options,
+    fewer_nodes,
+    shorter_faults,
+    slower_clients,
+    without_extras,
+];
+
+/// The losses of messages that a removed queue, binding or argument causes by itself.
+const ROUTING_LOSSES: [&str; 3] =
+    ["lost-write/unroutable", "lost-write/dead-letter-dropped", "lost-write/delivery-limit"];
 
 /// Selects the reductions for a signature: those that shorten the run, and the others. Omits any that would cause the
 /// failure by themselves.
@@ -25,11 +39,15 @@ pub fn for_signature(signature: &str) -> (&'static [Reduction], &'static [Reduct
         "never" => (&[shorter_run], &[fewer_partitions, shorter_faults, without_extras]),
         // Keep the durations: a fault that is too short or never begins hits nothing.
         "vacuous" => (&[], &[fewer_partitions, without_extras]),
+        _ if ROUTING_LOSSES.iter().any(|loss| signature.starts_with(loss)) => {
+            (DURATION_REDUCTIONS, &[fewer_clients, fewer_nodes, shorter_faults, slower_clients, without_extras])
+        }
         _ => (DURATION_REDUCTIONS, OTHER_REDUCTIONS),
     }
 }
 
-fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
+/// The plan with a change, unless that changes nothing.
+pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
     let mut smaller = plan.clone();
     change(&mut smaller);
     (smaller != *plan).then_some(smaller)
@@ -73,6 +91,7 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
         smaller.extend(candidate_with(plan, |plan| drop(plan.producers.remove(index))));
         smaller.extend(candidate_with(plan, |plan| plan.producers[index].count = 1));
     }
+    smaller.iter_mut().for_each(queue::remove_unused_options);
     smaller
 }
 
@@ -119,6 +138,7 @@ fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
 /// coordinator, which is a different failure.
 fn remove_broker(plan: &mut Plan) {
     plan.cluster.brokers -= 1;
+    queue::fit_to_brokers(plan);
     let factor = "offsets.topic.replication.factor";
     let max_factor = i64::from(plan.cluster.brokers);
     if plan.consumers.iter().any(|consumer| consumer.group.is_some())

@@ -1,0 +1,107 @@
+//! Generates smaller candidates from a plan for a queue broker. A plan for Kafka has none of them.
+
+use scenario::{Failures, Plan};
+
+use crate::reductions::candidate_with;
+
+/// Removes a queue or an exchange with its bindings, or one binding.
+pub fn smaller_topology(plan: &Plan) -> Vec<Plan> {
+    let queueing = &plan.queueing;
+    let queues = queueing.queues.iter().map(|queue| candidate_with(plan, |plan| remove_queue(plan, &queue.name)));
+    let exchanges = queueing.exchanges.iter().map(|it| candidate_with(plan, |plan| remove_exchange(plan, &it.name)));
+    let bindings = (0..queueing.bindings.len())
+        .map(|index| candidate_with(plan, |plan| drop(plan.queueing.bindings.remove(index))));
+    queues.chain(exchanges).chain(bindings).flatten().collect()
+}
+
+fn remove_queue(plan: &mut Plan, name: &str) {
+    plan.queueing.queues.retain(|queue| queue.name != name);
+    plan.queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
+    plan.consumers.iter_mut().for_each(|consumer| consumer.topics.retain(|queue| queue != name));
+    plan.consumers.retain(|consumer| !consumer.topics.is_empty());
+    remove_unused_options(plan);
+}
+
+fn remove_exchange(plan: &mut Plan, name: &str) {
+    plan.queueing.exchanges.retain(|exchange| exchange.name != name);
+    plan.queueing.bindings.retain(|it| it.exchange != name && !(it.to_exchange && it.destination == name));
+}
+
+/// Removes a consumer's failures, or one argument of a queue.
+pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
+    let mut smaller = Vec::new();
+    for index in 0..plan.queueing.subscribers.len() {
+        smaller.extend(candidate_with(plan, |plan| {
+            let subscriber = &mut plan.queueing.subscribers[index];
+            (subscriber.fails, subscriber.on_failure) = (Failures::Never, scenario::OnFailure::default());
+        }));
+    }
+    for (index, queue) in plan.queueing.queues.iter().enumerate() {
+        for name in queue.arguments.keys() {
+            smaller.extend(candidate_with(plan, |plan| drop(plan.queueing.queues[index].arguments.remove(name))));
+        }
+    }
+    smaller
+}
+
+/// Removes the options of producers and consumers that the plan no longer has.
+pub fn remove_unused_options(Plan { queueing, producers, consumers, .. }: &mut Plan) {
+    queueing.publishers.retain(|publisher| producers.iter().any(|it| it.name == publisher.name));
+    queueing.subscribers.retain(|subscriber| consumers.iter().any(|it| it.name == subscriber.name));
+}
+
+/// Moves the queues and clients of a removed broker to the remaining ones.
+pub fn fit_to_brokers(Plan { queueing, cluster, .. }: &mut Plan) {
+    queueing.queues.iter_mut().for_each(|queue| queue.leader = queue.leader.min(cluster.brokers));
+    let of_publishers = queueing.publishers.iter_mut().map(|it| &mut it.brokers);
+    for brokers in of_publishers.chain(queueing.subscribers.iter_mut().map(|it| &mut it.brokers)) {
+        brokers.retain(|id| *id <= cluster.brokers);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Runner, Search, ShrinkTarget, Size};
+
+    use super::*;
+
+    const FANOUT: &str = r#"
+        schema = 1
+        name = "fanout"
+        intent = "Two queues get each message."
+        seed = 1
+        cluster = { system = "rabbitmq", brokers = 3 }
+        queue = [{ name = "mail", leader = 3, arguments = { x-delivery-limit = 5 } }, { name = "audit" }]
+        binding = [{ exchange = "amq.fanout", queue = "mail" }, { exchange = "amq.fanout", queue = "audit" }]
+        producer = [{ name = "shop", exchange = "amq.fanout", rate = "4/s", brokers = [3, 1] }]
+        consumer = [{ name = "mailer", queues = ["mail"], fails = "5%" }, { name = "archive", queues = ["audit"] }]
+    "#;
+
+    /// Reports a failure for every plan in which a message can reach the queue `mail`.
+    struct NeedsMail;
+
+    impl Runner for NeedsMail {
+        fn fails(&mut self, plan: &Plan, _: &str) -> bool {
+            plan.has_writer("mail")
+        }
+    }
+
+    fn shrink(signature: &str) -> Plan {
+        let plan = Plan::parse("plan.toml", FANOUT).unwrap_or_else(|error| panic!("{error}"));
+        let target = ShrinkTarget { wanted: signature.into(), schedules: 1 };
+        Search::new(target, vec![NeedsMail], 1_000).expect("the signature can be shrunk").shrink(plan)
+    }
+
+    #[test]
+    fn shrinking_removes_the_queues_brokers_and_options_that_the_failure_does_not_need() {
+        let small = shrink("lost-write/confirmed");
+        assert!(Size::of(&small).to_string().ends_with("1 client, 1 queue, 1 broker"), "{}", Size::of(&small));
+        assert!(small.queueing.queues[0].arguments.is_empty());
+        assert_eq!(Plan::parse("plan.toml", &small.to_toml()).ok(), Some(small));
+    }
+
+    #[test]
+    fn a_loss_for_lack_of_a_route_keeps_its_topology() {
+        assert_eq!(shrink("lost-write/unroutable").queueing.bindings.len(), 2);
+    }
+}
