@@ -4,6 +4,8 @@ use scenario::OracleId;
 use sorted::{Map, Set};
 use trace::Name;
 
+use crate::QueueContext;
+
 /// The configuration and expectations of a run, taken from its plan.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
@@ -36,6 +38,8 @@ pub struct Context {
     pub core: Option<Set<Name>>,
     /// Whether services may delete topics. Otherwise only a `delete-topic` fault may.
     pub services_delete_topics: bool,
+    /// The queues of a run on a queue broker, which is judged by [`scenario::QUEUE_ORACLES`]. `None` for Kafka.
+    pub queues: Option<QueueContext>,
 }
 
 impl Context {

@@ -1,7 +1,6 @@
 //! The judge's results (violations, reports and exemptions), and its input at the end of a run.
 
 use indexmap::IndexMap;
-use scenario::OracleId;
 use serde::Serialize;
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Name, Partition};
@@ -44,7 +43,7 @@ pub struct OracleReport {
 /// An exemption from a liveness check, granted because recovery is provably impossible.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LivenessExemption {
-    /// The partition that cannot recover.
+    /// The partition that cannot recover, or a queue as its partition 0.
     pub partition: Partition,
     /// If set, the partition is healthy, and only this group cannot read it.
     pub group: Option<Name>,
@@ -118,6 +117,7 @@ const MAX_REPORTS_PER_SIGNATURE: u64 = 3;
 /// An oracle's counts of checks and violations, and the exemptions that it granted.
 #[derive(Default)]
 pub(crate) struct OracleStats {
+    slug: &'static str,
     pub facts: u64,
     pub violations: u64,
     pub allowed: u64,
@@ -125,9 +125,19 @@ pub(crate) struct OracleStats {
     reports_by_signature: IndexMap<(String, Option<Partition>), u64>,
 }
 
+impl OracleStats {
+    pub fn new(slug: &'static str) -> OracleStats {
+        OracleStats { slug, ..OracleStats::default() }
+    }
+
+    pub fn report(&self) -> OracleReport {
+        let OracleStats { slug, facts, violations, allowed, .. } = *self;
+        OracleReport { slug, facts, vacuous: facts == 0, violations, allowed }
+    }
+}
+
 /// The sink for an oracle's checks and violations.
 pub(crate) struct Findings<'a> {
-    pub oracle: OracleId,
     pub stats: &'a mut OracleStats,
     pub allow: &'a Set<String>,
     pub out: &'a mut Vec<Finding>,
@@ -211,7 +221,7 @@ impl Findings<'_> {
 
     /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
     pub fn raise(&mut self, draft: ViolationDraft) {
-        let slug = self.oracle.slug();
+        let slug = self.stats.slug;
         let signature = format!("{slug}/{}", draft.kind);
         if self.allow.iter().any(|pattern| permits(pattern, slug, &signature)) {
             self.stats.allowed += draft.count;

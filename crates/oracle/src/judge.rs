@@ -12,6 +12,7 @@ use crate::kafka::final_read::PartitionRead;
 use crate::kafka::fold::World;
 use crate::kafka::is_metadata_frame;
 use crate::kafka::records::{Position, Records};
+use crate::queue::QueueJudge;
 use crate::traffic::{Traffic, is_observed};
 use crate::{Context, EndOfRun, Finding, LivenessExemption, OracleReport, Tally, registry};
 
@@ -73,6 +74,8 @@ pub struct Judge {
     slots: Vec<OracleSlot>,
     /// For each kind of traffic, the indexes in `slots` of the oracles that subscribe to it.
     subscribers: [Vec<usize>; Traffic::ALL.len()],
+    /// The oracles of a run on a queue broker, which has no `slots`.
+    queues: Option<QueueJudge>,
     fates: Vec<FateRow>,
 }
 
@@ -80,19 +83,22 @@ impl Judge {
     /// Creates a judge with those of the `enabled` oracles that apply to this context.
     ///
     /// # Panics
-    /// If a slug is unknown. [`select`](crate::select) returns known slugs only.
+    /// If a slug is unknown. [`select`](crate::select) returns known slugs only. With [`Context::queues`], the
+    /// slugs are those of [`scenario::QUEUE_ORACLES`].
     pub fn new<S: AsRef<str>>(context: Context, enabled: &[S]) -> Judge {
-        let parse =
-            |slug: &S| OracleId::parse(slug.as_ref()).unwrap_or_else(|| panic!("unknown oracle `{}`", slug.as_ref()));
-        let slot = |id| OracleSlot { id, oracle: registry::create(id), stats: OracleStats::default() };
+        let enabled: Vec<&str> = enabled.iter().map(S::as_ref).collect();
+        let queues = context.queues.as_ref().map(|queues| QueueJudge::new(&context, queues, &enabled));
+        let of_kafka = if queues.is_some() { &[][..] } else { &enabled };
+        let parse = |slug: &&str| OracleId::parse(slug).unwrap_or_else(|| panic!("unknown oracle `{slug}`"));
+        let slot = |id| OracleSlot { id, oracle: registry::create(id), stats: OracleStats::new(id.slug()) };
         let slots: Vec<OracleSlot> =
-            enabled.iter().map(parse).filter(|id| registry::applies(*id, &context)).map(slot).collect();
+            of_kafka.iter().map(parse).filter(|id| registry::applies(*id, &context)).map(slot).collect();
         let subscribers = Traffic::ALL.map(|traffic| {
             let subscribed = slots.iter().enumerate().filter(|(_, slot)| slot.oracle.subscribes_to(traffic));
             subscribed.map(|(index, _)| index).collect()
         });
         let tally = Tally::new(&context);
-        Judge { context, world: World::default(), tally, slots, subscribers, fates: Vec::new() }
+        Judge { context, world: World::default(), tally, slots, subscribers, queues, fates: Vec::new() }
     }
 
     /// Checks the next event of the run, and appends its violations to `findings`.
@@ -120,7 +126,11 @@ impl Judge {
     }
 
     fn dispatch_other(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
-        self.dispatch(range, Traffic::of(&range.first().kind), findings);
+        let traffic = Traffic::of(&range.first().kind);
+        if let (None, Some(queues), Some(tally)) = (traffic, &mut self.queues, &mut self.tally.queues) {
+            return queues.observe(range.first(), &self.context, tally, findings);
+        }
+        self.dispatch(range, traffic, findings);
     }
 
     #[inline(always)]
@@ -136,8 +146,8 @@ impl Judge {
         };
         let ctx = EventContext { event, range, world, records, context, partition_index, position };
         let mut observe = |slot: &mut OracleSlot| {
-            let OracleSlot { id, oracle, stats } = slot;
-            oracle.observe(&ctx, &mut Findings { oracle: *id, stats, allow: &context.allow, out: findings });
+            let OracleSlot { oracle, stats, .. } = slot;
+            oracle.observe(&ctx, &mut Findings { stats, allow: &context.allow, out: findings });
         };
         match traffic {
             Some(traffic) => subscribers[traffic as usize].iter().for_each(|index| observe(&mut slots[*index])),
@@ -149,6 +159,11 @@ impl Judge {
 
     /// Runs the end-of-run checks, and appends their violations to `findings`.
     pub fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>) {
+        if let (Some(queues), Some(tally)) = (&mut self.queues, &mut self.tally.queues) {
+            queues.finish(end, &self.context, tally, findings);
+            self.fates = tally.fate_rows();
+            return;
+        }
         // Ignore the final read of a partition that cannot recover: a deposed leader may have served it.
         let exemptions: Vec<LivenessExemption> = self.exemptions().cloned().collect();
         let excused =
@@ -181,7 +196,7 @@ impl Judge {
         let fates = fates::compute(&ctx);
         let mut ctx = FinalContext { fates: &fates, ..ctx };
         for OracleSlot { id, oracle, stats } in slots {
-            oracle.finish(&ctx, &mut Findings { oracle: *id, stats, allow: &context.allow, out: findings });
+            oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out: findings });
             if stats.violations + stats.allowed > 0 {
                 ctx.reported.push(*id);
             }
@@ -202,19 +217,16 @@ impl Judge {
 
     /// The result of every oracle, in the order in which they were enabled.
     pub fn report(&self) -> Vec<OracleReport> {
-        let row = |slot: &OracleSlot| OracleReport {
-            slug: slot.id.slug(),
-            facts: slot.stats.facts,
-            vacuous: slot.stats.facts == 0,
-            violations: slot.stats.violations,
-            allowed: slot.stats.allowed,
-        };
-        self.slots.iter().map(row).collect()
+        self.stats().map(OracleStats::report).collect()
     }
 
     /// The liveness exemptions granted so far.
     pub fn exemptions(&self) -> impl Iterator<Item = &LivenessExemption> {
-        self.slots.iter().flat_map(|slot| &slot.stats.exemptions)
+        self.stats().flat_map(|stats| &stats.exemptions)
+    }
+
+    fn stats(&self) -> impl Iterator<Item = &OracleStats> {
+        self.slots.iter().map(|slot| &slot.stats).chain(self.queues.iter().flat_map(QueueJudge::stats))
     }
 }
 

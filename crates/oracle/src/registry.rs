@@ -6,7 +6,7 @@ use crate::Context;
 use crate::judge::Oracle;
 use crate::kafka::{history, invariant};
 
-/// Every oracle's slug, in the order of reports.
+/// The slug of each of Kafka's oracles, in the order of reports.
 pub const SLUGS: [&str; OracleId::ALL.len()] = {
     let mut slugs = [""; OracleId::ALL.len()];
     let mut index = 0;
@@ -17,9 +17,11 @@ pub const SLUGS: [&str; OracleId::ALL.len()] = {
     slugs
 };
 
-/// The property that an oracle checks, in one sentence; `None` if the slug is not in [`SLUGS`].
+/// The property that an oracle checks, in one sentence; `None` if the slug is neither in [`SLUGS`] nor
+/// an oracle of queues.
 pub fn describe(slug: &str) -> Option<&'static str> {
-    scenario::oracle(slug).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
+    let of_queues = || scenario::QUEUE_ORACLES.iter().find(|oracle| oracle.slug == slug);
+    scenario::oracle(slug).or_else(of_queues).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
 }
 
 /// An entry of `expect.always` that names no oracle.

@@ -101,9 +101,9 @@ declare_oracles! {
     ("", "delivery", "A queue delivers only messages that were published and routed to it, and marks a repeated delivery as redelivered.") => Delivery,
     ("", "duplicate", "A queue stores a message only as often as its publisher sent it.") => Duplicate,
     ("", "unseen", "Every confirmed message is delivered in the end, if its queue has a running consumer.") => Unseen,
-    ("", "redelivery", "Consumers with automatic acknowledgement process no message twice.") => Redelivery,
+    ("", "redelivery", "No message is processed twice. No broker promises this, so it is checked only if `always` or `violation` names it.") => Redelivery,
     ("", "unprocessed", "A consumer has processed every message that it acknowledged.") => Unprocessed,
-    ("", "out-of-order", "A consumer gets the first deliveries of one publisher's messages in the order sent, unless they were sent again or have priorities.") => OutOfOrder,
+    ("", "out-of-order", "A consumer gets the first deliveries of one publisher's messages in the order sent, unless they were sent again.") => OutOfOrder,
 }
 
 /// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
@@ -145,7 +145,7 @@ pub static QUEUE_ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/disk-lost", meaning: "A classic queue has one copy, which is lost with its broker's disk." },
     Allowance { slug: "lost-write/split-brain", meaning: "Both sides of a partition serve a mirrored queue, and one side's messages are discarded afterwards." },
     Allowance { slug: "lost-write/mirror-promoted", meaning: "A mirror that is not synchronized takes over without the older messages." },
-    Allowance { slug: "one-holder/split-brain", meaning: "Both sides of a partition deliver the same message of a mirrored queue." },
+    Allowance { slug: "liveness/blocked-by-alarm", meaning: "An alarm that never clears blocks publishers to the end." },
     Allowance { slug: "unseen", meaning: "A confirmed message may stay in its queue, because the consumers are too slow." },
 ];
 

@@ -20,6 +20,8 @@ pub struct NodeState {
     pub paused: bool,
     /// The number of earlier starts of this node.
     pub incarnation: u32,
+    /// The time of the most recent start, in nanoseconds.
+    pub started_at: u64,
     /// The reason for the most recent stop.
     pub stopped: Option<StopReason>,
     /// The most recent start, stop, pause or resume event.
@@ -133,7 +135,7 @@ impl ClusterState {
         let node = self.nodes.entry(event.node).or_default();
         match &event.kind {
             EventKind::NodeStarted { incarnation } => {
-                *node = NodeState { up: true, paused: false, incarnation: *incarnation, ..*node };
+                *node = NodeState { up: true, paused: false, incarnation: *incarnation, started_at: event.at, ..*node };
             }
             EventKind::NodeStopped { reason } => {
                 *node = NodeState { up: false, paused: false, stopped: Some(*reason), ..*node };

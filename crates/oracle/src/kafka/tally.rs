@@ -9,8 +9,9 @@ use crate::kafka::accounting::{AbortReason, Accounting, Disposition};
 use crate::kafka::group_tally::{GroupRow, GroupTally};
 use crate::kafka::records::{Outcome, Records};
 use crate::latency::Latency;
+use crate::queue::QueueTally;
 use crate::sparse::{HintedTable, Table, recent_entry};
-use crate::{Context, EndOfRun};
+use crate::{Context, EndOfRun, MessageFate, MessageLife, QueueRow};
 
 /// The number of records with each outcome. Every count is of records, not of events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
@@ -66,7 +67,7 @@ impl RecordCounts {
     }
 
     #[inline(always)]
-    fn add(&mut self, other: &RecordCounts) {
+    pub(crate) fn add(&mut self, other: &RecordCounts) {
         self.sent += other.sent;
         self.acked += other.acked;
         self.failed += other.failed;
@@ -167,6 +168,10 @@ pub struct Summary {
     pub transactions_begun: u64,
     /// Transactions whose commit succeeded.
     pub transactions_committed: u64,
+    /// By queue, sorted by name. On a queue broker, `topics` has the queues that were published to, and `partitions` has
+    /// each of those as its partition 0.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub queues: Vec<QueueRow>,
 }
 
 /// The totals of one client's records in one topic.
@@ -212,6 +217,8 @@ pub struct Tally {
     consumers: HintedTable<Name, ConsumerTotals>,
     accounting: Accounting,
     groups: GroupTally,
+    /// In a run on a queue broker, this replaces all other fields.
+    pub(crate) queues: Option<Box<QueueTally>>,
 }
 
 impl Tally {
@@ -227,12 +234,16 @@ impl Tally {
             consumers: HintedTable::default(),
             accounting: Accounting::new(context),
             groups: GroupTally::new(context),
+            queues: context.queues.as_ref().map(|queues| Box::new(QueueTally::new(queues))),
         }
     }
 
     /// Counts the next event of the run.
     pub fn observe(&mut self, event: &Event) {
-        self.observe_range(EventRange::of(event));
+        match &mut self.queues {
+            Some(queues) => queues.observe(event),
+            None => self.observe_range(EventRange::of(event)),
+        }
     }
 
     #[inline(always)]
@@ -321,7 +332,20 @@ impl Tally {
 
     /// Adds the counts that depend on the final read.
     pub fn finish(&mut self, end: &EndOfRun) {
-        self.finish_with(end, None);
+        match &mut self.queues {
+            Some(queues) => queues.finish(),
+            None => self.finish_with(end, None),
+        }
+    }
+
+    /// The events of a message of a queue broker, by its id.
+    pub fn message(&self, id: u64) -> Option<&MessageLife> {
+        self.queues.as_ref()?.message(id)
+    }
+
+    /// The fates of a confirmed message in each of its queues; call after [`Tally::finish`].
+    pub fn message_fates(&self, id: u64) -> Vec<MessageFate> {
+        self.queues.as_ref().map(|queues| queues.fates_of(id)).unwrap_or_default()
     }
 
     /// Like [`Tally::finish`]. With a live core, `excused` has the partitions that provably cannot recover.
@@ -334,6 +358,9 @@ impl Tally {
 
     /// The time at which the first record was sent, in nanoseconds.
     pub fn first_sent_at(&self) -> Option<u64> {
+        if let Some(queues) = &self.queues {
+            return queues.first_sent_at();
+        }
         let first = self.records.senders.values().filter_map(|sender| {
             let mut records = sender.records.iter().map(|(_, record)| record);
             records.find(|record| record.outcome != Outcome::Unsent)
@@ -343,6 +370,9 @@ impl Tally {
 
     /// The partitions to which records were sent. The index is -1 where a producer never learned a topic's partitions.
     pub fn written_partitions(&self) -> Set<Partition> {
+        if let Some(queues) = &self.queues {
+            return queues.written_partitions();
+        }
         let sent = self.blocked.keys().filter_map(|(_, index)| self.records.partitions.get_index(*index as usize));
         let failed = self.failures.keys().map(|(topic, _)| Partition { topic: *topic, index: -1 });
         sent.map(|(partition, ())| *partition).chain(failed).collect()
@@ -350,6 +380,9 @@ impl Tally {
 
     /// The longest time from sending a record of the topic to its first poll by one of these consumers, in nanoseconds.
     pub fn longest_delivery(&self, topic: Name, is_consumer: impl Fn(Name) -> bool) -> u64 {
+        if let Some(queues) = &self.queues {
+            return queues.longest_delivery(topic, &is_consumer);
+        }
         let samples = self
             .end_to_end
             .iter()
@@ -359,6 +392,9 @@ impl Tally {
 
     /// The rows of the report; call after [`Tally::finish`].
     pub fn summary(&self) -> Summary {
+        if let Some(queues) = &self.queues {
+            return queues.summary();
+        }
         let mut totals: Table<(Name, Name), Totals> = Table::default();
         let mut aborts: Map<(Name, AbortReason), u64> = Map::new();
         let mut recent = 0;

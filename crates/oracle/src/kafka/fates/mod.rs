@@ -41,6 +41,12 @@ pub enum Fate {
     TopicDeleted,
     /// The record should be in the log, but is not.
     Lost,
+    /// The message left its queue for the dead-letter exchange, and is not lost there.
+    DeadLettered,
+    /// A rule that the scenario set dropped the message, or deleted its queue.
+    Dropped,
+    /// A consumer acknowledged the message without processing it.
+    AckedOnly,
 }
 
 impl Fate {
@@ -57,6 +63,9 @@ impl Fate {
             Fate::CommittedOnly => "committed and never processed",
             Fate::TopicDeleted => "deleted with their topic",
             Fate::Lost => "lost",
+            Fate::DeadLettered => "dead-lettered",
+            Fate::Dropped => "dropped",
+            Fate::AckedOnly => "acknowledged and never processed",
         }
     }
 }
@@ -66,7 +75,7 @@ impl Fate {
 pub struct FateRow {
     /// The topic's name.
     pub topic: Name,
-    /// The group, or the consumer without one.
+    /// The group, or the consumer without one. For a queue, the names of its consumers, separated by commas.
     pub reader: Name,
     /// Whether the reader is a group.
     pub is_group: bool,

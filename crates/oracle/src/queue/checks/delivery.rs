@@ -1,0 +1,100 @@
+//! `delivery`: reports a delivery that nothing accounts for.
+//!
+//! - `unsent`: no publisher sent the message, or every attempt was returned or never left the client.
+//! - `misrouted`: neither the bindings nor dead-lettering lead the message to the queue.
+//! - `unmarked`: the message came without the flag `redelivered` more often than it was published.
+//! - `unassigned`: clients received the message more often than the queue gave it out, as after its removal.
+//!
+//! Sources: AMQP 0-9-1, Basic.Deliver; RabbitMQ's guide on reliability.
+//! Legal: a redelivery after an acknowledgement that never reached the queue; an unmarked second copy of a message that
+//! was sent again; the delivery of a nacked message; the route of an alternate exchange while a queue is absent.
+//! Not checked: the content of messages.
+
+use scenario::Queueing;
+use sorted::Set;
+use state::Router;
+use trace::Name;
+
+use crate::finding::Findings;
+use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use crate::queue::ledger::Ledger;
+use crate::queue::rules::dead_letter_route;
+use crate::queue::tally::is_certainly_failed;
+use crate::queue::{MessageLife, MessageStep, StepKind};
+
+pub(super) struct Delivery;
+
+impl QueueOracle for Delivery {
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        let reduced = Router::new(without_temporary_queues(&ctx.ledger.context.router.topology));
+        let mut violations = Grouped::default();
+        for life in ctx.ledger.messages.values() {
+            let queues: Set<Name> =
+                life.steps.iter().filter(|step| is_read(step)).filter_map(|step| step.queue).collect();
+            for queue in queues {
+                findings.count_check();
+                let Some((kind, problem, step)) = check(ctx.ledger, &reduced, life, queue) else { continue };
+                violations.add(queue, kind, &|kind| {
+                    let summary = format!("{} received {}, {problem}", step.node, life.label());
+                    ctx.draft(kind, summary, (step.event, step.at)).with_evidence([life.steps[0].event])
+                });
+            }
+        }
+        violations.raise(findings);
+    }
+}
+
+fn is_read(step: &MessageStep) -> bool {
+    step.is_receipt() || step.kind == StepKind::Drained
+}
+
+/// The signature, the description and the step of the first problem with the deliveries from one queue.
+fn check<'a>(
+    ledger: &Ledger,
+    reduced: &Router,
+    life: &'a MessageLife,
+    queue: Name,
+) -> Option<(&'static str, &'static str, &'a MessageStep)> {
+    let first = life.steps_in(queue).find(|step| is_read(step))?;
+    if life.publisher.is_none() || is_certainly_failed(life) {
+        return Some(("unsent", "which no publisher sent to a queue", first));
+    }
+    if !life.queues.contains(&queue) && !can_reach(ledger, reduced, life, queue, !first.is_unmarked_receipt()) {
+        return Some(("misrouted", "which no binding routes to this queue", first));
+    }
+    if let Some(step) = life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).nth(life.attempts()) {
+        return Some(("unmarked", "again without the flag redelivered, although it was not sent again", step));
+    }
+    let surplus = life.steps_in(queue).filter(|step| step.is_receipt()).nth(life.count(queue, StepKind::Assigned));
+    Some(("unassigned", "more often than the queue gave it out", surplus.filter(|_| ledger.context.sees_brokers())?))
+}
+
+/// Whether the message can get to the queue, with or without the queues that may be absent.
+fn can_reach(ledger: &Ledger, reduced: &Router, life: &MessageLife, queue: Name, may_be_dead_letter: bool) -> bool {
+    let router = &*ledger.state.queueing.router;
+    let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
+    let (mut pending, mut visited) = (vec![(life.exchange, life.routing_key)], Set::new());
+    while let Some((exchange, key)) = pending.pop() {
+        if !visited.insert((exchange, key)) {
+            continue;
+        }
+        let queues = [router, reduced].map(|router| router.route(exchange, key, &headers)).concat();
+        if queues.contains(&queue) {
+            return true;
+        }
+        let routes = queues.iter().filter_map(|queue| dead_letter_route(ledger.context.queue(*queue)?));
+        pending.extend(
+            routes.filter(|_| may_be_dead_letter).map(|(exchange, new_key)| (exchange, new_key.unwrap_or(key))),
+        );
+    }
+    false
+}
+
+/// The topology without the bindings of queues that may be absent during a run.
+fn without_temporary_queues(topology: &Queueing) -> Queueing {
+    let is_temporary =
+        |it: &scenario::Queue| it.owner.is_some() || it.auto_delete || !it.durable || it.integer("x-expires").is_some();
+    let mut reduced = topology.clone();
+    reduced.bindings.retain(|it| it.to_exchange || !topology.queue(&it.destination).is_some_and(is_temporary));
+    reduced
+}

@@ -1,0 +1,41 @@
+//! `duplicate`: reports a message that a queue stores more often than its publisher sent it.
+//!
+//! Sources: RabbitMQ's guide on reliability.
+//! Legal: one copy for each attempt, since the broker does not look at `message-id` (the tally counts them), unless the
+//! scenario names this oracle.
+//! Not checked: dead letters, which a queue may send again.
+
+use scenario::QueueOracleId;
+
+use crate::finding::Findings;
+use crate::queue::accounting::copies;
+use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+
+pub(super) struct Duplicate;
+
+impl QueueOracle for Duplicate {
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        let is_requested = ctx.context.is_requested(QueueOracleId::Duplicate.slug());
+        let mut violations = Grouped::default();
+        for (account, life) in ctx.accounts().filter(|(account, _)| !account.is_dead_letter) {
+            let copies = copies(ctx.ledger, life, account.queue);
+            let [first, .., last] = copies[..] else {
+                findings.count_checks(copies.len());
+                continue;
+            };
+            findings.count_check();
+            let (kind, why) = match copies.len() > life.attempts() {
+                true => ("not-resent", "its publisher sent it less often"),
+                false if is_requested => {
+                    ("resent", "its publisher got no confirm and sent it again, and the broker does not compare ids")
+                }
+                false => continue,
+            };
+            violations.add(account.queue, kind, &|kind| {
+                let summary = format!("{} is stored {} times: {why}", life.label(), copies.len());
+                ctx.draft(kind, summary, (last.event, last.at)).with_evidence([first.event])
+            });
+        }
+        violations.raise(findings);
+    }
+}

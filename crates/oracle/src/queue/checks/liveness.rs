@@ -1,0 +1,198 @@
+//! `liveness` (Q5): checks that the cluster has recovered by the end of settle.
+//!
+//! - Every queue has a leader, and the final read reaches its end.
+//! - Every running consumer is subscribed, by its own account and by its broker's, and gets the messages that wait.
+//! - Every message of a running publisher has an outcome, and the last one that it sent during settle was not nacked.
+//!
+//! Sources: the issues in the catalogue of flaws.
+//! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
+//! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks.
+//! Not checked: the time that recovery takes within settle; progress before settle.
+
+use sorted::{Map, Set};
+use state::{ClusterState, QueueState};
+use trace::{EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name};
+
+use crate::LivenessExemption;
+use crate::finding::Findings;
+use crate::queue::accounting::{Disposition, is_readable};
+use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use crate::queue::rules::rejects_when_full;
+use crate::queue::{MessageLife, StepKind};
+
+/// The time for which a message may wait while the queue's consumers are idle and get nothing.
+const MAX_STALL_NS: u64 = 5_000_000_000;
+
+pub(super) struct Liveness;
+
+impl QueueOracle for Liveness {
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        // A queue with a problem explains its publishers' problems, so these are not reported as well.
+        let mut unavailable = Set::new();
+        for spec in &ctx.ledger.context.router.topology.queues {
+            let queue = Name::new(&spec.name);
+            if let Some(proof) = prove_unrecoverable(ctx, queue) {
+                let partition = Partition { topic: queue, index: 0 };
+                findings.stats.exemptions.push(LivenessExemption { partition, group: None, proof });
+                unavailable.insert(queue);
+                continue;
+            }
+            findings.count_check();
+            let problem = check_queue(ctx, queue).inspect(|_| _ = unavailable.insert(queue));
+            if let Some((kind, problem, evidence)) = problem.or_else(|| check_consumers(ctx, queue)) {
+                let draft = ctx.draft(kind, format!("{queue}: {problem}"), Default::default());
+                findings.raise(draft.with_evidence([evidence]));
+            }
+        }
+        check_publishers(ctx, &unavailable, findings);
+    }
+}
+
+/// The signature, the description and the evidence of a violation.
+type Problem = (&'static str, String, EventId);
+
+fn prove_unrecoverable(ctx: &FinalContext, name: Name) -> Option<String> {
+    let queue = ctx.ledger.settled().queue(name.as_str())?;
+    let count = |has: &dyn Fn(Name) -> bool| queue.members.iter().map(broker_name).filter(|node| has(*node)).count();
+    let is_in_core = |node: Name| ctx.context.core.as_ref().is_none_or(|core| core.contains(&node));
+    let needed = if queue.queue_type == Some(QueueType::Quorum) { queue.members.len() / 2 + 1 } else { 1 };
+    let (members, in_core) = (queue.members, count(&is_in_core));
+    if in_core < needed {
+        return Some(format!(
+            "{name} is on brokers {members} and needs {needed} of them, but the live core has {in_core}"
+        ));
+    }
+    // A broker with an empty disk may still serve the queue, so the proof applies only if none does.
+    let intact = count(&|node| is_in_core(node) && ctx.ledger.disk_replacement(node).is_none());
+    (intact < needed && !is_led(queue))
+        .then(|| format!("{name} is on brokers {members} and needs {needed} of them, but {intact} kept their disks"))
+}
+
+fn is_led(queue: &QueueState) -> bool {
+    queue.leader.is_some() && queue.leaderless_since.is_none()
+}
+
+fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
+    if let Some(queue) = ctx.ledger.settled().queue(name.as_str()).filter(|queue| !is_led(queue)) {
+        return Some(("leaderless", "no broker serves the queue at the end of settle".into(), queue.event));
+    }
+    let read = ctx.ledger.final_read(name).map_or(EventId::ROOT, |(_, event)| event);
+    (!is_readable(ctx.ledger, name))
+        .then(|| ("unreadable", "the final read could not reach the end of the queue".into(), read))
+}
+
+fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
+    let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
+    let (consumers, queue) = (ledger.running_consumers(name), state.queueing.queues.get(&name));
+    let is_deleted = queue.is_some_and(|queue| queue.deleted);
+    for &client in &consumers {
+        let subscription = ledger.subscription(name, client, state.last);
+        let Some(open) = subscription.filter(|it| it.is_open_at(state.last)) else {
+            let ended = subscription.and_then(|it| it.ended).unwrap_or(state.nodes[&client].event);
+            // A consumer that crashes on a message is between two subscriptions for a moment.
+            if is_starting(state, client) {
+                continue;
+            }
+            let reason = if is_deleted { ", because the queue was deleted" } else { "" };
+            return Some(("unsubscribed", format!("{client} is not subscribed at the end of settle{reason}"), ended));
+        };
+        let is_known = queue.is_some_and(|queue| queue.consumers.values().any(|it| it.client == client));
+        if ledger.context.sees_brokers() && !is_known {
+            let reason = if is_deleted { "the broker has deleted the queue" } else { "the queue has no such consumer" };
+            let evidence = queue.filter(|_| is_deleted).map_or(open.began, |queue| queue.event);
+            return Some((
+                "consumer-forgotten",
+                format!("{client} was never cancelled and gets nothing: {reason}"),
+                evidence,
+            ));
+        }
+    }
+    let waiting = find_stalled(ctx, name).filter(|_| consumers.iter().any(|client| !is_starting(state, *client)))?;
+    let problem = format!("{} waits in the queue, while its consumers are idle and get nothing", waiting.label());
+    Some(("no-deliveries", problem, waiting.steps[0].event))
+}
+
+/// Whether the client's process started too recently to be judged.
+fn is_starting(state: &ClusterState, client: Name) -> bool {
+    state.nodes[&client].started_at + MAX_STALL_NS > state.at
+}
+
+/// A message that has waited in the queue for [`MAX_STALL_NS`], during which no consumer received or held any.
+fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name) -> Option<&'a MessageLife> {
+    let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
+    let is_recent = |at: u64| at + MAX_STALL_NS > state.at;
+    let is_waiting = |life: &MessageLife| {
+        let before_read = || life.steps.iter().take_while(|step| step.event < state.last);
+        // Without the brokers' events, a rejected message may have waited in another queue.
+        let may_be_elsewhere = !ledger.context.sees_brokers()
+            && before_read().any(|step| step.kind == StepKind::Settled(Settlement::Reject));
+        let came_later = life.steps_in(queue).any(|step| step.kind == StepKind::Enqueued && step.event > state.last);
+        !may_be_elsewhere && !came_later && !before_read().any(|step| is_recent(step.at))
+    };
+    let is_in_progress = |life: &MessageLife| {
+        life.steps_in(queue)
+            .any(|step| step.event < state.last && is_recent(step.at) && trace::broker_id(step.node).is_none())
+            || (ledger.holders(life, queue, state.last).iter())
+                .any(|it| ledger.context.ack_mode(it.node) != scenario::Ack::Auto)
+    };
+    let mut left =
+        ctx.accounts().filter(|(it, _)| it.queue == queue && matches!(it.disposition, Some(Disposition::Left)));
+    let (_, waiting) = left.find(|(_, life)| is_waiting(life))?;
+    (!ledger.messages.values().any(is_in_progress)).then_some(waiting)
+}
+
+fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut Findings) {
+    let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
+    let settle_began = state.phase.filter(|(phase, _)| *phase == Phase::Settle).map_or(state.at, |(_, at)| at);
+    let (mut violations, mut last_messages) = (Grouped::default(), Map::new());
+    for life in ledger.messages.values().filter(|life| !life.queues.iter().any(|queue| unavailable.contains(queue))) {
+        let (first, process) = (life.steps[0], state.nodes.get(&life.steps[0].node));
+        let has_run_since = process.is_some_and(|it| it.up && it.started_at <= first.at);
+        let Some(publisher) = life.publisher.filter(|_| has_run_since) else { continue };
+        findings.count_check();
+        if first.at >= settle_began {
+            last_messages.insert(publisher, life);
+        }
+        let has_outcome = life.acceptance().is_some() || matches!(life.last_failure(), Some((_, false)));
+        if !has_outcome && !is_refused_by_rule(ctx, life) {
+            let is_blocked = state.queueing.publishers.get(&publisher).is_some_and(|it| it.is_blocked_by_alarm);
+            let (kind, reason) =
+                if is_blocked { ("blocked-by-alarm", ": an alarm blocks the publisher") } else { ("unconfirmed", "") };
+            violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
+                let summary = format!("{} still has no confirm at the end of settle{reason}", life.label());
+                ctx.draft(kind, summary, Default::default()).with_evidence([first.event])
+            });
+        }
+    }
+    for life in last_messages.into_values().filter(|life| life.acceptance().is_none() && !is_refused_by_rule(ctx, life))
+    {
+        let Some((reason, false)) = life.last_failure() else { continue };
+        violations.add(life.queues.first().copied().unwrap_or(life.exchange), "no-confirms", &|kind| {
+            let summary = format!("{}, the last that it sent after healing, failed: {reason}", life.label());
+            ctx.draft(kind, summary, Default::default()).with_evidence([life.steps[0].event])
+        });
+    }
+    violations.raise(findings);
+}
+
+/// Whether a healthy cluster refuses the message too: a queue of its route is full, or it has no route.
+fn is_refused_by_rule(ctx: &FinalContext, life: &MessageLife) -> bool {
+    let context = &ctx.ledger.context;
+    let may_be_full = |queue: &Name| {
+        let was_full =
+            |step: &crate::MessageStep| matches!(step.kind, StepKind::Refused(it) if it.as_str() == "queue-full");
+        context.queue(*queue).is_some_and(rejects_when_full)
+            && (!context.sees_brokers() || life.steps_in(*queue).any(was_full))
+    };
+    match life.last_failure() {
+        Some((PublishFailure::Returned, _)) => {
+            life.queues.iter().all(|it| context.queue(*it).is_none_or(|it| it.owner.is_some()))
+        }
+        Some((PublishFailure::Nacked, _)) => life.queues.iter().any(may_be_full),
+        // The buffer fills with messages that wait to be sent again.
+        Some((PublishFailure::BufferFull, _)) => {
+            life.queues.iter().any(|it| context.queue(*it).is_some_and(rejects_when_full))
+        }
+        Some((PublishFailure::ConnectionLost, _)) | None => false,
+    }
+}

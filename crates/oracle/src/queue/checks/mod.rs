@@ -1,0 +1,61 @@
+//! The oracles of queues, one in each file.
+
+mod delivery;
+mod duplicate;
+mod liveness;
+mod lost_write;
+mod one_holder;
+mod out_of_order;
+mod prefetch;
+mod raft;
+mod redelivery;
+mod single_active_consumer;
+mod unprocessed;
+mod unseen;
+
+use scenario::QueueOracleId as Id;
+
+use super::QueueContext;
+use super::judge::QueueOracle;
+use crate::Context;
+
+/// Constructs an oracle in its initial state.
+pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
+    match id {
+        Id::OneHolder => Box::<one_holder::OneHolder>::default(),
+        Id::SingleActiveConsumer => Box::<single_active_consumer::SingleActiveConsumer>::default(),
+        Id::Prefetch => Box::new(prefetch::Prefetch),
+        Id::Raft => Box::<raft::Raft>::default(),
+        Id::Liveness => Box::new(liveness::Liveness),
+        Id::LostWrite => Box::new(lost_write::LostWrite),
+        Id::Delivery => Box::new(delivery::Delivery),
+        Id::Duplicate => Box::new(duplicate::Duplicate),
+        Id::Unseen => Box::new(unseen::Unseen),
+        Id::Redelivery => Box::new(redelivery::Redelivery),
+        Id::Unprocessed => Box::new(unprocessed::Unprocessed),
+        Id::OutOfOrder => Box::new(out_of_order::OutOfOrder),
+    }
+}
+
+/// Whether the oracle has anything to check in a run with this context.
+pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool {
+    // An oracle that the scenario names always runs, so that the report shows if it was vacuous.
+    if context.named.contains(id.slug()) {
+        return true;
+    }
+    let topology = &queues.router.topology;
+    let has_no_plan = topology.queues.is_empty();
+    queues.visibility.can_judge(id)
+        && match id {
+            Id::SingleActiveConsumer => topology.queues.iter().any(single_active_consumer::is_enabled),
+            Id::Prefetch => has_no_plan || topology.subscribers.iter().any(prefetch::is_limited),
+            // RabbitMQ 3 keeps its metadata without Raft.
+            Id::Raft => {
+                !topology.is_rabbitmq_3()
+                    || topology.queues.iter().any(|it| it.queue_type == scenario::QueueType::Quorum)
+            }
+            Id::Redelivery => context.is_requested(id.slug()),
+            Id::Unseen | Id::Unprocessed | Id::OutOfOrder => !queues.consumers.is_empty(),
+            Id::OneHolder | Id::Liveness | Id::LostWrite | Id::Delivery | Id::Duplicate => true,
+        }
+}

@@ -1,0 +1,92 @@
+//! `one-holder` (Q1): checks by the queue's own events that it gives out only messages that are ready.
+//!
+//! - `two-consumers`: another consumer still holds the message.
+//! - `not-in-queue`: the queue has removed the message, or never accepted it.
+//! - `clients`: two clients hold the message at once. Reported only if the scenario names this oracle.
+//!
+//! Sources: AMQP 0-9-1, section 3.1.7.
+//! Legal: a client that is cut off still works on a message that the queue has given to another; a classic queue
+//! recovers a message whose acknowledgement was not on disk; each side of a split brain has its own copy.
+
+use scenario::{Ack, QueueOracleId};
+use state::Table;
+use trace::{Event, EventId, EventKind, Name};
+
+use crate::finding::{Findings, ViolationDraft};
+use crate::queue::StepKind;
+use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use crate::queue::ledger::Ledger;
+
+/// The queue, the broker of a copy without Raft, and the entry.
+type EntryKey = (Name, Option<Name>, u64);
+
+#[derive(Default)]
+pub(super) struct OneHolder {
+    /// The entries that are in a queue, with the consumer that holds each and the event that assigned it.
+    entries: Table<EntryKey, Option<(u64, EventId)>>,
+}
+
+impl QueueOracle for OneHolder {
+    fn observe(&mut self, event: &Event, _: &Ledger, findings: &mut Findings) {
+        let key = |queue, entry, change: u64| (queue, (change == 0).then_some(event.node), entry);
+        match event.kind {
+            EventKind::MessageEnqueued { queue, entry, change, .. } => {
+                self.entries.insert(key(queue, entry, change), None);
+            }
+            EventKind::MessageRequeued { queue, entry, change, .. } => {
+                self.entries.entry(key(queue, entry, change)).and_modify(|holder| *holder = None);
+            }
+            EventKind::MessageRemoved { queue, entry, change, .. } => {
+                self.entries.swap_remove(&key(queue, entry, change));
+            }
+            EventKind::QueueRecovered { queue, ref entries } => {
+                self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));
+                self.entries.extend(entries.iter().map(|(entry, _)| (key(queue, *entry, 0), None)));
+            }
+            EventKind::MessageAssigned { queue, entry, message, consumer, change } => {
+                findings.count_check();
+                let (kind, problem, evidence) =
+                    match self.entries.insert(key(queue, entry, change), Some((consumer, event.id))) {
+                        Some(None) => return,
+                        Some(Some((holder, assigned))) => {
+                            ("two-consumers", format!("consumer {holder} still holds it"), assigned)
+                        }
+                        None => ("not-in-queue", "the queue has removed it or never accepted it".into(), EventId::ROOT),
+                    };
+                let summary = format!("{queue}: message {message} goes to consumer {consumer}, although {problem}");
+                findings.raise(ViolationDraft::at(event, None, kind, summary).with_evidence([evidence]));
+            }
+            _ => {}
+        }
+    }
+
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        if !ctx.context.is_requested(QueueOracleId::OneHolder.slug()) {
+            return;
+        }
+        let mut violations = Grouped::default();
+        for (account, life) in ctx.accounts() {
+            let redeliveries = life
+                .steps_in(account.queue)
+                .filter(|it| matches!(it.kind, StepKind::Received { redelivered: true, .. }));
+            let mut overlaps = redeliveries.filter_map(|step| {
+                let mut holders = ctx.ledger.holders(life, account.queue, step.event).into_iter();
+                Some((
+                    holders.find(|it| it.node != step.node && ctx.ledger.context.ack_mode(it.node) != Ack::Auto)?,
+                    step,
+                ))
+            });
+            let Some((first, second)) = overlaps.next() else { continue };
+            violations.add(account.queue, "clients", &|kind| {
+                let summary = format!(
+                    "{} received {} while {} still held it: the queue had given up that consumer, which did not know",
+                    second.node,
+                    life.label(),
+                    first.node
+                );
+                ctx.draft(kind, summary, (second.event, second.at)).with_evidence([first.event])
+            });
+        }
+        violations.raise(findings);
+    }
+}

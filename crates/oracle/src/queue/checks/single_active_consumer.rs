@@ -1,0 +1,43 @@
+//! `single-active-consumer` (Q2): reports a queue with `x-single-active-consumer` that turns to another consumer without
+//! a reason.
+//!
+//! Sources: RabbitMQ's guide on consumers.
+//! Legal: the active consumer is gone or has cancelled, even if it still holds messages; it holds nothing, and a fault
+//! may have made it unreachable or consumers have priorities.
+
+use scenario::{Queue, Value};
+use sorted::Map;
+use trace::{Event, EventId, EventKind, Name};
+
+use crate::finding::{Findings, ViolationDraft};
+use crate::queue::judge::QueueOracle;
+use crate::queue::ledger::Ledger;
+
+#[derive(Default)]
+pub(super) struct SingleActiveConsumer {
+    /// The consumer that got the last message and that event, by queue and by the broker of a copy without Raft.
+    active: Map<(Name, Option<Name>), (u64, EventId)>,
+}
+
+pub(super) fn is_enabled(queue: &Queue) -> bool {
+    queue.arguments.get("x-single-active-consumer") == Some(&Value::Boolean(true))
+}
+
+impl QueueOracle for SingleActiveConsumer {
+    fn observe(&mut self, event: &Event, ledger: &Ledger, findings: &mut Findings) {
+        let EventKind::MessageAssigned { queue, consumer: id @ 1.., change, .. } = event.kind else { return };
+        let state = ledger.state.queueing.queues.get(&queue);
+        let Some(state) = state.filter(|_| ledger.context.queue(queue).is_some_and(is_enabled)) else { return };
+        findings.count_check();
+        let previous = self.active.insert((queue, (change == 0).then_some(event.node)), (id, event.id));
+        let Some((previous, assigned)) = previous.filter(|(previous, _)| *previous != id) else { return };
+        let Some(active) = state.consumers.get(&previous) else { return };
+        let is_busy = state.copy_of(event.node, change).is_some_and(|it| it.unacked.values().any(|id| *id == previous));
+        let has_priorities = ledger.context.router.topology.subscribers.iter().any(|it| it.priority.is_some());
+        if is_busy || (ledger.state.faults.is_empty() && !has_priorities) {
+            let other = state.consumers.get(&id).map_or(format!("consumer {id}"), |it| it.client.to_string());
+            let summary = format!("{queue}: {other} gets a message, although {} is the active consumer", active.client);
+            findings.raise(ViolationDraft::at(event, None, "two-active", summary).with_evidence([assigned]));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! The part of the judge's context that describes a queue broker.
+
+use std::sync::Arc;
+
+use scenario::{Ack, Core, Payload, Plan, Publisher, Queue, QueueOracleId, Subscriber};
+use sorted::Map;
+use state::Router;
+use trace::Name;
+
+use crate::{Bounds, Context};
+
+/// The queues, routes and clients of a run on a queue broker. The default suits a cluster without a plan.
+#[derive(Clone, Debug, Default)]
+pub struct QueueContext {
+    /// The queues, exchanges and bindings, and the options of the clients.
+    pub router: Arc<Router>,
+    /// The names of the consumers of each queue. Their nodes are `NAME-0`, `NAME-1` and so on.
+    pub consumers: Map<Name, Vec<Name>>,
+    /// The size of the largest message body in bytes; `None` if it is not known.
+    pub largest_body: Option<u64>,
+    /// The nodes whose events the judge gets.
+    pub visibility: Visibility,
+}
+
+/// The nodes whose events the judge gets.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Visibility {
+    /// Brokers, clients and the final read, as in a simulation.
+    #[default]
+    All,
+    /// Clients and the final read, as with a real broker. A missing message counts as dropped if a rule of its queue
+    /// can have applied.
+    Clients,
+    /// Brokers, as with clients that are external programs. Nothing is counted for single messages.
+    Brokers,
+}
+
+impl Visibility {
+    /// Whether these events are enough for the oracle. The judge leaves the others out.
+    pub fn can_judge(self, oracle: QueueOracleId) -> bool {
+        use QueueOracleId as O;
+        let needed = match oracle {
+            O::OneHolder | O::SingleActiveConsumer | O::Prefetch | O::Raft => Visibility::Brokers,
+            O::Liveness
+            | O::LostWrite
+            | O::Delivery
+            | O::Duplicate
+            | O::Unseen
+            | O::Redelivery
+            | O::Unprocessed
+            | O::OutOfOrder => Visibility::Clients,
+        };
+        self == Visibility::All || self == needed
+    }
+}
+
+impl Context {
+    /// The context of a plan for a queue broker.
+    pub fn for_queues(plan: &Plan, visibility: Visibility) -> Context {
+        let mut consumers: Map<Name, Vec<Name>> = Map::new();
+        for consumer in &plan.consumers {
+            for queue in &consumer.topics {
+                consumers.entry(Name::new(queue)).or_default().push(Name::new(&consumer.name));
+            }
+        }
+        let largest_body = plan.producers.iter().try_fold(0, |largest: u64, producer| match producer.payload {
+            Payload::Bytes(size) => Some(largest.max(size.0)),
+            Payload::Template(_) | Payload::Fields(_) => None,
+        });
+        Context {
+            queues: Some(QueueContext { router: Arc::new(Router::of(plan)), consumers, largest_body, visibility }),
+            allow: plan.expect.allow.iter().cloned().collect(),
+            expected: plan.expect.violation.iter().cloned().collect(),
+            named: plan.expect.named_oracles().map(str::to_owned).collect(),
+            bounds: Bounds { settle_ns: plan.phases.settle.nanos(), liveness_ns: 0 },
+            core: match &plan.core {
+                Core::Nodes(names) => Some(names.iter().map(|name| Name::new(name)).collect()),
+                Core::All | Core::Random => None,
+            },
+            ..Context::default()
+        }
+    }
+}
+
+impl QueueContext {
+    pub(super) fn queue(&self, name: Name) -> Option<&Queue> {
+        self.router.topology.queue(name.as_str())
+    }
+
+    pub(super) fn publisher(&self, node: Name) -> Option<&Publisher> {
+        self.router.topology.publisher(service_of(node))
+    }
+
+    pub(super) fn subscriber(&self, node: Name) -> Option<&Subscriber> {
+        self.router.topology.subscriber(service_of(node))
+    }
+
+    pub(super) fn ack_mode(&self, node: Name) -> Ack {
+        self.subscriber(node).map_or(Ack::AfterProcessing, |subscriber| subscriber.ack)
+    }
+
+    pub(super) fn consumers_of(&self, queue: Name) -> &[Name] {
+        self.consumers.get(&queue).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn sees_brokers(&self) -> bool {
+        self.visibility != Visibility::Clients
+    }
+}
+
+/// Strips the suffix from a node's name of the form `SERVICE-N`.
+pub(super) fn service_of(node: Name) -> &'static str {
+    node.as_str().rsplit_once('-').map_or(node.as_str(), |(service, _)| service)
+}

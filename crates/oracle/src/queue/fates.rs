@@ -1,0 +1,117 @@
+//! Determines the fate of every confirmed message in each of its queues. The consumers of a queue share its messages,
+//! so together they are one reader.
+
+use scenario::Ack;
+use sorted::Map;
+use trace::{EventId, Name, RemovalReason};
+
+use super::accounting::{Account, Disposition, copies, is_acknowledgement};
+use super::{QueueTally, StepKind};
+use crate::{Fate, FateCause, FateRow};
+
+/// The fate of one confirmed message in one queue.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct MessageFate {
+    /// The queue, or the exchange of a message that is routed nowhere.
+    pub queue: Name,
+    /// The final outcome.
+    pub fate: Fate,
+    /// The explanation, as in [`FateCause::why`]; empty if the fate needs none.
+    pub why: String,
+    /// The deciding event and its time in nanoseconds; [`EventId::ROOT`] if there is no single one.
+    pub event: (EventId, u64),
+}
+
+impl QueueTally {
+    /// The fates of one message.
+    pub fn fates_of(&self, id: u64) -> Vec<MessageFate> {
+        let index = self.ledger.messages.get_index_of(&id);
+        self.accounts.iter().filter(|it| Some(it.message) == index).filter_map(|it| self.fate(it)).collect()
+    }
+
+    /// One row for each queue. Its `reader` lists the queue's consumers.
+    pub fn fate_rows(&self) -> Vec<FateRow> {
+        let mut rows: Map<Name, FateRow> = Map::new();
+        for account in &self.accounts {
+            let Some(MessageFate { queue, fate, why, event }) = self.fate(account) else { continue };
+            let row = rows.entry(queue).or_insert_with(|| self.empty_row(queue));
+            row.acked += 1;
+            *row.counts.entry(fate).or_default() += 1;
+            match row.causes.iter_mut().find(|cause| cause.fate == fate && cause.why == why) {
+                Some(cause) => cause.count += 1,
+                None if why.is_empty() => {}
+                None => {
+                    let first = self.ledger.messages[account.message].steps[0].event;
+                    row.causes.push(FateCause { fate, count: 1, why, detail: String::new(), first, event });
+                }
+            }
+        }
+        rows.values_mut().for_each(|row| row.causes.sort_by(|a, b| (a.fate, &a.why).cmp(&(b.fate, &b.why))));
+        rows.into_values().collect()
+    }
+
+    fn empty_row(&self, queue: Name) -> FateRow {
+        let consumers: Vec<&str> = self.ledger.context.consumers_of(queue).iter().map(|it| it.as_str()).collect();
+        let reader = Name::new(&if consumers.is_empty() { "no consumer".into() } else { consumers.join(", ") });
+        FateRow { topic: queue, reader, is_group: false, acked: 0, counts: Map::new(), causes: Vec::new() }
+    }
+
+    fn fate(&self, account: &Account) -> Option<MessageFate> {
+        let (ledger, queue) = (&self.ledger, account.queue);
+        let life = &ledger.messages[account.message];
+        let mut event = (EventId::ROOT, 0);
+        let (fate, why) = match (account.disposition.as_ref()?, life.count(queue, StepKind::Processed)) {
+            (Disposition::Lost(loss), _) => {
+                event = loss.event;
+                (Fate::Lost, loss.why.clone())
+            }
+            (Disposition::Unreadable(unread), _) => {
+                let fate = if account.is_lost(&self.excused) { Fate::Lost } else { Fate::Unread };
+                (fate, format!("no broker serves {unread} at the end"))
+            }
+            (_, 1) => (Fate::Processed, String::new()),
+            (_, 2..) if copies(ledger, life, queue).len() > 1 => {
+                (Fate::ProcessedAgain, "the publisher sent them again, and the queue stored both copies".into())
+            }
+            (_, 2..) => (Fate::ProcessedAgain, "the queue got no acknowledgement, and delivered them again".into()),
+            (Disposition::Consumed, _) => {
+                let step = life.steps_in(queue).find(|step| is_acknowledgement(ledger, step))?;
+                event = (step.event, step.at);
+                (Fate::AckedOnly, unprocessed_reason(ledger.context.ack_mode(step.node)).into())
+            }
+            (Disposition::Left, _) if ledger.context.consumers_of(queue).is_empty() => {
+                (Fate::Unread, format!("{queue} has no consumer"))
+            }
+            (Disposition::Left, _) => (Fate::Unread, format!("they are still in {queue}")),
+            (Disposition::Held, _) => {
+                (Fate::DeadLettered, format!("{queue} holds them until their target confirms them"))
+            }
+            (Disposition::DeadLettered(reason), _) => (Fate::DeadLettered, self.removal_reason(*reason)),
+            (Disposition::Dropped(reason), _) => (Fate::Dropped, self.removal_reason(*reason)),
+            (Disposition::Deleted(reason), _) => (Fate::Dropped, format!("{queue} was deleted ({reason})")),
+        };
+        Some(MessageFate { queue, fate, why, event })
+    }
+
+    fn removal_reason(&self, reason: RemovalReason) -> String {
+        let text = match reason {
+            RemovalReason::Rejected => "a consumer rejected them",
+            RemovalReason::Expired => "their time to live passed",
+            RemovalReason::MaxLength => "the queue was over its length limit",
+            RemovalReason::DeliveryLimit => "they exceeded the delivery limit",
+            RemovalReason::Acked | RemovalReason::Purged => unreachable!("no rule permits this removal"),
+        };
+        if self.ledger.context.sees_brokers() { text.into() } else { format!("presumably {text}") }
+    }
+}
+
+/// The reason why a consumer with this mode acknowledged a message that it never processed.
+pub(super) fn unprocessed_reason(ack: Ack) -> &'static str {
+    match ack {
+        Ack::Auto => "with ack = \"auto\" a message is gone once it is sent, even if the consumer then stops or fails",
+        Ack::BeforeProcessing => {
+            "with ack = \"before-processing\" a message is gone even if the consumer then stops or fails"
+        }
+        Ack::AfterProcessing => "the consumer must acknowledge only after processing",
+    }
+}

@@ -1,0 +1,120 @@
+//! Feeds the events of a run on a queue broker to its oracles.
+
+use scenario::QueueOracleId;
+use trace::{Event, EventId, Name};
+
+use super::accounting::Account;
+use super::ledger::Ledger;
+use super::{MessageLife, QueueContext, QueueTally, checks};
+use crate::finding::{Findings, OracleStats, ViolationDraft};
+use crate::{Context, EndOfRun, Finding};
+
+/// The state at the end of a run.
+pub(super) struct FinalContext<'a> {
+    pub end: &'a EndOfRun,
+    pub context: &'a Context,
+    pub ledger: &'a Ledger,
+    pub tally: &'a QueueTally,
+    /// Whether `liveness` has found a violation, allowed or not.
+    pub is_stuck: bool,
+}
+
+impl FinalContext<'_> {
+    /// Every account with its message.
+    pub fn accounts(&self) -> impl Iterator<Item = (&Account, &MessageLife)> {
+        self.tally.accounts.iter().map(|account| (account, &self.ledger.messages[account.message]))
+    }
+
+    /// A violation that an earlier event caused.
+    pub fn draft(&self, kind: &str, summary: String, (event, at): (EventId, u64)) -> ViolationDraft {
+        ViolationDraft::at_end(self.end, None, kind, summary).caused_by(event, at)
+    }
+}
+
+/// Violations at the end of a run. Those of one kind in one queue are reported as one finding, which names the first.
+#[derive(Default)]
+pub(super) struct Grouped(Vec<(Name, &'static str, ViolationDraft)>);
+
+impl Grouped {
+    /// Counts a violation. `describe` is called for the first of its kind and queue.
+    pub fn add(&mut self, queue: Name, kind: &'static str, describe: &dyn Fn(&str) -> ViolationDraft) {
+        match self.0.iter_mut().find(|it| (it.0, it.1) == (queue, kind)) {
+            Some((.., draft)) => draft.count += 1,
+            None => self.0.push((queue, kind, describe(kind))),
+        }
+    }
+
+    pub fn raise(self, findings: &mut Findings) {
+        for (queue, _, mut draft) in self.0 {
+            let more = if draft.count > 1 { format!(" ({} messages in all)", draft.count) } else { String::new() };
+            draft.summary = format!("{queue}: {}{more}", draft.summary);
+            findings.raise(draft);
+        }
+    }
+}
+
+/// A check of one property over a run's events.
+pub(super) trait QueueOracle {
+    /// Checks an event against the ledger before it. A change that a new leader reports again is left out.
+    fn observe(&mut self, _event: &Event, _ledger: &Ledger, _findings: &mut Findings) {}
+
+    /// Runs the checks that need the end of the run.
+    fn finish(&mut self, _ctx: &FinalContext, _findings: &mut Findings) {}
+}
+
+struct OracleSlot {
+    id: QueueOracleId,
+    oracle: Box<dyn QueueOracle>,
+    stats: OracleStats,
+}
+
+/// The oracles of one run on a queue broker.
+pub(crate) struct QueueJudge {
+    slots: Vec<OracleSlot>,
+}
+
+impl QueueJudge {
+    /// Creates those of the `enabled` oracles that apply.
+    ///
+    /// # Panics
+    /// If a slug is not in [`scenario::QUEUE_ORACLES`].
+    pub fn new(context: &Context, queues: &QueueContext, enabled: &[&str]) -> QueueJudge {
+        let parse =
+            |slug: &&str| QueueOracleId::parse(slug).unwrap_or_else(|| panic!("`{slug}` is not an oracle of queues"));
+        let slot =
+            |id: QueueOracleId| OracleSlot { id, oracle: checks::create(id), stats: OracleStats::new(id.slug()) };
+        let mut ids: Vec<QueueOracleId> = enabled.iter().map(parse).collect();
+        // `liveness` must finish before the oracles that use its exemptions.
+        ids.sort_unstable();
+        QueueJudge { slots: ids.into_iter().filter(|id| checks::applies(*id, context, queues)).map(slot).collect() }
+    }
+
+    #[inline(never)]
+    pub fn observe(&mut self, event: &Event, context: &Context, tally: &mut QueueTally, out: &mut Vec<Finding>) {
+        if tally.ledger.state.queueing.is_repeated(&event.kind) {
+            return;
+        }
+        // The other oracles work on the ledger at the end.
+        for OracleSlot { oracle, stats, .. } in self.slots.iter_mut().take_while(|it| it.id < QueueOracleId::Liveness) {
+            oracle.observe(event, &tally.ledger, &mut Findings { stats, allow: &context.allow, out });
+        }
+        tally.observe(event);
+    }
+
+    pub fn finish(&mut self, end: &EndOfRun, context: &Context, tally: &mut QueueTally, out: &mut Vec<Finding>) {
+        tally.finish();
+        let mut is_stuck = false;
+        for OracleSlot { id, oracle, stats } in &mut self.slots {
+            let ctx = FinalContext { end, context, ledger: &tally.ledger, tally, is_stuck };
+            oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out });
+            if *id == QueueOracleId::Liveness {
+                is_stuck = stats.violations + stats.allowed > 0;
+                tally.excused = stats.exemptions.iter().map(|exemption| exemption.partition.topic).collect();
+            }
+        }
+    }
+
+    pub fn stats(&self) -> impl Iterator<Item = &OracleStats> {
+        self.slots.iter().map(|slot| &slot.stats)
+    }
+}

@@ -1,0 +1,193 @@
+//! Records the history that the accounting and the oracles of queues need.
+
+use sorted::Map;
+use state::{ClusterState, Table, queue_change};
+use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
+
+use super::{MessageLife, MessageStep, QueueContext, StepKind, Visibility};
+
+/// The folded state, and the history of messages, queues and nodes.
+pub(super) struct Ledger {
+    pub context: QueueContext,
+    pub state: ClusterState,
+    /// By id, in the order of their first events.
+    pub messages: Table<u64, MessageLife>,
+    queues: Map<Name, QueueHistory>,
+    /// Every `NodeStopped`.
+    pub stops: Vec<Occurrence>,
+    /// The state when the final read began.
+    before_verify: Option<Box<ClusterState>>,
+}
+
+/// An event with one name, such as a node or a reason.
+#[derive(Clone, Copy)]
+pub(super) struct Occurrence {
+    pub event: EventId,
+    pub at: u64,
+    pub name: Name,
+}
+
+#[derive(Default)]
+pub(super) struct QueueHistory {
+    /// The result of the final read, and its event.
+    pub final_read: Option<(DrainOutcome, EventId)>,
+    /// Each deletion, with its reason.
+    pub deletions: Vec<Occurrence>,
+    /// Each broker that began to serve the queue, and whether another one served it too.
+    pub leaders: Vec<(Occurrence, bool)>,
+    /// The subscriptions of each client, in order.
+    pub subscriptions: Map<Name, Vec<Subscription>>,
+}
+
+/// A subscription, as its client sees it.
+#[derive(Clone, Copy)]
+pub(super) struct Subscription {
+    pub began: EventId,
+    pub ended: Option<EventId>,
+}
+
+impl Subscription {
+    pub fn is_open_at(&self, event: EventId) -> bool {
+        self.began < event && self.ended.is_none_or(|ended| event < ended)
+    }
+}
+
+impl Ledger {
+    pub fn new(context: &QueueContext) -> Ledger {
+        let mut state = ClusterState::default();
+        state.queueing.router = context.router.clone();
+        let (messages, queues) = (Table::default(), Map::new());
+        Ledger { context: context.clone(), state, messages, queues, stops: Vec::new(), before_verify: None }
+    }
+
+    pub fn observe(&mut self, event: &Event) {
+        if self.state.queueing.is_repeated(&event.kind) {
+            return;
+        }
+        match MessageStep::of(event) {
+            Some(_) if self.context.visibility == Visibility::Brokers => {}
+            Some((message, step)) => self.record_step(message, step, event),
+            None => self.record_other(event),
+        }
+        self.state.apply(event);
+    }
+
+    fn record_step(&mut self, id: u64, mut step: MessageStep, event: &Event) {
+        if let (StepKind::Removed(..), Some((queue, change))) = (step.kind, queue_change(&event.kind)) {
+            let copy = self.state.queueing.queues.get(&queue).and_then(|queue| queue.copy_of(event.node, change));
+            step.backlog = copy.map_or(0, |copy| copy.ready + copy.held);
+        }
+        let life = self.messages.entry(id).or_insert_with(|| {
+            let (none, steps) = (Name::new(""), Vec::with_capacity(8));
+            MessageLife {
+                id,
+                publisher: None,
+                sequence: 0,
+                exchange: none,
+                routing_key: none,
+                queues: Vec::new(),
+                steps,
+            }
+        });
+        if let EventKind::MessagePublished { sequence, exchange, routing_key, .. } = event.kind
+            && life.publisher.is_none()
+        {
+            let router = &self.state.queueing.router;
+            (life.publisher, life.sequence) = (Some(event.node), sequence);
+            (life.exchange, life.routing_key) = (exchange, routing_key);
+            life.queues = router.route(exchange, routing_key, &router.headers(event.node, sequence));
+        }
+        life.steps.push(step);
+    }
+
+    fn record_other(&mut self, event: &Event) {
+        let occurrence = |name| Occurrence { event: event.id, at: event.at, name };
+        let end_subscription = |history: &mut QueueHistory| {
+            if let Some(last) = history.subscriptions.get_mut(&event.node).and_then(|all| all.last_mut()) {
+                last.ended.get_or_insert(event.id);
+            }
+        };
+        match event.kind {
+            EventKind::PhaseBegan { phase: Phase::Verify } => {
+                let mut state = Box::new(self.state.clone());
+                (state.last, state.at) = (event.id, event.at);
+                self.before_verify = Some(state);
+            }
+            EventKind::NodeStopped { .. } => {
+                self.stops.push(occurrence(event.node));
+                self.queues.values_mut().for_each(end_subscription);
+            }
+            EventKind::SubscriptionStarted { queue, .. } => {
+                let history = self.queues.entry(queue).or_default();
+                end_subscription(history);
+                history
+                    .subscriptions
+                    .entry(event.node)
+                    .or_default()
+                    .push(Subscription { began: event.id, ended: None });
+            }
+            EventKind::SubscriptionEnded { queue, .. } => end_subscription(self.queues.entry(queue).or_default()),
+            EventKind::QueueDrained { queue, outcome } => {
+                self.queues.entry(queue).or_default().final_read = Some((outcome, event.id));
+            }
+            EventKind::QueueDeleted { queue, reason, .. } => {
+                self.queues.entry(queue).or_default().deletions.push(occurrence(reason));
+            }
+            EventKind::QueueLeaderStarted { queue, .. } => {
+                let state = self.state.queueing.queues.get(&queue);
+                let has_rival = state.is_some_and(|it| it.serving.iter().any(|node| *node != event.node));
+                self.queues.entry(queue).or_default().leaders.push((occurrence(event.node), has_rival));
+            }
+            _ => {}
+        }
+    }
+
+    /// The state at the end of settle, before the final read stops consumers and empties the queues.
+    pub fn settled(&self) -> &ClusterState {
+        self.before_verify.as_deref().unwrap_or(&self.state)
+    }
+
+    pub fn history(&self, queue: Name) -> Option<&QueueHistory> {
+        self.queues.get(&queue)
+    }
+
+    pub fn final_read(&self, queue: Name) -> Option<(DrainOutcome, EventId)> {
+        self.history(queue)?.final_read
+    }
+
+    /// The last subscription of the client that began before the event.
+    pub fn subscription(&self, queue: Name, client: Name, event: EventId) -> Option<Subscription> {
+        let all = self.history(queue)?.subscriptions.get(&client)?;
+        all[..all.partition_point(|it| it.began < event)].last().copied()
+    }
+
+    /// The deliveries of a message that clients have neither settled nor lost with their subscriptions at the event.
+    pub fn holders<'a>(&self, life: &'a MessageLife, queue: Name, event: EventId) -> Vec<&'a MessageStep> {
+        let mut held: Vec<&MessageStep> = Vec::new();
+        for step in life.steps_in(queue).take_while(|step| step.event < event) {
+            if step.is_receipt() || matches!(step.kind, StepKind::Settled(_)) {
+                held.retain(|receipt| receipt.node != step.node);
+                held.extend(step.is_receipt().then_some(step));
+            }
+        }
+        held.retain(|it| self.subscription(queue, it.node, it.event).is_some_and(|it| it.is_open_at(event)));
+        held
+    }
+
+    /// The nodes of the queue's consumers that run at the end of settle.
+    pub fn running_consumers(&self, queue: Name) -> Vec<Name> {
+        let services = self.context.consumers_of(queue);
+        let consumes = |node: Name| services.iter().any(|it| it.as_str() == super::context::service_of(node));
+        let running = self.settled().nodes.iter().filter(|(node, state)| state.up && !state.paused && consumes(**node));
+        running.map(|(node, _)| *node).collect()
+    }
+
+    /// The last fault that gave the broker an empty disk.
+    pub fn disk_replacement(&self, broker: Name) -> Option<Occurrence> {
+        let is_target = |target: Name| target.as_str().split(", ").any(|node| node == broker.as_str());
+        let faults = self.state.faults.values();
+        let replacements = faults.filter(|it| it.kind.as_str() == scenario::FaultType::ReplaceDisk.name());
+        let last = replacements.filter(|it| is_target(it.target)).max_by_key(|it| it.event)?;
+        Some(Occurrence { event: last.event, at: last.began, name: broker })
+    }
+}

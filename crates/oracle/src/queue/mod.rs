@@ -1,0 +1,24 @@
+//! Everything that only queue brokers need: the life of each message, the accounting that decides which messages are
+//! lost, the tally and the oracles.
+
+mod accounting;
+mod checks;
+mod context;
+mod fates;
+mod judge;
+mod ledger;
+mod life;
+mod loss;
+mod order;
+mod rules;
+mod tally;
+#[cfg(test)]
+mod tests;
+
+pub use context::{QueueContext, Visibility};
+pub use fates::MessageFate;
+pub use life::{MessageLife, MessageStep, StepKind};
+pub use tally::QueueRow;
+
+pub(crate) use judge::QueueJudge;
+pub(crate) use tally::QueueTally;

@@ -1,0 +1,44 @@
+//! Finds first deliveries that come after one of a message that the same publisher sent later.
+//!
+//! AMQP 0-9-1 (section 4.7) promises order only along one channel, one queue and one subscription. So deliveries are
+//! compared within a subscription, and redeliveries and dead letters are left out.
+
+use state::Table;
+use trace::{EventId, Name};
+
+use super::ledger::Ledger;
+use super::{MessageLife, MessageStep};
+
+/// The first delivery of a message from a queue.
+pub(super) struct FirstDelivery {
+    /// The index in [`Ledger::messages`], which is also the order of publishing.
+    pub message: usize,
+    pub queue: Name,
+    pub step: MessageStep,
+    /// An earlier delivery of a message that was published later, and that message's index.
+    pub overtaken_by: Option<(EventId, usize)>,
+}
+
+/// The first deliveries of the published messages that `is_compared` selects, in order.
+pub(super) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLife) -> bool) -> Vec<FirstDelivery> {
+    let mut deliveries = Vec::new();
+    for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| is_compared(life)) {
+        for &queue in &life.queues {
+            let first = life.steps_in(queue).find(|step| step.is_receipt()).filter(|step| step.is_unmarked_receipt());
+            deliveries.extend(first.map(|step| FirstDelivery { message, queue, step: *step, overtaken_by: None }));
+        }
+    }
+    deliveries.sort_unstable_by_key(|delivery| delivery.step.event);
+    let mut newest = Table::default();
+    for FirstDelivery { message, queue, step, overtaken_by } in &mut deliveries {
+        let subscription = ledger.subscription(*queue, step.node, step.event).map(|it| it.began);
+        let key = (*queue, step.node, subscription, ledger.messages[*message].publisher);
+        let newest = newest.entry(key).or_insert((step.event, *message));
+        if newest.1 > *message {
+            *overtaken_by = Some(*newest);
+        } else {
+            *newest = (step.event, *message);
+        }
+    }
+    deliveries
+}

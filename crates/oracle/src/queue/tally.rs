@@ -1,0 +1,266 @@
+//! Counts the outcomes of messages, and measures unavailability and latency. Queues take the place of topics.
+
+use serde::Serialize;
+use sorted::{Map, Set};
+use trace::{Event, Name, Partition, PublishFailure, RemovalReason};
+
+use super::accounting::{self, Account, Disposition};
+use super::ledger::Ledger;
+use super::order::first_deliveries;
+use super::{MessageLife, MessageStep, QueueContext, StepKind};
+use crate::{ClientRow, Latency, PartitionRow, ReaderRow, RecordCounts, Summary, TopicRow};
+
+/// The statistics that only a queue has. The counts of messages include those that arrived as dead letters.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct QueueRow {
+    /// The queue's name.
+    pub queue: Name,
+    /// Deliveries that consumers received, repeats included.
+    pub deliveries: u64,
+    /// Deliveries with the flag `redelivered`.
+    pub redelivered: u64,
+    /// Confirmed messages that a consumer acknowledged.
+    pub consumed: u64,
+    /// Confirmed messages that left for the dead-letter exchange and were never acknowledged here, by reason.
+    pub dead_lettered: Map<RemovalReason, u64>,
+    /// Confirmed messages that a rule of the scenario dropped, by reason.
+    pub dropped: Map<RemovalReason, u64>,
+    /// Confirmed messages that are still in the queue, including at-least-once dead letters that it holds.
+    pub left: u64,
+    /// The longest time between two confirms, in nanoseconds.
+    pub longest_confirm_pause_ns: u64,
+    /// The longest time between two deliveries, in nanoseconds.
+    pub longest_delivery_pause_ns: u64,
+}
+
+/// The tally of a run on a queue broker.
+pub(crate) struct QueueTally {
+    pub(super) ledger: Ledger,
+    /// Empty until the run has finished.
+    pub(super) accounts: Vec<Account>,
+    /// The queues that provably cannot recover.
+    pub(super) excused: Set<Name>,
+}
+
+/// The totals of some messages.
+#[derive(Default)]
+struct Totals {
+    records: RecordCounts,
+    ack: Vec<u64>,
+    end_to_end: Vec<u64>,
+    failures: Map<Name, u64>,
+    refusals: Map<Name, u64>,
+}
+
+impl QueueTally {
+    pub fn new(context: &QueueContext) -> QueueTally {
+        QueueTally { ledger: Ledger::new(context), accounts: Vec::new(), excused: Set::new() }
+    }
+
+    #[inline(never)]
+    pub fn observe(&mut self, event: &Event) {
+        self.ledger.observe(event);
+    }
+
+    pub fn finish(&mut self) {
+        self.accounts = accounting::compute(&self.ledger);
+    }
+
+    pub fn message(&self, id: u64) -> Option<&MessageLife> {
+        self.ledger.messages.get(&id)
+    }
+
+    pub fn first_sent_at(&self) -> Option<u64> {
+        self.ledger.messages.values().find(|life| life.publisher.is_some()).map(|life| life.steps[0].at)
+    }
+
+    /// Each queue that a message was sent to, as its partition 0.
+    pub fn written_partitions(&self) -> Set<Partition> {
+        let queues: Set<Name> = self.accounts.iter().map(|account| account.queue).collect();
+        queues.into_iter().map(|topic| Partition { topic, index: 0 }).collect()
+    }
+
+    pub fn longest_delivery(&self, queue: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+        let delay =
+            |life| first_receipt(life, queue).filter(|(step, _)| is_consumer(step.node)).map(|(_, delay)| delay);
+        self.ledger.messages.values().filter_map(delay).max().unwrap_or(0)
+    }
+
+    pub fn summary(&self) -> Summary {
+        let deliveries = first_deliveries(&self.ledger, &|_| true);
+        let late: Set<(usize, Name)> =
+            deliveries.iter().filter(|it| it.overtaken_by.is_some()).map(|it| (it.message, it.queue)).collect();
+        let mut summary = Summary { readers: self.reader_rows(), queues: self.queue_rows(), ..Summary::default() };
+        let (mut clients, mut queues) = (Map::<(Name, Name), Totals>::new(), Map::<Name, Totals>::new());
+        for accounts in self.accounts.chunk_by(|a, b| a.message == b.message) {
+            let mut of_message = RecordCounts::default();
+            for account in accounts.iter().filter(|account| !account.is_dead_letter) {
+                let (life, queue) = (&self.ledger.messages[account.message], account.queue);
+                let out_of_order = u64::from(late.contains(&(account.message, queue)));
+                let counts = RecordCounts { out_of_order, ..self.counts(life, account) };
+                let publisher = life.publisher.expect("only published messages have accounts");
+                clients.entry((publisher, queue)).or_default().add(life, queue, &counts);
+                queues.entry(queue).or_default().add(life, queue, &counts);
+                of_message = union(&of_message, &counts);
+            }
+            summary.total.add(&of_message);
+        }
+        for ((client, topic), totals) in clients {
+            let (ack, end_to_end) = totals.latencies();
+            summary.clients.push(ClientRow { client, topic, records: totals.records, ack, end_to_end });
+        }
+        for (topic, totals) in queues {
+            let ((unavailable_ns, longest_ns), (ack, end_to_end)) = (self.outages(topic), totals.latencies());
+            let (Totals { records, failures, refusals, .. }, aborts) = (totals, Vec::new());
+            summary.partitions.push(PartitionRow {
+                partition: Partition { topic, index: 0 },
+                unavailable_ns,
+                longest_ns,
+            });
+            let row =
+                TopicRow { topic, records, unavailable_ns, longest_ns, failures, refusals, aborts, ack, end_to_end };
+            summary.topics.push(row);
+        }
+        summary
+    }
+
+    /// The counts of one message in one queue, each 0 or 1.
+    fn counts(&self, life: &MessageLife, account: &Account) -> RecordCounts {
+        let (queue, disposition) = (account.queue, account.disposition.as_ref());
+        let is_failed = disposition.is_none() && is_certainly_failed(life);
+        let receipts = life.steps_in(queue).filter(|step| step.is_receipt()).count();
+        RecordCounts {
+            sent: 1,
+            acked: u64::from(disposition.is_some()),
+            failed: u64::from(is_failed),
+            unknown: u64::from(disposition.is_none() && !is_failed),
+            delivered: u64::from(receipts > 0),
+            redelivered: u64::from(receipts > 1),
+            duplicated: u64::from(accounting::copies(&self.ledger, life, queue).len() > 1),
+            lost: u64::from(account.is_lost(&self.excused)),
+            unreadable: u64::from(matches!(disposition, Some(Disposition::Unreadable(_)))),
+            expired: u64::from(matches!(disposition, Some(Disposition::Dropped(RemovalReason::Expired)))),
+            deleted: u64::from(matches!(disposition, Some(Disposition::Deleted(_)))),
+            ..RecordCounts::default()
+        }
+    }
+
+    /// The total and the longest time for which the queue's most affected publisher was blocked.
+    fn outages(&self, queue: Name) -> (u64, u64) {
+        let state = self.ledger.settled();
+        let blocked = state.queueing.queues.get(&queue).into_iter().flat_map(|queue| queue.blocked.values());
+        blocked.fold((0, 0), |(total, longest), it| (it.total(state.at).max(total), it.longest(state.at).max(longest)))
+    }
+
+    fn reader_rows(&self) -> Vec<ReaderRow> {
+        let mut readers: Map<Name, (u64, Vec<u64>)> = Map::new();
+        for life in self.ledger.messages.values() {
+            let mut seen = Vec::new();
+            for step in life.steps.iter().filter(|step| step.is_receipt()) {
+                let (repeats, delays) = readers.entry(step.node).or_default();
+                if seen.contains(&step.queue) {
+                    *repeats += 1;
+                } else {
+                    seen.push(step.queue);
+                    delays.push(step.at.saturating_sub(life.steps[0].at));
+                }
+            }
+        }
+        let row = |(client, (redelivered, delays)): (Name, (u64, Vec<u64>))| {
+            let state = &self.ledger.state.clients[&client];
+            let end_to_end = Latency::of(&[&delays]);
+            ReaderRow { client, polled: state.polled, redelivered, processed: state.processed, end_to_end }
+        };
+        readers.into_iter().map(row).collect()
+    }
+
+    fn queue_rows(&self) -> Vec<QueueRow> {
+        let declared = self.ledger.context.router.topology.queues.iter().map(|queue| Name::new(&queue.name));
+        let names: Set<Name> = declared.chain(self.ledger.state.queueing.queues.keys().copied()).collect();
+        names.into_iter().map(|queue| self.queue_row(queue)).collect()
+    }
+
+    fn queue_row(&self, queue: Name) -> QueueRow {
+        let (state, messages) = (self.ledger.state.queueing.queues.get(&queue), &self.ledger.messages);
+        let confirms =
+            messages.values().filter(|life| life.queues.contains(&queue)).filter_map(MessageLife::acceptance);
+        let receipts = messages.values().flat_map(|life| life.steps_in(queue)).filter(|step| step.is_receipt());
+        let mut row = QueueRow {
+            queue,
+            deliveries: state.map_or(0, |state| state.delivered),
+            redelivered: state.map_or(0, |state| state.redelivered),
+            consumed: 0,
+            dead_lettered: Map::new(),
+            dropped: Map::new(),
+            left: 0,
+            longest_confirm_pause_ns: longest_pause(confirms.map(|step| step.at).collect()),
+            longest_delivery_pause_ns: longest_pause(receipts.map(|step| step.at).collect()),
+        };
+        for account in self.accounts.iter().filter(|account| account.queue == queue) {
+            match account.disposition {
+                Some(Disposition::Consumed) => row.consumed += 1,
+                Some(Disposition::Left | Disposition::Held) => row.left += 1,
+                Some(Disposition::DeadLettered(reason)) => *row.dead_lettered.entry(reason).or_default() += 1,
+                Some(Disposition::Dropped(reason)) => *row.dropped.entry(reason).or_default() += 1,
+                Some(Disposition::Deleted(_) | Disposition::Unreadable(_) | Disposition::Lost(_)) | None => {}
+            }
+        }
+        row
+    }
+}
+
+impl Totals {
+    fn add(&mut self, life: &MessageLife, queue: Name, counts: &RecordCounts) {
+        self.records.add(counts);
+        self.ack.extend(life.acceptance().map(|step| step.at.saturating_sub(life.steps[0].at)));
+        self.end_to_end.extend(first_receipt(life, queue).map(|(_, delay)| delay));
+        for step in &life.steps {
+            let (errors, reason) = match step.kind {
+                StepKind::Failed(reason, false) => (&mut self.failures, reason),
+                StepKind::Failed(reason @ (PublishFailure::Nacked | PublishFailure::Returned), true) => {
+                    (&mut self.refusals, reason)
+                }
+                _ => continue,
+            };
+            *errors.entry(Name::new(&reason.to_string())).or_default() += 1;
+        }
+    }
+
+    fn latencies(&self) -> (Latency, Latency) {
+        (Latency::of(&[&self.ack]), Latency::of(&[&self.end_to_end]))
+    }
+}
+
+/// Whether every attempt ended in a way that leaves the message in no queue. A nacked message may be in one.
+pub(super) fn is_certainly_failed(life: &MessageLife) -> bool {
+    let is_certain = |step: &&MessageStep| {
+        matches!(step.kind, StepKind::Failed(PublishFailure::Returned | PublishFailure::BufferFull, _))
+    };
+    life.publisher.is_some() && life.steps.iter().filter(is_certain).count() >= life.attempts()
+}
+
+/// The first delivery from the queue, and its time since the message was published.
+fn first_receipt(life: &MessageLife, queue: Name) -> Option<(&MessageStep, u64)> {
+    let step = life.steps_in(queue).find(|step| step.is_receipt())?;
+    Some((step, step.at.saturating_sub(life.steps[0].at)))
+}
+
+fn longest_pause(mut times: Vec<u64>) -> u64 {
+    times.sort_unstable();
+    times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0)
+}
+
+/// The counts of one message over two sets of queues. The message counts once, however many queues it reaches.
+fn union(a: &RecordCounts, b: &RecordCounts) -> RecordCounts {
+    RecordCounts {
+        delivered: a.delivered | b.delivered,
+        redelivered: a.redelivered | b.redelivered,
+        duplicated: a.duplicated | b.duplicated,
+        lost: a.lost | b.lost,
+        out_of_order: a.out_of_order | b.out_of_order,
+        unreadable: a.unreadable | b.unreadable,
+        expired: a.expired | b.expired,
+        deleted: a.deleted | b.deleted,
+        ..*b
+    }
+}
