@@ -31,6 +31,7 @@ mod likelihood;
 mod lines;
 mod output;
 mod progress;
+mod queue;
 mod report;
 mod result;
 mod settings_file;

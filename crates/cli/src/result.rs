@@ -1,7 +1,7 @@
 //! Renders the result of a run for the terminal: title, story, a table of services, and the verdict.
 
 use anstyle::{AnsiColor, Style};
-use sim::{Activity, RunRecord, ServiceRow, Verdict};
+use sim::{Activity, RunRecord, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
 
@@ -16,10 +16,11 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     screen.blank();
     story(&mut screen, report);
     if !report.services.is_empty() {
-        screen.table(&services(&report.services));
+        screen.table(&services(&report.services, report.has_queues));
+        note_missing_confirms(&mut screen, [report]);
         screen.blank();
     }
-    let details = if verbose { details(report) } else { remarks(&report.record) };
+    let details = if verbose { details(report) } else { remarks(&report.record, report.has_queues) };
     details.iter().for_each(|line| screen.paragraph(Style::new(), "", line));
     if !details.is_empty() {
         screen.blank();
@@ -37,6 +38,17 @@ pub fn verdict(screen: &mut Screen, prefix: &str, record: &RunRecord) {
         Verdict::Fail | Verdict::Error => AnsiColor::Red,
     };
     screen.paragraph(colour.on_default().bold(), "", &format!("{prefix}{}", record.verdict_line()));
+}
+
+/// Explains the column `confirmed` if a producer in one of these runs uses no confirms.
+pub fn note_missing_confirms<'a>(screen: &mut Screen, reports: impl IntoIterator<Item = &'a Report>) {
+    if reports.into_iter().any(|report| report.lacks_confirms) {
+        screen.paragraph(
+            Style::new(),
+            "",
+            "Without confirms, a message counts as confirmed once it is written to the connection.",
+        );
+    }
 }
 
 /// Adds a command that can be pasted.
@@ -59,8 +71,10 @@ fn story(screen: &mut Screen, report: &Report) {
     }
 }
 
-fn services(rows: &[ServiceRow]) -> String {
-    let header = ["service", "topic", "acked", "failed", "lost", "processed", "missed", "duplicates", "longest wait"];
+fn services(rows: &[ServiceRow], has_queues: bool) -> String {
+    let (Terms { topic, acked, .. }, missed) =
+        (Terms::new(has_queues), if has_queues { "not processed" } else { "missed" });
+    let header = ["service", topic, acked, "failed", "lost", "processed", missed, "duplicates", "longest wait"];
     let mut table = Columns::new(&header, 2);
     for row in rows {
         let counts = match row.activity {
@@ -76,14 +90,17 @@ fn services(rows: &[ServiceRow]) -> String {
 }
 
 /// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
-fn remarks(record: &RunRecord) -> Vec<String> {
+fn remarks(record: &RunRecord, has_queues: bool) -> Vec<String> {
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {
-        lines.extend(errors.failed.iter().map(|(error, count)| format!("{topic}: {count} failed with {error}")));
+        let failed = if has_queues { "got no confirm:" } else { "failed with" };
+        lines.extend(errors.failed.iter().map(|(error, count)| format!("{topic}: {count} {failed} {error}")));
         lines.extend(errors.aborted.iter().map(|(reason, count)| format!("{topic}: {count} aborted: {reason}")));
     }
     for row in &record.fates {
-        lines.extend(row.causes.iter().map(|cause| format!("{} for {}: {cause}", row.topic, row.reader)));
+        // The consumers of a queue share its messages, so a fate belongs to the queue.
+        let subject = if has_queues { row.topic.clone() } else { format!("{} for {}", row.topic, row.reader) };
+        lines.extend(row.causes.iter().map(|cause| format!("{subject}: {cause}")));
     }
     lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
     let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();

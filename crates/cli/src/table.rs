@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sim::{Fate, RunRecord, Verdict};
+use sim::{Fate, RunRecord, Terms, Verdict};
 use state::Columns;
 
 /// The results of one variant.
@@ -46,6 +46,9 @@ pub struct Row {
     /// Whether any run had a consumer group.
     #[serde(default)]
     pub grouped: bool,
+    /// Whether the runs were on a queue broker. The consumers of a queue then count as a group.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_queues: bool,
     /// The command that repeats the run with the lowest seed.
     pub again: String,
 }
@@ -89,9 +92,9 @@ impl Cell {
 }
 
 /// Returns one row per variant, in order of first appearance. Ignores runs without a variant.
-pub fn rows(records: &[&RunRecord]) -> Vec<Row> {
+pub fn rows(records: &[&RunRecord], has_queues: bool) -> Vec<Row> {
     let mut rows = Rows::default();
-    records.iter().for_each(|record| rows.add(record));
+    records.iter().for_each(|record| rows.add(record, has_queues));
     rows.finish()
 }
 
@@ -110,11 +113,11 @@ struct RowBuilder {
 
 impl Rows {
     /// Adds a run to its variant's row. Ignores a run without a variant.
-    pub fn add(&mut self, record: &RunRecord) {
+    pub fn add(&mut self, record: &RunRecord, has_queues: bool) {
         let Some(variant) = &record.variant else { return };
         let index = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
         let index = index.unwrap_or_else(|| {
-            self.0.push(RowBuilder::new(record, variant));
+            self.0.push(RowBuilder::new(record, variant, has_queues));
             self.0.len() - 1
         });
         self.0[index].add(record);
@@ -133,7 +136,7 @@ impl Rows {
 }
 
 impl RowBuilder {
-    fn new(record: &RunRecord, variant: &str) -> RowBuilder {
+    fn new(record: &RunRecord, variant: &str, has_queues: bool) -> RowBuilder {
         let row = Row {
             scenario: record.scenario.clone(),
             variant: variant.to_owned(),
@@ -149,6 +152,7 @@ impl RowBuilder {
             reprocessed: Cell::default(),
             unowned_seconds: Cell::default(),
             grouped: false,
+            has_queues,
             again: record.again.clone(),
         };
         RowBuilder { row, lowest_seed: record.seed, unavailable: Duration::ZERO, unowned: Duration::ZERO }
@@ -161,13 +165,17 @@ impl RowBuilder {
         row.acked += counts.acked;
         row.failed.add((counts.failed + counts.unknown) as f64, record);
         row.lost.add(counts.lost as f64, record);
-        row.unprocessed.add(unprocessed(record) as f64, record);
+        row.unprocessed.add(unprocessed(record, row.has_queues) as f64, record);
         row.duplicated.add(counts.duplicated as f64, record);
         row.out_of_order.add(counts.out_of_order as f64, record);
         let unavailable = longest_outages(record).values().copied().fold(0.0, f64::max);
         row.unavailable_seconds.add(unavailable, record);
         let groups = record.groups.values();
-        row.reprocessed.add(groups.clone().map(|group| group.reprocessed as f64).sum(), record);
+        let reprocessed: u64 = match row.has_queues {
+            true => record.fates.iter().filter_map(|row| row.fates.get(&Fate::ProcessedAgain)).sum(),
+            false => groups.clone().map(|group| group.reprocessed).sum(),
+        };
+        row.reprocessed.add(reprocessed as f64, record);
         let unowned = groups.map(|group| group.unowned_seconds).fold(0.0, f64::max);
         row.unowned_seconds.add(unowned, record);
         row.grouped |= !record.groups.is_empty();
@@ -187,9 +195,13 @@ pub fn longest_outages(record: &RunRecord) -> &BTreeMap<String, f64> {
 }
 
 /// Counts the records that a group should have processed and did not. Lost records have their own column.
-fn unprocessed(record: &RunRecord) -> u64 {
-    let group_fates = record.fates.iter().filter(|row| record.groups.contains_key(&row.reader));
-    let counts = group_fates.flat_map(|row| &row.fates);
+fn unprocessed(record: &RunRecord, has_queues: bool) -> u64 {
+    // A dead letter counts only in the queue that it was published to.
+    let is_counted = |row: &&sim::FateRecord| match has_queues {
+        true => record.blocked_seconds.contains_key(&row.topic),
+        false => record.groups.contains_key(&row.reader),
+    };
+    let counts = record.fates.iter().filter(is_counted).flat_map(|row| &row.fates);
     let is_unprocessed =
         |fate: &Fate| !matches!(fate, Fate::Processed | Fate::ProcessedAgain | Fate::Lost | Fate::TopicDeleted);
     counts.filter(|(fate, _)| is_unprocessed(fate)).map(|(_, count)| count).sum()
@@ -199,12 +211,26 @@ fn command(again: &str, program: &str) -> String {
     format!("{program} {}", again.strip_prefix("odradek ").unwrap_or(again))
 }
 
+impl Row {
+    /// The duplicates that the tables show. A queue's redeliveries are not stored twice, so its consumers' repetitions count.
+    fn duplicates(&self) -> &Cell {
+        if self.has_queues { &self.reprocessed } else { &self.duplicated }
+    }
+}
+
+/// The headers of the columns of [`Row::acked`] and [`Row::duplicates`].
+fn headers(row: Option<&Row>) -> (&'static str, &'static str) {
+    let has_queues = row.is_some_and(|row| row.has_queues);
+    (Terms::new(has_queues).acked, if has_queues { "done twice" } else { "duplicated" })
+}
+
 /// Renders the table for a single seed.
 pub fn render_single_seed(rows: &[Row]) -> String {
-    let header = ["variant", "acked", "failed", "lost", "not processed", "duplicated", "out of order", "unavailable"];
+    let (acked, duplicated) = headers(rows.first());
+    let header = ["variant", acked, "failed", "lost", "not processed", duplicated, "out of order", "unavailable"];
     let mut table = Columns::new(&header, 1);
     for row in rows {
-        let counts = [&row.failed, &row.lost, &row.unprocessed, &row.duplicated, &row.out_of_order];
+        let counts = [&row.failed, &row.lost, &row.unprocessed, row.duplicates(), &row.out_of_order];
         let counts = counts.map(|cell| cell.total.to_string());
         let unavailable = format!("{:.1} s", row.unavailable_seconds.worst);
         table.add([row.variant.clone(), row.acked.to_string()].into_iter().chain(counts).chain([unavailable]));
@@ -247,8 +273,8 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
     scenarios.dedup();
     for scenario in scenarios {
         let rows: Vec<&Row> = rows.iter().filter(|row| row.scenario == scenario).collect();
-        let header =
-            [scenario, "passed", "acked", "failed", "lost", "duplicated", "out of order", "unavailable at worst"];
+        let (acked, duplicated) = headers(rows.first().copied());
+        let header = [scenario, "passed", acked, "failed", "lost", duplicated, "out of order", "unavailable at worst"];
         let mut table = Columns::new(&header, 1);
         for row in &rows {
             let unavailable = &row.unavailable_seconds;
@@ -258,7 +284,7 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
                 row.acked.to_string(),
                 row.failed.text(),
                 row.lost.text(),
-                row.duplicated.text(),
+                row.duplicates().text(),
                 row.out_of_order.text(),
                 unavailable.longest(),
             ]);
@@ -273,9 +299,10 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
             rows.iter().for_each(|row| table.add(cells(row)));
             text += &textwrap::indent(&table.render(), "  ");
         }
-        text += "  N in M: N records in M runs; the seed is that of the worst run. Show one again:\n";
+        let record = Terms::new(rows.iter().any(|row| row.has_queues)).record;
+        text += &format!("  N in M: N {record}s in M runs; the seed is that of the worst run. Show one again:\n");
         for row in &rows {
-            let cells = [&row.lost, &row.failed, &row.duplicated, &row.out_of_order, &row.unavailable_seconds];
+            let cells = [&row.lost, &row.failed, row.duplicates(), &row.out_of_order, &row.unavailable_seconds];
             let again = cells.iter().find_map(|cell| cell.again.as_ref()).unwrap_or(&row.again);
             text += &format!("  {}\n", command(again, program));
         }

@@ -60,10 +60,14 @@ pub struct Report {
     pub tables: String,
     /// The number of violations in the trace. A ring trace may have dropped the earliest.
     pub traced_violations: usize,
+    /// Whether the run was on a queue broker.
+    pub has_queues: bool,
+    /// Whether a producer publishes to a queue broker without confirms.
+    pub lacks_confirms: bool,
 }
 
 impl Report {
-    pub fn of(outcome: &Outcome) -> Report {
+    pub fn of(plan: &Plan, outcome: &Outcome) -> Report {
         let violations = outcome.events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
         Report {
             record: outcome.record.clone(),
@@ -73,6 +77,8 @@ impl Report {
             digest: outcome.digest.render(false),
             tables: outcome.tables.clone(),
             traced_violations: violations.count(),
+            has_queues: plan.has_queues(),
+            lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
         }
     }
 }
@@ -152,7 +158,7 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
         write_trace(path, &plan, &outcome)
             .map_err(|error| WorkerError::Runner(format!("cannot write {}: {error}", path.display())))?;
     }
-    Ok(Report::of(&outcome))
+    Ok(Report::of(&plan, &outcome))
 }
 
 /// Writes the events that the run kept to a trace file.

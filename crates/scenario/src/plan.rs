@@ -173,6 +173,11 @@ impl Plan {
         producers.chain(consumers)
     }
 
+    /// Whether the plan is for a queue broker, and not for Kafka.
+    pub fn has_queues(&self) -> bool {
+        self.system != System::Kafka
+    }
+
     /// The slugs of the oracles that judge the run, in the order of the system's catalogue.
     pub fn oracles(&self) -> Vec<&'static str> {
         self.expect.oracles_among(self.system.catalogue().oracles)

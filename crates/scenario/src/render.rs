@@ -79,6 +79,11 @@ enum ValueFormat {
 }
 
 impl Renderer {
+    /// The number of the key of record `n`, which is `{k}` in templates.
+    pub fn key_number(&self, n: u64) -> u32 {
+        self.keys.remainder(mix(self.stream ^ n)) as u32
+    }
+
     /// Key and value of record `n`.
     pub fn render(&mut self, n: u64) -> (&[u8], &[u8]) {
         let Renderer { client, cached_keys, key, text, value, .. } = self;

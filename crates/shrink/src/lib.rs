@@ -69,7 +69,7 @@ impl Size {
             seconds: plan.phases.end().millis() / 1000,
             clients: plan.clients().map(|(_, count)| count).sum(),
             partitions: plan.topics.iter().map(|topic| topic.partitions).sum(),
-            queues: (plan.system != scenario::System::Kafka).then_some(plan.queueing.queues.len()),
+            queues: plan.has_queues().then_some(plan.queueing.queues.len()),
             brokers: plan.cluster.brokers,
             zookeepers: plan.cluster.zookeepers,
             controllers: plan.cluster.controllers,

@@ -5,12 +5,13 @@ use std::rc::Rc;
 use scenario::Plan;
 
 use crate::kafka::Kafka;
+use crate::rabbitmq::RabbitMq;
 use crate::system::System;
 
 /// Returns the system for one run of `plan`.
 pub(crate) fn system_of(plan: &Plan) -> Rc<dyn System> {
     match plan.system {
         scenario::System::Kafka => Rc::new(Kafka::default()),
-        scenario::System::RabbitMq => unimplemented!("the simulator does not run RabbitMQ"),
+        scenario::System::RabbitMq => Rc::new(RabbitMq),
     }
 }

@@ -15,7 +15,7 @@ use crate::outcome::{
 };
 use crate::phases::RunData;
 use crate::tables::tables;
-use crate::{fates, service_rows, vacuity, verdict};
+use crate::{fates, queue, service_rows, vacuity, verdict};
 
 /// The value of [`RunRecord::schema`].
 const RECORD_SCHEMA: u32 = 1;
@@ -103,6 +103,9 @@ fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
 
 /// See [`RunRecord::hops`].
 fn hops(plan: &Plan, producer: &scenario::Producer) -> u32 {
+    if plan.has_queues() {
+        return queue::results::hops(plan, producer);
+    }
     let topic = plan.topics.iter().find(|topic| topic.name == producer.topic);
     match topic {
         _ if producer.direct.is_some() => 1,
@@ -151,7 +154,7 @@ fn percentiles(summary: &Summary) -> Percentiles {
 }
 
 /// Rounds a duration to a coarse bucket, so that the digest does not change with the schedule.
-fn bucket(ns: u64) -> &'static str {
+pub(crate) fn bucket(ns: u64) -> &'static str {
     const SECOND: u64 = 1_000_000_000;
     match ns {
         0 => "0",
@@ -179,6 +182,19 @@ fn outages(blocked: Vec<(Partition, &str)>) -> String {
 
 /// The digest's last lines. Safety counts are exact, and durations are bucketed.
 fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[FateRow]) -> Vec<String> {
+    let mut lines = if plan.has_queues() { queue::results::closing_lines(summary) } else { topic_lines(plan, summary) };
+    lines.extend(fates::digest(fates));
+    lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
+    lines.push(coverage_line(record));
+    lines.push(match record.verdict {
+        Verdict::Pass => "PASS".into(),
+        Verdict::Fail | Verdict::Error => record.reason.clone(),
+    });
+    lines
+}
+
+/// The closing lines about topics and consumer groups.
+fn topic_lines(plan: &Plan, summary: &Summary) -> Vec<String> {
     let mut lines = Vec::new();
     for row in &summary.topics {
         let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
@@ -211,13 +227,6 @@ fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[Fa
             row.group.as_str()
         ));
     }
-    lines.extend(fates::digest(fates));
-    lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
-    lines.push(coverage_line(record));
-    lines.push(match record.verdict {
-        Verdict::Pass => "PASS".into(),
-        Verdict::Fail | Verdict::Error => record.reason.clone(),
-    });
     lines
 }
 

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use oracle::{Fate, FateRow};
 use sorted::Map;
 
+use crate::Terms;
 use crate::outcome::{FateRecord, RunRecord};
 
 /// Converts the rows for [`RunRecord::fates`].
@@ -40,11 +41,11 @@ pub(crate) fn digest(rows: &[FateRow]) -> Vec<String> {
 }
 
 /// Renders the table of fates: one line per topic and reader, and one per cause.
-pub(crate) fn table(record: &RunRecord) -> String {
+pub(crate) fn table(record: &RunRecord, terms: Terms) -> String {
     if record.fates.is_empty() {
         return String::new();
     }
-    let mut text = String::from("\nwhat became of the acknowledged records\n");
+    let mut text = format!("\nwhat became of the {} {}s\n", terms.acknowledged, terms.record);
     for row in &record.fates {
         let group = if record.groups.contains_key(&row.reader) { "group " } else { "" };
         let reader_label = format!("{group}{}", row.reader);

@@ -2,11 +2,12 @@
 
 use sorted::Map;
 use state::ClusterState;
-use trace::{Event, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, Name, Partition};
 
 use crate::kafka::client_errors::ClientErrors;
 use crate::kafka::marks::Marks;
 use crate::kafka::skipped_offsets::SkippedOffsets;
+use crate::queue::client_errors::QueueClientErrors;
 
 /// Marks, skipped offsets and errors, accumulated since the start of the run.
 #[derive(Default)]
@@ -14,10 +15,13 @@ pub struct ConditionHistory {
     pub marks: Marks,
     pub skipped_offsets: SkippedOffsets,
     pub client_errors: ClientErrors,
+    pub queue_client_errors: QueueClientErrors,
     /// Records that a client gave up on, by client, partition and error.
     failed: Map<(Name, Partition, Name), u64>,
     /// Writes that brokers rejected, by partition and error.
     refused: Map<(Partition, Name), u64>,
+    /// The `FatalError` of each node that has not started since.
+    fatal_errors: Map<Name, EventId>,
 }
 
 impl ConditionHistory {
@@ -33,8 +37,16 @@ impl ConditionHistory {
             EventKind::ProduceRefused { partition, error } => {
                 *self.refused.entry((*partition, *error)).or_default() += 1;
             }
+            trace::queue_events!() => self.queue_client_errors.observe(event, before),
+            EventKind::FatalError { .. } => drop(self.fatal_errors.insert(event.node, event.id)),
+            EventKind::NodeStarted { .. } => drop(self.fatal_errors.remove(&event.node)),
             _ => {}
         }
+    }
+
+    /// The `FatalError` with which the node's latest process ended, if it did.
+    pub fn fatal_error(&self, node: Name) -> Option<EventId> {
+        self.fatal_errors.get(&node).copied()
     }
 
     /// Counts the records that clients gave up on, for the clients, partitions and errors that satisfy `is_match`.

@@ -91,6 +91,8 @@ pub struct JudgeResults {
     pub never_known: Vec<Condition>,
     /// Errors from which clients did not recover.
     pub client_errors: Vec<ClientError>,
+    /// Errors of a queue broker after which a service made no progress, one sentence each.
+    pub refusals: Vec<String>,
     /// The number of times each mark was reached.
     pub marks: sorted::Map<&'static str, u64>,
 }
@@ -99,11 +101,11 @@ impl Judge {
     /// Creates the judge, which publishes the simulated time that it has reached to `progress`.
     pub fn new(run: &RunContext, mut context: Context, title: String, progress: Progress, mode: JudgeMode) -> Judge {
         let RunContext { world, plan, user_services, .. } = run.clone();
-        let slugs = plan.expect.oracles();
+        let slugs = plan.oracles();
         user_services.relax_context(&mut context, &plan);
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
         let folds = Folds {
-            state: ClusterState::default(),
+            state: crate::initial_state(&plan),
             oracles: oracle::Judge::new(context, &slugs),
             digest: DigestBuilder::new(title, notes),
             expectations: Expectations::new(&plan),
@@ -342,9 +344,11 @@ impl Judge {
     /// Returns the results. Call after [`Judge::finish`].
     pub fn into_results(self) -> JudgeResults {
         let mut folds = self.0.folds.borrow_mut();
+        let clients = self.0.plan.group("clients").unwrap_or_default();
         JudgeResults {
             never_known: folds.expectations.never_known(),
             client_errors: folds.history.client_errors.unresolved(&folds.state),
+            refusals: folds.history.queue_client_errors.unresolved(&clients, &folds.state),
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report(),
             fates: folds.oracles.fates().to_vec(),

@@ -219,7 +219,8 @@ impl RunRecord {
     pub fn verdict_line(&self) -> String {
         let Records { acked, lost, .. } = self.records;
         let expected: sorted::Set<&str> = self.violations.iter().map(|it| it.oracle.as_str()).collect();
-        if self.verdict != Verdict::Pass || lost == 0 || expected.is_empty() {
+        // The reason of a run on a queue broker states the loss already.
+        if !self.reason.starts_with(crate::verdict::EXPECTED_VIOLATION) || lost == 0 || expected.is_empty() {
             return self.reason.clone();
         }
         let oracles = expected.into_iter().collect::<Vec<_>>().join(", ");

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use host::World;
-use oracle::{EndOfRun, FreshRead};
+use oracle::{EndOfRun, FreshRead, Visibility};
 use trace::{Event, EventId, EventKind, Name, Phase};
 
 use crate::faults::{Effect, Injector};
@@ -35,7 +35,11 @@ pub(crate) async fn run_phases(
     progress: Progress,
     mode: JudgeMode,
 ) -> Option<RunData> {
-    let judge = Judge::new(&run, system.oracle_context(&run.plan), system.title(&run.plan), progress, mode);
+    let mut context = system.oracle_context(&run.plan);
+    if let Some(queues) = context.queues.as_mut().filter(|_| external.is_some()) {
+        queues.visibility = Visibility::Clients;
+    }
+    let judge = Judge::new(&run, context, system.title(&run.plan), progress, mode);
     judge.start();
     let run_data = tokio::select! {
         biased;

@@ -38,6 +38,7 @@ fn subject_obstacle(comparison: &Comparison, target: &Target, view: &View<'_>) -
             let words = format!("fault {name} ({} {}) lasts", fault.kind, fault.target);
             fault.ended.is_none().then_some(Obstacle { event: fault.event, words })
         }
+        (Target::Name(name), _) if view.plan.has_queues() => crate::queue::obstacle::find(name, view),
         (Target::Name(name), _) => {
             let is_topic = view.plan.topics.iter().any(|topic| topic.name == *name);
             if is_topic { topic_obstacle(name, comparison, view) } else { service_obstacle(name, view) }
@@ -48,7 +49,18 @@ fn subject_obstacle(comparison: &Comparison, target: &Target, view: &View<'_>) -
 
 /// Whether the event that made a condition true also explains it. False for values that grow with time or traffic.
 pub fn is_explained_by_event(condition: &Condition) -> bool {
-    const EVENT_DRIVEN: [&str; 7] = ["isr", "leader-epoch", "sessions", "members", "generations", "done", "reached"];
+    const EVENT_DRIVEN: [&str; 10] = [
+        "consumers",
+        "dead-letters",
+        "redelivered",
+        "isr",
+        "leader-epoch",
+        "sessions",
+        "members",
+        "generations",
+        "done",
+        "reached",
+    ];
     condition.comparisons().iter().all(|comparison| EVENT_DRIVEN.contains(&comparison.function.name))
 }
 

@@ -1,8 +1,8 @@
 //! Classifies events by the conditions that they can affect. Most events are traffic, on which most conditions do not
 //! depend.
 
-use scenario::{Condition, Unit};
-use trace::EventKind;
+use scenario::{Argument, Comparison, Condition, Unit};
+use trace::{EventKind, RemovalReason};
 
 /// The values in conditions that an event can change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,7 +29,11 @@ impl Change {
             | K::SessionView { .. }
             | K::Served { .. }
             | K::OffsetListed { .. }
-            | K::Flushed { .. } => Change::Nothing,
+            | K::Flushed { .. }
+            | K::MessageProcessed { .. }
+            | K::MessageSettled { .. }
+            | K::MessageDrained { .. }
+            | K::MessageRefused { .. } => Change::Nothing,
             K::RecordSent { .. }
             | K::RecordAcked { .. }
             | K::RecordPolled { .. }
@@ -41,7 +45,17 @@ impl Change {
             | K::OffsetCommitted { .. }
             | K::CommitAcked { .. }
             | K::MetadataAppended { .. }
-            | K::MetadataCommitted { .. } => Change::Traffic,
+            | K::MetadataCommitted { .. }
+            | K::MessagePublished { attempt: 0, .. }
+            | K::MessageConfirmed { .. }
+            | K::MessageSentUnconfirmed { .. }
+            | K::MessageReceived { redelivered: false, .. }
+            | K::MessageEnqueued { .. }
+            | K::MessageAssigned { .. }
+            | K::MessageRequeued { .. }
+            | K::MessageRemoved { reason: RemovalReason::Acked, .. }
+            | K::DeadLetterReleased { .. }
+            | K::RaftApplied { .. } => Change::Traffic,
             K::PhaseBegan { .. }
             | K::RunEnded
             | K::NodeStarted { .. }
@@ -122,7 +136,28 @@ impl Change {
             | K::ClientFailed { .. }
             | K::FetchStopped { .. }
             | K::FatalError { .. }
-            | trace::queue_events!() => Change::Anything,
+            | K::MessagePublished { .. }
+            | K::PublishFailed { .. }
+            | K::PublisherBlocked { .. }
+            | K::SubscriptionStarted { .. }
+            | K::SubscriptionEnded { .. }
+            | K::MessageReceived { .. }
+            | K::QueueDrained { .. }
+            | K::AmqpException { .. }
+            | K::QueueDeclared { .. }
+            | K::QueueDeleted { .. }
+            | K::ExchangeChanged { .. }
+            | K::BindingChanged { .. }
+            | K::QueueLeaderStarted { .. }
+            | K::QueueLeaderStopped { .. }
+            | K::QueueRecovered { .. }
+            | K::ConsumerAdded { .. }
+            | K::ConsumerRemoved { .. }
+            | K::MessageRemoved { .. }
+            | K::RaftRoleChanged { .. }
+            | K::PeerStatusChanged { .. }
+            | K::AlarmChanged { .. }
+            | K::MinorityPauseChanged { .. } => Change::Anything,
         }
     }
 
@@ -136,7 +171,7 @@ impl Change {
     }
 }
 
-/// Whether the event is a routine step of a frame or a record, which adds nothing to the condition history, the digest
+/// Whether the event is a routine step of a frame, a record or a message, which adds nothing to the condition history, the digest
 /// or the facts.
 pub fn is_routine(kind: &EventKind) -> bool {
     use EventKind as K;
@@ -152,18 +187,43 @@ pub fn is_routine(kind: &EventKind) -> bool {
             | K::ProduceAcked { .. }
             | K::Appended { leading: false, .. }
             | K::HighWatermarkMoved { .. }
+            | K::MessagePublished { attempt: 0, .. }
+            | K::MessageConfirmed { .. }
+            | K::MessageSentUnconfirmed { .. }
+            | K::MessageReceived { redelivered: false, .. }
+            | K::MessageProcessed { .. }
+            | K::MessageSettled { .. }
+            | K::MessageEnqueued { .. }
+            | K::MessageAssigned { .. }
+            | K::MessageRemoved { reason: RemovalReason::Acked, .. }
+            | K::RaftApplied { .. }
     )
 }
 
 /// Condition functions whose value neither traffic nor time changes.
-const TRAFFIC_INDEPENDENT: [&str; 10] =
-    ["in-sync", "isr", "leader-epoch", "generations", "members", "sessions", "reached", "done", "failed", "refused"];
+const TRAFFIC_INDEPENDENT: [&str; 13] = [
+    "consumers",
+    "dead-letters",
+    "redelivered",
+    "in-sync",
+    "isr",
+    "leader-epoch",
+    "generations",
+    "members",
+    "sessions",
+    "reached",
+    "done",
+    "failed",
+    "refused",
+];
 
 /// Whether traffic or time alone may change a condition's truth.
 pub fn depends_on_traffic(condition: &Condition) -> bool {
-    let is_traffic_independent = |name| TRAFFIC_INDEPENDENT.contains(&name);
-    condition
-        .comparisons()
-        .iter()
-        .any(|it| it.function.unit == Unit::Duration || !is_traffic_independent(it.function.name))
+    let depends = |Comparison { function, .. }: &Comparison| {
+        // A queue's members are in sync by their progress, unlike the replicas of a partition.
+        function.unit == Unit::Duration
+            || function.argument == Argument::QueueOrCluster
+            || !TRAFFIC_INDEPENDENT.contains(&function.name)
+    };
+    condition.comparisons().into_iter().any(depends)
 }

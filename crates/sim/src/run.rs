@@ -28,6 +28,11 @@ pub enum RunError {
     /// The plan has a fault that needs a simulated world.
     #[error("not on real sockets: {0}")]
     NotReal(Skipped),
+    /// User services were given for a plan whose broker they cannot use.
+    #[error(
+        "service `{0}` cannot run on this cluster: services of your own need Kafka. To test an AMQP client, use `odradek serve --system rabbitmq`"
+    )]
+    NeedsKafka(String),
 }
 
 /// Runs a plan in a simulated world.
@@ -43,6 +48,9 @@ pub fn run_plan(plan: &Plan, options: &RunOptions) -> Result<Outcome, RunError> 
 /// # Errors
 /// As [`run_plan`].
 pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServices) -> Result<Outcome, RunError> {
+    if let Some(service) = user_services.services.keys().next().filter(|_| plan.has_queues()) {
+        return Err(RunError::NeedsKafka(service.clone()));
+    }
     let has_user_code = !user_services.services.is_empty() || !user_services.checks.is_empty();
     let attempt = |mode| {
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());

@@ -60,12 +60,14 @@ pub type SharedState = Rc<RunState>;
 /// State that the services and the harness share, and that survives process restarts.
 #[derive(Default)]
 pub struct RunState {
-    /// Set once the topics exist. Services wait for it.
+    /// Set once the topics or queues exist. Services wait for it.
     pub topics_ready: Cell<Option<EventId>>,
-    /// The last error of topic creation, cleared on success.
+    /// The last error of creating the topics or queues, cleared on success.
     pub setup_error: RefCell<Option<String>>,
     /// Whether producers should stop.
     pub stop_producing: Cell<bool>,
+    /// Whether the services have been stopped for the final read, and must not be restarted.
+    pub services_stopped: Cell<bool>,
     /// The next record number of each producing node.
     next_numbers: RefCell<Map<Name, Rc<Cell<u64>>>>,
     /// The processing time per record of the consumers that a `slow-consumer` fault acts on.
@@ -78,7 +80,7 @@ pub struct RunState {
     pub address_changes: RefCell<Map<Name, u16>>,
     /// The operators' tasks, by the fault's index in the plan.
     pub admin_tasks: RefCell<Map<usize, Rc<AdminTask>>>,
-    /// The topics that faults have created.
+    /// The topics that faults have created, or the queues that their owners have declared.
     pub created_topics: RefCell<Set<String>>,
 }
 

@@ -8,9 +8,9 @@ use trace::Name;
 /// One service's use of one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ServiceRow {
-    /// The service. Services that share a consumer group share a row; without a group each instance has its own.
+    /// The service. Services that share a consumer group or a queue share a row; without a group each instance has its own.
     pub service: String,
-    /// The topic, or the service that is called directly.
+    /// The topic or queue, or the service that is called directly.
     pub topic: String,
     /// The counts of a producer or of a consumer.
     pub activity: Activity,
@@ -47,7 +47,8 @@ pub(crate) fn rows(plan: &Plan, tally: &Tally, summary: &Summary, fates: &[FateR
     pairs.sort_unstable();
     pairs.dedup();
     let producers = pairs.into_iter().map(|(service, topic)| producer(service, topic, summary));
-    producers.chain(fates.iter().map(|row| consumer(row, plan, tally))).collect()
+    let consumed = fates.iter().filter(|row| !plan.has_queues() || crate::queue::results::has_consumer(plan, row));
+    producers.chain(consumed.map(|row| consumer(row, plan, tally))).collect()
 }
 
 /// Strips the suffix from an instance name of the form `SERVICE-N`.
@@ -69,8 +70,11 @@ fn producer(service: &str, topic: Name, summary: &Summary) -> ServiceRow {
 }
 
 fn consumer(row: &FateRow, plan: &Plan, tally: &Tally) -> ServiceRow {
-    let members = plan.consumers.iter().filter(|it| row.is_group && it.group.as_deref() == Some(row.reader.as_str()));
-    let members: Vec<&str> = members.map(|it| it.name.as_str()).collect();
+    let is_member = |it: &&scenario::Consumer| match plan.has_queues() {
+        true => it.topics.iter().any(|queue| queue == row.topic.as_str()),
+        false => row.is_group && it.group.as_deref() == Some(row.reader.as_str()),
+    };
+    let members: Vec<&str> = plan.consumers.iter().filter(is_member).map(|it| it.name.as_str()).collect();
     let is_instance = |client: Name| client == row.reader || members.contains(&service_of(client));
     let is_only_instance = !row.is_group && plan.clients().any(|it| it == (service_of(row.reader), 1));
     let count = |fate| row.counts.get(&fate).copied().unwrap_or(0);

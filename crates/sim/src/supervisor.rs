@@ -24,11 +24,11 @@ async fn supervise(world: World, plan: Rc<Plan>, state: SharedState) {
         state.node_failed.notified().await;
         for node in state.failed_nodes.take() {
             if let Some(after) = restart_delay_ns(&plan, node) {
-                let task_world = world.clone();
+                let (task_world, state) = (world.clone(), state.clone());
                 world.spawn(async move {
                     task_world.sleep(after.max(MIN_RESTART_DELAY_NS)).await;
                     // A fault may have started the node already.
-                    if !task_world.is_up(node) {
+                    if !task_world.is_up(node) && !state.services_stopped.get() {
                         task_world.start(node, EventId::ROOT);
                     }
                 });

@@ -6,16 +6,19 @@ use std::fmt::Write as _;
 use oracle::{GroupRow, Latency, RecordCounts, Summary};
 use state::Columns;
 
-use crate::fates;
 use crate::outcome::{ErrorRecord, RunRecord, ViolationRecord};
+use crate::{Terms, fates, queue};
 
 /// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
 pub fn tables(record: &RunRecord, summary: &Summary) -> String {
-    let mut text = [counts(summary), latencies(summary)].join("\n");
-    text += &consumers(summary);
-    text += &error_lines(&record.errors);
+    let has_queues = !summary.queues.is_empty();
+    let terms = Terms::new(has_queues);
+    let mut text =
+        [counts(summary, terms) + &queue::results::table(&summary.queues), latencies(summary, terms)].join("\n");
+    text += &consumers(summary, terms);
+    text += &error_lines(&record.errors, has_queues);
     text += &groups(&summary.groups);
-    text += &fates::table(record);
+    text += &fates::table(record, terms);
     text += &oracles(record);
     for exemption in &record.excused {
         writeln!(text, "\nexcused: {exemption}").expect("writing to a String cannot fail");
@@ -23,8 +26,8 @@ pub fn tables(record: &RunRecord, summary: &Summary) -> String {
     text + &violation_lines(&record.violations)
 }
 
-fn counts(summary: &Summary) -> String {
-    let header = ["topic", "producer", "sent", "acked", "failed", "unknown", "delivered", "duplicated", "lost"];
+fn counts(summary: &Summary, terms: Terms) -> String {
+    let header = [terms.topic, "producer", "sent", terms.acked, "failed", "unknown", "delivered", "duplicated", "lost"];
     let mut table = Columns::new(&header, 2);
     let mut add = |topic: &str, producer: &str, it: &RecordCounts| {
         let counts = [it.sent, it.acked, it.failed, it.unknown, it.delivered, it.duplicated, it.lost];
@@ -38,8 +41,9 @@ fn counts(summary: &Summary) -> String {
     table.render_to_fit()
 }
 
-fn latencies(summary: &Summary) -> String {
-    let header = ["topic or producer", "blocked: max / sum", "send to ack: p50 / p99 / max", SEND_TO_POLL];
+fn latencies(summary: &Summary, terms: Terms) -> String {
+    let header =
+        [&format!("{} or producer", terms.topic), "blocked: max / sum", &send_to(terms.ack), &send_to(terms.poll)];
     let mut table = Columns::new(&header, 1);
     for it in &summary.topics {
         let blocked = max_and_sum(it.longest_ns, it.unavailable_ns);
@@ -51,10 +55,13 @@ fn latencies(summary: &Summary) -> String {
     table.render_to_fit()
 }
 
-const SEND_TO_POLL: &str = "send to poll: p50 / p99 / max";
+/// The header of a column of latencies.
+fn send_to(end: &str) -> String {
+    format!("send to {end}: p50 / p99 / max")
+}
 
-fn consumers(summary: &Summary) -> String {
-    let mut table = Columns::new(&["consumer", "polled", "redelivered", "processed", SEND_TO_POLL], 1);
+fn consumers(summary: &Summary, terms: Terms) -> String {
+    let mut table = Columns::new(&["consumer", terms.polled, "redelivered", "processed", &send_to(terms.poll)], 1);
     for it in &summary.readers {
         let [polled, redelivered, processed] = [it.polled, it.redelivered, it.processed].map(|count| count.to_string());
         table.add([it.client.to_string(), polled, redelivered, processed, percentiles(&it.end_to_end)]);
@@ -124,13 +131,17 @@ fn violation_lines(violations: &[ViolationRecord]) -> String {
 }
 
 /// Lists the write errors, which explain latencies and failures.
-fn error_lines(errors: &BTreeMap<String, ErrorRecord>) -> String {
+fn error_lines(errors: &BTreeMap<String, ErrorRecord>, has_queues: bool) -> String {
+    let labels = match has_queues {
+        true => ["messages without a confirm", "refused publishes that were repeated"],
+        false => ["records failed or in doubt", "batches refused by brokers"],
+    };
     let format_counts = |errors: &BTreeMap<String, u64>| {
         errors.iter().map(|(error, count)| format!("{count} {error}")).collect::<Vec<_>>().join(", ")
     };
     let mut text = String::new();
     for (topic, ErrorRecord { failed, refused, aborted }) in errors {
-        for (label, errors) in [("records failed or in doubt", failed), ("batches refused by brokers", refused)] {
+        for (label, errors) in labels.into_iter().zip([failed, refused]) {
             if !errors.is_empty() {
                 writeln!(text, "{topic}: {label}: {}", format_counts(errors)).expect("writing to a String cannot fail");
             }

@@ -4,6 +4,7 @@ use oracle::Summary;
 use scenario::{Bound, Bounds, Condition, Fault, FaultKind, Plan};
 use trace::Name;
 
+use crate::Terms;
 use crate::faults::Effect;
 use crate::phases::RunData;
 
@@ -26,9 +27,10 @@ impl Vacuity {
 pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
     let mut found = faults(plan, run_data);
     if summary.total.acked == 0 && !plan.producers.is_empty() {
+        let Terms { record, acknowledged, .. } = Terms::new(plan.has_queues());
         found.push(Vacuity {
-            reason: "no record was acknowledged".into(),
-            ..Vacuity::of("records", "none was acknowledged")
+            reason: format!("no {record} was {acknowledged}"),
+            ..Vacuity::of(&format!("{record}s"), &format!("none was {acknowledged}"))
         });
     }
     // An expected violation is evidence by itself, and may be what keeps services from working.

@@ -3,11 +3,14 @@
 use oracle::{AbortReason, RecordCounts, Summary};
 use scenario::Plan;
 
-use crate::fates;
 use crate::kafka::client_errors;
 use crate::outcome::{Verdict, ViolationRecord};
 use crate::phases::RunData;
 use crate::vacuity::Vacuity;
+use crate::{Terms, fates, queue};
+
+/// The beginning of the reason of a run that passes with an expected violation.
+pub(crate) const EXPECTED_VIOLATION: &str = "PASS: the expected violation was found";
 
 /// Returns the verdict and its reason.
 pub(crate) fn decide(
@@ -18,10 +21,11 @@ pub(crate) fn decide(
     summary: &Summary,
 ) -> (Verdict, String) {
     if let Some(error) = &run_data.setup_error {
-        return (
-            Verdict::Error,
-            format!("ERROR: the topics could not be created: {}", client_errors::setup_error(plan, error)),
+        let (topic, error) = (
+            Terms::new(plan.has_queues()).topic,
+            if plan.has_queues() { error.clone() } else { client_errors::setup_error(plan, error) },
         );
+        return (Verdict::Error, format!("ERROR: the {topic}s could not be created: {error}"));
     }
     let errors = errors(plan, run_data, summary);
     match failure(plan, violations, vacuities) {
@@ -29,9 +33,10 @@ pub(crate) fn decide(
         None if plan.expect.violation.is_empty() => {
             (Verdict::Pass, format!("PASS: {}{errors}", describe_counts(plan, run_data, summary)))
         }
-        None => {
-            (Verdict::Pass, format!("PASS: the expected violation was found: {}", plan.expect.violation.join(", ")))
-        }
+        None => match queue::results::describe_expected_loss(plan, summary).filter(|_| plan.has_queues()) {
+            Some(loss) => (Verdict::Pass, format!("PASS: {loss}")),
+            None => (Verdict::Pass, format!("{EXPECTED_VIOLATION}: {}", plan.expect.violation.join(", "))),
+        },
     }
 }
 
@@ -54,6 +59,9 @@ fn failure(plan: &Plan, violations: &[ViolationRecord], vacuities: &[Vacuity]) -
 /// Describes the errors that stopped services, as a suffix for the verdict: the first client that gave up, the first
 /// topic without a successful write, and the aborts if no transaction committed.
 fn errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+    if plan.has_queues() {
+        return queue::results::describe_errors(run_data, summary);
+    }
     let clients = run_data.results.client_errors.first().map(|first| match run_data.results.client_errors.len() - 1 {
         0 => first.describe(plan),
         more => format!("{} (and {more} more)", first.describe(plan)),
@@ -67,6 +75,9 @@ fn errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
 
 /// Describes the counts of a passing run, including anything that `PASS` would not suggest.
 fn describe_counts(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+    if plan.has_queues() {
+        return queue::results::describe_counts(plan, &run_data.results.fates, summary);
+    }
     let RecordCounts { acked, lost, duplicated, out_of_order, unreadable, .. } = summary.total;
     let called_services = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
     let unanswered: u64 = called_services.map(|row| row.records.failed + row.records.unknown).sum();

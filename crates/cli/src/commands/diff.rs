@@ -10,7 +10,7 @@ use trace::{Event, Header};
 use crate::Status;
 use crate::arguments::Diff;
 use crate::error::CliError;
-use crate::{input, output};
+use crate::{input, output, queue};
 
 /// The maximum number of events printed of a causal chain.
 const MAX_CAUSES: usize = 12;
@@ -106,7 +106,8 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
     }
     writeln!(out)?;
     let Some(StoryDivergence { subject, left: one, right: two }) = story_divergence(left.events, right.events) else {
-        writeln!(out, "the story is the same: faults, leaders, ISRs and violations do not differ")?;
+        let isrs = if queue::has_queues(left.events) { "" } else { ", ISRs" };
+        writeln!(out, "the story is the same: faults, leaders{isrs} and violations do not differ")?;
         return Ok(());
     };
     writeln!(out, "the first difference in the story concerns {subject} (times and unrelated order are ignored):")?;

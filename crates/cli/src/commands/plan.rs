@@ -7,7 +7,7 @@ use scenario::{Core, FaultKind, Trigger};
 use crate::Status;
 use crate::arguments::Plan;
 use crate::error::CliError;
-use crate::input;
+use crate::{input, queue};
 
 /// Prints the plan's cluster, phases and faults, or its TOML.
 pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
@@ -41,6 +41,7 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
             topic.name, topic.partitions, topic.replication
         )?;
     }
+    queue::print_topology(&mut out, &plan.queueing)?;
     if !plan.cluster.flaws.is_empty() {
         writeln!(out, "flaws     {}", plan.cluster.flaws.join(", "))?;
     }

@@ -93,7 +93,7 @@ fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &FinishedRun) 
         commands.extend(trace_commands(&done.report, &directory));
     }
     // Apache Kafka has none of the flaws, so `confirm` cannot reproduce their effects.
-    if done.status() == Status::Failed && plan.cluster.flaws.is_empty() {
+    if done.status() == Status::Failed && plan.cluster.flaws.is_empty() && !plan.has_queues() {
         commands.push(("real", format!("confirm {directory} --kafka KAFKA_DIR")));
     }
     commands
@@ -112,10 +112,10 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         let mut screen = Screen::default();
         screen.paragraph(Style::new().bold(), "", &format!("{}, seed {}: {}", first.name, first.seed, first.intent));
         screen.blank();
-        for table in [table::render_single_seed(&table::rows(&records))]
-            .into_iter()
-            .chain(table::reader_tables(&records, arguments.verbose))
-        {
+        screen.table(&table::render_single_seed(&table::rows(&records, first.has_queues())));
+        result::note_missing_confirms(&mut screen, done.iter().map(|done| &done.report));
+        screen.blank();
+        for table in table::reader_tables(&records, arguments.verbose) {
             screen.table(&table);
             screen.blank();
         }
@@ -225,7 +225,17 @@ mod tests {
         };
         record.violations = expected.iter().enumerate().map(violation).collect();
         let (title, digest, tables) = (String::new(), String::new(), String::new());
-        Report { record, title, story: Vec::new(), services: Vec::new(), digest, tables, traced_violations }
+        Report {
+            record,
+            title,
+            story: Vec::new(),
+            services: Vec::new(),
+            digest,
+            tables,
+            traced_violations,
+            has_queues: false,
+            lacks_confirms: false,
+        }
     }
 
     #[test]

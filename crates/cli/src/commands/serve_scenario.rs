@@ -64,7 +64,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     }
     match arguments.json {
         true => output::stdout().write_all(record.as_bytes())?,
-        false => screen(arguments, &outcome, &data, &again).print()?,
+        false => screen(arguments, &plan, &outcome, &data, &again).print()?,
     }
     Ok(outcome.record.verdict.into())
 }
@@ -177,8 +177,8 @@ impl Drop for DataFolder {
     }
 }
 
-fn screen(arguments: &Serve, outcome: &Outcome, data: &DataFolder, again: &str) -> Screen {
-    let mut screen = result::screen(&Report::of(outcome), arguments.verbose);
+fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, again: &str) -> Screen {
+    let mut screen = result::screen(&Report::of(plan, outcome), arguments.verbose);
     let (program, seed) = (program(), outcome.record.seed);
     if !data.temporary {
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));

@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+use scenario::System;
 use sorted::{Map, Set};
 use state::{ClusterState, ConsumerGroup, ReplicaRole, explain_event, format_event};
 use trace::{Event, EventId, EventKind, Header, Name, Partition, broker_name};
@@ -9,7 +10,7 @@ use trace::{Event, EventId, EventKind, Header, Name, Partition, broker_name};
 use crate::Status;
 use crate::arguments::Show;
 use crate::error::CliError;
-use crate::input;
+use crate::{input, queue};
 
 /// Whether a node belongs to the runner: `setup` creates the topics, `auditor` reads them at the end, and operators
 /// change them for faults.
@@ -34,7 +35,7 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
             check_node(node, &events)?;
         }
         retain_node(&mut state, arguments.node.as_deref());
-        print_state(&mut out, &state, at)?;
+        print_state(&mut out, &state, at, system_of(&events))?;
     } else if has_event_filter {
         list_events(&mut out, arguments, &events)?;
     } else {
@@ -66,6 +67,7 @@ fn retain_node(state: &mut ClusterState, node: Option<&str>) {
         state.partitions.values_mut().for_each(|it| it.replicas.retain(|id, _| keep(&broker_name(*id))));
         state.partitions.retain(|_, it| !it.replicas.is_empty());
         state.groups.retain(|_, it| keep(&it.coordinator) || it.members.values().any(|member| keep(&member.client)));
+        queue::retain_node(state, keep);
     }
 }
 
@@ -172,9 +174,15 @@ fn find_violation(events: &[Event], number: &str) -> Result<EventId, String> {
         .ok_or_else(|| format!("the trace has {} violations, numbered from 1", violations.count()))
 }
 
+/// The kind of broker that recorded these events.
+fn system_of(events: &[Event]) -> System {
+    if queue::has_queues(events) { System::RabbitMq } else { System::Kafka }
+}
+
 /// Finds the first event that reached a mark.
 fn find_mark(events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> {
-    let marks = scenario::MARKS.iter().map(|mark| mark.slug).chain(scenario::BUGGIFY.iter().map(|mark| mark.name));
+    let catalogue = system_of(events).catalogue();
+    let marks = catalogue.marks.iter().map(|mark| mark.slug).chain(catalogue.buggify.iter().map(|mark| mark.name));
     if !marks.clone().any(|known| known == mark) {
         let message = format!(
             "error: --why mark:{mark}: unknown mark; expected one of: {}",
@@ -187,7 +195,8 @@ fn find_mark(events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> 
 
 /// Prints the meaning of a mark that the run never reached, and the run's faults.
 fn print_unreached_mark(out: &mut impl Write, events: &[Event], mark: &str) -> Result<(), CliError> {
-    let meaning = scenario::MARKS.iter().find(|known| known.slug == mark).map_or("", |mark| mark.meaning);
+    let meaning =
+        system_of(events).catalogue().marks.iter().find(|known| known.slug == mark).map_or("", |mark| mark.meaning);
     writeln!(out, "the run never reached the mark {mark}. What it stands for: {meaning}")?;
     let faults: Vec<&Event> = events
         .iter()
@@ -202,17 +211,25 @@ fn print_unreached_mark(out: &mut impl Write, events: &[Event], mark: &str) -> R
     Ok(())
 }
 
-fn print_state(out: &mut impl Write, state: &ClusterState, at: u64) -> Result<(), CliError> {
+fn print_state(out: &mut impl Write, state: &ClusterState, at: u64, system: System) -> Result<(), CliError> {
     let phase = state.phase.map_or("before the start".to_owned(), |(phase, _)| format!("{phase:?}").to_lowercase());
     writeln!(out, "at {:.6}s ({phase}), after event {}", at as f64 / 1e9, state.last)?;
     let controller = state.controller.map_or("none".to_owned(), |(name, epoch)| format!("{name} (epoch {epoch})"));
     let leader = state.zookeeper_leader().map_or("none", |name| name.as_str());
-    writeln!(out, "controller {controller}; ZooKeeper leader {leader}; {} sessions", state.sessions.len())?;
+    match system {
+        System::Kafka => {
+            writeln!(out, "controller {controller}; ZooKeeper leader {leader}; {} sessions", state.sessions.len())?
+        }
+        System::RabbitMq => writeln!(out, "metadata leader {}", state.metadata_leader().map_or("none", Name::as_str))?,
+    }
     for (name, node) in state.nodes.iter().filter(|(_, node)| !node.up || node.paused) {
         writeln!(out, "{name} is {}", if node.up { "paused" } else { "down" })?;
     }
     for (name, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
         writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.began as f64 / 1e9)?;
+    }
+    if system != System::Kafka {
+        return Ok(queue::print_queues(out, state)?);
     }
     for (partition, it) in &state.partitions {
         let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());

@@ -32,9 +32,9 @@ impl Aggregate {
         let name = line.name();
         self.overall.add(line);
         if line.name_is_taken {
-            self.rows.add(&RunRecord { scenario: line.scenario(), ..line.record.clone() });
+            self.rows.add(&RunRecord { scenario: line.scenario(), ..line.record.clone() }, line.has_queues);
         } else {
-            self.rows.add(&line.record);
+            self.rows.add(&line.record, line.has_queues);
         }
         if line.same == Some(false) {
             self.mismatches.insert((name.clone(), line.record.seed, line.key));
@@ -230,6 +230,7 @@ mod tests {
             extent: crate::sweep::Extent::default(),
             position: None,
             name_is_taken: false,
+            has_queues: false,
             same: Some(seed != 5),
             record,
         }

@@ -166,6 +166,7 @@ mod tests {
                     extent: extent.clone(),
                     position: with_positions.then_some(Position { shard, scenario }),
                     name_is_taken: false,
+                    has_queues: false,
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },
                 });

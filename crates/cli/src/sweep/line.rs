@@ -84,6 +84,9 @@ pub struct Line {
     /// Whether an earlier scenario of the sweep, from another file, has the same name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub name_is_taken: bool,
+    /// Whether the run was on a queue broker.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_queues: bool,
     /// Whether a second run gave the same fingerprint. `None` if the run was not repeated.
     pub same: Option<bool>,
     pub record: RunRecord,

@@ -122,6 +122,7 @@ fn worker_loop(
             extent: options.extent.clone(),
             position: Some(item.position),
             name_is_taken: *name_is_taken,
+            has_queues: plan.has_queues(),
             same: None,
             record,
         };

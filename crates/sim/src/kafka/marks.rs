@@ -6,6 +6,8 @@ use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, QuorumRole, ZabRole};
 
+use crate::queue::marks::QueueMarks;
+
 /// The marks that a run has reached.
 #[derive(Default)]
 pub struct Marks {
@@ -13,6 +15,7 @@ pub struct Marks {
     reached: Map<&'static str, (u64, EventId)>,
     controller: Option<Name>,
     ensemble_leader: Option<Name>,
+    queues: QueueMarks,
 }
 
 impl Marks {
@@ -50,6 +53,7 @@ impl Marks {
             EventKind::Deduplicated { .. } => Some("retried"),
             EventKind::Mark { mark } => Some(mark.as_str()),
             EventKind::LogLoaded { clean: false, log_end, .. } if *log_end > 0 => Some("recovered-unclean"),
+            trace::queue_events!() => self.queues.observe(event, before),
             _ => None,
         };
         if let Some(mark) = mark {

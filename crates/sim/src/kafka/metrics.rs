@@ -135,6 +135,9 @@ impl View<'_> {
 
 impl Metrics for View<'_> {
     fn value(&self, function: &Function, target: &Target) -> Option<i64> {
+        if self.plan.has_queues() {
+            return crate::queue::metrics::value(self, function, target);
+        }
         let (target, error) = match target {
             Target::Error(of, error) => (&**of, Some(error.as_str())),
             _ => (target, None),

@@ -57,4 +57,16 @@ impl ClusterView for Roles<'_> {
     fn transaction_coordinator(&self, transactional_id: &str) -> Option<String> {
         self.state.transaction_coordinator(transactional_id).map(|name| name.to_string())
     }
+
+    fn queue_leader(&self, queue: &str) -> Option<String> {
+        self.state.queue(queue)?.leader.map(|name| name.to_string())
+    }
+
+    fn queue_followers(&self, queue: &str) -> Vec<String> {
+        self.state.queue(queue).iter().flat_map(|queue| queue.followers()).map(|name| name.to_string()).collect()
+    }
+
+    fn metadata_leader(&self) -> Option<String> {
+        self.state.metadata_leader().map(|name| name.to_string())
+    }
 }

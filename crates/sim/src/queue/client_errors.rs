@@ -1,0 +1,37 @@
+//! Tracks the errors with which brokers closed the channels and connections of services.
+
+use sorted::Map;
+use state::ClusterState;
+use trace::{Event, EventKind, Name};
+
+/// The reply code of a broker that shuts down, which is no fault of the client.
+const CONNECTION_FORCED: u16 = 320;
+
+/// The last error of each client, with the value of [`progress`] at that time.
+#[derive(Default)]
+pub struct QueueClientErrors(Map<Name, (String, u64)>);
+
+/// Counts a client's confirmed and received messages.
+fn progress(state: &ClusterState, node: Name) -> u64 {
+    state.clients.get(&node).map_or(0, |client| client.acked + client.polled)
+}
+
+impl QueueClientErrors {
+    /// Applies an event. `before` is the cluster state before that event.
+    pub fn observe(&mut self, event: &Event, before: &ClusterState) {
+        match &event.kind {
+            EventKind::AmqpException { code, text, .. } if *code != CONNECTION_FORCED => {
+                self.0.insert(event.node, (format!("{code} {text}"), progress(before, event.node)));
+            }
+            EventKind::SubscriptionStarted { .. } => drop(self.0.remove(&event.node)),
+            _ => {}
+        }
+    }
+
+    /// Describes the errors after which one of these nodes made no progress.
+    pub fn unresolved(&self, nodes: &[String], state: &ClusterState) -> Vec<String> {
+        let errors = self.0.iter().filter(|(node, _)| nodes.iter().any(|it| it == node.as_str()));
+        let unresolved = errors.filter(|(node, (_, before))| progress(state, **node) == *before);
+        unresolved.map(|(node, (error, _))| format!("the broker refused {node}: {error}")).collect()
+    }
+}

@@ -1,0 +1,63 @@
+//! Evaluates the condition functions of queue brokers on the cluster state.
+
+use scenario::{Function, Target};
+use state::{ClientState, PublisherState, QueueState};
+use trace::Name;
+
+use crate::view::View;
+
+/// The value of a function; `None` while its queue does not exist.
+#[inline(never)]
+pub fn value(view: &View<'_>, function: &Function, target: &Target) -> Option<i64> {
+    let state = view.state;
+    let value = match (function.name, target) {
+        ("in-sync", Target::Cluster) => {
+            let mut queues = view.plan.queueing.queues.iter().filter_map(|queue| state.queue(&queue.name));
+            queues.all(|queue| state.is_queue_in_sync(queue, view.now)).into()
+        }
+        ("reached", Target::Name(mark)) => view.history.marks.has(mark).into(),
+        ("done", Target::Name(fault)) => {
+            state.faults.get(&Name::new(fault)).is_some_and(|it| it.ended.is_some()).into()
+        }
+        (_, Target::Name(name)) if view.plan.queueing.queue(name).is_some() => of_queue(view, function.name, name)?,
+        (_, Target::Name(name)) => of_service(view, function.name, name)?,
+        _ => return None,
+    };
+    Some(i64::try_from(value).unwrap_or(i64::MAX))
+}
+
+fn of_queue(view: &View<'_>, function: &str, name: &str) -> Option<u64> {
+    let existing = || view.state.queue(name);
+    // The counts of a run outlive a deleted queue.
+    let total = |count: &dyn Fn(&QueueState) -> u64| view.state.queueing.queues.get(&Name::new(name)).map_or(0, count);
+    Some(match function {
+        "depth" => existing()?.depth(),
+        "ready" => existing()?.ready(),
+        "unacked" => existing()?.unacked(),
+        "consumers" => existing()?.consumers.len() as u64,
+        "leaderless" => existing()?.leaderless_for(view.now),
+        "in-sync" => view.state.is_queue_in_sync(existing()?, view.now).into(),
+        "dead-letters" => total(&|queue| queue.dead_letters),
+        "blocked" => total(&|queue| queue.blocked_for(view.now)),
+        "acked" => total(&|queue| queue.confirmed),
+        "failed" => total(&|queue| queue.failed),
+        "delivered" => total(&|queue| queue.delivered),
+        "redelivered" => total(&|queue| queue.redelivered),
+        _ => return None,
+    })
+}
+
+fn of_service(view: &View<'_>, function: &str, name: &str) -> Option<u64> {
+    let nodes: Vec<Name> = view.plan.group(name)?.iter().map(|node| Name::new(node)).collect();
+    let sum =
+        |count: fn(&ClientState) -> u64| nodes.iter().filter_map(|node| view.state.clients.get(node)).map(count).sum();
+    let publishers = nodes.iter().filter_map(|node| view.state.queueing.publishers.get(node));
+    Some(match function {
+        "blocked" => publishers.map(|it: &PublisherState| it.blocked.current_duration(view.now)).max().unwrap_or(0),
+        "failed" => publishers.map(|it| it.failed_attempts).sum(),
+        "acked" => sum(|client| client.acked),
+        "delivered" => sum(|client| client.polled),
+        "redelivered" => sum(|client| client.redelivered),
+        _ => return None,
+    })
+}

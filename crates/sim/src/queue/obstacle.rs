@@ -1,0 +1,22 @@
+//! Finds the reason why a queue or a service of a queue broker makes no progress.
+
+use state::Obstacle;
+use trace::Name;
+
+use crate::view::View;
+
+/// The obstacle of the queue or the service with this name.
+pub fn find(name: &str, view: &View<'_>) -> Option<Obstacle> {
+    let (plan, state) = (view.plan, view.state);
+    let of_queue = |queue: &str| state.obstacle_of_queue(Name::new(queue));
+    let of_nodes =
+        |service: &str| plan.first_nodes(service).iter().find_map(|node| state.obstacle_of_node(Name::new(node)));
+    if plan.queueing.queue(name).is_some() {
+        let mut consumers = plan.consumers.iter().filter(|consumer| consumer.topics.iter().any(|queue| queue == name));
+        return of_queue(name).or_else(|| consumers.find_map(|consumer| of_nodes(&consumer.name)));
+    }
+    let consumed =
+        plan.consumers.iter().filter(|it| it.name == name).flat_map(|it| it.topics.iter().map(String::as_str));
+    let produced = plan.producers.iter().filter(|it| it.name == name).flat_map(|it| plan.queues_of(it));
+    of_nodes(name).or_else(|| consumed.chain(produced).find_map(of_queue))
+}

@@ -1,0 +1,98 @@
+//! Describes the result of a run on a queue broker: the verdict's sentence, the digest's closing lines and the table of queues.
+
+use oracle::{FateRow, QueueRow, RecordCounts, Summary};
+use scenario::{Plan, Producer, QueueType};
+use state::Columns;
+
+use crate::conclude::bucket;
+use crate::fates;
+use crate::phases::RunData;
+
+/// For example `1200 confirmed messages`.
+fn accepted(plan: &Plan, count: u64) -> String {
+    let publishers = &plan.queueing.publishers;
+    match publishers.iter().filter(|publisher| publisher.confirms).count() {
+        confirming if confirming == publishers.len() => format!("{count} confirmed messages"),
+        0 => format!("{count} messages sent without confirms"),
+        _ => format!("{count} messages confirmed or sent without confirms"),
+    }
+}
+
+/// Describes the counts of a passing run, including anything that `PASS` would not suggest.
+pub fn describe_counts(plan: &Plan, fates: &[FateRow], summary: &Summary) -> String {
+    let RecordCounts { acked, failed, unknown, lost, duplicated, out_of_order, unreadable, .. } = summary.total;
+    let mut parts = vec![match lost {
+        0 if unreadable > 0 => "none lost in the live core".to_owned(),
+        0 => "none lost".to_owned(),
+        _ if plan.oracles().contains(&"lost-write") => format!("{lost} lost as this configuration permits"),
+        _ => format!("{lost} lost (`always` leaves lost-write out)"),
+    }];
+    let counts = [(duplicated, "stored twice"), (out_of_order, "out of order"), (unreadable, "unreadable")];
+    parts.extend(counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}")));
+    // A dead letter counts in the queue that it left, and not again in a target that nobody consumes.
+    let is_counted = |row: &&FateRow| has_consumer(plan, row) || summary.topics.iter().any(|it| it.topic == row.topic);
+    parts.extend(fates::caveats(&fates.iter().filter(is_counted).cloned().collect::<Vec<_>>()));
+    let unconfirmed = match failed + unknown {
+        0 => String::new(),
+        count => format!("; {count} more got no confirm"),
+    };
+    format!("{}, {}, no violation{unconfirmed}", accepted(plan, acked), parts.join(", "))
+}
+
+/// Describes a loss that the scenario expects, if there is one.
+pub fn describe_expected_loss(plan: &Plan, summary: &Summary) -> Option<String> {
+    let RecordCounts { acked, lost, .. } = summary.total;
+    let oracles = plan.expect.violation.join(", ");
+    (lost > 0).then(|| format!("{lost} of {} lost, as the scenario expects ({oracles})", accepted(plan, acked)))
+}
+
+/// Whether the row's queue has a consumer in the plan.
+pub fn has_consumer(plan: &Plan, row: &FateRow) -> bool {
+    plan.consumers.iter().any(|consumer| consumer.topics.iter().any(|queue| queue == row.topic.as_str()))
+}
+
+/// Describes the errors that stopped services, as a suffix for the verdict: the first client that a broker kept refusing, or else the
+/// first queue without a confirm.
+pub fn describe_errors(run_data: &RunData, summary: &Summary) -> String {
+    let without_confirm = summary.topics.iter().filter(|row| row.records.acked == 0).find_map(|row| {
+        let (reason, _) = row.refusals.iter().chain(&row.failures).max_by_key(|(_, count)| **count)?;
+        Some(format!("publishes to {} failed: {reason}", row.topic))
+    });
+    let error = run_data.results.refusals.first().cloned().or(without_confirm);
+    error.map(|error| format!("; {error}")).unwrap_or_default()
+}
+
+/// See [`RunRecord::hops`](crate::RunRecord::hops).
+pub fn hops(plan: &Plan, producer: &Producer) -> u32 {
+    let mut queues = plan.queues_of(producer).into_iter().filter_map(|name| plan.queueing.queue(name));
+    if plan.cluster.brokers > 1 && queues.any(|queue| queue.queue_type != QueueType::Classic) { 3 } else { 2 }
+}
+
+/// The digest's line for each queue that was published to. It has no counts and no duplicates, since the messages in flight at a fault
+/// depend on the schedule.
+pub fn closing_lines(summary: &Summary) -> Vec<String> {
+    let line = |row: &oracle::TopicRow| {
+        let lost = if row.records.lost == 0 { "none" } else { "some" };
+        let blocked = if row.longest_ns == 0 { "never" } else { bucket(row.longest_ns) };
+        format!("{:<8} lost {lost}        blocked  {blocked}", row.topic.as_str())
+    };
+    summary.topics.iter().map(line).collect()
+}
+
+/// Renders the table of the ways in which messages left each queue. Empty without queues.
+pub fn table(rows: &[QueueRow]) -> String {
+    let mut table =
+        Columns::new(&["queue", "deliveries", "redelivered", "acknowledged", "dead-lettered", "dropped", "left"], 1);
+    for it in rows {
+        let counts = [
+            it.deliveries,
+            it.redelivered,
+            it.consumed,
+            it.dead_lettered.values().sum(),
+            it.dropped.values().sum(),
+            it.left,
+        ];
+        table.add([it.queue.to_string()].into_iter().chain(counts.map(|count| count.to_string())));
+    }
+    if rows.is_empty() { String::new() } else { format!("\n{}", table.render_to_fit()) }
+}

@@ -1,0 +1,58 @@
+//! Starts and stops the services of a run on a queue broker.
+
+use std::time::Duration;
+
+use host::Host;
+use scenario::Plan;
+use trace::{EventId, Name};
+
+use crate::run_state::{RunContext, RunState};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The time that a producer waits for consumers to declare their queues.
+const OWNER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The time that consumers have to finish their work before the final read, in nanoseconds.
+const STOP_TIMEOUT_NS: u64 = 30_000_000_000;
+
+/// Waits until the setup node has declared everything, and returns its last response.
+pub async fn wait_for_setup(host: &Host, state: &RunState) -> EventId {
+    loop {
+        if let Some(ready) = state.topics_ready.get() {
+            return ready;
+        }
+        host.sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Waits until each queue with an owner has been declared once, so that a run does not begin with unroutable messages.
+pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
+    let deadline = host.now() + OWNER_TIMEOUT;
+    let owned = plan.queueing.queues.iter().filter(|queue| queue.owner.is_some());
+    while host.now() < deadline && owned.clone().any(|queue| !state.created_topics.borrow().contains(&queue.name)) {
+        host.sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Kills the producers and shuts the consumers down. A killed consumer would lose what it got without acknowledgements.
+pub async fn stop_services(run: &RunContext, cause: EventId) {
+    let RunContext { world, plan, state, shutdowns, .. } = run;
+    state.services_stopped.set(true);
+    let nodes: Vec<Name> = plan.group("clients").unwrap_or_default().iter().map(|node| Name::new(node)).collect();
+    for node in &nodes {
+        if !shutdowns.request(*node, cause) {
+            world.kill(*node, cause);
+        }
+    }
+    wait_until_down(run, &nodes, STOP_TIMEOUT_NS).await;
+    for node in nodes {
+        world.kill(node, cause);
+    }
+}
+
+/// Waits until the processes of these nodes have ended, but no longer than the timeout.
+pub async fn wait_until_down(RunContext { world, .. }: &RunContext, nodes: &[Name], timeout_ns: u64) {
+    let deadline = world.now_ns() + timeout_ns;
+    while world.now_ns() < deadline && nodes.iter().any(|node| world.is_up(*node)) {
+        world.sleep(POLL_INTERVAL.as_nanos() as u64).await;
+    }
+}

@@ -1,0 +1,19 @@
+//! Describes a queue broker's cluster in one line.
+
+use scenario::Plan;
+use state::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
+
+/// The first line of the digest. `product` is the broker's name, such as `RabbitMQ`.
+pub fn title(plan: &Plan, product: &str) -> String {
+    let queues = plan.queueing.queues.iter().map(|queue| format!("{} queue {}", queue.queue_type.name(), queue.name));
+    let mut queues: Vec<String> = queues.collect();
+    if queues.len() > MAX_LISTED {
+        let rest = queues.split_off(LISTED_WHEN_TRUNCATED).len();
+        queues.push(format!("{rest} more queues"));
+    }
+    let (brokers, version) = (plan.cluster.brokers, &plan.queueing.version);
+    let mut parts = vec![format!("{product} {version}, {brokers} broker{}", if brokers == 1 { "" } else { "s" })];
+    parts.extend((!queues.is_empty()).then(|| queues.join(", ")));
+    parts.extend((!plan.cluster.flaws.is_empty()).then(|| format!("with flaw {}", plan.cluster.flaws.join(", "))));
+    format!("{}, seed {}: {}", plan.name, plan.seed, parts.join("; "))
+}

@@ -1,0 +1,51 @@
+//! Keeps a service connected: after a broken connection it tries the next of its brokers.
+
+use std::time::Duration;
+
+use host::{Address, Host};
+use rabbitmq_broker::AMQP_PORT;
+use rabbitmq_client::{ClientConfig, Connection};
+use trace::EventId;
+
+/// The time for the TCP and AMQP handshakes together.
+pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The delay between a broken connection and the attempt on the next broker.
+const RECONNECT_DELAY: Duration = Duration::from_millis(300);
+/// The delay before a closed channel or a cancelled consumer is replaced on the same connection.
+pub const REOPEN_DELAY: Duration = Duration::from_secs(1);
+
+/// The address on which broker `id` accepts clients.
+pub fn address(id: u32) -> Address {
+    Address::new(trace::broker_name(id as i32), AMQP_PORT)
+}
+
+/// The brokers of one service process, and its position among them.
+pub struct Link {
+    host: Host,
+    brokers: Vec<u32>,
+    config: ClientConfig,
+    attempts: usize,
+}
+
+impl Link {
+    pub fn new(host: &Host, brokers: Vec<u32>, heartbeat: Option<scenario::Duration>) -> Link {
+        let heartbeat = heartbeat.map(|it| u16::try_from(it.millis() / 1000).unwrap_or(u16::MAX));
+        Link { host: host.clone(), brokers, config: ClientConfig { heartbeat, ..ClientConfig::default() }, attempts: 0 }
+    }
+
+    /// Tries the brokers in turn, from the one after the last attempt, until one accepts the connection.
+    pub async fn connect(&mut self, cause: EventId) -> Connection {
+        loop {
+            if self.attempts > 0 {
+                self.host.sleep(RECONNECT_DELAY).await;
+            }
+            let broker = address(self.brokers[self.attempts % self.brokers.len()]);
+            self.attempts += 1;
+            if let Ok(connection) =
+                Connection::open(&self.host, broker, self.config.clone(), CONNECT_TIMEOUT, cause).await
+            {
+                return connection;
+            }
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Declares the scenario's exchanges, queues and bindings, as an operator would before the services start.
+
+use std::time::Duration;
+
+use host::Host;
+use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Method};
+use scenario::Plan;
+use sorted::Map;
+use trace::EventId;
+
+use super::declare;
+use super::link::{CONNECT_TIMEOUT, address};
+use crate::run_state::RunState;
+
+/// The name of the node that declares everything.
+pub const SETUP: &str = "setup";
+/// The delay before a failed declaration is repeated.
+const RETRY_BACKOFF: Duration = Duration::from_millis(250);
+/// The time for the last change to reach every broker, besides the network's latency.
+const REPLICATION_TIME: Duration = Duration::from_millis(100);
+/// ACCESS_REFUSED and PRECONDITION_FAILED, which a repetition would get again.
+const PERMANENT_ERRORS: [u16; 2] = [403, 406];
+
+/// Declares everything but the queues that have an owner, and retries while the cluster starts up.
+pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
+    let mut setup = Setup { host: &host, channels: Map::new(), cause: host.started() };
+    for (subject, broker, method) in declarations(plan) {
+        let report =
+            |problem: &str| state.setup_error.replace(Some(format!("{subject} on broker-{broker}: {problem}")));
+        report("no response");
+        while let Err(error) = setup.call(broker, method.clone()).await {
+            report(&error.to_string());
+            if error.reply().is_some_and(|reply| PERMANENT_ERRORS.contains(&reply.code)) {
+                return;
+            }
+            host.sleep(RETRY_BACKOFF).await;
+        }
+    }
+    state.setup_error.take();
+    host.sleep(REPLICATION_TIME + 2 * Duration::from_nanos(plan.network.latency.p99.nanos())).await;
+    state.topics_ready.set(Some(setup.cause));
+    for channel in setup.channels.values() {
+        channel.connection().close(setup.cause).await;
+    }
+}
+
+/// Each method in order, with its subject for an error and the broker that gets it.
+fn declarations(Plan { queueing, .. }: &Plan) -> Vec<(String, u32, Method)> {
+    let exchanges = queueing.exchanges.iter().map(|it| (format!("exchange {}", it.name), 1, declare::exchange(it)));
+    let bindings = queueing.bindings.iter().filter(|it| it.to_exchange);
+    let bindings = bindings.map(|it| (format!("exchange {}", it.destination), 1, declare::binding(it)));
+    let queues = queueing.queues.iter().filter(|queue| queue.owner.is_none()).flat_map(|queue| {
+        let methods = declare::queue_with_bindings(queue, queueing).into_iter();
+        methods.map(|method| (format!("queue {}", queue.name), queue.leader, method))
+    });
+    exchanges.chain(bindings).chain(queues).collect()
+}
+
+struct Setup<'a> {
+    host: &'a Host,
+    /// One channel for each broker.
+    channels: Map<u32, Channel>,
+    /// The latest response.
+    cause: EventId,
+}
+
+impl Setup<'_> {
+    async fn call(&mut self, broker: u32, method: Method) -> Result<(), Error> {
+        let mut channel = match self.channels.remove(&broker) {
+            Some(channel) => channel,
+            None => {
+                let config = ClientConfig::default();
+                let connection =
+                    Connection::open(self.host, address(broker), config, CONNECT_TIMEOUT, self.cause).await?;
+                connection.open_channel(connection.opened()).await?
+            }
+        };
+        self.cause = channel.call(self.cause, method).await?.1;
+        self.channels.insert(broker, channel);
+        Ok(())
+    }
+}
