@@ -95,7 +95,7 @@ impl SettingsFile {
             errln!("warning: {file}: `{name}` is not applied by `serve`, and may change the result");
         }
         if let Some(topology) = properties.topology
-            && let Some(difference) = topology.difference(serve.zookeepers, serve.controllers, false)
+            && let Some(difference) = topology.difference(serve.zookeepers(), serve.controllers(), false)
         {
             let (line, key, count) = (topology.line, topology.key(), topology.count.unwrap_or(3));
             errln!("warning: {file}:{line}: {difference}\nhelp: --{key} {count} starts as many, as nodes of their own");

@@ -9,12 +9,12 @@ use host::real::{Addresses, LinkFault, NodeExit, NodeOptions, NodeThread, Shared
 use tokio::sync::oneshot;
 
 use crate::directory::NodeDirectory;
-use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
+use crate::{ClusterSettings, ClusterSetup, KafkaSetup, Layout, Node, ServeError};
 
 /// The interval at which [`Cluster::wait`] checks whether the node has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The configuration of a [`Cluster`].
+/// The configuration of a Kafka [`Cluster`].
 #[derive(Clone)]
 pub struct Options {
     /// The nodes and their addresses.
@@ -29,7 +29,9 @@ pub struct Options {
 
 /// The nodes of a cluster that run in this process. Dropping it kills them.
 pub struct Cluster {
-    options: Options,
+    setup: Arc<dyn ClusterSetup>,
+    data: PathBuf,
+    recorder: SharedRecorder,
     addresses: Arc<Addresses>,
     aliases: Arc<Addresses>,
     /// A node's folder stays locked after its first start.
@@ -73,11 +75,20 @@ impl ExitedNode {
 }
 
 impl Cluster {
-    /// Creates a cluster without starting any node.
+    /// Creates a Kafka cluster without starting any node.
     pub fn new(options: Options) -> Cluster {
-        let (addresses, aliases) = (Arc::new(options.layout.addresses()), Arc::new(options.layout.aliases()));
+        let Options { layout, settings, data, recorder } = options;
+        Cluster::with_setup(Arc::new(KafkaSetup { layout, settings }), data, recorder)
+    }
+
+    /// Creates a cluster of any kind of broker without starting any node. `data` gets a folder for each node, and
+    /// `recorder` the events of all nodes.
+    pub fn with_setup(setup: Arc<dyn ClusterSetup>, data: PathBuf, recorder: SharedRecorder) -> Cluster {
+        let (addresses, aliases) = (Arc::new(setup.addresses()), Arc::new(setup.aliases()));
         Cluster {
-            options,
+            setup,
+            data,
+            recorder,
             addresses,
             aliases,
             directories: BTreeMap::new(),
@@ -98,7 +109,7 @@ impl Cluster {
         assert!(!self.running.contains_key(&node), "{node} is already running");
         let directory = match self.directories.remove(&node) {
             Some(directory) => directory,
-            None => NodeDirectory::open(&self.options.data, node)?,
+            None => NodeDirectory::open(&self.data, node)?,
         };
         let options = NodeOptions {
             name: node.name(),
@@ -106,13 +117,13 @@ impl Cluster {
             data: directory.path().to_owned(),
             addresses: self.addresses.clone(),
             aliases: self.aliases.clone(),
-            recorder: Some(self.options.recorder.clone()),
+            recorder: Some(self.recorder.clone()),
             seed: None,
-            limits: kafka::launch::limits(&self.options.settings, node),
+            limits: self.setup.limits(node),
         };
         self.directories.insert(node, directory);
         let (stop, shutdown) = oneshot::channel();
-        let thread = kafka::launch::start(&self.options, node, options, shutdown);
+        let thread = self.setup.start(node, options, shutdown);
         let thread = thread.map_err(|source| ServeError::Thread { node: node.to_string(), source })?;
         thread.stopper.set_link_faults(self.link_faults.clone());
         self.running.insert(node, RunningNode { thread, stop: Some(stop), exit_requested: false });

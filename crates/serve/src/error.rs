@@ -117,6 +117,14 @@ pub enum ServeError {
         /// The operating system's error.
         source: io::Error,
     },
+    /// An option's value is invalid, or the option does not apply to this kind of broker.
+    #[error("{given}: {reason}")]
+    Option {
+        /// The option as it was given, such as `--port 0`.
+        given: String,
+        /// The cause and the remedy.
+        reason: String,
+    },
 }
 
 impl ServeError {

@@ -1,5 +1,7 @@
 //! Polls nodes from outside, as a client would, until they are ready.
 
+use std::io;
+use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
@@ -10,6 +12,12 @@ use crate::{Layout, Node};
 
 /// The pause between two rounds of requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Applies to connecting, and to each read and write.
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// One round of requests. Returns the warnings, or the reasons why the nodes are not ready.
+pub(crate) type Round = Box<dyn FnMut() -> Result<Vec<String>, Vec<String>> + Send>;
 
 /// The result of the last round of requests.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -31,20 +39,25 @@ pub struct Probe {
 }
 
 impl Probe {
-    /// Starts polling `nodes`. The whole cluster is ready when all committed records, offsets and transactions can be
+    /// Starts polling `nodes` of a Kafka cluster. The whole cluster is ready when all committed records, offsets and transactions can be
     /// read.
     ///
     /// A subset of the cluster must not wait for brokers that may be started only after it is ready. So it is ready as
     /// soon as its own nodes serve, unless all other brokers serve too: then the check of the whole cluster applies.
     pub fn start(layout: &Layout, nodes: &[Node]) -> Probe {
         let (layout, nodes) = (layout.clone(), nodes.to_vec());
+        let mut check = ReadCheck::default();
+        Probe::spawn(Box::new(move || poll(&layout, &nodes, &mut check)))
+    }
+
+    /// Repeats `round` until it succeeds.
+    pub(crate) fn spawn(mut round: Round) -> Probe {
         let readiness = Arc::new(Mutex::new(Readiness::Waiting(vec!["no node has responded yet".to_owned()])));
         let stop = Arc::new(AtomicBool::new(false));
         let (shared, stopped) = (readiness.clone(), stop.clone());
         let thread = std::thread::spawn(move || {
-            let mut check = ReadCheck::default();
             while !stopped.load(Ordering::Relaxed) {
-                let polled = poll(&layout, &nodes, &mut check);
+                let polled = round();
                 let is_ready = polled.is_ok();
                 *shared.lock().expect("no thread panics with this lock") =
                     polled.map_or_else(Readiness::Waiting, |warnings| Readiness::Ready { warnings });
@@ -75,4 +88,12 @@ impl Drop for Probe {
             let _ = thread.join(); // a round ends at its first timeout
         }
     }
+}
+
+/// Opens a blocking connection with timeouts.
+pub(crate) fn connect(socket: SocketAddr) -> io::Result<TcpStream> {
+    let stream = TcpStream::connect_timeout(&socket, TIMEOUT)?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
+    stream.set_write_timeout(Some(TIMEOUT))?;
+    Ok(stream)
 }

@@ -55,7 +55,7 @@ pub enum Command {
     Export(Export),
     /// Replay a run in the desktop app.
     View(View),
-    /// Start the cluster on real sockets, for any Kafka client.
+    /// Start the cluster on real sockets, for any Kafka or AMQP client.
     Serve(Serve),
     /// Repeat a run on Apache Kafka and compare the results.
     #[command(after_help = "Exit status: 0 if they agree, 1 if they differ, 4 if they are not comparable.")]

@@ -3,7 +3,9 @@
 
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
+use scenario::System;
 
 use super::Changes;
 use super::values::{seed, validated_time};
@@ -12,11 +14,11 @@ use crate::settings_file::SettingsFile;
 /// `odradek serve`
 #[derive(Args)]
 #[command(
-    after_help = "Node N listens on its option's port + N - 1. ZooKeeper nodes also use the ports 707 and 1707 above their own, to reach each other."
+    after_help = "Node N listens on its option's port + N - 1. ZooKeeper nodes also use the ports 707 and 1707 above their own, to reach each other.\nThe options for ZooKeeper and controllers, and --properties, are Kafka's; --vhost is RabbitMQ's."
 )]
 pub struct Serve {
     /// Run this scenario or plan, with its faults, in real time, and judge it as `run` does; then end.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
     pub scenario: Option<PathBuf>,
     /// The scenario's seed; default: 1, or that of a plan.
     #[arg(long, value_parser = seed, requires = "scenario")]
@@ -33,30 +35,36 @@ pub struct Serve {
     /// Also print the scenario's latency percentiles and each oracle's checks.
     #[arg(long, short, requires = "scenario")]
     pub verbose: bool,
+    /// The kind of broker.
+    #[arg(long, value_parser = system(), default_value = "kafka")]
+    pub system: System,
     /// The number of brokers.
     #[arg(long, value_name = "N", default_value_t = 3)]
     pub brokers: u32,
-    /// The number of ZooKeeper nodes.
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    pub zookeepers: u32,
+    /// The number of ZooKeeper nodes; default: 3.
+    #[arg(long, value_name = "N")]
+    pub zookeepers: Option<u32>,
     /// The number of KRaft controllers, instead of a ZooKeeper ensemble.
-    #[arg(long, value_name = "N", default_value_t = 0, conflicts_with_all = ["zookeepers", "zookeeper_port"])]
-    pub controllers: u32,
+    #[arg(long, value_name = "N", conflicts_with_all = ["zookeepers", "zookeeper_port"])]
+    pub controllers: Option<u32>,
     /// Run this node alone, such as broker-2; the others run in other processes with the same options.
     #[arg(long, value_name = "NAME")]
     pub node: Option<String>,
     /// Keep data below DIR/NODE, and begin with what is there (a scenario: with nothing); default: a temporary folder, removed at the end.
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
-    /// The first broker's port; 0 picks free ones.
-    #[arg(long, default_value_t = 9092)]
-    pub port: u16,
-    /// The first member's client port; 0 picks free ones.
-    #[arg(long, value_name = "PORT", default_value_t = 2181)]
-    pub zookeeper_port: u16,
-    /// The first controller's port; 0 picks free ones.
-    #[arg(long, value_name = "PORT", default_value_t = 9192)]
-    pub controller_port: u16,
+    /// The first broker's port; 0 picks free ones; default: 9092, or 5672 for RabbitMQ.
+    #[arg(long)]
+    pub port: Option<u16>,
+    /// The first member's client port; 0 picks free ones; default: 2181.
+    #[arg(long, value_name = "PORT")]
+    pub zookeeper_port: Option<u16>,
+    /// The first controller's port; 0 picks free ones; default: 9192.
+    #[arg(long, value_name = "PORT")]
+    pub controller_port: Option<u16>,
+    /// A virtual host besides `/` (repeatable).
+    #[arg(long, value_name = "NAME")]
+    pub vhost: Vec<String>,
     /// The address to listen on.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
     pub bind: std::net::IpAddr,
@@ -66,7 +74,7 @@ pub struct Serve {
     /// Accept commands at this address, such as 127.0.0.1:9190: see `odradek fault`, `state` and `verdict`.
     #[arg(long, value_name = "ADDRESS", conflicts_with = "scenario")]
     pub control: Option<std::net::SocketAddr>,
-    /// Set a broker's setting by Kafka's name, or the ensemble's tickTime, initLimit or syncLimit; with --scenario, a value of
+    /// Set a broker's setting by its name in Kafka or in rabbitmq.conf, or the ensemble's tickTime, initLimit or syncLimit; with --scenario, a value of
     /// the scenario by its path (repeatable).
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
@@ -79,6 +87,23 @@ pub struct Serve {
     /// Print the ready line, or the scenario's record, as one JSON object.
     #[arg(long)]
     pub json: bool,
+}
+
+impl Serve {
+    /// The number of ZooKeeper nodes, unless there are controllers.
+    pub fn zookeepers(&self) -> u32 {
+        self.zookeepers.unwrap_or(3)
+    }
+
+    /// The number of KRaft controllers; 0 with ZooKeeper.
+    pub fn controllers(&self) -> u32 {
+        self.controllers.unwrap_or(0)
+    }
+}
+
+fn system() -> impl TypedValueParser<Value = System> {
+    let by_name = |name: String| System::ALL.iter().copied().find(|it| it.name() == name).expect("a listed name");
+    PossibleValuesParser::new(System::ALL.iter().map(|system| system.name())).map(by_name)
 }
 
 /// `odradek confirm`
@@ -144,7 +169,7 @@ pub enum FaultKind {
 pub struct Fault {
     /// The kind of fault.
     pub kind: FaultKind,
-    /// The target: a selector as in scenarios, such as broker-1, controller or 'leader(orders/0)'.
+    /// The target: a selector as in scenarios, such as broker-1, controller, 'leader(orders/0)' or 'leader(QUEUE)'.
     #[arg(required_if_eq_any = [("kind", "crash"), ("kind", "shutdown"), ("kind", "pause"), ("kind", "isolate"), ("kind", "partition"), ("kind", "slow-link")])]
     pub node: Option<String>,
     /// The other side of a partition or a slow link, a selector too.

@@ -4,7 +4,9 @@ use std::io::Write;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
-use serve::control::api::{self, ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, State, Verdict};
+use serve::control::api::{
+    self, ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, QueueState, StateResponse, Verdict,
+};
 
 use crate::Status;
 use crate::arguments::{Control, Fault, FaultKind};
@@ -100,18 +102,22 @@ fn heal(control: &Control) -> Result<Status, CliError> {
     Ok(Status::Good)
 }
 
-/// Prints the cluster's nodes, faults and partitions.
+/// Prints the cluster's nodes, faults, and partitions or queues.
 pub fn state(control: &Control) -> Result<Status, CliError> {
-    let state: State = send_request(control, api::STATE, &Request::Get)?;
+    let state: StateResponse = send_request(control, api::STATE, &Request::Get)?;
     print(control.json, &state, || describe(&state))?;
     Ok(Status::Good)
 }
 
-fn describe(state: &State) -> String {
+fn describe(response: &StateResponse) -> String {
+    let state = &response.state;
     let list = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
     let mut lines = vec![
         if state.healthy { "healthy" } else { "not healthy" }.to_owned(),
-        format!("controller {}", state.controller.as_deref().unwrap_or("none")),
+        match &response.queueing {
+            Some(queueing) => format!("metadata leader {}", queueing.metadata_leader.as_deref().unwrap_or("none")),
+            None => format!("controller {}", state.controller.as_deref().unwrap_or("none")),
+        },
     ];
     lines.extend(state.nodes.iter().map(|node| format!("{:<12} {}", node.name, node.state)));
     lines.extend(state.faults.iter().map(|fault| format!("{:<12} hits {}", fault.fault, fault.nodes.join(", "))));
@@ -125,7 +131,14 @@ fn describe(state: &State) -> String {
             list(&it.replicas)
         )
     }));
+    lines.extend(response.queueing.iter().flat_map(|queueing| &queueing.queues).map(describe_queue));
     lines.join("\n") + "\n"
+}
+
+fn describe_queue(queue: &QueueState) -> String {
+    let QueueState { name, queue_type, ready, unacked, consumers, .. } = queue;
+    let (name, leader) = (state::one_line(name), queue.leader.as_deref().unwrap_or("none"));
+    format!("{name:<24} {queue_type}, leader {leader}, ready {ready}, unacked {unacked}, consumers {consumers}")
 }
 
 /// Fetches and prints the cluster's verdict.

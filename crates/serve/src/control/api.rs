@@ -9,7 +9,7 @@ pub use crate::compat::{Begun, Healed, Refusal, Wanted};
 
 /// The route for faults: `POST` injects one, `DELETE` heals all.
 pub const FAULTS: &str = "/v1/faults";
-/// The route whose `GET` returns the [`State`].
+/// The route whose `GET` returns the [`StateResponse`].
 pub const STATE: &str = "/v1/state";
 /// The route whose `GET` returns the [`Verdict`].
 pub const VERDICT: &str = "/v1/verdict";
@@ -106,10 +106,10 @@ pub struct PartitionState {
     pub replicas: Vec<i32>,
 }
 
-/// The response to `GET /v1/state`.
+/// The fields of the response to `GET /v1/state` that every kind of broker has.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The node name of the active controller.
+    /// The node name of Kafka's active controller.
     pub controller: Option<String>,
     /// Whether all nodes are up, no link fault is active, and all replicas are in sync.
     pub healthy: bool,
@@ -119,6 +119,49 @@ pub struct State {
     pub nodes: Vec<NodeState>,
     /// All partitions that are not deleted.
     pub partitions: Vec<PartitionState>,
+}
+
+/// One queue in the [`QueueStates`].
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct QueueState {
+    /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+    pub name: String,
+    /// `classic` or `quorum`.
+    #[serde(rename = "type")]
+    pub queue_type: String,
+    /// The name of the node that serves the queue, if there is one.
+    pub leader: Option<String>,
+    /// The names of the nodes that hold the queue.
+    pub members: Vec<String>,
+    /// The number of messages that wait for a consumer.
+    pub ready: u64,
+    /// The number of messages that consumers hold.
+    pub unacked: u64,
+    /// The number of subscriptions.
+    pub consumers: usize,
+}
+
+/// The fields of the response to `GET /v1/state` that only queue brokers have.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct QueueStates {
+    /// The name of the node that leads the metadata store.
+    pub metadata_leader: Option<String>,
+    /// All queues that are not deleted.
+    pub queues: Vec<QueueState>,
+}
+
+/// The response to `GET /v1/state`: one object with the fields of both parts.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StateResponse {
+    /// The nodes, faults and partitions.
+    #[serde(flatten)]
+    pub state: State,
+    /// The queues; `None` for Kafka.
+    #[serde(flatten)]
+    pub queueing: Option<QueueStates>,
 }
 
 /// A failed check of an oracle.

@@ -18,19 +18,20 @@ use std::time::{Duration, Instant};
 
 use host::real::{LinkFault, SharedRecorder};
 use oracle::{Finding, Judge};
-use scenario::{FaultType, Problem, Selector};
+use scenario::{FaultType, Problem, Selector, System};
 use state::{ClusterState, Roles};
 use trace::{Event, EventId, EventKind, Name};
 
-use self::api::{ActiveFault, FaultRequest, HealResponse, State, Verdict, Violation};
+use self::api::{ActiveFault, FaultRequest, HealResponse, State, StateResponse, Verdict, Violation};
 use self::faults::{ActiveFaults, Fault};
 use self::http::{ControlRequest, ControlResponse, PendingRequest};
-use crate::kafka::control::{NODE_GROUPS, new_judge, nodes_in_group};
+use crate::kafka::control::{NODE_GROUPS, nodes_in_group};
 use crate::node::find;
-use crate::{Cluster, Node, ServeError};
+use crate::{Cluster, Node, ServeError, kafka, queue};
 
 /// The server of the control API, with the state needed to handle its requests.
 pub struct Control {
+    system: System,
     address: SocketAddr,
     requests: Receiver<PendingRequest>,
     recorder: SharedRecorder,
@@ -45,7 +46,8 @@ pub struct Control {
 }
 
 impl Control {
-    /// Starts listening at `address` for requests about `nodes`. Any address other than loopback requires a `token`.
+    /// Starts listening at `address` for requests about the `nodes` of a Kafka cluster. Any address other than loopback
+    /// requires a `token`.
     ///
     /// # Errors
     /// If the address cannot be bound, or a required token is missing.
@@ -55,9 +57,27 @@ impl Control {
         nodes: Vec<Node>,
         recorder: SharedRecorder,
     ) -> Result<Control, ServeError> {
+        Control::listen_for(System::Kafka, address, token, nodes, recorder)
+    }
+
+    /// As [`Control::listen`], for a cluster of any `system`.
+    ///
+    /// # Errors
+    /// If the address cannot be bound, or a required token is missing.
+    pub fn listen_for(
+        system: System,
+        address: SocketAddr,
+        token: Option<String>,
+        nodes: Vec<Node>,
+        recorder: SharedRecorder,
+    ) -> Result<Control, ServeError> {
         let (address, requests) = http::listen(address, token)?;
-        let judge = new_judge(&nodes);
+        let judge = match system {
+            System::Kafka => kafka::control::new_judge(&nodes),
+            System::RabbitMq => queue::control::new_judge(),
+        };
         Ok(Control {
+            system,
             address,
             requests,
             recorder,
@@ -212,7 +232,7 @@ impl Control {
         names.iter().map(|name| find(&self.nodes, name).map_err(|error| format!("{field}: {error}"))).collect()
     }
 
-    fn state(&self) -> State {
+    fn state(&self) -> StateResponse {
         let (nodes, partitions) =
             (status::node_states(&self.state, &self.nodes), status::partition_states(&self.state));
         let all_up = nodes.iter().all(|node| node.state == "up");
@@ -220,15 +240,20 @@ impl Control {
             fault: fault.name.clone(),
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
         };
-        State {
+        let (is_in_sync, queueing) = match self.system {
+            System::Kafka => (partitions.iter().all(|it| it.isr.len() == it.replicas.len()), None),
+            System::RabbitMq => {
+                (queue::control::is_in_sync(&self.state, &self.nodes), Some(queue::control::queue_states(&self.state)))
+            }
+        };
+        let state = State {
             controller: self.state.controller.map(|(name, _)| name.to_string()),
-            healthy: all_up
-                && self.faults.links().is_empty()
-                && partitions.iter().all(|it| it.isr.len() == it.replicas.len()),
+            healthy: all_up && self.faults.links().is_empty() && is_in_sync,
             faults: self.faults.active().iter().map(to_json).collect(),
             nodes,
             partitions,
-        }
+        };
+        StateResponse { state, queueing }
     }
 
     /// Heals the links of these faults, and records that the faults have ended.

@@ -1,13 +1,15 @@
-//! Formats events as log lines while a cluster runs: node starts and stops, and leader changes.
+//! Formats Kafka's events as log lines: registrations, elections and leader changes.
 
 use std::collections::BTreeMap;
 
 use state::describe;
 use trace::{Event, EventKind, Name, Partition, ZabRole};
 
-/// Selects the events that matter to an operator, and formats each as a log line.
+use crate::event_formatter::line;
+
+/// Follows the leaders of partitions.
 #[derive(Default)]
-pub struct EventFormatter {
+pub(crate) struct LeaderLog {
     leaders: BTreeMap<Partition, i32>,
 }
 
@@ -21,26 +23,23 @@ struct LeaderChange {
     unclean: bool,
 }
 
-impl EventFormatter {
-    /// Formats the events as lines with the time since the start, the node and a message.
-    pub fn lines(&mut self, events: &[Event]) -> Vec<String> {
+impl LeaderLog {
+    /// The lines for the topics that these events create, and for the leaders that they change.
+    pub(crate) fn lines(&mut self, events: &[Event]) -> Vec<String> {
         let mut lines = Vec::new();
         let mut created: BTreeMap<Name, usize> = BTreeMap::new();
         let mut changes: BTreeMap<LeaderChange, Vec<i32>> = BTreeMap::new();
         let mut last = None;
         for event in events {
-            match &event.kind {
-                EventKind::LeadershipDecided { partition, leader, unclean, leader_epoch, .. } => {
-                    let from = self.leaders.insert(*partition, *leader);
-                    last = Some(event);
-                    if from.is_none() && *leader_epoch == 0 {
-                        *created.entry(partition.topic).or_default() += 1;
-                    } else if from != Some(*leader) {
-                        let change = LeaderChange { topic: partition.topic, from, to: *leader, unclean: *unclean };
-                        changes.entry(change).or_default().push(partition.index);
-                    }
+            if let EventKind::LeadershipDecided { partition, leader, unclean, leader_epoch, .. } = &event.kind {
+                let from = self.leaders.insert(*partition, *leader);
+                last = Some(event);
+                if from.is_none() && *leader_epoch == 0 {
+                    *created.entry(partition.topic).or_default() += 1;
+                } else if from != Some(*leader) {
+                    let change = LeaderChange { topic: partition.topic, from, to: *leader, unclean: *unclean };
+                    changes.entry(change).or_default().push(partition.index);
                 }
-                kind => lines.extend(log_message(kind).map(|message| line(event, &message))),
             }
         }
         if let Some(event) = last {
@@ -74,18 +73,14 @@ impl LeaderChange {
 }
 
 /// The log message for an event, or `None` if the event is not logged.
-fn log_message(kind: &EventKind) -> Option<String> {
+pub(crate) fn log_message(kind: &EventKind) -> Option<String> {
     match kind {
         EventKind::BrokerRegistered { .. } => Some("is registered".into()),
         EventKind::ZabRoleChanged { role: ZabRole::Leading, epoch } => {
             Some(format!("leads the ensemble, epoch {epoch}"))
         }
         EventKind::BrokerFenced { .. } | EventKind::BrokerUnfenced { .. } => Some(describe(kind)),
-        EventKind::NodeStarted { .. }
-        | EventKind::NodeStopped { .. }
-        | EventKind::NodePanicked { .. }
-        | EventKind::FatalError { .. }
-        | EventKind::SessionLost { .. }
+        EventKind::SessionLost { .. }
         | EventKind::LogsClosed
         | EventKind::ControllerElected { .. }
         | EventKind::ControllerResigned { .. } => Some(describe(kind)),
@@ -93,13 +88,10 @@ fn log_message(kind: &EventKind) -> Option<String> {
     }
 }
 
-fn line(event: &Event, message: &str) -> String {
-    format!("{:>9.3}s {:<10} {message}", event.at as f64 / 1e9, event.node)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::EventFormatter;
     use trace::{BrokerList, EventId};
 
     fn event(kind: EventKind) -> Event {

@@ -1,11 +1,11 @@
 //! Configures and starts a broker, a KRaft controller or a ZooKeeper node on its own thread.
 
-use std::future::{Future, pending};
+use std::future::Future;
 use std::io;
 use std::time::Duration;
 
 use broker::{BrokerConfig, Flaws};
-use host::real::{Limits, NodeOptions, NodeThread};
+use host::real::{NodeOptions, NodeThread};
 use host::{Address, Host};
 use tokio::sync::oneshot;
 use trace::EventId;
@@ -13,22 +13,15 @@ use zookeeper::MemberConfig;
 
 use super::directory::LOG_DIR;
 use super::layout::{CONTROLLER_PORT, KAFKA_PORT, ZOOKEEPER_PORT};
-use crate::{ClusterSettings, Node, Options};
+use crate::setup::wait_for_shutdown;
+use crate::{KafkaSetup, Node};
 
 /// The delay before a broker retries to register while its previous session's registration still exists.
 const REGISTRATION_RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// The connection limits of a node. The settings apply to brokers only.
-pub(crate) fn limits(settings: &ClusterSettings, node: Node) -> Limits {
-    match node {
-        Node::Member(_) | Node::Controller(_) => Limits::default(),
-        Node::Broker(_) => settings.limits(),
-    }
-}
-
 /// Starts the node's thread. The node shuts down cleanly when `shutdown` receives a message.
-pub(crate) fn start(
-    cluster: &Options,
+pub(super) fn start(
+    cluster: &KafkaSetup,
     node: Node,
     options: NodeOptions,
     shutdown: oneshot::Receiver<()>,
@@ -52,19 +45,19 @@ pub(crate) fn start(
     }
 }
 
-fn member_config(cluster: &Options, id: u32) -> MemberConfig {
+fn member_config(cluster: &KafkaSetup, id: u32) -> MemberConfig {
     let mut config = MemberConfig::new(id, cluster.layout.members());
     cluster.settings.apply(&mut config);
     config
 }
 
-fn controller_config(cluster: &Options, id: u32) -> BrokerConfig {
+fn controller_config(cluster: &KafkaSetup, id: u32) -> BrokerConfig {
     let advertised = Address::new(Node::Controller(id).name(), CONTROLLER_PORT);
     let id = broker::CONTROLLER_ID_BASE + id as i32;
     BrokerConfig { id, port: CONTROLLER_PORT, advertised, ..broker_config(cluster, 1) }
 }
 
-fn broker_config(cluster: &Options, id: i32) -> BrokerConfig {
+fn broker_config(cluster: &KafkaSetup, id: i32) -> BrokerConfig {
     let members = cluster.layout.members();
     BrokerConfig {
         id,
@@ -77,14 +70,6 @@ fn broker_config(cluster: &Options, id: i32) -> BrokerConfig {
         flaws: Flaws::NONE,
         data: LOG_DIR.into(),
         restart: Some(REGISTRATION_RETRY_DELAY),
-    }
-}
-
-/// Completes when a shutdown is requested, and never if the sender is dropped.
-async fn wait_for_shutdown(started: EventId, shutdown: oneshot::Receiver<()>) -> EventId {
-    match shutdown.await {
-        Ok(()) => started,
-        Err(_) => pending().await,
     }
 }
 

@@ -1,15 +1,18 @@
 //! Assigns each node of a Kafka cluster its ports, and the address at which others reach it.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use host::Address;
 use host::real::{Addresses, ReservedPort};
+use scenario::System;
 use trace::Name;
 
 use crate::node::find;
-use crate::ports::{check_distinct_ports, fixed_port, is_host, listen_error, pick_free_port};
+use crate::ports::{
+    self, Sockets, advertised_host, check_broker_count, check_distinct_ports, fixed_port, host_and_port, pick_free_port,
+};
 use crate::{Node, ServeError};
 
 /// The logical port of every broker. [`Layout`] maps it to a real socket.
@@ -21,8 +24,6 @@ pub const CONTROLLER_PORT: u16 = 9093;
 const QUORUM_PORT: u16 = 2888;
 const ELECTION_PORT: u16 = 3888;
 
-/// Each broker takes a thread; more would overload a laptop.
-const MAX_BROKERS: u32 = 32;
 const MAX_METADATA_NODES: u32 = 7;
 /// The error text for an invalid number of ZooKeeper nodes or controllers.
 const QUORUM_SIZE_RULE: &str = "must be 1, 3, 5 or 7; an even number adds no fault tolerance";
@@ -53,8 +54,7 @@ pub struct Layout {
     members: u32,
     controllers: u32,
     ephemeral: bool,
-    /// Maps a node and one of its logical ports to the real socket.
-    sockets: BTreeMap<(Node, u16), SocketAddr>,
+    sockets: Sockets,
     /// Keeps picked ports from other programs for as long as any clone of the layout exists.
     reserved: Arc<[ReservedPort]>,
 }
@@ -94,20 +94,13 @@ impl Layout {
     ) -> Result<Layout, ServeError> {
         let LayoutOptions { brokers, port, zookeeper_port, bind, .. } = *options;
         let size = |what, wanted, allowed| ServeError::Size { what, wanted, allowed };
-        if !(1..=MAX_BROKERS).contains(&brokers) {
-            return Err(size("brokers", brokers, "must be 1 to 32"));
-        }
+        check_broker_count(brokers)?;
         let (what, metadata_nodes) =
             if controllers > 0 { ("controllers", controllers) } else { ("zookeepers", zookeepers) };
         if !(1..=MAX_METADATA_NODES).contains(&metadata_nodes) || metadata_nodes % 2 == 0 {
             return Err(size(what, metadata_nodes, QUORUM_SIZE_RULE));
         }
-        let advertise = match &options.advertise {
-            Some(host) if is_host(host) => host.clone(),
-            Some(other) => return Err(ServeError::Advertised(other.clone())),
-            None if bind.is_unspecified() => return Err(ServeError::Unadvertised(bind)),
-            None => bind.to_string(),
-        };
+        let advertise = advertised_host(options.advertise.as_deref(), bind)?;
         let mut listeners = Vec::new();
         for id in 1..=brokers {
             listeners.push((Node::Broker(id as i32), KAFKA_PORT, port, id - 1));
@@ -125,7 +118,7 @@ impl Layout {
         let mut sockets = BTreeMap::new();
         for (node, logical_port, base, offset) in listeners {
             let socket = if base == 0 {
-                pick_free_port(node, bind, &mut reserved)?
+                pick_free_port(System::Kafka, node, bind, &mut reserved)?
             } else {
                 fixed_port(node, bind, base, offset)?
             };
@@ -161,11 +154,7 @@ impl Layout {
     /// # Errors
     /// For the first port that cannot be bound.
     pub fn check(&self, nodes: &[Node]) -> Result<(), ServeError> {
-        let sockets = self.sockets.iter().filter(|((node, _), _)| nodes.contains(node));
-        for ((node, _), socket) in sockets {
-            TcpListener::bind(socket).map_err(|source| listen_error(*node, *socket, source))?;
-        }
-        Ok(())
+        ports::check_free(System::Kafka, &self.sockets, nodes)
     }
 
     /// The number of brokers.
@@ -215,17 +204,13 @@ impl Layout {
     }
 
     fn join(&self, nodes: impl Iterator<Item = Node>) -> String {
-        let host = if self.advertise.contains(':') { format!("[{}]", self.advertise) } else { self.advertise.clone() };
-        let address = |node| format!("{host}:{}", self.client_socket(node).port());
+        let address = |node| host_and_port(&self.advertise, self.client_socket(node).port());
         nodes.map(address).collect::<Vec<_>>().join(",")
     }
 
     /// Maps the logical addresses of all nodes to real sockets, for their hosts.
     pub fn addresses(&self) -> Addresses {
-        self.sockets
-            .iter()
-            .map(|((node, logical_port), socket)| (Address::new(node.name(), *logical_port), *socket))
-            .collect()
+        ports::addresses(&self.sockets)
     }
 
     /// Maps the advertised addresses to real sockets. Brokers also reach each other by these addresses, and may be
@@ -239,6 +224,7 @@ impl Layout {
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::net::TcpListener;
 
     use super::*;
 

@@ -2,12 +2,13 @@
 
 pub(crate) mod control;
 pub(crate) mod directory;
-mod event_formatter;
-pub(crate) mod launch;
+pub(crate) mod event_formatter;
+mod launch;
 mod layout;
 pub(crate) mod probe;
 mod settings;
+mod setup;
 
-pub use event_formatter::EventFormatter;
 pub use layout::{KAFKA_PORT, Layout, LayoutOptions, ZOOKEEPER_PORT};
 pub use settings::ClusterSettings;
+pub use setup::KafkaSetup;

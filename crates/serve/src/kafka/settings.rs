@@ -8,6 +8,7 @@ use host::real::Limits;
 use zookeeper::MemberConfig;
 
 use crate::ServeError;
+use crate::ports::NO_IDLE_TIMEOUT;
 
 /// The settings of all brokers and ZooKeeper nodes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -18,9 +19,6 @@ pub struct ClusterSettings {
     init_limit: Option<u32>,
     sync_limit: Option<u32>,
 }
-
-/// A timeout that never expires in practice: a hundred years.
-const NEVER: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
 /// The settings of ZooKeeper and of a broker's listener, which [`Settings`] does not cover.
 const OTHER_NAMES: [&str; 5] = ["tickTime", "initLimit", "syncLimit", "max.connections", "connections.max.idle.ms"];
@@ -61,7 +59,8 @@ impl ClusterSettings {
                 "max.connections" => settings.limits.connections = number(1)?.unwrap_or(u32::MAX) as usize,
                 "connections.max.idle.ms" => {
                     let milliseconds = value.parse::<i64>().map_err(|_| invalid_number(-1))?;
-                    settings.limits.idle = u64::try_from(milliseconds).map_or(NEVER, Duration::from_millis).min(NEVER);
+                    settings.limits.idle =
+                        u64::try_from(milliseconds).map_or(NO_IDLE_TIMEOUT, Duration::from_millis).min(NO_IDLE_TIMEOUT);
                 }
                 _ => {
                     let single = BTreeMap::from([(name.to_owned(), value.to_owned())]);
@@ -121,7 +120,7 @@ mod tests {
     #[test]
     fn kafka_listener_settings_set_the_connection_limits() {
         let settings = parse(&["max.connections=2", "connections.max.idle.ms=-1"]).unwrap();
-        assert_eq!(settings.limits, Limits { connections: 2, idle: NEVER });
+        assert_eq!(settings.limits, Limits { connections: 2, idle: NO_IDLE_TIMEOUT });
     }
 
     #[test]

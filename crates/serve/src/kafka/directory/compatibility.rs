@@ -7,6 +7,7 @@ use super::LOG_DIR;
 use super::contents::Contents;
 use super::manifest::{Manifest, MetadataMode};
 use crate::Node;
+use crate::directory::entries::not_empty;
 
 /// The cluster that the options describe.
 #[derive(Clone, Copy, Debug)]
@@ -32,10 +33,7 @@ pub(super) fn check(
     }
     let Some(stored) = detect_cluster(manifest, contents, requested)? else {
         return match contents.other_entries.first() {
-            Some(other) => Err(format!(
-                "is not empty and contains no cluster (it has `{}`)\nhelp: give --data a new or empty folder",
-                other.escape_debug()
-            )),
+            Some(other) => Err(not_empty(other)),
             None => Ok(None),
         };
     };

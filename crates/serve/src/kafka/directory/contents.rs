@@ -2,11 +2,10 @@
 //! this list alone.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 
 use super::LOG_DIR;
-use super::manifest::MANIFEST;
+use crate::directory::entries::{is_ignored, list, parse_node};
 use crate::directory::{INCARNATION, LOCK};
 use crate::{Node, ServeError};
 
@@ -45,9 +44,7 @@ impl Contents {
             match parse_node(&name) {
                 Some(node) if is_node_folder(&path)? => drop(contents.nodes.insert(node, NodeContents::read(&path)?)),
                 Some(node) => contents.foreign_nodes.push(node),
-                None if name.starts_with('.') || name == MANIFEST || name == "lost+found" => {}
-                // A shell creates the file of `serve --data DIR 2>DIR/log` before the program starts.
-                None if path.metadata().is_ok_and(|file| file.is_file() && file.len() == 0) => {}
+                None if is_ignored(root, &name) => {}
                 None => contents.other_entries.push(name),
             }
         }
@@ -69,15 +66,6 @@ impl NodeContents {
     }
 }
 
-/// The names in a folder, sorted.
-fn list(folder: &Path) -> Result<Vec<String>, ServeError> {
-    let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
-    let names = fs::read_dir(folder).and_then(|entries| entries.map(|entry| entry.map(name)).collect());
-    let mut names: Vec<String> = names.map_err(ServeError::file("read", folder))?;
-    names.sort();
-    Ok(names)
-}
-
 /// Whether a path is an empty folder, or one that a node wrote.
 fn is_node_folder(path: &Path) -> Result<bool, ServeError> {
     let has = |file: &str| path.join(file).exists();
@@ -85,13 +73,6 @@ fn is_node_folder(path: &Path) -> Result<bool, ServeError> {
     let is_empty = || list(path).map(|names| names.iter().all(|name| name == "lost+found"));
     // Check for emptiness first: another process may be creating the lock right now.
     Ok(path.is_dir() && (is_empty()? || has(LOCK) || has(INCARNATION) || is_from_scenario()))
-}
-
-/// The node with exactly this name.
-fn parse_node(name: &str) -> Option<Node> {
-    let id: u8 = name.rsplit_once('-')?.1.parse().ok().filter(|id| *id > 0)?;
-    let nodes = [Node::Member(id.into()), Node::Controller(id.into()), Node::Broker(id.into())];
-    nodes.into_iter().find(|node| node.name().as_str() == name)
 }
 
 /// The number of the log directory with this name: 1 for `data`, 2 for `data-2`.
@@ -104,6 +85,8 @@ fn parse_log_dir(name: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn read(files: &[(&str, &str)]) -> Contents {

@@ -1,16 +1,14 @@
-//! Reads and writes the manifest of a data directory: the format version, the kind of cluster, and the node counts.
+//! The manifest of a Kafka data directory: the format version, the kind of cluster, and the node counts.
 
 use std::fmt;
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::directory::manifest;
 use crate::{Layout, ServeError};
 
-/// The manifest's name in the data directory.
-pub(super) const MANIFEST: &str = "odradek-data.json";
 /// The newest format. Raise it when an older release would misread or damage the files of the nodes.
 const VERSION: u32 = 1;
 
@@ -74,50 +72,25 @@ impl Manifest {
 
     /// Reads the manifest of the data directory `root`. Returns `None` if there is no such file.
     pub(super) fn read(root: &Path) -> Result<Option<Manifest>, ServeError> {
-        let path = root.join(MANIFEST);
-        match fs::read(&path) {
-            Ok(bytes) => Manifest::parse(&bytes).map(Some).map_err(|problem| ServeError::Data { path, problem }),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(ServeError::file("read", &path)(error)),
-        }
+        manifest::read(root, Manifest::parse)
     }
 
     fn parse(bytes: &[u8]) -> Result<Manifest, String> {
-        // The version is read first, since the other fields of a newer format are unknown.
-        #[derive(Deserialize)]
-        struct Versioned {
-            version: u32,
-        }
-        let damaged = |error| {
-            format!("is damaged: {error}\nhelp: remove this file; the cluster is then recognised by its nodes' folders")
-        };
-        let Versioned { version } = serde_json::from_slice(bytes).map_err(damaged)?;
-        if version > VERSION {
-            return Err(format!(
-                "has format version {version}, and this release reads up to {VERSION}\n\
-                 help: use the release that wrote it, or choose another --data"
-            ));
-        }
-        serde_json::from_slice(bytes).map_err(damaged)
+        manifest::parse(bytes, VERSION, "remove this file; the cluster is then recognised by its nodes' folders")
     }
 
-    /// Writes the manifest atomically and durably. Without `replace`, fails with `AlreadyExists` if there is one.
+    /// Writes the manifest. Without `replace`, fails with `AlreadyExists` if there is one.
     pub(super) fn write(&self, root: &Path, replace: bool) -> io::Result<()> {
-        // The name begins with a dot, so that a file left by a crash does not make the directory a foreign one.
-        let create = |path: &Path| File::create_new(path);
-        let mut temporary = tempfile::Builder::new().prefix(".odradek-data-").make_in(root, create)?;
-        writeln!(temporary, "{}", serde_json::to_string(self).expect("the manifest serializes to JSON"))?;
-        temporary.as_file().sync_all()?;
-        let path = root.join(MANIFEST);
-        let persisted = if replace { temporary.persist(path) } else { temporary.persist_noclobber(path) };
-        persisted.map_err(|failed| failed.error)?;
-        File::open(root)?.sync_all()
+        manifest::write(root, self, replace)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
+    use crate::directory::manifest::MANIFEST;
 
     const STORED: &str = r#"{"version":1,"kind":"kraft","metadata_nodes":3,"brokers":2}"#;
 

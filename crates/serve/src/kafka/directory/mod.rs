@@ -6,10 +6,13 @@ mod manifest;
 
 use std::path::Path;
 
+use scenario::System;
+
 use self::compatibility::RequestedCluster;
 use self::contents::Contents;
-use self::manifest::{MANIFEST, Manifest};
-use crate::directory::NodeDirectory;
+use self::manifest::Manifest;
+use crate::directory::manifest::MANIFEST;
+use crate::directory::{NodeDirectory, check_system};
 use crate::{ClusterSettings, Layout, Node, ServeError};
 
 /// A broker's first log directory, within its folder.
@@ -22,6 +25,7 @@ pub(crate) fn claim(
     nodes: &[Node],
     settings: &ClusterSettings,
 ) -> Result<Vec<Node>, ServeError> {
+    check_system(root, System::Kafka)?;
     let cluster = Manifest::of(layout);
     let requested = RequestedCluster { cluster, nodes, log_dirs: settings.log_dirs() };
     // In this order: a process that starts at the same time writes the manifest before it creates its node's folder.

@@ -1,20 +1,11 @@
 //! Blocking requests to nodes.
 
 use std::io::{self, Read, Write};
-use std::net::{SocketAddr, TcpStream};
-use std::time::Duration;
+use std::net::SocketAddr;
 
 use wire::kafka::{MAXIMUM_FRAME, Request, RequestHeader, Response, decode_response, encode_request};
 
-/// Applies to connecting, and to each read and write.
-const TIMEOUT: Duration = Duration::from_secs(2);
-
-pub(super) fn connect(socket: SocketAddr) -> io::Result<TcpStream> {
-    let stream = TcpStream::connect_timeout(&socket, TIMEOUT)?;
-    stream.set_read_timeout(Some(TIMEOUT))?;
-    stream.set_write_timeout(Some(TIMEOUT))?;
-    Ok(stream)
-}
+use crate::probe::connect;
 
 /// Sends `ruok` to a ZooKeeper node. Without a quorum the node closes the connection.
 pub(super) fn responds_to_ruok(socket: SocketAddr) -> io::Result<bool> {

@@ -1,11 +1,16 @@
 //! Manages the data directory: a manifest, and a folder for each node, which one process at a time may use.
 
+pub(crate) mod entries;
+pub(crate) mod manifest;
+mod owner;
+
 use std::fs::{self, File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
+pub(crate) use self::owner::check_system;
 use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
 
 /// The directory that holds the data of all nodes.
@@ -38,7 +43,7 @@ impl DataDirectory {
         }
     }
 
-    /// Checks that a cluster may start on the directory, and records the cluster in the manifest. `nodes` are the nodes
+    /// Checks that a Kafka cluster may start on the directory, and records the cluster in the manifest. `nodes` are the nodes
     /// that this process runs. Returns the brokers that are added to an existing cluster.
     ///
     /// # Errors

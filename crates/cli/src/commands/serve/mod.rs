@@ -1,16 +1,18 @@
 //! `odradek serve`: runs the simulator's nodes on real sockets and files until it is interrupted.
 
+mod kafka;
+mod rabbitmq;
+
 use std::io::Write;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 use host::real::SharedRecorder;
+use scenario::System;
 use serve::control::Control;
-use serve::{
-    Cluster, ClusterSettings, DataDirectory, EventFormatter, Layout, LayoutOptions, Node, Options, Probe, Readiness,
-    ServeError, TraceFile,
-};
+use serve::{Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, Readiness, ServeError, TraceFile};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use trace::{Event, Mode, Name};
@@ -37,6 +39,24 @@ const MAX_INTERNED_BYTES: usize = 256 << 20;
 /// The exit status after SIGINT or SIGTERM.
 pub(super) const INTERRUPTED: i32 = 130;
 
+/// The cluster that the options describe.
+struct ServedCluster {
+    setup: Arc<dyn ClusterSetup>,
+    ready: ReadyBlock,
+}
+
+/// The parts of the ready block that depend on the kind of broker.
+struct ReadyBlock {
+    /// The numbers of nodes, such as `3 brokers, 3 controllers`.
+    summary: String,
+    /// The addresses for clients, each with its label.
+    addresses: Vec<(&'static str, String)>,
+    /// A command that lists the cluster's contents.
+    look: Option<String>,
+    /// Further fields of the JSON object.
+    fields: Vec<(&'static str, serde_json::Value)>,
+}
+
 /// Starts the nodes and supervises them until Ctrl-C, SIGTERM or the exit of a node.
 pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     arguments.trace.as_deref().map(TraceFile::check).transpose()?;
@@ -45,50 +65,33 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     }
     let started = Instant::now();
     Name::set_memory_limit(MAX_INTERNED_BYTES);
-    let layout_options = LayoutOptions {
-        brokers: arguments.brokers,
-        zookeepers: arguments.zookeepers,
-        port: arguments.port,
-        zookeeper_port: arguments.zookeeper_port,
-        bind: arguments.bind,
-        advertise: arguments.advertise.clone(),
+    let served = match arguments.system {
+        System::Kafka => kafka::configure(arguments)?,
+        System::RabbitMq => rabbitmq::configure(arguments)?,
     };
-    let mut settings = Vec::new();
-    for file in &arguments.properties {
-        settings.extend(file.broker_settings(arguments)?);
-    }
-    settings.extend(arguments.set.iter().cloned());
-    let settings = ClusterSettings::parse(arguments.brokers, &settings)?;
-    let (layout, settings) = match arguments.controllers {
-        0 => (Layout::new(&layout_options)?, settings),
-        controller_count => (
-            Layout::with_controllers(&layout_options, controller_count, arguments.controller_port)?,
-            settings.with_controllers(),
-        ),
-    };
+    let setup = &served.setup;
     let nodes = match &arguments.node {
-        Some(name) => vec![layout.standalone_node(name)?],
-        None => layout.nodes(),
+        Some(name) => vec![setup.standalone_node(name)?],
+        None => setup.nodes(),
     };
-    layout.check(&nodes)?;
+    setup.check_ports(&nodes)?;
     let mode = if arguments.trace.is_some() { Mode::Full } else { Mode::None };
     let recorder = SharedRecorder::new(mode);
-    let control = arguments
-        .control
-        .map(|address| Control::listen(address, std::env::var(TOKEN_ENV).ok(), nodes.clone(), recorder.clone()));
+    let token = std::env::var(TOKEN_ENV).ok();
+    let listen = |address| Control::listen_for(setup.system(), address, token, nodes.clone(), recorder.clone());
+    let control = arguments.control.map(listen);
     let mut control = control.transpose()?;
     let data = DataDirectory::open(arguments.data.as_deref())?;
-    for broker in data.claim(&layout, &nodes, &settings)? {
+    for broker in setup.claim(&data, &nodes)? {
         errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers);
     }
     let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
     let mut logger =
         EventLogger { recorder: recorder.clone(), formatter: EventFormatter::default(), trace, events: Vec::new() };
-    let options = Options { layout: layout.clone(), settings, data: data.path().to_owned(), recorder };
-    let mut cluster = Cluster::new(options);
+    let mut cluster = Cluster::with_setup(setup.clone(), data.path().to_owned(), recorder);
     let interrupts = interrupts()?;
     nodes.iter().try_for_each(|node| cluster.start(*node))?;
-    let probe = Probe::start(&layout, &nodes);
+    let probe = setup.probe(&nodes);
     let (mut ready, mut healthy, mut next_report) = (false, true, FIRST_REPORT_DELAY);
     while healthy && matches!(interrupts.recv_timeout(TICK), Err(RecvTimeoutError::Timeout)) {
         logger.drain();
@@ -117,13 +120,13 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
                 ready = true;
                 print_limited("warning: ", &warnings);
                 let at = control.as_ref().map(Control::address);
-                if let Err(error) = print_ready(arguments, (&layout, at), &data, &nodes, started.elapsed()) {
+                if let Err(error) = print_ready(arguments, (&served, at), &data, &nodes, started.elapsed()) {
                     errln!("warning: {error}");
                 }
             }
             Readiness::Waiting(reasons) if started.elapsed() >= next_report => {
                 next_report = started.elapsed() * 2;
-                errln!("not ready after {} s; still waiting at {}", started.elapsed().as_secs(), layout.bootstrap());
+                errln!("not ready after {} s; still waiting at {}", started.elapsed().as_secs(), setup.bootstrap());
                 print_limited("  ", &reasons);
             }
             Readiness::Waiting(_) => {}
@@ -142,6 +145,14 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let verdict = control.map(|control| control.verdict());
     let status = verdict.map_or(Ok(Status::Good), |verdict| print_verdict(&verdict, arguments.json))?;
     Ok(if healthy { status } else { Status::Broken })
+}
+
+/// Fails for the first option that is marked as given. These options apply only to the broker `product`.
+fn refuse_options(options: &[(&str, bool)], product: &str, help: &str) -> Result<(), CliError> {
+    match options.iter().find(|(_, is_given)| *is_given) {
+        Some((option, _)) => Err(CliError::input(format!("error: {option} applies only to {product}\nhelp: {help}"))),
+        None => Ok(()),
+    }
 }
 
 /// Prints the first lines to standard error, and the number of the others.
@@ -201,56 +212,39 @@ impl EventLogger {
 
 fn print_ready(
     arguments: &Serve,
-    (layout, control): (&Layout, Option<SocketAddr>),
+    (served, control): (&ServedCluster, Option<SocketAddr>),
     data: &DataDirectory,
     nodes: &[Node],
     after: Duration,
 ) -> Result<(), CliError> {
-    let (bootstrap, zookeeper) = (layout.bootstrap(), layout.zookeeper());
+    let ready = &served.ready;
     let mut out = std::io::stdout().lock();
     if arguments.json {
         let nodes: Vec<String> = nodes.iter().map(Node::to_string).collect();
-        let line = serde_json::json!({
+        let mut line = serde_json::json!({
             "type": "ready",
-            "bootstrap": bootstrap,
-            "zookeeper": zookeeper,
-            "controllers": layout.bootstrap_controllers(),
+            "bootstrap": served.setup.bootstrap(),
             "control": control,
             "data": data.path(),
             "nodes": nodes,
         });
+        ready.fields.iter().for_each(|(name, value)| line[name] = value.clone());
         writeln!(out, "{line}")?;
         return Ok(out.flush()?);
     }
+    let summary = if let [node] = nodes { format!("{node} serves") } else { ready.summary.clone() };
+    writeln!(out, "ready after {:.1} s: {summary}", after.as_secs_f64())?;
     let data_note = if data.is_temporary() { " (removed at the end; --data DIR keeps it)" } else { "" };
-    let first = bootstrap.split(',').next().unwrap_or_default();
-    writeln!(out, "ready after {:.1} s: {}", after.as_secs_f64(), describe_nodes(nodes))?;
-    writeln!(out, "bootstrap.servers  {bootstrap}")?;
-    match arguments.controllers {
-        0 => writeln!(out, "zookeeper.connect  {zookeeper}")?,
-        _ => writeln!(out, "controllers        {}", layout.bootstrap_controllers())?,
+    let example = |control| format!("{control}: odradek fault crash broker-1 --for 10s --control {control}");
+    let mut lines = ready.addresses.clone();
+    lines.push(("data", format!("{}{data_note}", data.path().display())));
+    lines.extend(control.map(|control| ("control", example(control))));
+    lines.extend(ready.look.clone().map(|command| ("look", command)));
+    lines.push(("stop", "Ctrl-C".into()));
+    for (label, value) in lines {
+        writeln!(out, "{label:<18} {value}")?;
     }
-    writeln!(out, "data               {}{data_note}", data.path().display())?;
-    if let Some(control) = control {
-        writeln!(out, "control            {control}: odradek fault crash broker-1 --for 10s --control {control}")?;
-    }
-    writeln!(out, "look               kcat -b {first} -L")?;
-    writeln!(out, "stop               Ctrl-C")?;
     Ok(out.flush()?)
-}
-
-fn describe_nodes(nodes: &[Node]) -> String {
-    match nodes {
-        [node] => format!("{node} serves"),
-        _ => {
-            let brokers = nodes.iter().filter(|node| matches!(node, Node::Broker(_))).count();
-            let metadata_nodes = nodes.len() - brokers;
-            match nodes.iter().any(|node| matches!(node, Node::Controller(_))) {
-                true => format!("{brokers} brokers, {metadata_nodes} controllers"),
-                false => format!("{brokers} brokers, {metadata_nodes} members of the ensemble"),
-            }
-        }
-    }
 }
 
 impl From<ServeError> for CliError {

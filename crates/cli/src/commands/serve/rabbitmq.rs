@@ -1,0 +1,42 @@
+//! Builds a RabbitMQ cluster from the options of `odradek serve`.
+
+use std::sync::Arc;
+
+use serde_json::json;
+use serve::{ClusterSetup, RabbitMqOptions, RabbitMqSetup};
+
+use super::{ReadyBlock, ServedCluster, refuse_options};
+use crate::arguments::Serve;
+use crate::error::CliError;
+
+pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
+    let metadata_options = [
+        ("--zookeepers", arguments.zookeepers.is_some()),
+        ("--zookeeper-port", arguments.zookeeper_port.is_some()),
+        ("--controllers", arguments.controllers.is_some()),
+        ("--controller-port", arguments.controller_port.is_some()),
+    ];
+    refuse_options(&metadata_options, "Kafka", "leave it out; RabbitMQ's brokers store the metadata themselves")?;
+    let properties = [("--properties", !arguments.properties.is_empty())];
+    refuse_options(&properties, "Kafka", "give each setting of rabbitmq.conf as --set NAME=VALUE")?;
+    let setup = RabbitMqSetup::new(&RabbitMqOptions {
+        brokers: arguments.brokers,
+        port: arguments.port.unwrap_or(RabbitMqOptions::default().port),
+        bind: arguments.bind,
+        advertise: arguments.advertise.clone(),
+        separate_processes: arguments.node.is_some(),
+        virtual_hosts: arguments.vhost.clone(),
+        settings: arguments.set.clone(),
+    })?;
+    let urls = setup.urls();
+    // A process that runs one node names that node, since the others may not have been started.
+    let own = setup.nodes().iter().position(|node| arguments.node.as_deref() == Some(node.name().as_str()));
+    let url = &urls[own.unwrap_or(0)];
+    let ready = ReadyBlock {
+        summary: format!("{} RabbitMQ brokers", arguments.brokers),
+        addresses: vec![("bootstrap", setup.bootstrap()), ("url", url.clone())],
+        look: None,
+        fields: vec![("url", json!(url)), ("urls", json!(urls))],
+    };
+    Ok(ServedCluster { setup: Arc::new(setup), ready })
+}

@@ -1,0 +1,68 @@
+//! Implements [`ClusterSetup`] for Kafka.
+
+use std::io;
+
+use host::real::{Addresses, Limits, NodeOptions, NodeThread};
+use scenario::System;
+use tokio::sync::oneshot;
+
+use crate::{ClusterSettings, ClusterSetup, DataDirectory, Layout, Node, Probe, ServeError};
+
+/// A Kafka cluster, with ZooKeeper or KRaft.
+#[derive(Clone, Debug)]
+pub struct KafkaSetup {
+    /// The nodes and their addresses.
+    pub layout: Layout,
+    /// The settings of the nodes.
+    pub settings: ClusterSettings,
+}
+
+impl ClusterSetup for KafkaSetup {
+    fn system(&self) -> System {
+        System::Kafka
+    }
+
+    fn nodes(&self) -> Vec<Node> {
+        self.layout.nodes()
+    }
+
+    fn standalone_node(&self, name: &str) -> Result<Node, ServeError> {
+        self.layout.standalone_node(name)
+    }
+
+    fn check_ports(&self, nodes: &[Node]) -> Result<(), ServeError> {
+        self.layout.check(nodes)
+    }
+
+    fn claim(&self, data: &DataDirectory, nodes: &[Node]) -> Result<Vec<Node>, ServeError> {
+        data.claim(&self.layout, nodes, &self.settings)
+    }
+
+    fn bootstrap(&self) -> String {
+        self.layout.bootstrap()
+    }
+
+    fn addresses(&self) -> Addresses {
+        self.layout.addresses()
+    }
+
+    fn aliases(&self) -> Addresses {
+        self.layout.aliases()
+    }
+
+    /// The settings apply to brokers only.
+    fn limits(&self, node: Node) -> Limits {
+        match node {
+            Node::Member(_) | Node::Controller(_) => Limits::default(),
+            Node::Broker(_) => self.settings.limits(),
+        }
+    }
+
+    fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
+        super::launch::start(self, node, options, shutdown)
+    }
+
+    fn probe(&self, nodes: &[Node]) -> Probe {
+        Probe::start(&self.layout, nodes)
+    }
+}

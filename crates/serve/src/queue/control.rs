@@ -1,0 +1,56 @@
+//! Supplies the control API with the oracles of queue brokers, and with the state of their queues.
+
+use oracle::{Context, Judge, QueueContext, Visibility};
+use scenario::QueueOracleId;
+use state::ClusterState;
+use trace::{Name, broker_name};
+
+use crate::Node;
+use crate::control::api::{QueueState, QueueStates};
+
+/// The id of the metadata store's Raft group.
+const METADATA_GROUP: u64 = 0;
+
+/// Creates a judge with the oracles that need no client events. Clients are other programs, which record none.
+pub(crate) fn new_judge() -> Judge {
+    let visibility = Visibility::Brokers;
+    let oracles = QueueOracleId::ALL.iter().filter(|id| visibility.can_judge(**id));
+    let slugs: Vec<&str> = oracles.map(|id| id.slug()).collect();
+    Judge::new(
+        Context { queues: Some(QueueContext { visibility, ..QueueContext::default() }), ..Context::default() },
+        &slugs,
+    )
+}
+
+/// The declared queues that are not deleted.
+fn queues(cluster: &ClusterState) -> impl Iterator<Item = (&Name, &state::QueueState)> {
+    cluster.queueing.queues.iter().filter(|(_, queue)| queue.queue_type.is_some() && !queue.deleted)
+}
+
+/// Whether the metadata store and all queues have a leader, all their members have caught up, and the brokers reach
+/// each other.
+pub(crate) fn is_in_sync(cluster: &ClusterState, nodes: &[Node]) -> bool {
+    let now = cluster.at;
+    let Some(metadata) = cluster.queueing.raft.get(&METADATA_GROUP) else { return false };
+    metadata.leader().is_some()
+        && nodes.iter().all(|node| metadata.is_in_sync(node.name(), now))
+        && cluster.queueing.brokers.values().all(|view| view.unreachable.is_empty())
+        && queues(cluster).all(|(_, queue)| cluster.is_queue_in_sync(queue, now))
+}
+
+/// The fields of `GET /v1/state` that only queue brokers have.
+pub(crate) fn queue_states(cluster: &ClusterState) -> QueueStates {
+    let to_json = |(name, queue): (&Name, &state::QueueState)| QueueState {
+        name: name.to_string(),
+        queue_type: queue.queue_type.map(|it| it.to_string()).unwrap_or_default(),
+        leader: queue.leader.map(|leader| leader.to_string()),
+        members: queue.members.iter().map(|id| broker_name(id).to_string()).collect(),
+        ready: queue.ready(),
+        unacked: queue.unacked(),
+        consumers: queue.consumers.len(),
+    };
+    QueueStates {
+        metadata_leader: cluster.metadata_leader().map(|leader| leader.to_string()),
+        queues: queues(cluster).map(to_json).collect(),
+    }
+}

@@ -1,0 +1,110 @@
+//! Checks, with the requests of an ordinary client, whether RabbitMQ nodes are ready.
+
+use std::io::{self, Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
+
+use amqp::v091::{AMQPValue, ClientConfig, ClientConnection, ClientOutput, Disconnect, FieldTable, Method};
+use rabbitmq_broker::Settings;
+
+use super::layout::Layout;
+use crate::Node;
+use crate::probe::connect;
+
+/// One round of requests. Returns the reason why `nodes` are not ready.
+///
+/// A node is ready when a client can declare a queue on it, which needs a leader of the metadata store and a copy that is
+/// up to date. While no majority listens, a part of the cluster only has to accept a login, so that nodes in separate
+/// processes can be started one after the other.
+pub(super) fn poll(layout: &Layout, settings: &Settings, nodes: &[Node]) -> Result<(), Vec<String>> {
+    let is_started = |node: &Node| nodes.contains(node) || connect(layout.client_socket(*node)).is_ok();
+    let has_majority = layout.nodes().into_iter().filter(is_started).count() > layout.brokers as usize / 2;
+    for node in nodes {
+        let reason = |what: &str, error: io::Error| vec![format!("{node} {what}: {error}")];
+        let client = Client::open(layout.client_socket(*node), settings);
+        let mut client = client.map_err(|error| reason("accepts no login", error))?;
+        if has_majority {
+            client.declare_and_delete_queue().map_err(|error| reason("cannot declare a queue", error))?;
+        }
+        client.close().map_err(|error| reason("does not close a connection", error))?;
+    }
+    Ok(())
+}
+
+/// A blocking connection, on which one request is pending at a time.
+struct Client {
+    stream: TcpStream,
+    connection: ClientConnection,
+}
+
+impl Client {
+    fn open(socket: SocketAddr, settings: &Settings) -> io::Result<Client> {
+        let connection = ClientConnection::new(ClientConfig {
+            user: settings.default_user.clone(),
+            password: settings.default_pass.clone(),
+            virtual_host: settings.default_vhost.as_str().into(),
+            heartbeat: Some(0),
+        });
+        let mut client = Client { stream: connect(socket)?, connection };
+        client.stream.set_nodelay(true)?;
+        client.wait_for_response()?;
+        Ok(client)
+    }
+
+    /// The queue is exclusive, so the broker also deletes it if this attempt times out.
+    fn declare_and_delete_queue(&mut self) -> io::Result<()> {
+        let channel = self.connection.open_channel().ok_or_else(|| io::Error::other("no channel is free"))?;
+        self.wait_for_response()?;
+        // `default_queue_type` may be one that cannot be exclusive.
+        let mut arguments = FieldTable::default();
+        arguments.insert("x-queue-type".into(), AMQPValue::LongString("classic".into()));
+        let declare = Method::QueueDeclare {
+            ticket: 0,
+            queue: "".into(),
+            passive: false,
+            durable: false,
+            exclusive: true,
+            auto_delete: false,
+            nowait: false,
+            arguments,
+        };
+        // An empty name means the queue that the channel declared last.
+        let delete =
+            Method::QueueDelete { ticket: 0, queue: "".into(), if_unused: false, if_empty: false, nowait: false };
+        for method in [declare, delete] {
+            self.connection.send(channel, method);
+            self.wait_for_response()?;
+        }
+        Ok(())
+    }
+
+    fn close(mut self) -> io::Result<()> {
+        self.connection.close();
+        self.wait_for_response()
+    }
+
+    /// Exchanges frames until the pending request has its response. Fails if the broker closes the channel or the connection.
+    fn wait_for_response(&mut self) -> io::Result<()> {
+        loop {
+            for output in self.connection.take_outputs() {
+                match output {
+                    ClientOutput::Send(frame) => self.stream.write_all(&frame)?,
+                    ClientOutput::ChannelClosed(_, Some(reply)) => return Err(io::Error::other(reply)),
+                    // Connection.Blocked concerns only publishers.
+                    ClientOutput::Command(0, _) | ClientOutput::ChannelClosed(_, None) => {}
+                    ClientOutput::Opened | ClientOutput::Command(..) => return Ok(()),
+                    ClientOutput::Disconnected(Disconnect::ByClient) => return Ok(()),
+                    ClientOutput::Disconnected(reason) => return Err(io::Error::other(reason)),
+                }
+            }
+            let mut bytes = [0; 1024];
+            match self.stream.read(&mut bytes) {
+                Ok(0) => return Err(io::Error::other("the connection was closed")),
+                // The time matters only for heartbeats, which are off.
+                Ok(count) => self.connection.on_bytes(&bytes[..count], Duration::ZERO),
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(io::ErrorKind::TimedOut.into()),
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}
