@@ -96,6 +96,16 @@ impl<T> Channel<T> {
         self.prefetch
     }
 
+    /// Whether publishes and settlements wait for `tx.commit`.
+    pub fn is_transactional(&self) -> bool {
+        matches!(self.mode, Mode::Transaction { .. })
+    }
+
+    /// The earliest delivery that the client has not settled.
+    pub fn oldest_unacked(&self) -> Option<&T> {
+        self.unacked.values().next()
+    }
+
     /// Returns the delivery tag for a message, and keeps `message` until the client settles it. Pass `None` with automatic acknowledgement.
     pub fn deliver(&mut self, message: Option<T>) -> u64 {
         self.last_delivery_tag += 1;
@@ -147,8 +157,11 @@ impl<T> Channel<T> {
                 not_implemented(&format!("prefetch_size!=0 ({size})"))
             }
             Method::BasicQos { prefetch_count, global_qos, .. } => {
-                *(if global_qos { &mut self.prefetch.global } else { &mut self.prefetch.per_consumer }) =
-                    prefetch_count;
+                // In RabbitMQ, a limit per consumer lifts the global limit.
+                self.prefetch = match global_qos {
+                    true => Prefetch { global: prefetch_count, ..self.prefetch },
+                    false => Prefetch { per_consumer: prefetch_count, global: 0 },
+                };
                 respond(Method::BasicQosOk)
             }
             Method::ChannelFlow { active: false } => not_implemented("active=false"),

@@ -63,6 +63,7 @@ pub struct Connection {
     /// The time at which the socket is closed, in every state but `Open` and `Disconnected`.
     deadline: Option<Duration>,
     heartbeat: Option<Heartbeat>,
+    defers_closes: bool,
     outputs: Vec<Output>,
 }
 
@@ -77,7 +78,31 @@ impl Connection {
             input: BytesMut::new(),
             channels: BTreeMap::new(),
             heartbeat: None,
+            defers_closes: false,
             outputs: Vec::new(),
+        }
+    }
+
+    /// Passes the client's `channel.close` and `connection.close` on as commands, the latter on channel 0. The caller can
+    /// then finish the earlier commands before it calls [`Connection::accept_close`].
+    #[must_use]
+    pub fn with_deferred_closes(self) -> Connection {
+        Connection { defers_closes: true, ..self }
+    }
+
+    /// Responds to the client's request to close a channel, or for 0 the connection.
+    pub fn accept_close(&mut self, channel: u16, now: Duration) {
+        if channel == 0 {
+            if matches!(self.state, State::Open | State::Closing) {
+                self.stop(State::Closing, self.deadline.or(Some(now + CLOSE_TIMEOUT)));
+                self.send_frame(0, Payload::Method(Method::ConnectionCloseOk));
+            }
+        } else if self.channels.contains_key(&channel) {
+            if self.is_open(channel) {
+                self.channels.remove(&channel);
+                self.outputs.push(Output::ChannelClosed(channel));
+            }
+            self.send_frame(channel, Payload::Method(Method::ChannelCloseOk));
         }
     }
 
@@ -208,7 +233,7 @@ impl Connection {
             (0, Payload::Heartbeat) => Ok(()),
             (0, payload) | (_, payload @ Payload::Heartbeat) => Err(Exception::unexpected_frame(&payload)),
             (_, payload) if self.state != State::Open => Err(Exception::unexpected_frame(&payload)),
-            (_, payload) => self.on_channel_frame(channel, payload),
+            (_, payload) => self.on_channel_frame(channel, payload, now),
         };
         if let Err(exception) = result {
             self.fail(channel, &exception, now);
@@ -241,10 +266,10 @@ impl Connection {
             }
             // Passwords do not expire, so there is nothing to update.
             (State::Open, Method::ConnectionUpdateSecret { .. }) => self.send(0, Method::ConnectionUpdateSecretOk),
-            (State::Open | State::Closing, Method::ConnectionClose { .. }) => {
-                self.stop(State::Closing, self.deadline.or(Some(now + CLOSE_TIMEOUT)));
-                self.send_frame(0, Payload::Method(Method::ConnectionCloseOk));
+            (State::Open, method @ Method::ConnectionClose { .. }) if self.defers_closes => {
+                self.outputs.push(Output::Command(0, Command { method, content: None }));
             }
+            (State::Open | State::Closing, Method::ConnectionClose { .. }) => self.accept_close(0, now),
             (State::Closing, Method::ConnectionCloseOk) => self.disconnect(),
             (state, _) => {
                 let state = if state == State::Open { "running" } else { "opening" };
@@ -273,12 +298,12 @@ impl Connection {
         }
     }
 
-    fn on_channel_frame(&mut self, channel: u16, payload: Payload) -> Result<(), Exception> {
+    fn on_channel_frame(&mut self, channel: u16, payload: Payload, now: Duration) -> Result<(), Exception> {
         let max_message_size = self.config.max_message_size;
         match (self.channels.get_mut(&channel), payload) {
             (Some(ChannelState::Open(assembler)), payload) => {
                 if let Some(command) = assembler.push(payload, max_message_size)? {
-                    self.on_command(channel, command)?;
+                    self.on_command(channel, command, now)?;
                 }
             }
             // Both sides closed the channel at once. The client still responds to the server's close.
@@ -311,17 +336,13 @@ impl Connection {
         Ok(())
     }
 
-    fn on_command(&mut self, channel: u16, command: Command) -> Result<(), Exception> {
+    fn on_command(&mut self, channel: u16, command: Command, now: Duration) -> Result<(), Exception> {
         match command.method {
             Method::ChannelOpen { .. } => {
                 return Err(Exception::new(ReplyCode::ChannelError, "second 'channel.open' seen")
                     .caused_by(command.method.id()));
             }
-            Method::ChannelClose { .. } => {
-                self.channels.remove(&channel);
-                self.outputs.push(Output::ChannelClosed(channel));
-                self.send_frame(channel, Payload::Method(Method::ChannelCloseOk));
-            }
+            Method::ChannelClose { .. } if !self.defers_closes => self.accept_close(channel, now),
             _ => self.outputs.push(Output::Command(channel, command)),
         }
         Ok(())
