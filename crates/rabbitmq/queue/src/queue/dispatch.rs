@@ -7,7 +7,7 @@ use trace::{EventKind, RemovalReason};
 use super::consumers::Consumer;
 use super::settle::{DeliveryKey, Unacked};
 use super::{Entry, Queue, Step};
-use crate::{ChannelId, ConsumerId, Delivery, Effect, Record, Refusal, Reply};
+use crate::{ChannelId, ConsumerId, Delivery, Effect, NodeId, Record, Refusal, Reply};
 
 /// The state of a channel that has a channel-wide prefetch.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -129,6 +129,13 @@ impl Queue {
     pub fn checked_out(&self, channel: ChannelId, consumer: ConsumerId) -> Vec<Delivery> {
         let held = self.unacked.range(DeliveryKey::of_consumer(channel, consumer));
         held.map(|(key, unacked)| self.delivery(*key, &unacked.entry, false)).collect()
+    }
+
+    /// The unsettled deliveries of all consumers on a node, each consumer's in order. Basic.Get is left out.
+    pub fn checked_out_on(&self, node: NodeId) -> Vec<(ChannelId, Delivery)> {
+        let channels = ChannelId { node, id: 0 }..=ChannelId { node, id: u64::MAX };
+        let held = self.unacked.range(DeliveryKey::of_channels(channels)).filter(|(_, unacked)| !unacked.is_get);
+        held.map(|(key, unacked)| (key.channel, self.delivery(*key, &unacked.entry, false))).collect()
     }
 
     pub(super) fn limit_channel(&mut self, channel: ChannelId, limited: bool) {
