@@ -52,8 +52,6 @@ pub struct Config {
     pub port: u16,
     /// The port on which this node accepts other nodes. A node without peers does not open it.
     pub distribution_port: u16,
-    /// The directory of the node's files on its disk.
-    pub data: String,
     /// The release to imitate.
     pub version: Version,
     /// The historical bugs that are switched on.
@@ -72,7 +70,6 @@ impl Config {
             peers,
             port: AMQP_PORT,
             distribution_port: DISTRIBUTION_PORT,
-            data: "rabbitmq".into(),
             version,
             flaws: Flaws::NONE,
             virtual_hosts: Vec::new(),
@@ -217,7 +214,7 @@ impl Settings {
         let value = Value { key, text };
         match key {
             "heartbeat" => self.heartbeat = value.number(0, u16::MAX)?,
-            "frame_max" => self.frame_max = value.number(8192, 128 << 20)?,
+            "frame_max" => self.frame_max = value.number(8192, amqp::v091::MAX_FRAME_LENGTH as u32)?,
             "channel_max" => self.channel_max = value.number(1, u16::MAX)?,
             "handshake_timeout" => self.handshake_timeout = value.milliseconds()?,
             "max_message_size" => self.max_message_size = value.number(1, 512 << 20)?,
@@ -239,7 +236,9 @@ impl Settings {
                 self.queue_leader_locator = value
                     .choice([("client-local", LeaderLocator::ClientLocal), ("balanced", LeaderLocator::Balanced)])?;
             }
-            "quorum_queue.initial_cluster_size" => self.quorum_queue_initial_cluster_size = value.number(1, 255)?,
+            "quorum_queue.initial_cluster_size" => {
+                self.quorum_queue_initial_cluster_size = value.number(1, trace::BrokerList::CAPACITY)?
+            }
             "dead_letter_worker_publisher_confirm_timeout" => {
                 self.dead_letter_worker_publisher_confirm_timeout = value.milliseconds()?;
             }

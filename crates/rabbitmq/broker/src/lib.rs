@@ -1,10 +1,26 @@
-//! A RabbitMQ node that runs on a `Host`.
+//! A RabbitMQ node that runs on a `Host`: AMQP 0-9-1, classic and quorum queues, and a replicated metadata store.
+//!
+//! One synchronous `Node` makes all decisions. Tasks move frames, write files and wait. README.md lists the modules.
 
+mod channel;
+mod client;
+mod cluster;
 mod config;
+mod connection;
+mod context;
+mod fatal;
+mod handle;
+mod metadata;
+mod node;
+mod outbox;
+mod queues;
 mod run;
+mod timers;
 
+pub use cluster::distribution_framing;
 pub use config::{
     AMQP_PORT, Config, ConfigError, DISTRIBUTION_PORT, LeaderLocator, PartitionHandling, Settings, Version,
 };
+pub use connection::amqp_framing;
 pub use flaws::rabbitmq::{Flaw, Flaws};
 pub use run::{run_broker, run_broker_until};

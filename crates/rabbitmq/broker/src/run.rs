@@ -1,11 +1,32 @@
 //! Starts a node and shuts it down.
 
+use std::cell::RefCell;
+use std::convert::Infallible;
 use std::future::{Future, pending};
+use std::rc::Rc;
+use std::time::Duration;
 
 use host::{BoxFuture, Host, LocalBoxFuture};
+use rabbitmq_metadata::Command;
+use rabbitmq_queue::Kind;
 use trace::EventId;
 
+use crate::cluster::{PeerMessage, WalWriter, accept_nodes, distribution_framing, wait_for_disk_space};
 use crate::config::Config;
+use crate::connection::{accept_clients, amqp_framing};
+use crate::context::{Context, Incarnation};
+use crate::fatal::FatalError;
+use crate::handle::Handle;
+use crate::metadata::{METADATA_GROUP, QueueInfo};
+use crate::node::Node;
+use crate::queues::{close_stores, recover_stores};
+
+/// The file with the number of the node's starts.
+const INCARNATION_FILE: &str = "incarnation";
+/// The longest time that a shutdown waits for clients to close, and for other nodes to take over.
+const SHUTDOWN_STEP_TIMEOUT: Duration = Duration::from_secs(1);
+/// The time that a stopping node leaves for its last frames.
+const LINGER: Duration = Duration::from_millis(50);
 
 /// Runs a node for as long as its process lives.
 pub fn run_broker(host: Host, config: Config) -> LocalBoxFuture<()> {
@@ -18,6 +39,134 @@ pub fn run_broker_until<'a>(host: Host, config: Config, stop: impl Future<Output
     run(host, config, Box::pin(stop))
 }
 
-fn run(host: Host, _config: Config, stop: BoxFuture<'_, EventId>) -> BoxFuture<'_, ()> {
-    Box::pin(async move { host.exit(stop.await) })
+fn run(host: Host, config: Config, stop: BoxFuture<'_, EventId>) -> BoxFuture<'_, ()> {
+    Box::pin(async move {
+        match run_until_stopped(&host, config, stop).await {
+            Ok(cause) => host.exit(cause),
+            Err(error) => error.exit(&host, host.started()),
+        }
+    })
+}
+
+async fn run_until_stopped(
+    host: &Host,
+    config: Config,
+    mut stop: BoxFuture<'_, EventId>,
+) -> Result<EventId, FatalError> {
+    let handle = tokio::select! {
+        biased;
+        cause = &mut stop => return Ok(cause),
+        opened = open(host, config) => opened?,
+    };
+    let cause = tokio::select! {
+        biased;
+        cause = &mut stop => cause,
+        Err(error) = serve(&handle) => return Err(error),
+    };
+    handle.cause.set(cause);
+    shut_down(&handle).await?;
+    Ok(cause)
+}
+
+/// Opens the node's files, and starts to connect to the other nodes.
+async fn open(host: &Host, config: Config) -> Result<Handle, FatalError> {
+    if !config.peers.keys().chain([&config.id]).all(|id| (1..=255).contains(id)) {
+        return Err(FatalError::InvalidConfig("a node's id must be from 1 to 255"));
+    }
+    wait_for_disk_space(host).await;
+    let incarnation = next_incarnation(host).await.map_err(|error| FatalError::file(host, INCARNATION_FILE, error))?;
+    let wal = WalWriter::open(host).await?;
+    let port = config.distribution_port;
+    let listener = match config.peers.keys().any(|id| *id != config.id) {
+        true => Some(host.listen(port, distribution_framing()).await.map_err(|_| FatalError::BindFailed(port))?),
+        false => None,
+    };
+    let context = |node: &std::rc::Weak<_>| Context::new(host.clone(), config, incarnation, wal.clone(), node.clone());
+    let node = Rc::new_cyclic(|node| RefCell::new(Node::new(context(node))));
+    let handle = Handle::new(host.clone(), node, host.started());
+    handle.with(|node| {
+        node.ctx.spawn("timers", run_timers);
+        node.ctx.spawn("write-ahead-log", |handle| wal.run(handle));
+        if let Some(listener) = listener {
+            node.ctx.spawn("distribution-listener", |handle| accept_nodes(handle, listener));
+        }
+        node.drive_metadata();
+        node.join_cluster();
+        node.check_resources();
+    });
+    Ok(handle)
+}
+
+/// Counts this start on disk. The host's count covers a lost disk, and the file a real process that starts anew.
+async fn next_incarnation(host: &Host) -> std::io::Result<Incarnation> {
+    let disk = host.disk();
+    let stored = if disk.exists(INCARNATION_FILE) { disk.read(INCARNATION_FILE)? } else { b"0".to_vec() };
+    let stored = String::from_utf8_lossy(&stored).parse::<u32>();
+    let stored =
+        stored.map_err(|_| std::io::Error::other("the file is damaged; delete the node's data to start empty"))?;
+    let count = stored.max(host.incarnation()).wrapping_add(1);
+    disk.write_atomically(INCARNATION_FILE, count.to_string().as_bytes()).await?;
+    Ok(count as Incarnation)
+}
+
+async fn run_timers(handle: Handle) {
+    let earlier = handle.with(|node| node.ctx.timers.earlier.clone());
+    loop {
+        let wake_at = handle.with(|node| {
+            node.on_timers();
+            node.ctx.timers.next_wake()
+        });
+        tokio::select! {
+            biased;
+            () = earlier.notified() => {}
+            () = handle.host.sleep_until(wake_at) => {}
+        }
+    }
+}
+
+/// Catches up with the metadata, starts the node's queues, and then accepts clients.
+async fn serve(handle: &Handle) -> Result<Infallible, FatalError> {
+    let (config, incarnation) = handle.with(|node| (node.ctx.config.clone(), node.ctx.incarnation));
+    // When the node applies this change, it has applied all that were made while it was down.
+    let (node, except_incarnation) = (config.id.cast_unsigned(), Some(incarnation.into()));
+    handle.change_eventually(Command::DeleteTransientQueues { node, except_incarnation }).await;
+    for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
+        handle.change_eventually(Command::AddVirtualHost(vhost.clone())).await;
+    }
+    let is_stored =
+        |queue: &&Rc<QueueInfo>| queue.kind == Kind::Classic && queue.home() == config.id && queue.declaration.durable;
+    let stored: Vec<_> = handle.with(|node| node.metadata.queues().filter(is_stored).cloned().collect());
+    recover_stores(handle, &stored).await?;
+    handle.with(|node| {
+        for queue in stored {
+            if node.metadata.queue(queue.id).is_none() {
+                node.stop_queue(queue.id);
+            }
+        }
+        node.is_ready = true;
+        node.start_queues();
+        node.handle_early_messages();
+    });
+    let listener =
+        handle.host.listen(config.port, amqp_framing()).await.map_err(|_| FatalError::BindFailed(config.port))?;
+    Ok(accept_clients(handle, listener).await)
+}
+
+async fn shut_down(handle: &Handle) -> Result<(), FatalError> {
+    let host = &handle.host;
+    handle.with(|node| {
+        node.ctx.is_stopping = true;
+        node.force_connections_closed();
+    });
+    let _ = host.timeout(SHUTDOWN_STEP_TIMEOUT, handle.wait_until(|node| node.connections.is_empty())).await;
+    close_stores(handle).await?;
+    handle.with(|node| {
+        node.quorum.transfer_leaderships(&mut node.ctx);
+        node.update_group(METADATA_GROUP, |group, ctx| _ = group.member.transfer_leadership(ctx.raft_now()));
+    });
+    let is_transferred = |node: &Node| !node.quorum.is_transferring() && !node.metadata.group.is_transferring();
+    let _ = host.timeout(SHUTDOWN_STEP_TIMEOUT, handle.wait_until(is_transferred)).await;
+    handle.with(|node| node.ctx.broadcast(&PeerMessage::Stopping));
+    host.sleep(LINGER).await;
+    Ok(())
 }

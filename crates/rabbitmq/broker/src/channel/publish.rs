@@ -1,0 +1,67 @@
+//! Routes published messages to their queues, returns unroutable ones, and sends confirms.
+
+use amqp::v091::{Exception, Method, Publish, ReplyCode};
+use rabbitmq_queue::Message;
+
+use super::{Activity, ChannelContext};
+use crate::metadata::trace_name;
+
+const NO_ROUTE: u16 = 312;
+
+impl ChannelContext<'_> {
+    pub(super) fn check_exchange(&self, exchange: &str) -> Result<(), Exception> {
+        self.metadata.vhost(&self.state.vhost).check_publish(exchange)
+    }
+
+    pub(super) fn publish(&mut self, mut publish: Publish) -> Result<(), Exception> {
+        self.check_exchange(publish.exchange.as_str())?;
+        self.resolve_reply_to(&mut publish)?;
+        let message = Message::from_publish(&publish)?;
+        self.check_user_id(&publish)?;
+        let tag = publish.confirm_tag.or_else(|| self.state.core.is_transactional().then(|| self.ctx.next_id()));
+        let is_reply = self.send_direct_replies(&message);
+        let queues = self.metadata.route(&self.state.vhost, &message, publish.properties.headers.as_ref());
+        if queues.is_empty() && !is_reply {
+            self.ctx.emit_refused(trace_name(&self.state.vhost, message.exchange()), &message, "unroutable");
+            if publish.mandatory {
+                let Publish { exchange, routing_key, .. } = publish;
+                let method =
+                    Method::BasicReturn { reply_code: NO_ROUTE, reply_text: "NO_ROUTE".into(), exchange, routing_key };
+                self.connection.core.send_content(self.state.number, method, message.content());
+            }
+        }
+        tag.into_iter().for_each(|tag| self.state.confirms.expect(tag, queues.len()));
+        for queue in queues {
+            self.clients.publish(self.ctx, self.state.key, queue, message.clone(), tag);
+        }
+        Ok(())
+    }
+
+    fn check_user_id(&self, publish: &Publish) -> Result<(), Exception> {
+        let user = &self.connection.core.session().user;
+        match publish.properties.user_id.as_ref().filter(|claimed| claimed.as_str() != user) {
+            Some(claimed) => {
+                let text = format!("user_id property set to '{claimed}' but authenticated user was '{user}'");
+                Err(Exception::new(ReplyCode::PreconditionFailed, text))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Sends the publisher confirms that are due, or completes a commit.
+    pub fn send_confirms(&mut self) {
+        if !self.state.core.is_transactional() {
+            self.state.confirms.take_methods().into_iter().for_each(|method| self.send(method));
+        } else if self.state.has_confirms() {
+            self.state.activity = Activity::Idle;
+            if self.state.confirms.take_outcome() {
+                self.send(Method::TxCommitOk);
+            } else {
+                self.fail(
+                    &Exception::new(ReplyCode::PreconditionFailed, "partial tx completion")
+                        .caused_by(Method::TxCommit.id()),
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! A channel's client of a quorum queue, like RabbitMQ's `rabbit_fifo_client`.
+//!
+//! The client keeps each command until the queue has applied it, and resends it to each leader that announces itself.
+//! Responses of any other node are ignored, so a command that is applied twice has only one response.
+
+use std::collections::BTreeMap;
+
+use flaws::rabbitmq::Flaw;
+use rabbitmq_queue::{Command, ConsumerId, Message, Publisher, Reply};
+use trace::Name;
+
+use super::{Key, Notice};
+use crate::cluster::{Request, Response};
+use crate::context::{Context, NodeId};
+
+/// The number of outstanding commands at which a publisher is blocked: `quorum_commands_soft_limit`.
+const SOFT_LIMIT: usize = 32;
+
+#[derive(Clone, Copy)]
+pub struct Leader {
+    pub node: NodeId,
+    pub term: u64,
+}
+
+pub struct QuorumClient {
+    key: Key,
+    name: Name,
+    leader: Option<Leader>,
+    /// The commands without a response, in the order of sending, each with the tag of its message.
+    pending: BTreeMap<u64, (Command, Option<u64>)>,
+    last_number: u64,
+    /// The number in `pending` of each unconfirmed message, by its sequence number.
+    unconfirmed: BTreeMap<u64, u64>,
+    last_sequence: u64,
+    /// The number in `pending` of the command whose reply the channel waits for.
+    call: Option<u64>,
+    /// The sequence number of each consumer's latest delivery.
+    delivered: sorted::Map<ConsumerId, u64>,
+    /// Whether any command was sent to a leader.
+    has_sent: bool,
+    is_full: bool,
+    is_blocked: bool,
+    /// Whether the leader changed or became unreachable while the publisher was blocked.
+    was_blocked_at_failure: bool,
+    /// The nodes whose connection has ended since the last announcement.
+    lost_nodes: sorted::Set<NodeId>,
+    is_closed: bool,
+}
+
+impl QuorumClient {
+    pub(super) fn new(key: Key, name: Name, leader: Option<Leader>) -> QuorumClient {
+        QuorumClient {
+            key,
+            name,
+            leader,
+            pending: BTreeMap::new(),
+            last_number: 0,
+            unconfirmed: BTreeMap::new(),
+            last_sequence: 0,
+            call: None,
+            delivered: sorted::Map::new(),
+            has_sent: false,
+            is_full: false,
+            is_blocked: false,
+            was_blocked_at_failure: false,
+            lost_nodes: sorted::Set::new(),
+            is_closed: false,
+        }
+    }
+
+    pub fn publish(&mut self, ctx: &mut Context, message: Message, tag: Option<u64>) {
+        if self.is_full {
+            ctx.emit_refused(self.name, &message, "queue-full");
+            return self.key.resolve(ctx, tag, false);
+        }
+        self.last_sequence += 1;
+        let publisher = Publisher { channel: ctx.channel_id(self.key.channel), sequence: self.last_sequence };
+        self.track(ctx, Command::Enqueue { publisher: Some(publisher), message }, tag);
+        self.unconfirmed.insert(self.last_sequence, self.last_number);
+        if self.pending.len() >= SOFT_LIMIT && !std::mem::replace(&mut self.is_blocked, true) {
+            self.key.notify(ctx, Notice::Blocked(true));
+        }
+    }
+
+    pub fn send(&mut self, ctx: &mut Context, command: Command) {
+        match &command {
+            Command::Declare { .. } => return self.transmit(ctx, None, command),
+            Command::Consume { subscription } => drop(self.delivered.insert(subscription.consumer, 0)),
+            _ => {}
+        }
+        self.track(ctx, command, None);
+    }
+
+    fn track(&mut self, ctx: &mut Context, command: Command, tag: Option<u64>) {
+        self.last_number += 1;
+        self.has_sent |= self.leader.is_some();
+        if is_call(&command) {
+            self.call = Some(self.last_number);
+        }
+        self.transmit(ctx, Some(self.last_number), command.clone());
+        self.pending.insert(self.last_number, (command, tag));
+    }
+
+    fn transmit(&self, ctx: &mut Context, number: Option<u64>, command: Command) {
+        if let Some(Leader { node, term }) = self.leader {
+            let receipt = number.filter(|_| !is_call(&command) && !matches!(command, Command::Enqueue { .. }));
+            ctx.send(node, self.key.message(Request::Command { term, receipt, command }));
+        }
+    }
+
+    pub fn on_leader(&mut self, ctx: &mut Context, leader: Leader) {
+        let follows_partition = self.lost_nodes.contains(&leader.node);
+        self.lost_nodes.clear();
+        self.leader = Some(leader);
+        self.was_blocked_at_failure |= self.is_blocked;
+        if self.has_sent && follows_partition && ctx.has_flaw(Flaw::PublishNotResent) {
+            return;
+        }
+        self.has_sent |= !self.pending.is_empty();
+        for (number, (command, _)) in &self.pending {
+            self.transmit(ctx, Some(*number), command.clone());
+        }
+    }
+
+    pub fn on_node_down(&mut self, node: NodeId) {
+        self.lost_nodes.insert(node);
+        self.leader.take_if(|leader| leader.node == node);
+    }
+
+    pub fn on_response(&mut self, ctx: &mut Context, from: NodeId, response: Response) {
+        if self.leader.is_none_or(|leader| leader.node != from) {
+            return;
+        }
+        match response {
+            Response::Reply(reply) => self.on_reply(ctx, reply),
+            Response::Applied(number) => drop(self.pending.remove(&number)),
+            Response::Gone { .. } => {}
+        }
+        let stays_blocked = self.was_blocked_at_failure && ctx.has_flaw(Flaw::FlowControlNotReleased);
+        if self.is_blocked && self.pending.len() < SOFT_LIMIT && !stays_blocked {
+            self.is_blocked = false;
+            self.key.notify(ctx, Notice::Blocked(false));
+        }
+    }
+
+    fn on_reply(&mut self, ctx: &mut Context, reply: Reply) {
+        match &reply {
+            Reply::Confirm { sequence } => return self.resolve(ctx, *sequence, true),
+            Reply::Nack { sequence } => return self.resolve(ctx, *sequence, false),
+            Reply::Full { full } => return self.is_full = *full,
+            // Without a flaw, a gap means that a majority has lost its log. The messages stay unconfirmed.
+            Reply::OutOfSequence { .. } | Reply::Resend => return,
+            Reply::Deliver { delivery } => match self.delivered.get_mut(&delivery.consumer) {
+                Some(latest) if *latest < delivery.sequence => *latest = delivery.sequence,
+                _ => return,
+            },
+            Reply::CancelOk { consumer } => drop(self.delivered.remove(consumer)),
+            _ => {}
+        }
+        if !matches!(reply, Reply::Deliver { .. } | Reply::DeclareOk { .. }) {
+            self.call.take().and_then(|number| self.pending.remove(&number));
+        }
+        self.key.notify(ctx, Notice::Reply(reply));
+    }
+
+    fn resolve(&mut self, ctx: &mut Context, sequence: u64, is_confirmed: bool) {
+        let pending = self.unconfirmed.remove(&sequence).and_then(|number| self.pending.remove(&number));
+        self.key.resolve(ctx, pending.and_then(|(_, tag)| tag), is_confirmed);
+    }
+
+    /// Sends `ChannelDown`. Commands that a leader has lost are lost with the channel.
+    pub fn close(&mut self, ctx: &mut Context) {
+        self.is_closed = true;
+        if self.has_sent {
+            self.pending.clear();
+        }
+        if self.last_number > 0 {
+            self.track(ctx, Command::ChannelDown { channel: ctx.channel_id(self.key.channel) }, None);
+        }
+    }
+
+    pub fn is_done(&self) -> bool {
+        self.is_closed && self.pending.is_empty()
+    }
+
+    /// As in RabbitMQ, the messages for a deleted queue count as confirmed.
+    pub fn on_queue_deleted(self, ctx: &mut Context) {
+        self.pending.into_values().for_each(|(_, tag)| self.key.resolve(ctx, tag, true));
+        self.key.notify(ctx, Notice::Down);
+    }
+}
+
+/// Whether a channel waits for the command's reply. A channel has at most one such command outstanding.
+fn is_call(command: &Command) -> bool {
+    matches!(command, Command::Consume { .. } | Command::Cancel { .. } | Command::Get { .. } | Command::Purge { .. })
+}

@@ -1,0 +1,123 @@
+//! Connects a Raft member to the node's network, write-ahead log, timers and trace.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use flaws::rabbitmq::Flaw;
+use rabbitmq_raft::{Config, Entry, GroupId, Member, Message, Output, PeerStatus, Role, Snapshot};
+use trace::{EventKind, Name, QuorumRole};
+
+use super::message::PeerMessage;
+use crate::context::{Context, NodeId};
+use crate::timers::Timer;
+
+/// An output of a member that concerns its state machine.
+pub enum GroupEvent {
+    Apply {
+        index: u64,
+        entry: Entry,
+    },
+    Restore(Snapshot),
+    /// This member became the leader or stopped leading.
+    Leading(bool),
+    /// The node that accepts commands changed. Earlier commands that are not applied yet may be lost.
+    LeaderChanged(Option<NodeId>),
+}
+
+/// This node's member of a Raft group. After each input, call [`Group::next_event`] until it returns `None`.
+pub struct Group {
+    pub id: GroupId,
+    pub name: Name,
+    pub member: Member,
+    /// The term in which this member leads, as of the events returned so far.
+    pub leader_term: Option<u64>,
+}
+
+impl Group {
+    /// Starts the member from its state in the write-ahead log.
+    pub fn start(ctx: &mut Context, id: GroupId, name: Name, members: &[NodeId], tick_interval: Duration) -> Group {
+        let config = Config {
+            tick_interval,
+            commits_unmatched_entries: ctx.has_flaw(Flaw::RaftLogDivergence),
+            ..Config::new(ctx.id.cast_unsigned(), members.iter().map(|node| node.cast_unsigned()).collect())
+        };
+        let member = Member::new(config, ctx.wal.wal.state(id), ctx.raft_now());
+        let mut group = Group { id, name, member, leader_term: None };
+        for &node in members {
+            if !ctx.is_connected(node) {
+                group.on_peer_status(ctx, node, PeerStatus::Down);
+            }
+        }
+        if members.len() == 1 || (members[0] == ctx.id && group.member.term() == 0) {
+            group.member.start_election(ctx.raft_now());
+        }
+        group
+    }
+
+    pub fn is_leader(&self) -> bool {
+        self.leader_term.is_some()
+    }
+
+    /// Whether this member leads, but refuses commands because it is transferring its leadership.
+    pub fn is_transferring(&self) -> bool {
+        self.is_leader() && self.member.leader().is_none()
+    }
+
+    pub fn on_message(&mut self, ctx: &mut Context, from: NodeId, message: Message) {
+        self.member.on_message(from.cast_unsigned(), message, ctx.raft_now());
+    }
+
+    pub fn on_peer_status(&mut self, ctx: &mut Context, peer: NodeId, status: PeerStatus) {
+        self.member.on_peer_status(peer.cast_unsigned(), status, ctx.raft_now());
+    }
+
+    /// Replaces the applied entries with `state` if a snapshot is due, and returns whether it was.
+    pub fn compact_if_due(&mut self, state: impl FnOnce() -> Bytes) -> bool {
+        let is_due = self.member.needs_snapshot();
+        if is_due {
+            self.member.compact(self.member.commit_index(), state());
+        }
+        is_due
+    }
+
+    /// Carries out the member's outputs up to the next one for the state machine.
+    pub fn next_event(&mut self, ctx: &mut Context) -> Option<GroupEvent> {
+        let (name, group) = (self.name, self.id);
+        while let Some(output) = self.member.next_output() {
+            match output {
+                Output::Send { to, message } => ctx.send(to.cast_signed(), PeerMessage::Raft { group, message }),
+                Output::Write { sequence, record } => ctx.wal.append(ctx.cause, group, sequence, record),
+                Output::Apply { index, entry } => {
+                    let hash = entry.command.as_deref().map_or(0, trace::message_id);
+                    ctx.emit(EventKind::RaftApplied { name, group, index, term: entry.term, hash });
+                    return Some(GroupEvent::Apply { index, entry });
+                }
+                Output::Restore(snapshot) => return Some(GroupEvent::Restore(snapshot)),
+                Output::LeaderChanged(leader) => return Some(GroupEvent::LeaderChanged(leader.map(u32::cast_signed))),
+                Output::RoleChanged { role, term, last } => {
+                    let (last_index, last_term) = (last.index, last.term);
+                    let changed =
+                        EventKind::RaftRoleChanged { name, group, role: trace_role(role), term, last_index, last_term };
+                    ctx.emit(changed);
+                    let was_leader = self.is_leader();
+                    self.leader_term = (role == Role::Leader).then_some(term);
+                    if was_leader != self.is_leader() {
+                        ctx.notify_changed();
+                        return Some(GroupEvent::Leading(self.is_leader()));
+                    }
+                }
+            }
+        }
+        ctx.timers.set(Timer::Raft(group), self.member.deadline(), ctx.cause);
+        None
+    }
+}
+
+fn trace_role(role: Role) -> QuorumRole {
+    match role {
+        Role::Follower => QuorumRole::Follower,
+        Role::Prospective => QuorumRole::Prospective,
+        Role::Candidate => QuorumRole::Candidate,
+        Role::Leader => QuorumRole::Leader,
+    }
+}

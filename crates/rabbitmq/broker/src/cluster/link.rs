@@ -1,0 +1,99 @@
+//! The tasks that open connections between nodes and move their frames.
+//!
+//! Both nodes may connect at once, and a frozen node finds old attempts in its backlog. So after the `Hello`s, the node
+//! with the higher id offers each connection that is still alive, and the other node accepts one of them.
+
+use std::rc::Rc;
+
+use host::{Address, ConnectFailure, Connection, Listener};
+
+use super::message::{PeerMessage, distribution_framing};
+use super::peers::{SETUP_TIME, Session};
+use crate::context::NodeId;
+use crate::handle::Handle;
+use crate::outbox::Outbox;
+
+/// A connection that the node has adopted.
+struct Established {
+    connection: Connection,
+    peer: NodeId,
+    outbox: Rc<Outbox>,
+}
+
+/// Accepts the connections of other nodes.
+pub async fn accept_nodes(handle: Handle, listener: Listener) {
+    loop {
+        let connection = listener.accept().await;
+        handle.on(connection.receiver.last_event(), |node| {
+            node.ctx.spawn("distribution", |handle| async move {
+                if let Ok(Some(established)) = handle.host.timeout(SETUP_TIME, handshake(&handle, connection)).await {
+                    exchange_frames(&handle, established).await;
+                }
+            });
+        });
+    }
+}
+
+/// Makes one attempt to connect to `peer`, and serves the connection if it succeeds.
+pub(super) async fn dial(handle: Handle, peer: NodeId, address: Address) {
+    let attempt = async {
+        let connection = handle.host.connect(address, distribution_framing(), handle.cause.get()).await?;
+        Ok::<_, ConnectFailure>(handshake(&handle, connection).await)
+    };
+    let result = handle.host.timeout(SETUP_TIME, attempt).await;
+    let is_refused = matches!(result, Ok(Err(ConnectFailure::Refused | ConnectFailure::Unknown)));
+    handle.with(|node| node.on_dial_ended(peer, is_refused));
+    if let Ok(Ok(Some(established))) = result {
+        exchange_frames(&handle, established).await;
+    }
+}
+
+async fn handshake(handle: &Handle, mut connection: Connection) -> Option<Established> {
+    let (id, incarnation) = handle.with(|node| (node.ctx.id, node.ctx.incarnation));
+    let hello = PeerMessage::Hello { node: id, incarnation };
+    connection.sender.send(connection.receiver.last_event(), hello.encode()).await.ok()?;
+    let PeerMessage::Hello { node: peer, incarnation } = receive(handle, &mut connection).await? else { return None };
+    let known =
+        |node: &mut crate::node::Node| node.ctx.peers.0.get(&peer).filter(|it| !it.is_abandoned).map(|it| it.epoch);
+    let epoch = handle.with(known)?;
+    if id > peer {
+        connection.sender.send(handle.cause.get(), PeerMessage::Offer { epoch }.encode()).await.ok()?;
+    }
+    let outbox = Rc::new(Outbox::default());
+    let session = match receive(handle, &mut connection).await? {
+        PeerMessage::Accept if id > peer => Session { incarnation, epoch: 0 },
+        PeerMessage::Offer { epoch } if id < peer => {
+            let session = Session { incarnation, epoch };
+            if handle.with(|node| node.has_session(peer, session)) {
+                return None;
+            }
+            outbox.push(handle.cause.get(), PeerMessage::Accept.encode());
+            session
+        }
+        _ => return None,
+    };
+    handle.with(|node| node.on_link_opened(peer, session, outbox.clone()));
+    Some(Established { connection, peer, outbox })
+}
+
+async fn receive(handle: &Handle, connection: &mut Connection) -> Option<PeerMessage> {
+    let frame = connection.receiver.next().await.ok()?;
+    handle.cause.set(frame.cause);
+    PeerMessage::decode(&frame.bytes).ok()
+}
+
+async fn exchange_frames(handle: &Handle, Established { mut connection, peer, outbox }: Established) {
+    let sender = connection.sender.clone();
+    let reading = async {
+        while let Some(message) = receive(handle, &mut connection).await {
+            handle.with(|node| node.on_link_message(peer, &outbox, message));
+        }
+    };
+    tokio::select! {
+        biased;
+        () = outbox.closed() => return,
+        () = reading => {}
+        () = outbox.write_to(&sender) => {}
+    }
+    handle.on(connection.receiver.last_event(), |node| node.on_link_closed(peer, &outbox));
+}

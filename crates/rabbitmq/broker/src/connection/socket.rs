@@ -1,0 +1,134 @@
+//! The tasks that accept clients and move their frames, and the settings of their handshakes.
+
+use std::cell::Cell;
+use std::convert::Infallible;
+use std::rc::Rc;
+use std::time::Duration;
+
+use amqp::v091::{AMQPValue, FieldTable, MAX_FRAME_LENGTH, ServerConfig, frame_label, frame_length};
+use host::{Connection, Framing, Label, Listener, Notify};
+use trace::{Name, Protocol};
+
+use crate::config::Version;
+use crate::context::Context;
+use crate::handle::Handle;
+use crate::outbox::Outbox;
+
+/// The time that a client has to read the last frames of a connection that the node has closed.
+const LINGER: Duration = Duration::from_secs(5);
+
+/// RabbitMQ's extensions of AMQP 0-9-1.
+const CAPABILITIES: [&str; 9] = [
+    "authentication_failure_close",
+    "basic.nack",
+    "connection.blocked",
+    "consumer_cancel_notify",
+    "consumer_priorities",
+    "direct_reply_to",
+    "exchange_exchange_bindings",
+    "per_consumer_qos",
+    "publisher_confirms",
+];
+
+/// The framing of connections that speak AMQP 0-9-1.
+pub fn amqp_framing() -> Framing {
+    Framing {
+        protocol: Protocol::Amqp,
+        maximum: MAX_FRAME_LENGTH,
+        length: |buffered| Ok(frame_length(buffered)),
+        describe: |frame, _| Label { api: Some(Name::new(frame_label(frame))), correlation: 0 },
+    }
+}
+
+pub(super) fn server_config(ctx: &Context) -> ServerConfig {
+    let settings = ctx.settings();
+    ServerConfig {
+        properties: server_properties(ctx),
+        users: vec![(settings.default_user.clone(), settings.default_pass.clone())],
+        // `anonymous_login_user` and its password are `guest`, whatever the default user is.
+        anonymous_user: (settings.default_user == "guest" && settings.default_pass == "guest").then(|| "guest".into()),
+        virtual_hosts: ctx.config.virtual_hosts.iter().chain([&settings.default_vhost]).cloned().collect(),
+        channel_max: settings.channel_max,
+        frame_max: settings.frame_max,
+        heartbeat: settings.heartbeat,
+        max_message_size: settings.max_message_size,
+        handshake_timeout: settings.handshake_timeout,
+    }
+}
+
+fn server_properties(ctx: &Context) -> FieldTable {
+    let mut capabilities = FieldTable::default();
+    for name in CAPABILITIES {
+        capabilities.insert(name.into(), AMQPValue::Boolean(true));
+    }
+    let mut properties = FieldTable::default();
+    properties.insert("capabilities".into(), AMQPValue::FieldTable(capabilities));
+    // Clients choose features by the product and its version.
+    let version = if ctx.config.version == Version::V3_10 { "3.10.8" } else { "4.2.5" };
+    for (key, text) in [
+        ("product", "RabbitMQ"),
+        ("version", version),
+        ("platform", concat!("Odradek ", env!("CARGO_PKG_VERSION"))),
+        ("cluster_name", "odradek"),
+        ("copyright", "The authors of Odradek"),
+        ("information", "A test broker that behaves like RabbitMQ"),
+    ] {
+        properties.insert(key.into(), AMQPValue::LongString(text.into()));
+    }
+    properties
+}
+
+/// The node's controls of a client's socket.
+#[derive(Default)]
+pub(super) struct Socket {
+    pub outbox: Outbox,
+    is_paused: Cell<bool>,
+    resumed: Notify,
+}
+
+impl Socket {
+    pub fn is_paused(&self) -> bool {
+        self.is_paused.get()
+    }
+
+    /// Stops or resumes reading. The client notices a pause only when the buffers between the two are full.
+    pub fn set_paused(&self, is_paused: bool) {
+        if self.is_paused.replace(is_paused) && !is_paused {
+            self.resumed.notify_one();
+        }
+    }
+}
+
+/// Accepts clients until the future is dropped.
+pub async fn accept_clients(handle: &Handle, listener: Listener) -> Infallible {
+    loop {
+        let connection = listener.accept().await;
+        handle.on(connection.receiver.last_event(), |node| {
+            node.ctx.spawn("connection", |handle| serve(handle, connection))
+        });
+    }
+}
+
+async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Connection) {
+    let socket = Rc::new(Socket::default());
+    let key = handle.with(|node| node.open_connection(peer, socket.clone()));
+    let reading = async {
+        while let Ok(frame) = receiver.next().await {
+            handle.on(frame.cause, |node| node.with_core(key, |core, now| core.on_bytes(&frame.bytes, now)));
+            while socket.is_paused() {
+                socket.resumed.notified().await;
+            }
+        }
+    };
+    let lingering = async {
+        socket.outbox.closed().await;
+        handle.host.sleep(LINGER).await;
+    };
+    tokio::select! {
+        biased;
+        () = socket.outbox.write_to(&sender) => {}
+        () = reading => {}
+        () = lingering => {}
+    }
+    handle.on(receiver.last_event(), |node| node.remove_connection(key));
+}

@@ -1,0 +1,53 @@
+//! Errors at which a node exits.
+
+use std::fmt::Display;
+
+use host::Host;
+use thiserror::Error;
+use trace::{EventId, EventKind, Name};
+
+/// An error that ends a node's process.
+#[derive(Debug, Error)]
+pub enum FatalError {
+    /// The configuration is not that of a cluster.
+    #[error("invalid configuration: {0}")]
+    InvalidConfig(&'static str),
+    /// A listener's port cannot be used.
+    #[error("could not start a listener on port {0}: the address is in use or not available")]
+    BindFailed(u16),
+    /// The write-ahead log cannot be read or written, or holds an entry or a snapshot that cannot be decoded.
+    #[error("{0}")]
+    RaftLog(String),
+    /// Another of the node's files cannot be read or written.
+    #[error("cannot use {location}: {reason}")]
+    File { location: String, reason: String },
+}
+
+impl FatalError {
+    pub fn file(host: &Host, path: &str, reason: impl Display) -> FatalError {
+        FatalError::File { location: host.disk().location(path), reason: reason.to_string() }
+    }
+
+    /// The error for a committed entry or a snapshot of the Raft group `name`.
+    pub fn undecodable(name: Name, reason: impl Display) -> FatalError {
+        FatalError::RaftLog(format!(
+            "cannot decode the Raft log of {name}: {reason}; delete the node's data to start empty"
+        ))
+    }
+
+    /// The error's name in traces and for `odradek explain`.
+    fn name(&self) -> &'static str {
+        match self {
+            FatalError::InvalidConfig(_) => "invalid-config",
+            FatalError::BindFailed(_) => "bind-failed",
+            FatalError::RaftLog(_) => "raft-log-failed",
+            FatalError::File { .. } => "data-file-failed",
+        }
+    }
+
+    /// Records the error and ends the process.
+    pub fn exit(self, host: &Host, cause: EventId) {
+        let kind = EventKind::FatalError { error: Name::new(self.name()), message: self.to_string().into() };
+        host.exit(host.emit(cause, kind));
+    }
+}

@@ -1,0 +1,143 @@
+//! Applies the metadata log: records each change, and starts and stops this node's queues accordingly.
+
+use std::rc::Rc;
+
+use rabbitmq_metadata::{Binding, Change, Destination, Exchange, QueueKind};
+use rabbitmq_queue::Kind;
+use rabbitmq_raft::codec::DecodeError;
+use trace::{BrokerList, EventKind, Name, QueueType};
+
+use super::{DeletionReason, METADATA_GROUP, QueueInfo, trace_name};
+use crate::cluster::GroupEvent;
+use crate::context::QueueId;
+use crate::fatal::FatalError;
+use crate::node::Node;
+
+impl Node {
+    /// Carries out the outputs of the metadata store's Raft member.
+    pub fn drive_metadata(&mut self) {
+        let applied = self.metadata.applied;
+        loop {
+            while let Some(event) = self.metadata.group.next_event(&mut self.ctx) {
+                if let Err(error) = self.on_metadata_event(event) {
+                    return FatalError::undecodable(self.metadata.group.name, error)
+                        .exit(&self.ctx.host, self.ctx.cause);
+                }
+            }
+            if !self.metadata.group.compact_if_due(|| self.metadata.state.snapshot()) {
+                break;
+            }
+        }
+        if self.metadata.applied != applied {
+            self.ctx.notify_changed();
+            self.handle_early_messages();
+        }
+    }
+
+    fn on_metadata_event(&mut self, event: GroupEvent) -> Result<(), DecodeError> {
+        match event {
+            GroupEvent::Apply { index, entry } => {
+                for change in self.metadata.apply(self.ctx.cause, index, entry.command)? {
+                    self.on_change(index, &change);
+                }
+            }
+            GroupEvent::Restore(snapshot) => {
+                self.metadata.restore(snapshot)?.into_iter().for_each(|id| self.stop_queue(id));
+                self.metadata.resend(&mut self.ctx);
+                if self.is_ready {
+                    self.start_queues();
+                }
+            }
+            GroupEvent::LeaderChanged(_) => self.metadata.resend(&mut self.ctx),
+            GroupEvent::Leading(_) => {}
+        }
+        Ok(())
+    }
+
+    fn on_change(&mut self, index: u64, change: &Change) {
+        if let Some(event) = self.metadata.group.is_leader().then(|| event_of(index, change)).flatten() {
+            self.ctx.emit(event);
+        }
+        match change {
+            Change::QueueAdded(queue) if self.is_ready => {
+                self.metadata.queue(queue.id).cloned().into_iter().for_each(|info| self.start_queue(info));
+            }
+            // RabbitMQ removes only the record of such a queue, because it assumes that the queue has ended with its node.
+            Change::QueueRemoved(_, DeletionReason::NodeDown) => {}
+            Change::QueueRemoved(queue, _) => {
+                queue.owner.into_iter().for_each(|owner| self.connections.release_queue(owner, queue.id));
+                self.stop_queue(queue.id);
+            }
+            _ => {}
+        }
+    }
+
+    /// Starts this node's queues that do not run yet, and deletes the Raft logs of all others.
+    pub fn start_queues(&mut self) {
+        for group in self.ctx.wal.wal.groups() {
+            if group != METADATA_GROUP && self.metadata.queue(group).is_none() {
+                self.ctx.wal.wal.delete_group(group);
+            }
+        }
+        self.metadata.queues().cloned().collect::<Vec<_>>().into_iter().for_each(|info| self.start_queue(info));
+    }
+
+    fn start_queue(&mut self, info: Rc<QueueInfo>) {
+        let (ctx, id, owner) = (&mut self.ctx, info.id, info.owner);
+        match info.kind {
+            _ if !info.members.contains(&ctx.id) || ctx.is_stopping => {}
+            Kind::Quorum => self.quorum.start(ctx, info),
+            Kind::Classic if self.classic.contains(id) => {}
+            Kind::Classic => {
+                self.classic.create(ctx, info);
+                if owner.is_some_and(|owner| !self.connections.acquire_queue(owner, id)) {
+                    self.classic.delete(ctx, id, DeletionReason::OwnerClosed);
+                }
+            }
+        }
+    }
+
+    pub fn stop_queue(&mut self, id: QueueId) {
+        self.classic.remove(&mut self.ctx, id);
+        self.quorum.remove(&mut self.ctx, id);
+        self.clients.on_queue_deleted(&mut self.ctx, id);
+    }
+}
+
+fn event_of(index: u64, change: &Change) -> Option<EventKind> {
+    Some(match change {
+        Change::QueueAdded(queue) => EventKind::QueueDeclared {
+            queue: trace_name(&queue.vhost, &queue.name),
+            queue_type: if queue.kind == QueueKind::Quorum { QueueType::Quorum } else { QueueType::Classic },
+            durable: queue.durable,
+            members: BrokerList::new(queue.members.iter().map(|node| node.cast_signed())),
+            index,
+        },
+        Change::QueueRemoved(queue, reason) => EventKind::QueueDeleted {
+            queue: trace_name(&queue.vhost, &queue.name),
+            reason: Name::new(reason.name()),
+            index,
+        },
+        Change::ExchangeAdded(exchange) => exchange_event(exchange, true, index),
+        Change::ExchangeRemoved(exchange) => exchange_event(exchange, false, index),
+        Change::BindingAdded(binding) => binding_event(binding, true, index),
+        Change::BindingRemoved(binding) => binding_event(binding, false, index),
+        Change::PoliciesChanged(_) => return None,
+    })
+}
+
+fn exchange_event(exchange: &Exchange, exists: bool, index: u64) -> EventKind {
+    let exchange_type = Name::new(exchange.kind.name());
+    EventKind::ExchangeChanged { exchange: trace_name(&exchange.vhost, &exchange.name), exchange_type, exists, index }
+}
+
+fn binding_event(binding: &Binding, exists: bool, index: u64) -> EventKind {
+    EventKind::BindingChanged {
+        exchange: trace_name(&binding.vhost, &binding.source),
+        destination: trace_name(&binding.vhost, binding.destination.name()),
+        to_exchange: matches!(binding.destination, Destination::Exchange(_)),
+        routing_key: Name::bounded(&binding.routing_key),
+        exists,
+        index,
+    }
+}

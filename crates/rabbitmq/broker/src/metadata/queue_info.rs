@@ -1,0 +1,56 @@
+//! A queue's record in the metadata, in the form that channels and queues use.
+
+use amqp::v091::FieldTable;
+use rabbitmq_metadata::{Queue, QueueKind};
+use rabbitmq_queue::{Config, Declaration, Kind, QueueName};
+use trace::Name;
+
+use crate::context::{ConnectionKey, Context, NodeId, QueueId};
+
+pub struct QueueInfo {
+    pub id: QueueId,
+    /// The name in events.
+    pub name: Name,
+    pub declaration: Declaration,
+    pub kind: Kind,
+    /// A classic queue's home node, or a quorum queue's members with the first leader first.
+    pub members: Vec<NodeId>,
+    /// The connection that owns an exclusive queue.
+    pub owner: Option<ConnectionKey>,
+}
+
+impl QueueInfo {
+    pub fn new(record: &Queue) -> QueueInfo {
+        QueueInfo {
+            id: record.id,
+            name: trace_name(&record.vhost, &record.name),
+            declaration: Declaration {
+                name: QueueName::new(&record.vhost, &record.name),
+                durable: record.durable,
+                exclusive: record.owner.is_some(),
+                auto_delete: record.auto_delete,
+                arguments: record.arguments.clone(),
+            },
+            kind: match record.kind {
+                QueueKind::Classic => Kind::Classic,
+                QueueKind::Quorum => Kind::Quorum,
+            },
+            members: record.members.iter().map(|node| node.cast_signed()).collect(),
+            owner: record.owner,
+        }
+    }
+
+    pub fn home(&self) -> NodeId {
+        self.members[0]
+    }
+
+    /// The queue's settings. No client can set a policy, so they follow from its arguments.
+    pub fn config(&self, ctx: &Context) -> Config {
+        self.declaration.config(&FieldTable::default(), ctx.queue_version())
+    }
+}
+
+/// The name of a queue or exchange in events.
+pub fn trace_name(vhost: &str, name: &str) -> Name {
+    QueueName::new(vhost, name).trace_name()
+}

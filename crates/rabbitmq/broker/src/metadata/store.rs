@@ -1,0 +1,169 @@
+//! This node's copy of the metadata, and its requests to change it.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+use amqp::v091::{Exception, FieldTable};
+use bytes::Bytes;
+use rabbitmq_metadata::{Change, Command, Metadata, Outcome, VirtualHost};
+use rabbitmq_queue::Message;
+use rabbitmq_raft::codec::{DecodeError, Reader, Writer};
+use rabbitmq_raft::{GroupId, Role, Snapshot};
+use tokio::sync::oneshot;
+use trace::{EventId, Name};
+
+use super::QueueInfo;
+use crate::cluster::{Group, PeerMessage};
+use crate::context::{Context, NodeId, QueueId};
+use crate::handle::Handle;
+
+pub const METADATA_GROUP: GroupId = 0;
+/// The time after which a change fails: `khepri_default_timeout`.
+pub const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
+const TICK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A change that this node has requested and not applied yet.
+struct Proposal {
+    entry: Bytes,
+    result: oneshot::Sender<(EventId, Result<Outcome, Exception>)>,
+}
+
+pub struct MetadataStore {
+    pub group: Group,
+    pub state: Metadata,
+    /// The index of the latest applied entry.
+    pub applied: u64,
+    queues: BTreeMap<QueueId, Rc<QueueInfo>>,
+    /// By the id at the start of their entries.
+    proposals: BTreeMap<u64, Proposal>,
+}
+
+impl MetadataStore {
+    pub fn start(ctx: &mut Context) -> MetadataStore {
+        let nodes = ctx.nodes();
+        let group = Group::start(ctx, METADATA_GROUP, Name::new("khepri"), &nodes, TICK_INTERVAL);
+        MetadataStore { group, state: Metadata::new(), applied: 0, queues: BTreeMap::new(), proposals: BTreeMap::new() }
+    }
+
+    /// Returns the virtual host of a client or a queue.
+    pub fn vhost(&self, name: &str) -> &VirtualHost {
+        self.state.vhost(name).expect("a node adds its virtual hosts before it accepts clients")
+    }
+
+    pub fn queue(&self, id: QueueId) -> Option<&Rc<QueueInfo>> {
+        self.queues.get(&id)
+    }
+
+    pub fn queue_by_name(&self, vhost: &str, name: &str) -> Option<&Rc<QueueInfo>> {
+        self.queue(self.vhost(vhost).queue(name)?.id)
+    }
+
+    pub fn queues(&self) -> impl Iterator<Item = &Rc<QueueInfo>> {
+        self.queues.values()
+    }
+
+    /// Returns the queues that a message's exchange routes it to. `headers` are the message's.
+    pub fn route(&self, vhost: &str, message: &Message, headers: Option<&FieldTable>) -> Vec<&Rc<QueueInfo>> {
+        let keys: Vec<_> = message.routing_keys().iter().map(String::as_str).collect();
+        self.vhost(vhost)
+            .route(message.exchange(), &keys, headers)
+            .into_iter()
+            .filter_map(|queue| self.queue(queue.id))
+            .collect()
+    }
+
+    fn forward(&self, ctx: &mut Context, entry: &Bytes) {
+        if let Some(leader) = self.group.member.leader() {
+            ctx.send(leader.cast_signed(), PeerMessage::Propose(entry.clone()));
+        }
+    }
+
+    /// Sends all open proposals to the leader again. Applying a command twice has no further effect.
+    pub(super) fn resend(&self, ctx: &mut Context) {
+        self.proposals.values().for_each(|proposal| self.forward(ctx, &proposal.entry));
+    }
+
+    /// Appends an entry if this node leads. Otherwise the sender resends it when it learns of the leader.
+    pub fn on_propose(&mut self, entry: Bytes) {
+        if decode_entry(entry.clone()).is_ok() {
+            let _ = self.group.member.propose(entry);
+        }
+    }
+
+    pub fn on_node_up(&mut self, ctx: &mut Context, node: NodeId) {
+        let member = &mut self.group.member;
+        if member.role() == Role::Prospective {
+            // The node may complete a majority, so the cluster need not wait for the next election timeout.
+            member.start_election(ctx.raft_now());
+        } else if member.leader() == Some(node.cast_unsigned()) {
+            self.resend(ctx);
+        }
+    }
+
+    /// Applies an entry, and completes its proposal if this node made it.
+    pub(super) fn apply(
+        &mut self,
+        cause: EventId,
+        index: u64,
+        entry: Option<Bytes>,
+    ) -> Result<Vec<Change>, DecodeError> {
+        self.applied = index;
+        let Some((id, command)) = entry.map(decode_entry).transpose()? else { return Ok(Vec::new()) };
+        let applied = self.state.apply(index, command);
+        for change in &applied.changes {
+            match change {
+                Change::QueueAdded(queue) => drop(self.queues.insert(queue.id, Rc::new(QueueInfo::new(queue)))),
+                Change::QueueRemoved(queue, _) => drop(self.queues.remove(&queue.id)),
+                _ => {}
+            }
+        }
+        if let Some(proposal) = self.proposals.remove(&id) {
+            let _ = proposal.result.send((cause, applied.result));
+        }
+        Ok(applied.changes)
+    }
+
+    /// Replaces the state, and returns the queues that the new one lacks.
+    pub(super) fn restore(&mut self, snapshot: Snapshot) -> Result<Vec<QueueId>, DecodeError> {
+        (self.state, self.applied) = (Metadata::restore(snapshot.data)?, snapshot.last.index);
+        let queues = self.state.queues().map(|queue| (queue.id, Rc::new(QueueInfo::new(queue)))).collect();
+        let previous = std::mem::replace(&mut self.queues, queues);
+        Ok(previous.into_keys().filter(|id| !self.queues.contains_key(id)).collect())
+    }
+}
+
+fn decode_entry(entry: Bytes) -> Result<(u64, Command), DecodeError> {
+    let reader = &mut Reader::new(entry);
+    let decoded = (reader.u64()?, Command::decode(reader)?);
+    reader.finish().map(|()| decoded)
+}
+
+impl Handle {
+    /// Changes the metadata, and waits until this node has applied the change. Returns `None` after
+    /// [`CHANGE_TIMEOUT`]; the change may then still take effect.
+    pub async fn change(&self, command: Command) -> Option<Result<Outcome, Exception>> {
+        if let Some(result) = self.with(|node| node.metadata.state.try_locally(&command)) {
+            return Some(result);
+        }
+        let (result, applied) = oneshot::channel();
+        let id = self.with(|node| {
+            let id = node.ctx.next_id();
+            let entry = command.encode(Writer::new().u64(id)).finish();
+            node.metadata.forward(&mut node.ctx, &entry);
+            node.metadata.proposals.insert(id, Proposal { entry, result });
+            id
+        });
+        let Ok(Ok((cause, result))) = self.host.timeout(CHANGE_TIMEOUT, applied).await else {
+            self.with(|node| node.metadata.proposals.remove(&id));
+            return None;
+        };
+        self.cause.set(cause);
+        Some(result)
+    }
+
+    /// Repeats a change that cannot fail until it is applied.
+    pub async fn change_eventually(&self, command: Command) {
+        while self.change(command.clone()).await.is_none() {}
+    }
+}

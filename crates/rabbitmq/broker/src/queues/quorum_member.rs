@@ -1,0 +1,186 @@
+//! This node's member of one quorum queue: a Raft member and its copy of the queue.
+//!
+//! A leader appends `NodeUp` for each node that it is connected to, after its election and after each new connection.
+//! When it applies that entry, it announces itself to the node and repeats the node's unsettled deliveries. Only then do
+//! the node's channels send commands, and they first resend those without a response.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
+use rabbitmq_raft::Entry;
+use trace::EventKind;
+
+use super::entry::{Change, QueueEntry};
+use super::respond;
+use crate::cluster::{Group, GroupEvent, PeerMessage, Request, Response};
+use crate::context::{Context, Incarnation, Internal, NodeId, incarnation_of};
+use crate::fatal::FatalError;
+use crate::metadata::{QueueInfo, delete_in_background, deletion_reason};
+use crate::timers::Timer;
+
+/// RabbitMQ's `quorum_tick_interval`.
+const TICK_INTERVAL: Duration = Duration::from_secs(5);
+
+pub struct QuorumMember {
+    info: Rc<QueueInfo>,
+    pub group: Group,
+    /// `None` before the first command, whose time is the queue's start on all members.
+    queue: Option<Queue>,
+    /// The index of the latest `NodeUp` that this leader appended for each node.
+    node_up_indexes: sorted::Map<NodeId, u64>,
+}
+
+impl QuorumMember {
+    pub fn start(ctx: &mut Context, info: Rc<QueueInfo>) -> QuorumMember {
+        let group = Group::start(ctx, info.id, info.name, &info.members, TICK_INTERVAL);
+        QuorumMember { info, group, queue: None, node_up_indexes: sorted::Map::new() }
+    }
+
+    pub fn memory_bytes(&self) -> u64 {
+        self.queue.as_ref().map_or(0, Queue::memory_bytes)
+    }
+
+    /// Appends a change if this member leads, and returns its index.
+    pub fn propose(&mut self, ctx: &Context, change: Change) -> Option<u64> {
+        self.group.member.propose(QueueEntry { time: ctx.wall(), change }.encode()).ok().map(|position| position.index)
+    }
+
+    pub fn on_request(&mut self, ctx: &mut Context, channel: ChannelId, request: Request) {
+        match request {
+            Request::Command { term, .. } if self.group.leader_term != Some(term) => {}
+            // As in RabbitMQ, the counts come from the leader's state without an entry in the log.
+            Request::Command { command: Command::Declare { .. }, .. } => {
+                let counts = self.queue.as_ref().map(Queue::counts).unwrap_or_default();
+                respond(ctx, self.info.id, channel, Response::Reply(Reply::DeclareOk { counts }));
+            }
+            Request::Command { receipt, command, .. } => {
+                self.propose(ctx, Change::Command { receipt: receipt.map(|receipt| (channel, receipt)), command });
+            }
+            Request::Delete { .. } => {}
+        }
+    }
+
+    /// Appends the state of the connection to `node`, if this member leads.
+    pub fn report_node(&mut self, ctx: &Context, node: NodeId) {
+        self.node_up_indexes.remove(&node);
+        match if node == ctx.id { Some(ctx.incarnation) } else { ctx.peers.incarnation(node) } {
+            Some(incarnation) => {
+                let index = self.propose(ctx, Change::NodeUp { node, incarnation });
+                self.node_up_indexes.extend(index.map(|index| (node, index)));
+            }
+            None => drop(self.propose(ctx, Command::NodeDown { node }.into())),
+        }
+    }
+
+    /// Carries out the outputs of the Raft member.
+    pub fn drive(&mut self, ctx: &mut Context) {
+        loop {
+            while let Some(event) = self.group.next_event(ctx) {
+                if let Err(error) = self.on_event(ctx, event) {
+                    return error.exit(&ctx.host, ctx.cause);
+                }
+            }
+            if !self.queue.as_ref().is_some_and(|queue| self.group.compact_if_due(|| queue.encode())) {
+                return;
+            }
+        }
+    }
+
+    fn on_event(&mut self, ctx: &mut Context, event: GroupEvent) -> Result<(), FatalError> {
+        let name = self.info.name;
+        match event {
+            GroupEvent::Apply { index, entry } => self.apply(ctx, index, entry)?,
+            GroupEvent::Restore(snapshot) => {
+                self.queue = Some(Queue::decode(snapshot.data).map_err(|error| FatalError::undecodable(name, error))?);
+            }
+            GroupEvent::Leading(true) => {
+                let term = self.group.leader_term.expect("a leader has a term");
+                ctx.emit(EventKind::QueueLeaderStarted { queue: name, term });
+            }
+            GroupEvent::Leading(false) => self.stop_leading(ctx),
+            GroupEvent::LeaderChanged(leader) if leader == Some(ctx.id) => {
+                let mut nodes = ctx.nodes();
+                nodes.sort_by_key(|node| ctx.is_connected(*node));
+                nodes.into_iter().for_each(|node| self.report_node(ctx, node));
+            }
+            GroupEvent::LeaderChanged(_) => {}
+        }
+        Ok(())
+    }
+
+    pub fn stop_leading(&mut self, ctx: &mut Context) {
+        self.node_up_indexes.clear();
+        ctx.timers.cancel(Timer::Queue(self.info.id));
+        ctx.emit(EventKind::QueueLeaderStopped { queue: self.info.name });
+        ctx.post(Internal::LeaderStopped(self.info.id));
+    }
+
+    fn apply(&mut self, ctx: &mut Context, index: u64, entry: Entry) -> Result<(), FatalError> {
+        // The effects of an earlier term's entry may have been executed already. Lost ones are repeated on request.
+        let is_own = self.group.leader_term == Some(entry.term);
+        let Some(command) = entry.command else {
+            let effects = self.queue.as_ref().filter(|_| is_own).map(Queue::leader_effects).unwrap_or_default();
+            let is_local = |effect: &Effect| !matches!(effect, Effect::Reply { .. });
+            effects.into_iter().filter(is_local).for_each(|effect| self.execute(ctx, effect));
+            return Ok(());
+        };
+        let decoded = QueueEntry::decode(command).map_err(|error| FatalError::undecodable(self.info.name, error));
+        let QueueEntry { time, change } = decoded?;
+        let info = &self.info;
+        let queue = self.queue.get_or_insert_with(|| Queue::new(info.declaration.name.clone(), info.config(ctx), time));
+        let (effects, receipt) = match change {
+            Change::Command { receipt, command } => (queue.apply(time, command), receipt),
+            Change::NodeUp { node, incarnation } => {
+                let effects = apply_node_up(queue, time, node, incarnation);
+                if is_own && self.node_up_indexes.get(&node) == Some(&index) {
+                    announce(ctx, info, queue, node, entry.term);
+                }
+                (effects, None)
+            }
+        };
+        for effect in effects {
+            if is_own || (self.group.is_leader() && matches!(effect, Effect::Event(_))) {
+                self.execute(ctx, effect);
+            }
+        }
+        if let Some((channel, receipt)) = receipt.filter(|_| is_own) {
+            respond(ctx, self.info.id, channel, Response::Applied(receipt));
+        }
+        Ok(())
+    }
+
+    fn execute(&self, ctx: &mut Context, effect: Effect) {
+        let id = self.info.id;
+        match effect {
+            // The announcement makes all of a node's channels resend.
+            Effect::Reply { reply: Reply::Resend, .. } => {}
+            Effect::Reply { channel, reply } => respond(ctx, id, channel, Response::Reply(reply)),
+            Effect::DeadLetter { message, held } => ctx.post(Internal::DeadLetter { source: id, message, held }),
+            Effect::Delete(reason) => delete_in_background(ctx, self.info.clone(), deletion_reason(reason)),
+            Effect::Timer(at) => ctx.set_queue_timer(id, at),
+            Effect::Event(kind) => drop(ctx.emit(kind)),
+            Effect::Write(_) | Effect::ConfirmAfterSync { .. } => unreachable!("a quorum queue has no store"),
+        }
+    }
+}
+
+/// Removes the channels of a node's earlier incarnations, and lets its other consumers get messages again.
+fn apply_node_up(queue: &mut Queue, time: u64, node: NodeId, incarnation: Incarnation) -> Vec<Effect> {
+    let is_stale = |channel: &ChannelId| channel.node == node && incarnation_of(channel.id) != incarnation;
+    let mut commands: Vec<_> =
+        queue.channels().into_iter().filter(is_stale).map(|channel| Command::ChannelDown { channel }).collect();
+    if !commands.is_empty() {
+        // Otherwise the messages of one dead channel would go to the next.
+        commands.insert(0, Command::NodeDown { node });
+    }
+    commands.push(Command::NodeUp { node });
+    commands.into_iter().flat_map(|command| queue.apply(time, command)).collect()
+}
+
+fn announce(ctx: &mut Context, info: &QueueInfo, queue: &Queue, node: NodeId, term: u64) {
+    ctx.send(node, PeerMessage::Leader { queue: info.id, term });
+    for (channel, delivery) in queue.checked_out_on(node) {
+        respond(ctx, info.id, channel, Response::Reply(Reply::Deliver { delivery }));
+    }
+}

@@ -1,0 +1,263 @@
+//! Writes the file of a durable classic queue, and recovers the queue from it.
+//!
+//! Records wait in memory until a confirm is due, the queue is idle or the buffer is full. RabbitMQ 4 confirms after
+//! the write, without an fsync, so a confirmed message survives a kill but not always a power loss.
+
+use std::io;
+use std::rc::Rc;
+use std::time::Duration;
+
+use flaws::rabbitmq::Flaw;
+use host::{File, Host, Open, Time};
+use rabbitmq_queue::{ChannelId, Queue, Record, Reply, StoredQueue};
+
+use super::classic::{ClassicQueue, ClassicQueues};
+use super::respond;
+use crate::cluster::{Response, wait_for_disk_space};
+use crate::config::Version;
+use crate::context::{Context, QueueId};
+use crate::fatal::FatalError;
+use crate::handle::Handle;
+use crate::metadata::QueueInfo;
+use crate::timers::Timer;
+
+const DIRECTORY: &str = "queues";
+/// The time without changes after which the buffer is written: the queue process's `SYNC_INTERVAL`.
+const IDLE_TIME: Duration = Duration::from_millis(200);
+/// The buffer is written at this many records, the size of a segment of RabbitMQ's queue index.
+const MAX_BUFFERED_RECORDS: usize = 4096;
+const MAX_BUFFERED_BYTES: usize = 16 << 20;
+/// The age at which Linux writes a dirty page to the device. The simulated disk has no such background work.
+const WRITEBACK_DELAY: Duration = Duration::from_secs(30);
+
+fn path(queue: QueueId) -> String {
+    format!("{DIRECTORY}/{queue}.qs")
+}
+
+pub(super) struct Store {
+    queue: QueueId,
+    /// `None` until the first write creates it.
+    file: Option<File>,
+    buffer: Vec<u8>,
+    buffered_records: usize,
+    last_append: Time,
+    /// The publishers' sequence numbers to confirm after the next write.
+    confirms: Vec<(ChannelId, u64)>,
+    /// Whether the buffer must be written, and whether a task is writing.
+    is_due: bool,
+    is_writing: bool,
+    needs_sync: bool,
+    /// The last entry that was recovered after a crash, for the flaw `recovered-journal-not-written`.
+    last_crash_entry: Option<u64>,
+}
+
+/// One write to the file.
+struct Batch {
+    /// The file to append to; `None` if `bytes` replace the file.
+    file: Option<File>,
+    bytes: Vec<u8>,
+    needs_sync: bool,
+    confirms: Vec<(ChannelId, u64)>,
+}
+
+impl Store {
+    pub fn new(queue: QueueId) -> Store {
+        Store {
+            queue,
+            file: None,
+            buffer: Vec::new(),
+            buffered_records: 0,
+            last_append: Time::ZERO,
+            confirms: Vec::new(),
+            is_due: false,
+            is_writing: false,
+            needs_sync: false,
+            last_crash_entry: None,
+        }
+    }
+
+    pub fn append(&mut self, ctx: &mut Context, record: &Record) {
+        record.append_to(&mut self.buffer);
+        self.buffered_records += 1;
+        self.last_append = ctx.now;
+        ctx.ensure_timer(Timer::StoreIdle(self.queue), IDLE_TIME);
+        if self.buffered_records >= MAX_BUFFERED_RECORDS || self.buffer.len() >= MAX_BUFFERED_BYTES {
+            self.write(ctx);
+        }
+    }
+
+    pub fn confirm_after_write(&mut self, ctx: &mut Context, channel: ChannelId, sequence: u64) {
+        self.confirms.push((channel, sequence));
+        self.needs_sync |= ctx.config.version == Version::V3_10;
+        self.write(ctx);
+    }
+
+    fn write(&mut self, ctx: &mut Context) {
+        self.is_due = true;
+        if !std::mem::replace(&mut self.is_writing, true) {
+            let queue = self.queue;
+            ctx.spawn("queue-store", move |handle| write_batches(handle, queue));
+        }
+    }
+
+    /// Deletes the file. One that remains is deleted at the next start.
+    pub fn delete(self, ctx: &Context) {
+        let _ = ctx.host.disk().delete(&path(self.queue));
+    }
+}
+
+impl ClassicQueue {
+    fn take_batch(&mut self) -> Option<Batch> {
+        let store = self.store.as_mut()?;
+        store.is_writing = std::mem::take(&mut store.is_due);
+        if !store.is_writing {
+            return None;
+        }
+        let appended = std::mem::take(&mut store.buffer);
+        store.buffered_records = 0;
+        let file = store.file.clone().filter(|file| !self.queue.needs_compaction(file.len()));
+        let bytes = if file.is_some() { appended } else { self.queue.compacted() };
+        let (needs_sync, confirms) = (std::mem::take(&mut store.needs_sync), std::mem::take(&mut store.confirms));
+        Some(Batch { file, bytes, needs_sync, confirms })
+    }
+
+    /// The content of the file after a clean shutdown.
+    fn final_file(&self, ctx: &Context) -> Vec<u8> {
+        let lost = self.store.as_ref().and_then(|store| store.last_crash_entry);
+        let mut file = match lost.filter(|_| ctx.has_flaw(Flaw::RecoveredJournalNotWritten)) {
+            None => self.queue.compacted(),
+            Some(last_lost) => {
+                let mut file = Queue::new(self.queue.name().clone(), self.queue.config().clone(), 0).compacted();
+                let is_kept =
+                    |record: &Record| !matches!(record, Record::Published { entry, .. } if *entry <= last_lost);
+                self.queue.records().into_iter().filter(is_kept).for_each(|record| record.append_to(&mut file));
+                file
+            }
+        };
+        Record::Stopped.append_to(&mut file);
+        file
+    }
+}
+
+impl ClassicQueues {
+    fn store(&mut self, queue: QueueId) -> Option<&mut Store> {
+        self.0.get_mut(&queue)?.store.as_mut()
+    }
+
+    pub fn on_store_idle(&mut self, ctx: &mut Context, queue: QueueId) {
+        let Some(store) = self.store(queue).filter(|store| !store.buffer.is_empty() && !ctx.is_stopping) else {
+            return;
+        };
+        match store.last_append + IDLE_TIME {
+            idle_at if idle_at > ctx.now => ctx.timers.set(Timer::StoreIdle(queue), idle_at, ctx.cause),
+            _ => store.write(ctx),
+        }
+    }
+
+    pub fn on_store_sync(&mut self, ctx: &mut Context, queue: QueueId) {
+        if let Some(file) = self.store(queue).and_then(|store| store.file.clone()) {
+            // As with the kernel's own writeback, a failure shows at the next write.
+            ctx.spawn("writeback", |_| async move { drop(file.sync().await) });
+        }
+    }
+
+    fn on_written(&mut self, ctx: &mut Context, queue: QueueId, file: File, confirms: Vec<(ChannelId, u64)>) {
+        match self.store(queue) {
+            Some(store) => store.file = Some(file),
+            None => Store::new(queue).delete(ctx),
+        }
+        for (channel, sequence) in confirms {
+            respond(ctx, queue, channel, Response::Reply(Reply::Confirm { sequence }));
+        }
+        ctx.ensure_timer(Timer::StoreSync(queue), WRITEBACK_DELAY);
+    }
+}
+
+async fn write_batches(handle: Handle, queue: QueueId) {
+    while let Some(batch) = handle.with(|node| node.classic.0.get_mut(&queue)?.take_batch()) {
+        let written = match &batch.file {
+            Some(file) => append(&handle.host, file, &batch).await.map(|()| file.clone()),
+            None => replace(&handle.host, queue, &batch.bytes).await,
+        };
+        match written {
+            Ok(file) => handle.with(|node| node.classic.on_written(&mut node.ctx, queue, file, batch.confirms)),
+            Err(error) => {
+                return FatalError::file(&handle.host, &path(queue), error).exit(&handle.host, handle.cause.get());
+            }
+        }
+    }
+    // A shutdown waits for the last write.
+    handle.with(|node| node.ctx.is_stopping.then(|| node.ctx.notify_changed()));
+}
+
+async fn append(host: &Host, file: &File, batch: &Batch) -> io::Result<()> {
+    host.disk().admit(batch.bytes.len()).await;
+    wait_for_disk_space(host).await;
+    file.append(&batch.bytes)?;
+    if batch.needs_sync { file.sync().await } else { Ok(()) }
+}
+
+async fn replace(host: &Host, queue: QueueId, content: &[u8]) -> io::Result<File> {
+    let disk = host.disk();
+    disk.admit(content.len()).await;
+    wait_for_disk_space(host).await;
+    disk.write_atomically(&path(queue), content).await?;
+    disk.open(&path(queue), Open::Existing)
+}
+
+/// Starts the given durable queues from their files, and deletes all other files.
+pub async fn recover_stores(handle: &Handle, queues: &[Rc<QueueInfo>]) -> Result<(), FatalError> {
+    let (host, disk) = (&handle.host, handle.host.disk());
+    let failed = |error| FatalError::file(host, DIRECTORY, error);
+    wait_for_disk_space(host).await;
+    disk.create_dir_all(DIRECTORY).map_err(failed)?;
+    disk.sync_dir("").await.map_err(failed)?;
+    let needed: std::collections::BTreeSet<_> = queues.iter().map(|info| path(info.id)).collect();
+    let files = disk.list(DIRECTORY).map_err(failed)?.into_iter().map(|entry| format!("{DIRECTORY}/{}", entry.name));
+    for file in files.filter(|file| !needed.contains(file)) {
+        disk.delete(&file).map_err(failed)?;
+    }
+    for info in queues {
+        let path = path(info.id);
+        recover(handle, info.clone()).await.map_err(|error| FatalError::file(host, &path, error))?;
+    }
+    Ok(())
+}
+
+async fn recover(handle: &Handle, info: Rc<QueueInfo>) -> io::Result<()> {
+    let (disk, path) = (handle.host.disk(), path(info.id));
+    let content = if disk.exists(&path) { disk.read(&path)? } else { Vec::new() };
+    let mut clean_end = Vec::new();
+    Record::Stopped.append_to(&mut clean_end);
+    let has_crashed = !content.ends_with(&clean_end);
+    let stored = StoredQueue::read(content.into()).map_err(io::Error::other)?;
+    let name = info.declaration.name.clone();
+    let queue = handle.with(|node| Queue::recover(name, info.config(&node.ctx), stored, node.ctx.wall()));
+    let file = replace(&handle.host, info.id, &queue.compacted()).await?;
+    let entries = queue.records().into_iter().filter_map(|record| match record {
+        Record::Published { entry, .. } if has_crashed => Some(entry),
+        _ => None,
+    });
+    let store = Store { file: Some(file), last_crash_entry: entries.max(), ..Store::new(info.id) };
+    handle.with(|node| {
+        node.ctx.emit(queue.recovered_event());
+        node.classic.start(&mut node.ctx, info, queue, Some(store));
+    });
+    Ok(())
+}
+
+/// Stops all classic queues, and writes and syncs their files.
+pub async fn close_stores(handle: &Handle) -> Result<(), FatalError> {
+    handle.with(|node| node.classic.stop());
+    let is_idle = |queue: &ClassicQueue| queue.store.as_ref().is_none_or(|store| !store.is_writing);
+    handle.wait_until(|node| node.classic.0.values().all(is_idle)).await;
+    let files: Vec<_> = handle.with(|node| {
+        let durable = node.classic.0.values().filter(|queue| queue.store.is_some());
+        durable.map(|queue| (queue.info.id, queue.final_file(&node.ctx))).collect()
+    });
+    for (queue, content) in files {
+        let written = replace(&handle.host, queue, &content).await;
+        written.map_err(|error| FatalError::file(&handle.host, &path(queue), error))?;
+    }
+    Ok(())
+}
