@@ -40,14 +40,20 @@ impl History {
 #[derive(Debug)]
 pub struct FailureDetector {
     peers: sorted::Map<MemberId, History>,
+    poll_interval: Duration,
     next_poll: Time,
 }
 
 impl FailureDetector {
     /// Creates a detector whose polls have a random phase, since real nodes do not start at the same instant.
     pub fn new(now: Now) -> FailureDetector {
-        let phase = Duration::from_millis(now.random % POLL_INTERVAL.as_millis() as u64);
-        FailureDetector { peers: sorted::Map::new(), next_poll: now.time + phase }
+        FailureDetector::with_poll_interval(now, POLL_INTERVAL)
+    }
+
+    /// Like [`FailureDetector::new`], with another interval than [`POLL_INTERVAL`].
+    pub fn with_poll_interval(now: Now, poll_interval: Duration) -> FailureDetector {
+        let phase = Duration::from_millis(now.random % poll_interval.as_millis().max(1) as u64);
+        FailureDetector { peers: sorted::Map::new(), poll_interval, next_poll: now.time + phase }
     }
 
     /// Records a heartbeat. A peer is watched from its second heartbeat on.
@@ -82,7 +88,7 @@ impl FailureDetector {
     pub fn poll(&mut self, now: Time) -> Vec<(MemberId, PeerStatus)> {
         let mut changes = Vec::new();
         if now >= self.next_poll {
-            self.next_poll = now + POLL_INTERVAL;
+            self.next_poll = now + self.poll_interval;
             for (peer, history) in self.peers.iter_mut() {
                 if history.exceeds_threshold(now) != history.is_suspected {
                     history.is_suspected = !history.is_suspected;

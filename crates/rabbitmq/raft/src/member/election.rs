@@ -5,7 +5,7 @@ use std::time::Duration;
 use host::Time;
 
 use super::{Member, Now, PeerStatus, Role};
-use crate::{Body, MemberId, POLL_INTERVAL, Position, Record};
+use crate::{Body, MemberId, Position, Record};
 
 /// Ra's randomised election timeouts, with its broadcast time of 100 ms.
 #[derive(Clone, Copy)]
@@ -19,11 +19,11 @@ pub(super) enum Timeout {
 }
 
 impl Timeout {
-    fn draw(self, random: u64) -> Duration {
+    fn draw(self, random: u64, poll_interval: Duration) -> Duration {
         let (minimum, spread_ms) = match self {
             Timeout::Shortest => (Duration::ZERO, 100),
             Timeout::Short => (Duration::from_millis(100), 500),
-            Timeout::Long => (POLL_INTERVAL, 1000),
+            Timeout::Long => (poll_interval, 1000),
         };
         minimum + Duration::from_millis(1 + random % spread_ms)
     }
@@ -42,7 +42,8 @@ impl Member {
 
     /// Starts the election timer, unless it already expires sooner.
     pub(super) fn schedule_election(&mut self, timeout: Timeout, now: Now) {
-        self.election_deadline = self.election_deadline.min(now.time + timeout.draw(now.random));
+        self.election_deadline =
+            self.election_deadline.min(now.time + timeout.draw(now.random, self.config.poll_interval));
     }
 
     pub(super) fn cancel_election(&mut self) {

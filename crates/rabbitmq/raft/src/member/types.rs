@@ -15,6 +15,8 @@ pub struct Config {
     pub members: Vec<MemberId>,
     /// The interval at which a leader probes followers that are behind: 5 s in quorum queues, 1 s in Khepri.
     pub tick_interval: Duration,
+    /// The failure detector's poll interval, which a long election timeout must exceed.
+    pub poll_interval: Duration,
     /// The fewest applied entries between two snapshots, unless the entries are large (Ra's `min_snapshot_interval`).
     pub snapshot_interval: u64,
     /// The flaw `raft-log-divergence`: a follower adopts the leader's commit index without comparing the logs.
@@ -25,7 +27,14 @@ impl Config {
     /// Returns the settings of a quorum queue's member.
     pub fn new(id: MemberId, members: Vec<MemberId>) -> Config {
         let tick_interval = Duration::from_secs(5);
-        Config { id, members, tick_interval, snapshot_interval: 4096, commits_unmatched_entries: false }
+        Config {
+            id,
+            members,
+            tick_interval,
+            poll_interval: crate::POLL_INTERVAL,
+            snapshot_interval: 4096,
+            commits_unmatched_entries: false,
+        }
     }
 }
 
