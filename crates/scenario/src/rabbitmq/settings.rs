@@ -25,7 +25,7 @@ pub(super) const BROKER: &[Setting] = &[
 pub(crate) fn max(name: &str) -> Option<i64> {
     let setting = BROKER.iter().find(|setting| setting.name == name)?;
     Some(match (name, setting.kind) {
-        ("frame_max", _) => 128 << 20,
+        ("frame_max", _) => 1 << 20,
         ("max_message_size", _) => 512 << 20,
         (_, Kind::Count) => limits::NODES.into(),
         (_, Kind::Seconds) => u16::MAX.into(),
