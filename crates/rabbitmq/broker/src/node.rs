@@ -56,7 +56,10 @@ impl Node {
             clients: Clients::default(),
             connections: Connections::new(&ctx),
             alarms: Alarms::default(),
-            detector: FailureDetector::new(ctx.raft_now()),
+            detector: FailureDetector::with_poll_interval(
+                ctx.raft_now(),
+                ctx.settings().failure_detector_poll_interval,
+            ),
             suspected_at_close: sorted::Set::new(),
             stopped_nodes: sorted::Set::new(),
             starting_members: BTreeSet::new(),

@@ -38,6 +38,7 @@ impl Group {
     pub fn start(ctx: &mut Context, id: GroupId, name: Name, members: &[NodeId], tick_interval: Duration) -> Group {
         let config = Config {
             tick_interval,
+            poll_interval: ctx.settings().failure_detector_poll_interval,
             commits_unmatched_entries: ctx.has_flaw(Flaw::RaftLogDivergence),
             ..Config::new(ctx.id.cast_unsigned(), members.iter().map(|node| node.cast_unsigned()).collect())
         };
