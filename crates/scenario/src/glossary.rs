@@ -94,6 +94,9 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["never read"], "The reader started behind the record."),
         term(&["committed and never processed"], "The group committed an offset past the record without processing it."),
         term(&["deleted with their topic"], "The topic was deleted before the reader reached the record."),
+        term(&["dead-lettered"], "The message left its queue for the dead-letter exchange, and is not lost there."),
+        term(&["dropped"], "A rule that the scenario set for a queue, such as a time to live, removed the message without dead-lettering it."),
+        term(&["acknowledged and never processed"], "A consumer of a queue acknowledged the message, automatically or before processing, and then stopped or failed."),
     ]),
     ("Times", &[
         term(&["longest wait", "median wait"], "The time from sending a record to its acknowledgement (producer) or to its first poll (consumer, and tables of variants)."),

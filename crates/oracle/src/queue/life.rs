@@ -128,9 +128,13 @@ impl MessageLife {
         self.steps.iter().filter(move |step| step.queue == Some(queue))
     }
 
-    /// The step after which the publisher considers the message safe: its confirm, or the send without one.
+    /// The step after which the publisher considers the message safe: its confirm, or the send without one unless the
+    /// message comes back.
     pub fn acceptance(&self) -> Option<&MessageStep> {
-        self.steps.iter().find(|step| matches!(step.kind, StepKind::Confirmed | StepKind::SentUnconfirmed))
+        self.steps.iter().find(|step| match step.kind {
+            StepKind::SentUnconfirmed => !matches!(self.last_failure(), Some((PublishFailure::Returned, _))),
+            kind => kind == StepKind::Confirmed,
+        })
     }
 
     /// The number of times that the message was published.

@@ -116,7 +116,10 @@ pub(super) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> 
             Loss::at_step("auto-ack", AUTO_ACK, accepted)
         }
         None => {
-            match life.steps_in(arrival.queue).rfind(|it| matches!(it.kind, StepKind::Assigned | StepKind::Requeued)) {
+            match life
+                .steps_in(arrival.queue)
+                .rfind(|it| matches!(it.kind, StepKind::Enqueued | StepKind::Assigned | StepKind::Requeued))
+            {
                 Some(step) if step.kind == StepKind::Assigned => {
                     let why = "the queue gave it to a consumer that is gone, and never took it back";
                     Loss::at_step("confirmed/never-requeued", why, step)

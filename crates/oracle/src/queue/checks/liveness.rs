@@ -126,8 +126,9 @@ fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name) -> Option<&'a MessageLif
         // Without the brokers' events, a rejected message may have waited in another queue.
         let may_be_elsewhere = !ledger.context.sees_brokers()
             && before_read().any(|step| step.kind == StepKind::Settled(Settlement::Reject));
-        let came_later = life.steps_in(queue).any(|step| step.kind == StepKind::Enqueued && step.event > state.last);
-        !may_be_elsewhere && !came_later && !before_read().any(|step| is_recent(step.at))
+        let arrived_during_read =
+            life.steps_in(queue).any(|step| step.kind == StepKind::Enqueued && step.event > state.last);
+        !may_be_elsewhere && !arrived_during_read && !before_read().any(|step| is_recent(step.at))
     };
     let is_in_progress = |life: &MessageLife| {
         life.steps_in(queue)

@@ -1,0 +1,92 @@
+//! Tests the oracles of the brokers' own events.
+
+use trace::QuorumRole;
+
+use super::*;
+
+#[test]
+fn a_message_is_assigned_again_only_after_it_is_requeued_or_recovered() {
+    TestRun::new().store(0).assign(0, 1).assign(0, 2).assert_fires("one-holder/two-consumers");
+    TestRun::new().store(0).consume(0, false).assign(0, 1).assert_fires("one-holder/not-in-queue");
+    TestRun::new().store(0).assign(0, 1).requeue(0).assign(0, 2).assert_passes("one-holder");
+    let recovered = K::QueueRecovered { queue: Name::new("mail"), entries: [(0, 0)].into() };
+    TestRun::new().store(0).consume(0, false).emit("broker-1", recovered).assign(0, 1).assert_passes("one-holder");
+}
+
+#[test]
+fn a_change_that_a_new_leader_reports_again_is_not_checked_again() {
+    let (mut run, queue) = (TestRun::new(), Name::new("mail"));
+    run.emit("broker-1", K::MessageEnqueued { queue, entry: 0, message: 0, change: 1 });
+    for leader in ["broker-1", "broker-2"] {
+        run.emit(leader, K::MessageAssigned { queue, entry: 0, message: 0, consumer: 1, change: 2 });
+    }
+    run.assert_passes("one-holder");
+}
+
+#[test]
+fn two_clients_that_hold_one_message_are_a_violation_only_on_request() {
+    let mut run = TestRun::new();
+    run.subscribe("mailer-1", 2).store(0).deliver(0, false).requeue(0).assign(0, 2).receive("mailer-1", 0, true);
+    run.assert_passes("one-holder").request("one-holder").assert_fires("one-holder/clients");
+}
+
+#[test]
+fn a_consumer_gets_no_more_than_its_prefetch_count() {
+    let mut run = TestRun::with("", "", "prefetch = 2");
+    run.store(0).store(1).store(2).store(3).assign(0, 1).assign(1, 1).assign(2, 0).assert_passes("prefetch");
+    run.assign(3, 1).assert_fires("prefetch/exceeded");
+}
+
+#[test]
+fn another_consumer_becomes_active_only_when_the_first_is_gone_or_cut_off() {
+    let busy = || {
+        let mut run = TestRun::with("arguments = { x-single-active-consumer = true }", "", "");
+        run.subscribe("mailer-1", 2).store(0).store(1).assign(0, 1);
+        run
+    };
+    busy().assign(1, 2).assert_fires("single-active-consumer/two-active");
+    busy().requeue(0).assign(0, 2).assert_fires("single-active-consumer/two-active");
+    busy().fault("isolate", "broker-2").requeue(0).assign(0, 2).assert_passes("single-active-consumer");
+    let cancelled = K::ConsumerRemoved { queue: Name::new("mail"), consumer: 1 };
+    busy().emit("broker-2", cancelled).assign(1, 2).assert_passes("single-active-consumer");
+}
+
+impl TestRun {
+    fn lead(&mut self, node: &str, term: u64, (last_index, last_term): (u64, u64)) -> &mut TestRun {
+        let (name, role) = (self.queue, QuorumRole::Leader);
+        self.emit(node, K::RaftRoleChanged { name, group: 2, role, term, last_index, last_term })
+    }
+
+    fn apply(&mut self, node: &str, index: u64, term: u64, hash: u64) -> &mut TestRun {
+        self.emit(node, K::RaftApplied { name: self.queue, group: 2, index, term, hash })
+    }
+}
+
+#[test]
+fn each_of_rafts_safety_properties_is_checked() {
+    let led = || {
+        let mut run = TestRun::new();
+        run.lead("broker-1", 2, (0, 0)).apply("broker-1", 1, 2, 7);
+        run
+    };
+    led().lead("broker-2", 2, (1, 2)).assert_fires("raft/two-leaders");
+    led().lead("broker-2", 3, (5, 1)).assert_fires("raft/leader-lacks-entry");
+    led()
+        .fault("replace-disk", "broker-2")
+        .lead("broker-2", 3, (0, 0))
+        .assert_fires("raft/leader-lacks-entry/disk-lost");
+    led().apply("broker-2", 1, 2, 8).assert_fires("raft/different-entries");
+    led().lead("broker-2", 3, (1, 2)).apply("broker-2", 1, 2, 7).apply("broker-1", 1, 2, 7).assert_passes("raft");
+    led().lead("broker-3", 1, (0, 0)).assert_passes("raft");
+}
+
+#[test]
+fn the_judge_runs_only_the_oracles_for_which_it_gets_the_events() {
+    let plan = TestRun::with("", "", "prefetch = 2").plan;
+    let slugs = |visibility| {
+        let judge = Judge::new(Context::for_queues(&plan, visibility), &plan.oracles());
+        judge.report().iter().map(|report| report.slug).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(slugs(Visibility::Brokers), "one-holder prefetch raft");
+    assert_eq!(slugs(Visibility::Clients), "liveness lost-write delivery duplicate unseen unprocessed out-of-order");
+}

@@ -1,0 +1,62 @@
+//! Tests `liveness` and its exemptions.
+
+use super::*;
+
+fn settling(queue: &str) -> TestRun {
+    let mut run = TestRun::with(queue, "", "");
+    run.phase(Phase::Settle);
+    run
+}
+
+#[test]
+fn a_queue_must_have_a_leader_and_be_readable() {
+    settling("").store(0).consume(0, false).drain(&[]).assert_passes("liveness");
+    settling("").drain_with(&[], DrainOutcome::Unavailable).assert_fires("liveness/unreadable");
+    let stopped = K::QueueLeaderStopped { queue: Name::new("mail") };
+    settling("").emit("broker-1", stopped).drain(&[]).assert_fires("liveness/leaderless");
+}
+
+#[test]
+fn only_a_queue_without_enough_members_in_the_live_core_is_excused() {
+    for (queue, exemptions, lost) in [("type = \"classic\"", 1, 0), ("", 0, 1)] {
+        let mut run = settling(queue);
+        run.context.core = Some(["broker-2", "broker-3"].map(Name::new).into());
+        run.store(0).crash("broker-1").emit("broker-2", K::QueueLeaderStarted { queue: Name::new("dead"), term: 2 });
+        let (mut judge, findings) = run.drain_with(&[], DrainOutcome::Unavailable).judge(&["lost-write", "liveness"]);
+        assert_eq!((judge.exemptions().count(), findings.len()), (exemptions, 1 - exemptions), "{findings:#?}");
+        let total = judge.take_tally().summary().total;
+        assert_eq!((total.unreadable, total.lost), (1, lost));
+    }
+}
+
+#[test]
+fn a_message_needs_an_outcome_unless_its_publisher_stopped() {
+    settling("").publish(0).drain(&[]).assert_fires("liveness/unconfirmed");
+    let blocked = K::PublisherBlocked { blocked: true };
+    settling("").publish(0).emit("shop-0", blocked).drain(&[]).assert_fires("liveness/blocked-by-alarm");
+    let restart = K::NodeStarted { incarnation: 1 };
+    settling("").publish(0).crash("shop-0").emit("shop-0", restart).drain(&[]).assert_passes("liveness");
+}
+
+#[test]
+fn nacks_after_healing_are_legal_only_from_a_full_queue() {
+    settling("").publish(0).fail(0, PublishFailure::Nacked, false).drain(&[]).assert_fires("liveness/no-confirms");
+    let mut run = settling("arguments = { x-max-length = 1, x-overflow = \"reject-publish\" }");
+    let refused =
+        K::MessageRefused { queue: run.queue, message: 0, reason: Name::new("queue-full"), is_dead_letter: false };
+    run.publish(0).emit("broker-1", refused).fail(0, PublishFailure::Nacked, true).drain(&[]).assert_passes("liveness");
+}
+
+#[test]
+fn a_running_consumer_must_be_subscribed_and_get_messages_unless_it_is_busy() {
+    let queue = Name::new("mail");
+    let ended = K::SubscriptionEnded { queue, reason: Name::new("cancelled") };
+    settling("").emit("mailer-0", ended).drain(&[]).assert_fires("liveness/unsubscribed");
+    let deleted = K::QueueDeleted { queue, reason: Name::new("node-down"), index: 9 };
+    settling("")
+        .emit("broker-1", deleted)
+        .drain_with(&[], DrainOutcome::Missing)
+        .assert_fires("liveness/consumer-forgotten");
+    settling("").store(0).drain(&[("mail", 0)]).assert_fires("liveness/no-deliveries");
+    settling("").store(0).store(1).deliver(0, false).drain(&[("mail", 1)]).assert_passes("liveness");
+}
