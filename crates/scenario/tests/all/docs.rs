@@ -139,7 +139,7 @@ fn assert_current(page: &str) -> String {
 #[test]
 fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
     assert_eq!(blocks(&assert_current("glossary.md")).len(), 1);
-    assert_eq!(blocks(&assert_current("oracles.md")).len(), 3);
+    assert_eq!(blocks(&assert_current("oracles.md")).len(), 6);
 }
 
 #[test]
