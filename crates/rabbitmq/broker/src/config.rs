@@ -58,6 +58,9 @@ pub struct Config {
     pub flaws: Flaws,
     /// The virtual hosts that exist besides `default_vhost`.
     pub virtual_hosts: Vec<String>,
+    /// Whether a leader that starts from a snapshot records its queues or messages as events. For an observer that has
+    /// not seen the run that wrote the node's files.
+    pub reports_snapshots: bool,
     /// The settings of `rabbitmq.conf`.
     pub settings: Settings,
 }
@@ -73,6 +76,7 @@ impl Config {
             version,
             flaws: Flaws::NONE,
             virtual_hosts: Vec::new(),
+            reports_snapshots: false,
             settings: Settings::new(version),
         }
     }

@@ -14,18 +14,18 @@ use crate::probe::connect;
 /// One round of requests. Returns the reason why `nodes` are not ready.
 ///
 /// A node is ready when a client can declare a queue on it, which needs a leader of the metadata store and a copy that is
-/// up to date. While no majority listens, a part of the cluster only has to accept a login, so that nodes in separate
-/// processes can be started one after the other.
+/// up to date.
 pub(super) fn poll(layout: &Layout, settings: &Settings, nodes: &[Node]) -> Result<(), Vec<String>> {
-    let is_started = |node: &Node| nodes.contains(node) || connect(layout.client_socket(*node)).is_ok();
-    let has_majority = layout.nodes().into_iter().filter(is_started).count() > layout.brokers as usize / 2;
     for node in nodes {
         let reason = |what: &str, error: io::Error| vec![format!("{node} {what}: {error}")];
         let client = Client::open(layout.client_socket(*node), settings);
-        let mut client = client.map_err(|error| reason("accepts no login", error))?;
-        if has_majority {
-            client.declare_and_delete_queue().map_err(|error| reason("cannot declare a queue", error))?;
-        }
+        let mut client = client.map_err(|error| match error.kind() {
+            io::ErrorKind::ConnectionRefused => {
+                vec![format!("{node} does not listen: it loads its queues, or waits for a majority of the brokers")]
+            }
+            _ => reason("accepts no login", error),
+        })?;
+        client.declare_and_delete_queue().map_err(|error| reason("cannot declare a queue", error))?;
         client.close().map_err(|error| reason("does not close a connection", error))?;
     }
     Ok(())

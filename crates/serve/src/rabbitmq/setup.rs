@@ -90,8 +90,8 @@ impl RabbitMqSetup {
         let address = |id| (id, Address::new(Node::Broker(id).name(), DISTRIBUTION_PORT));
         let peers = (1..=self.layout.brokers as i32).map(address).collect();
         Config {
-            data: DATA_DIR.into(),
             virtual_hosts: self.virtual_hosts.clone(),
+            reports_snapshots: true,
             settings: self.settings.clone(),
             ..Config::new(id, peers, Version::default())
         }
@@ -135,6 +135,8 @@ impl ClusterSetup for RabbitMqSetup {
     fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
         let Node::Broker(id) = node else { panic!("a RabbitMQ cluster has no {node}") };
         let config = self.config(id);
+        // The broker has a file `incarnation` of its own, so its disk is a folder within that of the node.
+        let options = NodeOptions { data: options.data.join(DATA_DIR), ..options };
         NodeThread::start(options, |host| {
             let stop = wait_for_shutdown(host.started(), shutdown);
             rabbitmq_broker::run_broker_until(host, config, stop)

@@ -19,6 +19,12 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_options(&metadata_options, "Kafka", "leave it out; RabbitMQ's brokers store the metadata themselves")?;
     let properties = [("--properties", !arguments.properties.is_empty())];
     refuse_options(&properties, "Kafka", "give each setting of rabbitmq.conf as --set NAME=VALUE")?;
+    if arguments.node.is_some() && arguments.control.is_some() {
+        return Err(CliError::input(
+            "error: with RabbitMQ, --control needs the events of all brokers, and --node runs only one\n\
+             help: leave out --node, or leave out --control and send signals to the processes",
+        ));
+    }
     let setup = RabbitMqSetup::new(&RabbitMqOptions {
         brokers: arguments.brokers,
         port: arguments.port.unwrap_or(RabbitMqOptions::default().port),

@@ -31,6 +31,8 @@ pub struct Group {
     pub member: Member,
     /// The term in which this member leads, as of the events returned so far.
     pub leader_term: Option<u64>,
+    /// Whether the state machine has applied no entry since it restored a snapshot.
+    is_at_snapshot: bool,
 }
 
 impl Group {
@@ -43,7 +45,7 @@ impl Group {
             ..Config::new(ctx.id.cast_unsigned(), members.iter().map(|node| node.cast_unsigned()).collect())
         };
         let member = Member::new(config, ctx.wal.wal.state(id), ctx.raft_now());
-        let mut group = Group { id, name, member, leader_term: None };
+        let mut group = Group { id, name, member, leader_term: None, is_at_snapshot: false };
         for &node in members {
             if !ctx.is_connected(node) {
                 group.on_peer_status(ctx, node, PeerStatus::Down);
@@ -62,6 +64,12 @@ impl Group {
     /// Whether this member leads, but refuses commands because it is transferring its leadership.
     pub fn is_transferring(&self) -> bool {
         self.is_leader() && self.member.leader().is_none()
+    }
+
+    /// Whether this member, which has just become the leader, must record its state as events. Otherwise an earlier
+    /// leader has done so, or the log still has all entries.
+    pub fn must_report_snapshot(&self, ctx: &Context) -> bool {
+        self.is_at_snapshot && ctx.config.reports_snapshots
     }
 
     pub fn on_message(&mut self, ctx: &mut Context, from: NodeId, message: Message) {
@@ -91,9 +99,13 @@ impl Group {
                 Output::Apply { index, entry } => {
                     let hash = entry.command.as_deref().map_or(0, trace::message_id);
                     ctx.emit(EventKind::RaftApplied { name, group, index, term: entry.term, hash });
+                    self.is_at_snapshot = false;
                     return Some(GroupEvent::Apply { index, entry });
                 }
-                Output::Restore(snapshot) => return Some(GroupEvent::Restore(snapshot)),
+                Output::Restore(snapshot) => {
+                    self.is_at_snapshot = true;
+                    return Some(GroupEvent::Restore(snapshot));
+                }
                 Output::LeaderChanged(leader) => return Some(GroupEvent::LeaderChanged(leader.map(u32::cast_signed))),
                 Output::RoleChanged { role, term, last } => {
                     let (last_index, last_term) = (last.index, last.term);

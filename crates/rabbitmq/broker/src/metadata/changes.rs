@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use rabbitmq_metadata::{Binding, Change, Destination, Exchange, QueueKind};
+use rabbitmq_metadata::{Binding, Change, Destination, Exchange, Queue, QueueKind};
 use rabbitmq_queue::Kind;
 use rabbitmq_raft::codec::DecodeError;
 use trace::{BrokerList, EventKind, Name, QueueType};
@@ -49,6 +49,11 @@ impl Node {
                 }
             }
             GroupEvent::LeaderChanged(_) => self.metadata.resend(&mut self.ctx),
+            GroupEvent::Leading(true) if self.metadata.group.must_report_snapshot(&self.ctx) => {
+                let mut queues: Vec<&Queue> = self.metadata.state.queues().map(|queue| &**queue).collect();
+                queues.sort_by_key(|queue| queue.id);
+                queues.into_iter().for_each(|queue| _ = self.ctx.emit(declared_event(queue, queue.id)));
+            }
             GroupEvent::Leading(_) => {}
         }
         Ok(())
@@ -106,13 +111,7 @@ impl Node {
 
 fn event_of(index: u64, change: &Change) -> Option<EventKind> {
     Some(match change {
-        Change::QueueAdded(queue) => EventKind::QueueDeclared {
-            queue: trace_name(&queue.vhost, &queue.name),
-            queue_type: if queue.kind == QueueKind::Quorum { QueueType::Quorum } else { QueueType::Classic },
-            durable: queue.durable,
-            members: BrokerList::new(queue.members.iter().map(|node| node.cast_signed())),
-            index,
-        },
+        Change::QueueAdded(queue) => declared_event(queue, index),
         Change::QueueRemoved(queue, reason) => EventKind::QueueDeleted {
             queue: trace_name(&queue.vhost, &queue.name),
             reason: Name::new(reason.name()),
@@ -124,6 +123,16 @@ fn event_of(index: u64, change: &Change) -> Option<EventKind> {
         Change::BindingRemoved(binding) => binding_event(binding, false, index),
         Change::PoliciesChanged(_) => return None,
     })
+}
+
+fn declared_event(queue: &Queue, index: u64) -> EventKind {
+    EventKind::QueueDeclared {
+        queue: trace_name(&queue.vhost, &queue.name),
+        queue_type: if queue.kind == QueueKind::Quorum { QueueType::Quorum } else { QueueType::Classic },
+        durable: queue.durable,
+        members: BrokerList::new(queue.members.iter().map(|node| node.cast_signed())),
+        index,
+    }
 }
 
 fn exchange_event(exchange: &Exchange, exists: bool, index: u64) -> EventKind {

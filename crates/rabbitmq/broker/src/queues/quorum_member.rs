@@ -97,6 +97,9 @@ impl QuorumMember {
             GroupEvent::Leading(true) => {
                 let term = self.group.leader_term.expect("a leader has a term");
                 ctx.emit(EventKind::QueueLeaderStarted { queue: name, term });
+                if let Some(queue) = self.queue.as_ref().filter(|_| self.group.must_report_snapshot(ctx)) {
+                    queue.snapshot_events().into_iter().for_each(|event| _ = ctx.emit(event));
+                }
             }
             GroupEvent::Leading(false) => self.stop_leading(ctx),
             GroupEvent::LeaderChanged(leader) if leader == Some(ctx.id) => {

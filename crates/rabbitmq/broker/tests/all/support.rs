@@ -47,7 +47,8 @@ impl Setup {
         let main = async move |world| {
             let cluster = Cluster::start(world, &self).await;
             test(&cluster).await;
-            let panics = cluster.events(|kind| matches!(kind, EventKind::NodeStopped { reason: trace::StopReason::Panic, .. }));
+            let panics =
+                cluster.events(|kind| matches!(kind, EventKind::NodeStopped { reason: trace::StopReason::Panic, .. }));
             assert!(panics.is_empty(), "{panics:?}");
         };
         host::sim::run_on_scheduler(options, |world| Box::pin(main(world))).unwrap_or_else(|panic| panic!("{panic}"));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use trace::EventKind;
 
-use super::{Entry, Queue};
+use super::{Entry, Queue, Unacked};
 use crate::codec::Codec;
 use crate::store::HEADER;
 use crate::{Config, Message, QueueName, Record, StoredQueue};
@@ -41,6 +41,25 @@ impl Queue {
     pub fn recovered_event(&self) -> EventKind {
         let entries = self.ready.iter().map(|entry| (entry.id, entry.message.id())).collect();
         EventKind::QueueRecovered { queue: self.trace_name, entries }
+    }
+
+    /// Events that give an observer without the earlier ones the messages of a quorum queue's snapshot. Their changes count
+    /// from 1 and stay at or below the queue's own, so an observer with the earlier events takes them for repeats.
+    pub fn snapshot_events(&self) -> Vec<EventKind> {
+        let queue = self.trace_name;
+        let enqueued = self.entries().zip(1..).map(|(entry, change)| EventKind::MessageEnqueued {
+            queue,
+            entry: entry.id,
+            message: entry.message.id(),
+            change,
+        });
+        let mut events: Vec<EventKind> = enqueued.collect();
+        for (key, Unacked { entry, is_get }) in &self.unacked {
+            let (consumer, change) = (if *is_get { 0 } else { key.consumer }, events.len() as u64 + 1);
+            let message = entry.message.id();
+            events.push(EventKind::MessageAssigned { queue, entry: entry.id, message, consumer, change });
+        }
+        events
     }
 
     /// Whether changes of this message cause an `Effect::Write`.
