@@ -41,15 +41,19 @@ fn counts(summary: &Summary, terms: Terms) -> String {
     table.render_to_fit()
 }
 
+/// Only Kafka's producers get rows. A publisher may reach many queues, and the headers of a queue broker leave no room for its name.
 fn latencies(summary: &Summary, terms: Terms) -> String {
-    let header =
-        [&format!("{} or producer", terms.topic), "blocked: max / sum", &send_to(terms.ack), &send_to(terms.poll)];
+    let (subject, clients) = match summary.queues.is_empty() {
+        true => ("topic or producer", summary.clients.as_slice()),
+        false => (terms.topic, &[][..]),
+    };
+    let header = [subject, "blocked: max / sum", &send_to(terms.ack), &send_to(terms.poll)];
     let mut table = Columns::new(&header, 1);
     for it in &summary.topics {
         let blocked = max_and_sum(it.longest_ns, it.unavailable_ns);
         table.add([it.topic.to_string(), blocked, percentiles(&it.ack), percentiles(&it.end_to_end)]);
     }
-    for it in &summary.clients {
+    for it in clients {
         table.add([it.client.to_string(), String::new(), percentiles(&it.ack), percentiles(&it.end_to_end)]);
     }
     table.render_to_fit()
