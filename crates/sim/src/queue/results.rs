@@ -29,7 +29,7 @@ pub fn describe_counts(plan: &Plan, fates: &[FateRow], summary: &Summary) -> Str
     }];
     let counts = [(duplicated, "stored twice"), (out_of_order, "out of order"), (unreadable, "unreadable")];
     parts.extend(counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}")));
-    // A dead letter counts in the queue that it left, and not again in a target that nobody consumes.
+    // A dead letter counts in the queue that it left, and not again in a target without consumers.
     let is_counted = |row: &&FateRow| has_consumer(plan, row) || summary.topics.iter().any(|it| it.topic == row.topic);
     parts.extend(fates::caveats(&fates.iter().filter(is_counted).cloned().collect::<Vec<_>>()));
     let unconfirmed = match failed + unknown {

@@ -8,6 +8,8 @@ mod message;
 mod nodes;
 mod producer;
 mod setup;
+#[cfg(test)]
+mod tests;
 mod worker;
 
 use host::BoxFuture;
