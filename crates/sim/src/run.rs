@@ -86,7 +86,7 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
         loss_ppm: plan.network.loss.0,
         disk_sync: latency(&plan.disk.sync),
         buggify: plan.buggify.iter().map(|mark| Name::new(mark)).collect(),
-        ..WorldOptions::default()
+        ..system_of(plan).world_defaults()
     }
 }
 

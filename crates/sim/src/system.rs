@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use host::sim::WorldOptions;
 use host::{BoxFuture, Host, LocalBoxFuture};
 use oracle::{Context, FreshRead, ScannedReplica};
 use scenario::Plan;
@@ -22,6 +23,11 @@ pub(crate) trait System {
 
     /// The guarantees that the oracles check the run against.
     fn oracle_context(&self, plan: &Plan) -> Context;
+
+    /// The options of a simulated world that the plan does not set.
+    fn world_defaults(&self) -> WorldOptions {
+        WorldOptions::default()
+    }
 
     /// The groups of nodes that form the cluster, in start order.
     fn node_groups(&self, plan: &Plan) -> Vec<&'static str>;

@@ -34,10 +34,20 @@ pub struct WorldOptions {
     pub start_wall_ms: i64,
     /// How long data may stay unacknowledged before its connection breaks, in nanoseconds (TCP_USER_TIMEOUT).
     pub user_timeout_ns: u64,
+    /// Whether the pause between retransmissions over a cut link grows as in Linux, up to 120 s. Otherwise it stops at 3.2 s.
+    pub linux_backoff: bool,
     /// Size of every socket's send buffer and receive window, in bytes.
     pub socket_buffer: usize,
     /// The enabled buggify marks. See [`crate::Host::buggify`].
     pub buggify: Vec<Name>,
+}
+
+impl WorldOptions {
+    /// Sets TCP's timeouts to the defaults of Linux, in which a connection breaks after 15 retransmissions (`tcp_retries2`).
+    #[must_use]
+    pub fn with_linux_tcp_timeouts(self) -> WorldOptions {
+        WorldOptions { user_timeout_ns: 924_600_000_000, linux_backoff: true, ..self }
+    }
 }
 
 impl Default for WorldOptions {
@@ -53,6 +63,7 @@ impl Default for WorldOptions {
             disk_capacity: 64 << 30,
             start_wall_ms: 1_700_000_000_000,
             user_timeout_ns: 15_000_000_000,
+            linux_backoff: false,
             socket_buffer: 1 << 20,
             buggify: Vec::new(),
         }

@@ -13,6 +13,7 @@ mod tests;
 mod worker;
 
 use host::BoxFuture;
+use host::sim::WorldOptions;
 use oracle::{Context, FreshRead, ScannedReplica, Visibility};
 use scenario::Plan;
 use state::ClusterState;
@@ -34,6 +35,11 @@ impl System for RabbitMq {
 
     fn oracle_context(&self, plan: &Plan) -> Context {
         Context::for_queues(plan, Visibility::All)
+    }
+
+    /// A partition must not break a connection before `net_ticktime` or the heartbeats do.
+    fn world_defaults(&self) -> WorldOptions {
+        WorldOptions::default().with_linux_tcp_timeouts()
     }
 
     fn node_groups(&self, _: &Plan) -> Vec<&'static str> {

@@ -22,6 +22,20 @@ pub(super) fn retransmission_timeout(backoff: u32) -> u64 {
     INITIAL_RTO << backoff.min(MAX_RTO_DOUBLINGS)
 }
 
+/// Returns the time of retransmission number `backoff` (from 0) in Linux at 250 Hz, if its timer is set at `now`.
+pub(super) fn linux_retransmission_time(now: u64, backoff: u32) -> u64 {
+    const JIFFY: u64 = 4_000_000;
+    const MAX_RTO: u64 = 120_000_000_000;
+    // The timeout includes the round trip, rounded up to a jiffy.
+    let timeout = ((INITIAL_RTO + JIFFY) << backoff.min(10)).min(MAX_RTO);
+    // Each level of the kernel's timer wheel has 63 usable slots, and is 8 times as coarse as the one below.
+    let mut granularity = JIFFY;
+    while timeout >= 63 * granularity {
+        granularity *= 8;
+    }
+    (now + timeout).next_multiple_of(granularity)
+}
+
 /// A fault of a link. `Lossy` is in parts per million, and `Bandwidth` in bytes per second.
 #[derive(Clone)]
 pub(crate) enum LinkFault {

@@ -15,8 +15,6 @@ use rabbitmq_client::{
 use trace::{EventId, EventKind, Mode, Name, broker_name};
 
 pub const ROOT: EventId = EventId::ROOT;
-/// The time after which Linux gives up retransmitting, with the default `tcp_retries2`.
-const TCP_TIMEOUT_NS: u64 = 924_000_000_000;
 
 /// The cluster of a test.
 #[derive(Clone)]
@@ -41,8 +39,7 @@ impl Setup {
             schedule_seed: self.seed,
             trace: Mode::None,
             latency: Latency { p50_ns: 1_000_000, p99_ns: 3_000_000 },
-            user_timeout_ns: TCP_TIMEOUT_NS,
-            ..WorldOptions::default()
+            ..WorldOptions::default().with_linux_tcp_timeouts()
         };
         let main = async move |world| {
             let cluster = Cluster::start(world, &self).await;

@@ -7,7 +7,7 @@ use trace::{CloseReason, EventId, EventKind, FrameInfo};
 
 use super::super::super::heap::Action;
 use super::super::super::world::Inner;
-use super::super::link::retransmission_timeout;
+use super::super::link::{linux_retransmission_time, retransmission_timeout};
 use super::super::{NetAction, Timer};
 use super::pipe::{Pipe, Segment};
 use super::{Connection, State};
@@ -133,7 +133,10 @@ impl Connection {
         let now = world.heap.now();
         pipe.unacknowledged_since.get_or_insert(now);
         if pipe.timer.is_none() {
-            let at = at.unwrap_or(now + retransmission_timeout(pipe.backoff));
+            let at = at.unwrap_or_else(|| match world.options.linux_backoff {
+                true => linux_retransmission_time(now, pipe.backoff),
+                false => now + retransmission_timeout(pipe.backoff),
+            });
             let action = NetAction::Retransmit { connection: self.clone(), sender };
             pipe.timer = Some(world.heap.insert(at, Action::Net(Timer(action))));
         }
