@@ -1,6 +1,7 @@
 //! Reacts to other nodes that connect, fall silent or go away.
 
 use std::rc::Rc;
+use std::time::Duration;
 
 use flaws::rabbitmq::Flaw;
 use rabbitmq_raft::{HEARTBEAT_INTERVAL, PeerStatus};
@@ -21,7 +22,10 @@ impl Node {
             peers.into_iter().for_each(|peer| self.ctx.dial(peer));
             self.on_heartbeat_timer();
             self.on_detector_poll();
-            self.on_net_tick();
+            // Real nodes do not start at the same instant, so their ticks have different phases.
+            let interval_ms = (self.ctx.settings().net_ticktime / TICKS).as_millis() as u64;
+            let phase = Duration::from_millis(self.ctx.raft_now().random % interval_ms.max(1));
+            self.ctx.set_timer(Timer::NetTick, phase);
         }
     }
 
