@@ -29,6 +29,7 @@ mod real_sockets;
 // Helpers that run Odradek's clients against a real cluster. Shared with the tests of crate `serve`.
 #[path = "../crates/serve/tests/serve/kafka/load.rs"]
 mod load;
+mod rabbitmq;
 mod random_streams;
 mod scenarios;
 mod screen;
