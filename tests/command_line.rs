@@ -67,6 +67,13 @@ fn a_failed_run_prints_the_confirm_command() {
     assert_refused(&["confirm", "mail", "--kafka", "."], &["no jar", "an unpacked release"]);
 }
 
+#[test]
+fn confirm_names_the_option_for_the_scenarios_broker() {
+    assert_refused(&["confirm", "mail"], &["is for Kafka", "--kafka DIR"]);
+    assert_refused(&["confirm", "rabbitmq/mail", "--kafka", "."], &["is for RabbitMQ", "--rabbitmq DIR"]);
+    assert_refused(&["confirm", "rabbitmq/mail", "--rabbitmq", "."], &["no RabbitMQ found in .", "conda prefix"]);
+}
+
 /// Returns the arguments of the command that is printed on the line with this label.
 fn printed_arguments<'a>(output_text: &'a str, label: &str) -> Vec<&'a str> {
     let line = output_text

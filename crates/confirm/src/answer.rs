@@ -6,12 +6,10 @@ use sorted::Set;
 use trace::{Event, EventKind, Name};
 
 use crate::compare::{Row, compare, violation_name};
-use crate::kafka::observable;
-use crate::kafka::outage::late_broker;
 use crate::plan::{Obstacle, RealPlan};
-use crate::simulation::warmup;
+use crate::system::{is_checked, system_of};
 
-/// The result of a comparison: whether real Kafka behaved like the simulation.
+/// The result of a comparison: whether the real broker behaved like the simulation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// Both ran the same plan, and all rows agree.
@@ -34,36 +32,29 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Compares the simulated run of a whole plan with the run of `real` on Kafka. Both outcomes need their full trace.
-    pub fn new(real: &RealPlan, simulated: &Outcome, on_kafka: &Outcome) -> Comparison {
+    /// Compares the simulated run of a whole plan with the run of `real` on the real broker. Both outcomes need their full trace.
+    pub fn new(real: &RealPlan, simulated: &Outcome, measured: &Outcome) -> Comparison {
         let plan = &real.plan;
-        let rows = compare(plan, simulated, on_kafka);
+        let rows = compare(plan, simulated, measured);
         let (mut obstacles, mut notes) = (real.left_out.clone(), Vec::from_iter(real.version_note.clone()));
         // Random differences between the runs. They may explain a row that differs, but do not invalidate an agreement.
-        let mut random_differences = Vec::new();
-        if acked_during_warmup(&simulated.events) && !acked_during_warmup(&on_kafka.events) {
-            let reason =
-                "real Kafka acknowledged no record before the faults began: make it longer, or use an idle machine";
-            random_differences.push(Obstacle::new("phases.warmup", reason));
-        }
-        if let (None, Some(broker)) = (late_broker(&simulated.events), late_broker(&on_kafka.events)) {
-            let reason =
-                "its JVM was still starting at the next fault or at the end: leave more time, or use an idle machine";
-            random_differences.push(Obstacle::new(format!("restart of {broker}"), reason));
-        }
+        let mut random_differences = system_of(plan).random_differences(plan, simulated, measured);
+        let product = plan.system.title();
         for fault in &plan.faults {
             let label = format!("fault {} ({})", fault.id, fault.kind.name());
-            let (ours, theirs) = (effect(fault, &simulated.events), effect(fault, &on_kafka.events));
-            obstacles.extend(unequal_effect(fault, &ours, &theirs).map(|reason| Obstacle::new(&label, reason)));
+            let (ours, theirs) = (effect(fault, &simulated.events), effect(fault, &measured.events));
+            obstacles
+                .extend(unequal_effect(fault, &ours, &theirs, product).map(|reason| Obstacle::new(&label, reason)));
             if let (Ok(ours), Ok(theirs)) = (&ours, &theirs) {
-                random_differences
-                    .extend(unequal_random_choice(fault, ours, theirs).map(|reason| Obstacle::new(&label, reason)));
+                random_differences.extend(
+                    unequal_random_choice(fault, ours, theirs, product).map(|reason| Obstacle::new(&label, reason)),
+                );
             }
         }
-        obstacles.extend(missing_evidence(simulated, on_kafka));
+        obstacles.extend(missing_evidence(simulated, measured));
         let unchecked = unchecked_violations(plan, simulated);
         // If both runs can check one violation, it decides the verdict, and the unchecked ones are only notes.
-        match simulated.record.violations.iter().any(|violation| observable::is_checked(plan, violation)) {
+        match simulated.record.violations.iter().any(|violation| is_checked(plan, violation)) {
             true => notes.extend(unchecked.iter().map(Obstacle::to_string)),
             false => obstacles.extend(unchecked),
         }
@@ -84,11 +75,6 @@ impl Comparison {
             Answer::Differs
         }
     }
-}
-
-/// Whether a record was acknowledged during the warm-up.
-fn acked_during_warmup(events: &[Event]) -> bool {
-    warmup(events).iter().any(|event| matches!(event.kind, EventKind::RecordAcked { .. }))
 }
 
 /// The effect of a fault that was applied.
@@ -124,34 +110,35 @@ fn unequal_effect(
     fault: &Fault,
     ours: &Result<FaultEffect, String>,
     theirs: &Result<FaultEffect, String>,
+    product: &str,
 ) -> Option<String> {
     let is_rolling = matches!(fault.kind, FaultKind::RollingRestart { .. });
     match (ours, theirs) {
         (Err(_), Err(_)) if fault.optional => None,
         (Err(_), Err(reason)) => Some(format!("it had no effect in either run: {reason}")),
-        (Ok(_), Err(reason)) => Some(format!("it was not applied on real Kafka: {reason}")),
+        (Ok(_), Err(reason)) => Some(format!("it was not applied on real {product}: {reason}")),
         (Err(reason), Ok(_)) => Some(format!("it was not applied in the simulation: {reason}")),
         (Ok(ours), Ok(theirs)) => (is_rolling && ours.restarts != theirs.restarts).then(|| {
-            format!("it restarted {} nodes in the simulation and {} on real Kafka", ours.restarts, theirs.restarts)
+            format!("it restarted {} nodes in the simulation and {} on real {product}", ours.restarts, theirs.restarts)
         }),
     }
 }
 
-/// Describes a random choice of a fault that came out differently on real Kafka, if any.
-fn unequal_random_choice(fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect) -> Option<String> {
-    // Controllers and ZooKeeper servers are interchangeable, but brokers lead different partitions.
+/// Describes a random choice of a fault that came out differently in the real run, if any.
+fn unequal_random_choice(fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect, product: &str) -> Option<String> {
+    // Controllers and ZooKeeper servers are interchangeable, but brokers lead different partitions or queues.
     if ours.target != theirs.target && ours.target.as_str().contains("broker-") {
-        return Some(format!("it hit {} in the simulation and {} on real Kafka", ours.target, theirs.target));
+        return Some(format!("it hit {} in the simulation and {} on real {product}", ours.target, theirs.target));
     }
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::Random, .. }).then(|| {
-        "the simulation kept unsynced data at random, real Kafka none; keep = \"none\" makes both alike".to_owned()
+        format!("the simulation kept unsynced data at random, real {product} none; keep = \"none\" makes both alike")
     })
 }
 
 /// Obstacles for a run that ended in an error, or for runs that both sent no records. Their agreement would prove
 /// nothing.
-fn missing_evidence(simulated: &Outcome, on_kafka: &Outcome) -> Vec<Obstacle> {
-    let runs = [("the simulated run", &simulated.record), ("the real run", &on_kafka.record)];
+fn missing_evidence(simulated: &Outcome, measured: &Outcome) -> Vec<Obstacle> {
+    let runs = [("the simulated run", &simulated.record), ("the real run", &measured.record)];
     let broken = runs.iter().filter(|(_, record)| record.verdict == Verdict::Error);
     let mut obstacles: Vec<Obstacle> = broken.map(|(run, record)| Obstacle::new(*run, &record.reason)).collect();
     if obstacles.is_empty() && runs.iter().all(|(_, record)| record.records.sent == 0) {
@@ -162,10 +149,10 @@ fn missing_evidence(simulated: &Outcome, on_kafka: &Outcome) -> Vec<Obstacle> {
 
 /// The violations of the simulated run that the real run could not have shown.
 fn unchecked_violations(plan: &Plan, simulated: &Outcome) -> Vec<Obstacle> {
-    let unchecked = simulated.record.violations.iter().filter(|violation| !observable::is_checked(plan, violation));
+    let unchecked = simulated.record.violations.iter().filter(|violation| !is_checked(plan, violation));
     let names: Set<String> = unchecked.map(violation_name).collect();
-    let reason = "the simulated run has it, and it cannot be checked on real Kafka";
-    names.iter().map(|name| Obstacle::new(format!("violation of {name}"), reason)).collect()
+    let reason = format!("the simulated run has it, and it cannot be checked on real {}", plan.system.title());
+    names.iter().map(|name| Obstacle::new(format!("violation of {name}"), &reason)).collect()
 }
 
 #[cfg(test)]
@@ -173,13 +160,14 @@ mod tests {
     use sim::ViolationRecord;
 
     use super::*;
+    use crate::Installation;
     use crate::fixtures::{kafka, simulated};
 
     /// Compares a simulated run with a copy that stands for the real one, after `change` has edited the plan and both runs.
     fn compare_after(change: impl FnOnce(&mut RealPlan, &mut Outcome, &mut Outcome)) -> Comparison {
         let (plan, mut ours) = simulated();
         let (mut real, mut theirs) =
-            (RealPlan::with_shim(&plan, &ours.events, &kafka("3.6.1"), Ok(None)), ours.clone());
+            (RealPlan::with_shim(&plan, &ours.events, &Installation::Kafka(kafka("3.6.1")), Ok(None)), ours.clone());
         change(&mut real, &mut ours, &mut theirs);
         Comparison::new(&real, &ours, &theirs)
     }

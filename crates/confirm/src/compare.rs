@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use scenario::Plan;
 use sim::{Outcome, ViolationRecord};
 
-use crate::kafka::leaders::leader_rows;
-use crate::kafka::observable;
-use crate::kafka::outage::startup_seconds;
+use crate::system::{is_checked, system_of};
 
 /// Record counts may differ by this much or by half, since two runs never have the same records in flight.
 const RECORD_TOLERANCE: f64 = 20.0;
@@ -21,7 +19,7 @@ pub struct Row {
     pub what: String,
     /// The value in the simulation.
     pub ours: String,
-    /// The value on real Kafka.
+    /// The value on the real broker.
     pub theirs: String,
     /// Whether the values are equal within the tolerance between two runs.
     pub agrees: bool,
@@ -29,55 +27,57 @@ pub struct Row {
 
 /// Compares the simulated run (`ours`) with the real one (`theirs`). Omits counts that are zero in both.
 pub fn compare(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
-    let mut rows = leader_rows(plan, ours, theirs);
-    let (a, b) = (&ours.record, &theirs.record);
-    for topic in a.blocked_seconds.keys().chain(b.blocked_seconds.keys()).collect::<BTreeSet<_>>() {
-        let seconds = |all: &BTreeMap<String, f64>| all.get(topic).copied().unwrap_or(0.0);
-        let startup = startup_seconds(&theirs.events, topic) - startup_seconds(&ours.events, topic);
-        rows.push(outage_row(topic, seconds(&a.blocked_seconds), seconds(&b.blocked_seconds), startup));
-    }
-    for (what, ours, theirs) in [
-        (ACKED, a.records.acked, b.records.acked),
-        (LOST, a.records.lost, b.records.lost),
-        (UNREADABLE, a.records.unreadable, b.records.unreadable),
-        ("records delivered", a.records.delivered, b.records.delivered),
-        ("stored more than once", a.records.duplicated, b.records.duplicated),
-        ("stored out of order", a.records.out_of_order, b.records.out_of_order),
-        ("failed", a.records.failed, b.records.failed),
-        ("of unknown outcome", a.records.unknown, b.records.unknown),
-    ] {
-        if ours + theirs > 0 {
-            let is_one_sided = [ACKED, LOST, UNREADABLE].contains(&what) && (ours > 0) != (theirs > 0);
-            let agrees = is_close(ours as f64, theirs as f64, RECORD_TOLERANCE, 0.5) && !is_one_sided;
-            rows.push(Row { what: what.to_owned(), ours: ours.to_string(), theirs: theirs.to_string(), agrees });
-        }
-    }
+    let mut rows = system_of(plan).rows(plan, ours, theirs);
     rows.extend(error_row(ours, theirs));
     rows.extend(violation_rows(plan, ours, theirs));
     rows
 }
 
-const ACKED: &str = "records acknowledged";
-const LOST: &str = "acknowledged and lost";
-const UNREADABLE: &str = "acknowledged and unreadable";
+/// The longest outage of each topic or queue that either run has written to, in seconds.
+pub fn outages<'a>(ours: &'a Outcome, theirs: &'a Outcome) -> Vec<(&'a str, f64, f64)> {
+    let (a, b) = (&ours.record.blocked_seconds, &theirs.record.blocked_seconds);
+    let seconds = |all: &BTreeMap<String, f64>, name: &str| all.get(name).copied().unwrap_or(0.0);
+    let names: BTreeSet<&str> = a.keys().chain(b.keys()).map(String::as_str).collect();
+    names.into_iter().map(|name| (name, seconds(a, name), seconds(b, name))).collect()
+}
 
-/// Compares a topic's longest outage, in seconds. The real one may be longer by `startup`, the extra time spent waiting
-/// for a broker to start.
-fn outage_row(topic: &str, ours: f64, theirs: f64, startup: f64) -> Row {
+/// Compares the length of an outage, in seconds. The real one may be longer by `startup`, the extra time spent waiting for `process`
+/// to start.
+pub fn outage_row(what: String, ours: f64, theirs: f64, startup: f64, process: &str) -> Row {
     let excess = startup.min(theirs - ours).max(0.0);
-    let agrees = is_close(ours, theirs - excess, TIME_TOLERANCE_SECONDS, 1.0 / 3.0);
-    let detail = if excess >= 1.0 { format!(" ({startup:.1} s to start a JVM)") } else { String::new() };
+    let detail = if excess >= 1.0 { format!(" ({startup:.1} s to start {process})") } else { String::new() };
     Row {
-        what: format!("{topic}: longest outage"),
-        agrees,
+        what,
+        agrees: is_same_duration(ours, theirs - excess),
         ours: format!("{ours:.1} s"),
         theirs: format!("{theirs:.1} s{detail}"),
     }
 }
 
+/// Whether two durations in seconds are equal within the tolerance.
+pub fn is_same_duration(a: f64, b: f64) -> bool {
+    is_close(a, b, TIME_TOLERANCE_SECONDS, 1.0 / 3.0)
+}
+
+/// Compares a count that a few records in flight can raise above zero. `None` if both are zero.
+pub fn count_row(what: &str, ours: u64, theirs: u64) -> Option<Row> {
+    let agrees = is_close(ours as f64, theirs as f64, RECORD_TOLERANCE, 0.5);
+    (ours + theirs > 0).then(|| Row {
+        what: what.to_owned(),
+        ours: ours.to_string(),
+        theirs: theirs.to_string(),
+        agrees,
+    })
+}
+
+/// Like [`count_row`], but a count of zero agrees with no other.
+pub fn strict_count_row(what: &str, ours: u64, theirs: u64) -> Option<Row> {
+    count_row(what, ours, theirs).map(|row| Row { agrees: row.agrees && ours > 0 && theirs > 0, ..row })
+}
+
 /// A row for each violation of the real run, and for each of the simulated run that the real one could have had.
 fn violation_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
-    let checked = ours.record.violations.iter().filter(|violation| observable::is_checked(plan, violation));
+    let checked = ours.record.violations.iter().filter(|violation| is_checked(plan, violation));
     let ours: BTreeSet<String> = checked.map(violation_name).collect();
     let theirs: BTreeSet<String> = theirs.record.violations.iter().map(violation_name).collect();
     let row = |name: &String| {
@@ -89,7 +89,7 @@ fn violation_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
 }
 
 /// Names a violation by its oracle, or by the scenario's condition. An oracle's full signature includes the cause,
-/// which is unknown on real Kafka.
+/// which is unknown on a real broker.
 pub fn violation_name(violation: &ViolationRecord) -> String {
     match violation.oracle.as_str() {
         "never" | "eventually" => violation.signature.replacen('/', " ", 1),
@@ -123,10 +123,10 @@ mod tests {
 
     #[test]
     fn a_real_outage_may_be_longer_by_the_start_of_a_jvm_and_no_more() {
-        let explained = outage_row("orders", 9.6, 18.5, 8.0);
+        let explained = outage_row(String::new(), 9.6, 18.5, 8.0, "a JVM");
         assert_eq!((explained.agrees, explained.theirs.as_str()), (true, "18.5 s (8.0 s to start a JVM)"));
         for (ours, theirs, startup) in [(9.6, 18.5, 0.0), (9.6, 40.0, 8.0), (18.5, 9.6, 8.0)] {
-            assert!(!outage_row("orders", ours, theirs, startup).agrees, "{ours} {theirs} {startup}");
+            assert!(!outage_row(String::new(), ours, theirs, startup, "a JVM").agrees, "{ours} {theirs} {startup}");
         }
     }
 

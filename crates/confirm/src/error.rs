@@ -40,7 +40,7 @@ pub enum ConfirmError {
         /// The step that did not finish.
         waiting: String,
     },
-    /// The plan needs something that this Kafka or Java does not support.
+    /// The plan needs something that this installation does not support.
     #[error("{0}")]
     Mismatch(String),
     /// Accessing a file or starting a program failed.
@@ -49,4 +49,14 @@ pub enum ConfirmError {
     /// The run itself failed with an error.
     #[error(transparent)]
     Run(#[from] RunError),
+    /// The same as `NotReady`, for another broker than Kafka.
+    #[error("{} did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs", system.title())]
+    ClusterNotReady {
+        /// The kind of broker.
+        system: scenario::System,
+        /// The timeout that was exceeded.
+        seconds: u64,
+        /// The step that did not finish.
+        waiting: String,
+    },
 }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use scenario::{Plan, Scenario};
 use sim::Outcome;
 
-use crate::Kafka;
+use crate::{Installation, Kafka, RabbitMq};
 
 /// A release without jars.
 pub fn kafka(version: &str) -> Kafka {
@@ -43,8 +43,7 @@ pub fn plan(cluster: &str, rest: &str) -> Plan {
         {rest}
     "#
     );
-    let scenario = Scenario::parse("compared.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
+    resolve(&text)
 }
 
 /// A plan in which the fault `roll` restarts broker-2, and its simulated run, which passes.
@@ -57,4 +56,47 @@ pub fn simulated() -> (Plan, Outcome) {
         (plan, outcome)
     });
     RUN.clone()
+}
+
+/// An installation of RabbitMQ without files.
+pub fn rabbitmq(version: &str) -> Installation {
+    Installation::RabbitMq(RabbitMq {
+        version: version.to_owned(),
+        script: "rabbitmq-server".into(),
+        erlang: "bin".into(),
+    })
+}
+
+/// A plan with three RabbitMQ nodes and the quorum queue `mail`. `cluster` adds keys to `[cluster]`, and `rest` adds tables.
+pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
+    resolve(&format!(
+        r#"
+        schema = 1
+        name = "compared"
+        intent = "A producer and a consumer."
+        [cluster]
+        system = "rabbitmq"
+        brokers = 3
+        {cluster}
+        [[queue]]
+        name = "mail"
+        [[producer]]
+        name = "shop"
+        queue = "mail"
+        rate = "5/s"
+        [[consumer]]
+        name = "mailer"
+        queues = ["mail"]
+        [phases]
+        warmup = "5s"
+        chaos = "30s"
+        settle = "20s"
+        {rest}
+    "#
+    ))
+}
+
+fn resolve(text: &str) -> Plan {
+    let scenario = Scenario::parse("compared.toml", text).unwrap_or_else(|error| panic!("{error}"));
+    scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
 }

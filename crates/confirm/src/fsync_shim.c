@@ -1,4 +1,4 @@
-// Preloaded into Kafka's JVMs. Each fsync or fdatasync copies the file to $ODRADEK_SYNCED/INODE; disk.rs describes that folder.
+// Preloaded into the real brokers' processes. Each fsync or fdatasync copies the file to $ODRADEK_SYNCED/INODE; disk.rs describes that folder.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
-//! Runs a plan against real Apache Kafka processes, and compares the services' results with those of the simulation.
+//! Runs a plan against real processes of Apache Kafka or RabbitMQ, and compares the services' results with those of the simulation.
 //!
-//! The services, their checks and the faults are those of crate `sim`, on real sockets. Brokers, ZooKeeper servers and
-//! KRaft controllers are Java processes, each in its own network namespace.
+//! The services, their checks and the faults are those of crate `sim`, on real sockets. Each node of the cluster is a
+//! process in its own network namespace.
 
 // This crate starts processes and reads the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
@@ -13,22 +13,30 @@ mod disk;
 mod error;
 #[cfg(test)]
 mod fixtures;
+mod installation;
 mod kafka;
 mod machines;
 mod namespaces;
 mod network;
+mod outage;
 mod plan;
+mod queue;
+mod rabbitmq;
 mod run;
 mod simulation;
+mod startup;
+mod system;
 
 pub use answer::{Answer, Comparison};
 pub use compare::{Row, compare};
 #[allow(deprecated)]
 pub use compat::{go_inside, is_inside, ours};
 pub use error::ConfirmError;
+pub use installation::Installation;
 pub use kafka::release::{Kafka, ReleaseError};
 pub use kafka::version::check_mode;
 pub use namespaces::{MEMORY_FOLDER, is_in_namespaces, reexec_in_namespaces, wait_for_parent_exit};
 pub use plan::{Obstacle, RealPlan};
+pub use rabbitmq::release::{RabbitMq, RabbitMqError};
 pub use run::{Cluster, prepare, run_on_kafka};
 pub use simulation::simulate;

@@ -4,21 +4,31 @@ use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use sorted::Map;
+use trace::Name;
 
 use crate::disk::Disk;
 use crate::error::ConfirmError;
-use crate::kafka::launcher::Launcher;
+use crate::network::Network;
 
 /// How many log lines the error for a failed start includes.
 const LOG_TAIL_LINES: usize = 12;
 
+/// Builds the commands that run one kind of broker.
+pub trait Launch: Send + Sync {
+    /// The name and listening port of each machine.
+    fn ports(&self) -> Vec<(String, u16)>;
+
+    /// The command that runs the machine's server.
+    fn server_command(&self, name: &str) -> Command;
+}
+
 /// The processes of a cluster.
 pub struct Machines {
-    launcher: Launcher,
+    launcher: Arc<dyn Launch>,
     /// The parent of the machines' folders, which are named after the machines.
     data: PathBuf,
     sockets: Map<String, SocketAddr>,
@@ -40,21 +50,17 @@ impl Process {
 }
 
 impl Machines {
-    /// Creates the machines without starting them. `address` maps a machine's name to its IP address.
-    pub fn new(
-        launcher: Launcher,
-        data: &Path,
-        fsync_shim: Option<PathBuf>,
-        address: impl Fn(&str) -> Ipv4Addr,
-    ) -> Machines {
-        let socket = |(name, port): (&str, u16)| (name.to_owned(), SocketAddr::from((address(name), port)));
-        let sockets = launcher.ports().map(socket).collect();
+    /// Creates the machines without starting them.
+    pub fn new(launcher: Arc<dyn Launch>, data: &Path, fsync_shim: Option<PathBuf>, network: &Network) -> Machines {
+        let address = |name: &str| network.address(Name::new(name)).unwrap_or(Ipv4Addr::LOCALHOST);
+        let socket = |(name, port): (String, u16)| (name.clone(), SocketAddr::from((address(&name), port)));
+        let sockets = launcher.ports().into_iter().map(socket).collect();
         Machines { launcher, data: data.to_owned(), sockets, fsync_shim, running: Mutex::default() }
     }
 
-    /// The builder of the machines' command lines.
-    pub fn launcher(&self) -> &Launcher {
-        &self.launcher
+    /// The folder with a machine's disk, configuration and log.
+    pub fn folder(&self, name: &str) -> PathBuf {
+        self.data.join(name)
     }
 
     /// Runs `command` as the machine's process, and appends its output to the machine's log.
@@ -62,8 +68,7 @@ impl Machines {
     /// # Errors
     /// If the log cannot be opened or the process cannot be spawned.
     pub fn spawn(&self, name: &str, mut command: Command) -> Result<(), ConfirmError> {
-        let folder = self.data.join(name);
-        let log = File::options().create(true).append(true).open(folder.join("log"))?;
+        let log = File::options().create(true).append(true).open(self.folder(name).join("log"))?;
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         self.running().insert(name.to_owned(), Process { child: command.spawn()?, terminating: false });
         Ok(())
@@ -95,7 +100,7 @@ impl Machines {
 
     /// A machine's files.
     pub fn disk(&self, name: &str) -> Disk {
-        Disk::new(self.data.join(name))
+        Disk::new(self.folder(name))
     }
 
     /// Whether a machine accepts connections.
@@ -105,7 +110,7 @@ impl Machines {
 
     /// The error for a machine that did not start, with the end of its log.
     pub fn not_started(&self, name: &str) -> ConfirmError {
-        let log = std::fs::read(self.data.join(name).join("log")).unwrap_or_default();
+        let log = std::fs::read(self.folder(name).join("log")).unwrap_or_default();
         ConfirmError::NotStarted { machine: name.to_owned(), log: last_lines(&String::from_utf8_lossy(&log)) }
     }
 
@@ -163,6 +168,11 @@ impl Drop for Machines {
         let names: Vec<String> = self.running().keys().cloned().collect();
         names.iter().for_each(|name| self.kill(name));
     }
+}
+
+/// Writes a file that must not exist yet.
+pub fn write_new(path: &Path, content: &str) -> std::io::Result<()> {
+    std::io::Write::write_all(&mut File::create_new(path)?, content.as_bytes())
 }
 
 /// The tail of a log, without the frames of Java stack traces.

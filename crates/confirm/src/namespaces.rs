@@ -1,7 +1,7 @@
 //! Re-executes the command in new network, mount and PID namespaces.
 //!
 //! This leaves the host's network untouched, and needs no privileges where users may create namespaces. The inner
-//! process is the init process of its PID namespace, so the kernel kills every JVM when it exits.
+//! process is the init process of its PID namespace, so the kernel kills every other process when it exits.
 
 use std::process::{Command, ExitStatus, Stdio};
 

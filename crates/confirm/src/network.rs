@@ -66,6 +66,11 @@ impl Network {
         self.addresses.get(&machine).copied()
     }
 
+    /// Each machine with its IP address.
+    pub fn addresses(&self) -> impl Iterator<Item = (Name, Ipv4Addr)> {
+        self.addresses.iter().map(|(name, address)| (*name, *address))
+    }
+
     /// The content of a hosts file for the JVMs, in the format of `/etc/hosts`.
     pub fn hosts(&self) -> String {
         let machines = self.addresses.iter().map(|(name, address)| format!("{address} {name}\n"));

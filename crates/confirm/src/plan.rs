@@ -1,17 +1,19 @@
-//! Reduces a plan to the part that real Kafka can run, and lists everything that is left out.
+//! Reduces a plan to the part that a real broker can run, and lists everything that is left out.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use scenario::{Duration, Fault, FaultKind, Keep, Latency, ORACLES, Plan, Selector, Trigger};
+use scenario::{Duration, Fault, FaultKind, Keep, Latency, Plan, Selector, Trigger};
 use sim::Skipped;
 use sorted::Set;
 use trace::{Event, Name};
 
+use crate::installation::Installation;
 use crate::kafka::release::Kafka;
 use crate::kafka::topics::{self, InternalTopic};
-use crate::kafka::{observable, version};
-use crate::{MEMORY_FOLDER, disk, simulation};
+use crate::kafka::version;
+use crate::system::system_of;
+use crate::{MEMORY_FOLDER, disk, rabbitmq, simulation};
 
 /// The defaults of `[network] latency` and `[disk] sync`: a local network and an SSD. The real run has the machine's own, which are no slower.
 const LOCAL_NETWORK: Latency = Latency { p50: Duration::from_millis(1), p99: Duration::from_millis(10) };
@@ -38,7 +40,7 @@ impl fmt::Display for Obstacle {
     }
 }
 
-/// A plan as real Kafka runs it.
+/// A plan as a real broker runs it.
 #[derive(Clone, Debug)]
 pub struct RealPlan {
     /// The plan without the parts that are left out.
@@ -53,24 +55,29 @@ pub struct RealPlan {
 }
 
 impl RealPlan {
-    /// Adapts a plan to `kafka`. `simulated` are the events of its simulated run. Call this inside the namespaces: a
-    /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
+    /// [`RealPlan::for_installation`] with Kafka.
     pub fn new(plan: &Plan, simulated: &[Event], kafka: &Kafka) -> RealPlan {
-        let needs_shim = plan.faults.iter().any(drops_unsynced_data);
-        let shim = needs_shim.then(|| disk::build_fsync_shim(Path::new(MEMORY_FOLDER))).transpose();
-        RealPlan::with_shim(plan, simulated, kafka, shim)
+        RealPlan::for_installation(plan, simulated, &Installation::Kafka(kafka.clone()))
     }
 
-    /// Like [`RealPlan::new`]. `shim` is the path of the fsync shim if one is needed, or the reason why it could not be
+    /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
+    /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
+    pub fn for_installation(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
+        let needs_shim = plan.faults.iter().any(drops_unsynced_data);
+        let shim = needs_shim.then(|| disk::build_fsync_shim(Path::new(MEMORY_FOLDER))).transpose();
+        RealPlan::with_shim(plan, simulated, installation, shim)
+    }
+
+    /// Like [`RealPlan::for_installation`]. `shim` is the path of the fsync shim if one is needed, or the reason why it could not be
     /// compiled.
     pub(crate) fn with_shim(
         full_plan: &Plan,
         simulated: &[Event],
-        kafka: &Kafka,
+        installation: &Installation,
         shim: Result<Option<PathBuf>, String>,
     ) -> RealPlan {
-        let unsupported_faults = sim::for_kafka(full_plan).1;
-        let (mut plan, skipped) = sim::without_faults(full_plan, |fault| {
+        let unsupported_faults = sim::for_external_nodes(full_plan).1;
+        let (plan, skipped) = sim::without_faults(full_plan, |fault| {
             let kind_reason = unsupported_faults.iter().find(|it| it.fault == fault.id).map(|it| it.reason.clone());
             let shim_reason = || shim.clone().err().filter(|_| drops_unsynced_data(fault));
             kind_reason.or_else(shim_reason).or_else(|| unsupported_reason(full_plan, fault))
@@ -78,22 +85,33 @@ impl RealPlan {
         let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
         let mut left_out: Vec<Obstacle> = faults.collect();
         left_out.extend(simulator_only(full_plan));
-        left_out.extend(version::unsupported_settings(full_plan, kafka));
-        left_out.extend(remove_unobservable_checks(&mut plan));
-        left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
+        let mut real = RealPlan {
+            plan,
+            left_out,
+            skipped,
+            version_note: None,
+            fsync_shim: shim.ok().flatten(),
+            internal_topics: Vec::new(),
+            clean_exits: simulation::clean_exits(simulated),
+        };
+        let unobservable = remove_unobservable_checks(&mut real.plan);
+        match installation {
+            Installation::Kafka(kafka) => real.adapt_to_kafka(full_plan, simulated, kafka),
+            Installation::RabbitMq(release) => real.left_out.extend(rabbitmq::version::adapt(&mut real.plan, release)),
+        }
+        real.left_out.extend(unobservable);
+        real.left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
             let reason = "real Kafka does not report how far it has compacted, so a compacted record cannot be told from a lost one";
             Obstacle::new(format!("compaction of {topic}"), reason)
         }));
-        plan.cluster.flaws.clear();
-        RealPlan {
-            left_out,
-            skipped,
-            version_note: version::note(full_plan, kafka),
-            fsync_shim: shim.ok().flatten(),
-            internal_topics: topics::internal_topics(full_plan, simulated),
-            clean_exits: simulation::clean_exits(simulated),
-            plan,
-        }
+        real.plan.cluster.flaws.clear();
+        real
+    }
+
+    fn adapt_to_kafka(&mut self, full_plan: &Plan, simulated: &[Event], kafka: &Kafka) {
+        self.left_out.extend(version::unsupported_settings(full_plan, kafka));
+        self.version_note = version::note(full_plan, kafka);
+        self.internal_topics = topics::internal_topics(full_plan, simulated);
     }
 }
 
@@ -101,15 +119,17 @@ fn drops_unsynced_data(fault: &Fault) -> bool {
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::None | Keep::Random, .. })
 }
 
-/// The reason why a fault is left out although real Kafka supports its kind, if any.
+/// The reason why a fault is left out although a real run supports its kind, if any.
 fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
     if let Trigger::When { condition, .. } = &fault.trigger
-        && let Some(reason) = observable::unsupported_reason(plan, condition)
+        && let Some(reason) = system_of(plan).unobservable_reason(plan, condition)
     {
         return Some(reason);
     }
     match &fault.kind {
-        FaultKind::RollingRestart { wait_for: Some(condition), .. } => observable::unsupported_reason(plan, condition),
+        FaultKind::RollingRestart { wait_for: Some(condition), .. } => {
+            system_of(plan).unobservable_reason(plan, condition)
+        }
         FaultKind::PowerLoss { node, .. } | FaultKind::ReplaceDisk { node, .. } if names_client(plan, node) => {
             Some("a client has no machine of its own in the real run".to_owned())
         }
@@ -130,12 +150,14 @@ fn names_client(plan: &Plan, selector: &Selector) -> bool {
 
 /// The parts of a plan, other than faults, that exist only in the simulator.
 fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
-    let flaw =
-        |flaw: &String| Obstacle::new(format!("flaw {flaw}"), "real Kafka cannot be given it: add --without-flaws");
+    let product = plan.system.title();
+    let flaw = |flaw: &String| {
+        Obstacle::new(format!("flaw {flaw}"), format!("real {product} cannot be given it: add --without-flaws"))
+    };
     let mut obstacles: Vec<Obstacle> = plan.cluster.flaws.iter().map(flaw).collect();
     if !plan.buggify.is_empty() {
         let what = format!("buggify {}", plan.buggify.join(", "));
-        obstacles.push(Obstacle::new(what, "real Kafka cannot be made to take rare paths"));
+        obstacles.push(Obstacle::new(what, format!("real {product} cannot be made to take rare paths")));
     }
     let is_slower = |given: Latency, local: Latency| given.p50 > local.p50 || given.p99 > local.p99;
     let network = "the real run has the machine's own network";
@@ -151,24 +173,30 @@ fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
     obstacles
 }
 
-/// Removes the checks that cannot be made on real Kafka, and returns those that the scenario names explicitly.
+/// Removes the checks that cannot be made on a real broker, and returns those that the scenario names explicitly.
 fn remove_unobservable_checks(plan: &mut Plan) -> Vec<Obstacle> {
     let (full_plan, expect) = (plan.clone(), &mut plan.expect);
-    let mut obstacles = Vec::new();
+    let (system, mut obstacles) = (system_of(&full_plan), Vec::new());
     let mut keep = |key: &str, condition| {
-        let Some(reason) = observable::unsupported_reason(&full_plan, &condition) else { return true };
+        let Some(reason) = system.unobservable_reason(&full_plan, &condition) else { return true };
         obstacles.push(Obstacle::new(format!("{key} {condition}"), reason));
         false
     };
     expect.never.retain(|condition| keep("never", condition.clone()));
     expect.eventually.retain(|eventually| keep("eventually", eventually.that.clone()));
-    let selected = full_plan.expect.oracles();
-    let is_judged = |slug: &str| selected.contains(&slug) && observable::can_judge(&full_plan, slug);
+    let selected = full_plan.oracles();
+    let is_judged = |slug: &str| selected.contains(&slug) && system.can_judge(&full_plan, slug);
     for named in expect.always.iter().filter(|slug| selected.contains(&slug.as_str()) && !is_judged(slug)) {
         obstacles.push(Obstacle::new(format!("oracle {named}"), "it needs events from inside the brokers"));
     }
     // Selects oracles by exclusion, because an oracle that `always` names fails a run in which it is vacuous.
-    let excluded = ORACLES.iter().filter(|oracle| !is_judged(oracle.slug)).map(|oracle| format!("-{}", oracle.slug));
+    let excluded = full_plan
+        .system
+        .catalogue()
+        .oracles
+        .iter()
+        .filter(|oracle| !is_judged(oracle.slug))
+        .map(|oracle| format!("-{}", oracle.slug));
     expect.always = std::iter::once("default".to_owned()).chain(excluded).collect();
     expect.violation.retain(|slug| is_judged(slug) || ["never", "eventually"].contains(&slug.as_str()));
     expect.sometimes.clear();
@@ -182,7 +210,12 @@ mod tests {
     use crate::fixtures::{kafka, plan};
 
     fn real_plan(cluster: &str, rest: &str, shim: Result<Option<PathBuf>, String>) -> RealPlan {
-        RealPlan::with_shim(&plan(&format!("controllers = 3\n{cluster}"), rest), &[], &kafka("4.3.2"), shim)
+        RealPlan::with_shim(
+            &plan(&format!("controllers = 3\n{cluster}"), rest),
+            &[],
+            &Installation::Kafka(kafka("4.3.2")),
+            shim,
+        )
     }
 
     fn left_out(real: &RealPlan) -> Vec<&str> {

@@ -1,6 +1,5 @@
-//! Runs a plan with Kafka's own processes in place of the simulated nodes.
+//! Runs a plan with a real broker's processes in place of the simulated nodes.
 
-use std::net::Ipv4Addr;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -14,13 +13,13 @@ use sim::{ExternalNodeFn, Outcome, RunError, RunOptions, Skipped};
 use trace::{EventId, Name};
 
 use crate::error::ConfirmError;
-use crate::kafka::launcher::Launcher;
-use crate::kafka::properties::Role;
+use crate::installation::Installation;
 use crate::kafka::release::Kafka;
-use crate::kafka::{files, observer, startup, version};
+use crate::kafka::{files, version};
 use crate::machines::Machines;
 use crate::network::Network;
 use crate::plan::RealPlan;
+use crate::system::system_of;
 
 /// How often a process is checked for having exited.
 const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -56,7 +55,7 @@ pub fn run_on_kafka(plan: &Plan, kafka: &Kafka, options: &RunOptions, data: &Pat
     Cluster::start(&real, kafka, data, &|_| {})?.run(options)
 }
 
-/// Kafka's processes, ready for one run. They are killed when this is dropped.
+/// A real broker's processes, ready for one run. They are killed when this is dropped.
 pub struct Cluster {
     real: RealPlan,
     data: std::path::PathBuf,
@@ -65,7 +64,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the processes with all files below `data`, and waits until they serve. `progress` gets a line at each step, and every few seconds.
+    /// [`Cluster::start_installation`] with Kafka.
     ///
     /// # Errors
     /// If a process does not start.
@@ -75,13 +74,24 @@ impl Cluster {
         data: &Path,
         progress: &dyn Fn(&str),
     ) -> Result<Cluster, ConfirmError> {
+        Cluster::start_installation(real, &Installation::Kafka(kafka.clone()), data, progress)
+    }
+
+    /// Starts the processes with all files below `data`, and waits until they serve. `progress` gets a line at each step, and every few seconds.
+    ///
+    /// # Errors
+    /// If a process does not start.
+    pub fn start_installation(
+        real: &RealPlan,
+        installation: &Installation,
+        data: &Path,
+        progress: &dyn Fn(&str),
+    ) -> Result<Cluster, ConfirmError> {
         let data = data.canonicalize()?;
-        let names: Vec<String> = Role::all(&real.plan).into_iter().map(Role::name).collect();
-        let network = Network::new(&names)?;
-        let address = |name: &str| network.address(Name::new(name)).unwrap_or(Ipv4Addr::LOCALHOST);
-        let launcher = Launcher::new(kafka.clone(), &real.plan, &data, &network.hosts())?;
-        let machines = Machines::new(launcher, &data, real.fsync_shim.clone(), address);
-        startup::start(&machines, real, kafka, progress)?;
+        let (machines, network) = match installation {
+            Installation::Kafka(kafka) => crate::kafka::startup::start(real, kafka, &data, progress)?,
+            Installation::RabbitMq(release) => crate::rabbitmq::startup::start(real, release, &data, progress)?,
+        };
         Ok(Cluster { real: real.clone(), data, machines: Arc::new(machines), network })
     }
 
@@ -93,7 +103,7 @@ impl Cluster {
         let Cluster { real, data, machines, network } = self;
         let plan = real.plan.clone();
         let outcome = sim::run_plan_on(&plan, options, &data, move |world| {
-            observer::start(world, &machines, &real.plan);
+            system_of(&real.plan).start_observer(world, &machines, &real.plan);
             let targets = Rc::new(FaultTargets { real, machines, network });
             world.attach(targets.clone());
             machine_runner(world.clone(), targets)
@@ -190,7 +200,7 @@ async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWor
 struct ProcessGuard {
     targets: Rc<FaultTargets>,
     name: Name,
-    /// Whether this incarnation completed its shutdown in the simulation. A JVM needs longer for that, and killing it when the fault's
+    /// Whether this incarnation completed its shutdown in the simulation. A real broker needs longer for that, and killing it when the fault's
     /// `down` is over would turn the shutdown into a crash.
     finishes_shutdown: bool,
 }

@@ -46,7 +46,7 @@ pub use outcome::{
     ErrorRecord, FateRecord, GroupRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
 pub use progress::Progress;
-pub use real::{Skipped, for_kafka, for_real, without_faults};
+pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
 pub use run::{RunError, run_plan, run_plan_on, run_plan_on_sockets, run_plan_with};
 pub use service_rows::{Activity, ServiceRow};
 pub use story::{initial_state, story};

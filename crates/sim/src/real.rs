@@ -28,18 +28,23 @@ pub fn for_real(plan: &Plan) -> (Plan, Vec<Skipped>) {
     without_faults(plan, |fault| unsupported_reason(&fault.kind).map(str::to_owned))
 }
 
-/// Returns the plan without the faults that cannot be injected into Apache Kafka's own processes, and those faults.
-pub fn for_kafka(plan: &Plan) -> (Plan, Vec<Skipped>) {
-    without_faults(plan, |fault| unsupported_reason_for_kafka(&fault.kind).map(str::to_owned))
+/// Returns the plan without the faults that cannot be injected into a real broker's own processes, and those faults.
+pub fn for_external_nodes(plan: &Plan) -> (Plan, Vec<Skipped>) {
+    without_faults(plan, |fault| unsupported_reason_for_external_nodes(&fault.kind, plan.system.title()))
 }
 
-fn unsupported_reason_for_kafka(kind: &FaultKind) -> Option<&'static str> {
+/// [`for_external_nodes`] for a plan on Apache Kafka.
+pub fn for_kafka(plan: &Plan) -> (Plan, Vec<Skipped>) {
+    for_external_nodes(plan)
+}
+
+fn unsupported_reason_for_external_nodes(kind: &FaultKind, product: &str) -> Option<String> {
     match kind {
-        FaultKind::SlowLink { .. } => Some("links between Kafka's processes are cut, not slowed down"),
-        FaultKind::ResetConnections { .. } => Some("Kafka's processes keep their connections"),
+        FaultKind::SlowLink { .. } => Some(format!("links between {product}'s processes are cut, not slowed down")),
+        FaultKind::ResetConnections { .. } => Some(format!("{product}'s processes keep their connections")),
         // `host::real::ExternalFaults` imitates these.
         FaultKind::PowerLoss { .. } | FaultKind::ReplaceDisk { .. } => None,
-        _ => unsupported_reason(kind),
+        _ => unsupported_reason(kind).map(str::to_owned),
     }
 }
 

@@ -107,14 +107,14 @@ pub fn run_plan_on_sockets(plan: &Plan, options: &RunOptions, data: &Path) -> Re
 ///
 /// # Errors
 /// [`RunError`] if the runner itself fails, or a fault cannot be injected into external programs; see
-/// [`for_kafka`](crate::for_kafka).
+/// [`for_external_nodes`](crate::for_external_nodes).
 pub fn run_plan_on(
     plan: &Plan,
     options: &RunOptions,
     data: &Path,
     make_external: impl FnOnce(&RealWorld) -> ExternalNodeFn + Send + 'static,
 ) -> Result<Outcome, RunError> {
-    if let Some(skipped) = crate::for_kafka(plan).1.into_iter().next() {
+    if let Some(skipped) = crate::for_external_nodes(plan).1.into_iter().next() {
         return Err(RunError::NotReal(skipped));
     }
     run_in_real_world(plan, options, data, |world| Some(make_external(world)))

@@ -57,7 +57,7 @@ pub enum Command {
     View(View),
     /// Start the cluster on real sockets, for any Kafka or AMQP client.
     Serve(Serve),
-    /// Repeat a run on Apache Kafka and compare the results.
+    /// Repeat a run on real Kafka or RabbitMQ and compare the results.
     #[command(after_help = "Exit status: 0 if they agree, 1 if they differ, 4 if they are not comparable.")]
     Confirm(Confirm),
     /// Crash, pause or isolate nodes of a served cluster.

@@ -114,7 +114,11 @@ pub struct Confirm {
     pub what: PathBuf,
     /// An unpacked release of Apache Kafka, or a folder with its jars; Java comes from the PATH.
     #[arg(long, value_name = "DIR")]
-    pub kafka: PathBuf,
+    pub kafka: Option<PathBuf>,
+    /// A conda prefix with RabbitMQ, or its generic Unix package; default: that in the environment variable ODRADEK_RABBITMQ, or
+    /// rabbitmq-server on the PATH.
+    #[arg(long, value_name = "DIR", conflicts_with = "kafka")]
+    pub rabbitmq: Option<PathBuf>,
     /// The scenario's seed; default: 1, or that of a run or plan.
     #[arg(long, value_parser = seed)]
     pub seed: Option<u64>,

@@ -1,10 +1,10 @@
-//! `odradek confirm`: repeats a run on Apache Kafka and prints both results side by side.
+//! `odradek confirm`: repeats a run on a real broker and prints both results side by side.
 
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use confirm::{Answer, Cluster, Comparison, ConfirmError, Kafka, RealPlan};
-use scenario::Plan;
+use confirm::{Answer, Cluster, Comparison, ConfirmError, Installation, Kafka, RabbitMq, RealPlan};
+use scenario::{Plan, System};
 use serde::Serialize;
 use sim::{Outcome, RunOptions};
 use trace::Mode;
@@ -17,7 +17,10 @@ use crate::directory::PLAN;
 use crate::error::CliError;
 use crate::{input, output};
 
-/// Runs the plan in the simulator and on Kafka, and reports whether the results agree.
+/// The environment variable with the default for `--rabbitmq`.
+const RABBITMQ_ENV: &str = "ODRADEK_RABBITMQ";
+
+/// Runs the plan in the simulator and on the real broker, and reports whether the results agree.
 pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     let broken = |error: ConfirmError| CliError::broken(format!("error: {error}"));
     if confirm::is_in_namespaces() {
@@ -27,9 +30,8 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
             std::process::exit(INTERRUPTED);
         });
     }
-    let kafka = Kafka::find(&arguments.kafka).map_err(|error| CliError::input(format!("error: {error}")))?;
     let mut plan = plan(arguments)?;
-    confirm::check_mode(&plan, &kafka).map_err(|error| CliError::input(format!("error: {error}")))?;
+    let installation = installation(arguments, &plan).map_err(|error| CliError::input(format!("error: {error}")))?;
     if !confirm::is_in_namespaces() {
         let code = confirm::reexec_in_namespaces().map_err(broken)?.code();
         let statuses = [Status::Good, Status::Failed, Status::BadInput, Status::NotComparable];
@@ -39,23 +41,24 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     let data = DataFolder::new(Some(arguments.data.as_deref().unwrap_or(&in_memory)))?;
     errln!("{} seed {}: simulating", plan.name, plan.seed);
     let ours = confirm::simulate(&mut plan).map_err(broken)?;
-    let real = RealPlan::new(&plan, &ours.events, &kafka);
+    let real = RealPlan::for_installation(&plan, &ours.events, &installation);
     for obstacle in &real.left_out {
         errln!("left out: {obstacle}");
     }
     if !real.left_out.is_empty() {
         errln!("the answer will be \"not comparable\"; running the rest of the plan");
     }
-    let cluster = Cluster::start(&real, &kafka, &data.path, &|line| errln!("{line}")).map_err(broken)?;
+    let cluster =
+        Cluster::start_installation(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     let theirs = run_in_real_time(&real.plan, &options, || cluster.run(&options))?;
     let comparison = Comparison::new(&real, &ours, &theirs);
     let text = match arguments.json {
         true => {
-            let record = Record::new(&plan, &kafka, &comparison, [&ours, &theirs]);
+            let record = Record::new(&plan, &installation, &comparison, [&ours, &theirs]);
             serde_json::to_string(&record).map_err(CliError::broken)? + "\n"
         }
-        false => table(&plan, &kafka, &comparison) + "\n" + &conclusion(&kafka, &comparison),
+        false => table(&plan, &installation, &comparison) + "\n" + &conclusion(&installation, &comparison),
     };
     output::stdout().write_all(text.as_bytes())?;
     Ok(status(comparison.answer()))
@@ -75,8 +78,26 @@ fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
     input::resolve(&load_one_variant(&file, &arguments.changes, arguments.variant.as_deref())?, arguments.seed, None)
 }
 
-fn table(plan: &Plan, kafka: &Kafka, Comparison { rows, .. }: &Comparison) -> String {
-    let (run, real) = (format!("{} seed {}", plan.name, plan.seed), format!("Kafka {}", kafka.version));
+/// Finds the real broker for the plan, and checks that it can run the plan's cluster.
+fn installation(arguments: &Confirm, plan: &Plan) -> Result<Installation, Box<dyn std::error::Error>> {
+    let name = &plan.name;
+    let installation = match (plan.system, &arguments.kafka) {
+        (System::Kafka, Some(folder)) => Installation::Kafka(Kafka::find(folder)?),
+        (System::Kafka, None) => {
+            Err(format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR"))?
+        }
+        (System::RabbitMq, Some(_)) => Err(format!("{name} is for RabbitMQ: replace --kafka with --rabbitmq DIR"))?,
+        (System::RabbitMq, None) => {
+            let default = || std::env::var_os(RABBITMQ_ENV).filter(|folder| !folder.is_empty()).map(PathBuf::from);
+            Installation::RabbitMq(RabbitMq::find(arguments.rabbitmq.clone().or_else(default).as_deref())?)
+        }
+    };
+    installation.check(plan)?;
+    Ok(installation)
+}
+
+fn table(plan: &Plan, installation: &Installation, Comparison { rows, .. }: &Comparison) -> String {
+    let (run, real) = (format!("{} seed {}", plan.name, plan.seed), installation.title());
     let mut table = state::Columns::new(&[&run, "simulated", &real, ""], 4);
     for row in rows {
         let mark = if row.agrees { "" } else { "differs" };
@@ -86,7 +107,7 @@ fn table(plan: &Plan, kafka: &Kafka, Comparison { rows, .. }: &Comparison) -> St
 }
 
 /// Renders the notes and the obstacles, with the answer as the last line.
-fn conclusion(kafka: &Kafka, comparison: &Comparison) -> String {
+fn conclusion(installation: &Installation, comparison: &Comparison) -> String {
     let Comparison { rows, obstacles, notes } = comparison;
     let differing: Vec<&str> = rows.iter().filter(|row| !row.agrees).map(|row| row.what.as_str()).collect();
     let incomparable: Vec<&str> = obstacles.iter().map(|obstacle| obstacle.what.as_str()).collect();
@@ -97,7 +118,7 @@ fn conclusion(kafka: &Kafka, comparison: &Comparison) -> String {
     };
     let notes = notes.iter().map(|note| format!("note: {note}\n"));
     let reasons = obstacles.iter().map(|obstacle| format!("{obstacle}\n"));
-    notes.chain(reasons).chain([format!("real Kafka {} {answer}\n", kafka.version)]).collect()
+    notes.chain(reasons).chain([format!("real {} {answer}\n", installation.title())]).collect()
 }
 
 /// The output of `--json`.
@@ -108,7 +129,10 @@ struct Record<'a> {
     schema: u32,
     scenario: &'a str,
     seed: u64,
-    kafka: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kafka: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rabbitmq: Option<&'a str>,
     answer: &'static str,
     agrees: bool,
     not_comparable: Vec<Obstacle<'a>>,
@@ -135,7 +159,7 @@ struct Obstacle<'a> {
 impl<'a> Record<'a> {
     fn new(
         plan: &'a Plan,
-        kafka: &'a Kafka,
+        installation: &'a Installation,
         comparison: &'a Comparison,
         [ours, theirs]: [&'a Outcome; 2],
     ) -> Record<'a> {
@@ -145,12 +169,14 @@ impl<'a> Record<'a> {
             real: &row.theirs,
             agrees: row.agrees,
         });
+        let version_of = |system| (installation.system() == system).then(|| installation.version());
         Record {
             kind: "confirm",
             schema: 1,
             scenario: &plan.name,
             seed: plan.seed,
-            kafka: &kafka.version,
+            kafka: version_of(System::Kafka),
+            rabbitmq: version_of(System::RabbitMq),
             answer: match comparison.answer() {
                 Answer::Agrees => "agrees",
                 Answer::Differs => "differs",
@@ -176,7 +202,7 @@ mod tests {
 
     #[test]
     fn each_answer_has_its_own_last_line_and_exit_status() {
-        let kafka = Kafka { version: "4.3.2".into(), jars: "libs".into() };
+        let installation = Installation::Kafka(Kafka { version: "4.3.2".into(), jars: "libs".into() });
         let power = confirm::Obstacle { what: "fault power".into(), reason: "no cc".into() };
         for (agrees, obstacles, text, code) in [
             (true, vec![], "real Kafka 4.3.2 agrees\n", 0),
@@ -185,7 +211,10 @@ mod tests {
         ] {
             let row = confirm::Row { what: "failed".into(), ours: "0".into(), theirs: "1".into(), agrees };
             let comparison = Comparison { rows: vec![row], obstacles, notes: Vec::new() };
-            assert_eq!((conclusion(&kafka, &comparison).as_str(), status(comparison.answer()) as u8), (text, code));
+            assert_eq!(
+                (conclusion(&installation, &comparison).as_str(), status(comparison.answer()) as u8),
+                (text, code)
+            );
         }
     }
 
@@ -200,8 +229,8 @@ mod tests {
         for (row, line) in rows.iter_mut().zip(sample.lines().skip(1)) {
             row.theirs = line.rsplit("  ").next().unwrap().trim().to_owned();
         }
-        let kafka = Kafka { version: "3.6.1".into(), jars: "libs".into() };
+        let installation = Installation::Kafka(Kafka { version: "3.6.1".into(), jars: "libs".into() });
         let comparison = Comparison { rows, obstacles: Vec::new(), notes: Vec::new() };
-        assert_eq!(table(&plan, &kafka, &comparison) + "\n" + &conclusion(&kafka, &comparison), sample);
+        assert_eq!(table(&plan, &installation, &comparison) + "\n" + &conclusion(&installation, &comparison), sample);
     }
 }

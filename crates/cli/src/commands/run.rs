@@ -92,9 +92,10 @@ fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &FinishedRun) 
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
     }
-    // Apache Kafka has none of the flaws, so `confirm` cannot reproduce their effects.
-    if done.status() == Status::Failed && plan.cluster.flaws.is_empty() && !plan.has_queues() {
-        commands.push(("real", format!("confirm {directory} --kafka KAFKA_DIR")));
+    // A real broker has none of the flaws, so `confirm` cannot reproduce their effects.
+    if done.status() == Status::Failed && plan.cluster.flaws.is_empty() {
+        let system = plan.system.name();
+        commands.push(("real", format!("confirm {directory} --{system} {}_DIR", system.to_uppercase())));
     }
     commands
 }

@@ -1,6 +1,5 @@
 //! Writes the configuration files of Kafka's and ZooKeeper's processes, and builds their Java command lines.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -11,6 +10,7 @@ use super::properties::{Role, properties};
 use super::release::Kafka;
 use crate::disk::Disk;
 use crate::error::ConfirmError;
+use crate::machines::{Launch, write_new};
 
 /// Logging to standard output: this is for Kafka 3, and [`LOG4J2`] for Kafka 4.
 const LOG4J: &str = "log4j.rootLogger=INFO, out\n\
@@ -54,26 +54,10 @@ impl Launcher {
         Ok(Launcher { kafka, data: data.to_owned(), roles })
     }
 
-    /// The name and listening port of each machine.
-    pub fn ports(&self) -> impl Iterator<Item = (&str, u16)> {
-        self.roles.iter().map(|(name, role)| (name.as_str(), role.port()))
-    }
-
     /// The command that runs `kafka-storage format`. A KRaft node needs directories that were formatted for its cluster.
     pub fn format_command(&self, name: &str, options: &[String]) -> Command {
         let mut java = self.java(name, "kafka.tools.StorageTool", "128m");
         java.args(["format", "-t", CLUSTER_ID]).args(options).arg("-c").arg(self.properties_file(name));
-        java
-    }
-
-    /// The command that runs the machine's broker, controller or ZooKeeper server.
-    pub fn server_command(&self, name: &str) -> Command {
-        let (class, memory) = match self.roles[name] {
-            Role::ZooKeeper(_) => ("org.apache.zookeeper.server.quorum.QuorumPeerMain", "128m"),
-            Role::Controller(_) | Role::Broker(_) => ("kafka.Kafka", "384m"),
-        };
-        let mut java = self.java(name, class, memory);
-        java.arg(self.properties_file(name));
         java
     }
 
@@ -109,7 +93,18 @@ impl Launcher {
     }
 }
 
-/// Writes a file that must not exist yet.
-fn write_new(path: &Path, content: &str) -> std::io::Result<()> {
-    std::io::Write::write_all(&mut File::create_new(path)?, content.as_bytes())
+impl Launch for Launcher {
+    fn ports(&self) -> Vec<(String, u16)> {
+        self.roles.iter().map(|(name, role)| (name.clone(), role.port())).collect()
+    }
+
+    fn server_command(&self, name: &str) -> Command {
+        let (class, memory) = match self.roles[name] {
+            Role::ZooKeeper(_) => ("org.apache.zookeeper.server.quorum.QuorumPeerMain", "128m"),
+            Role::Controller(_) | Role::Broker(_) => ("kafka.Kafka", "384m"),
+        };
+        let mut java = self.java(name, class, memory);
+        java.arg(self.properties_file(name));
+        java
+    }
 }

@@ -4,7 +4,6 @@
 //! All lists are allowlists: a new function, mark or oracle makes a run not comparable until it is listed here.
 
 use scenario::{Comparison, Condition, Plan, Target};
-use sim::ViolationRecord;
 
 const FUNCTIONS: [&str; 11] = [
     "isr",
@@ -48,14 +47,4 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
 /// Whether an oracle can judge this plan on real Kafka.
 pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
     ORACLES.contains(&oracle) || (ORACLES_WITHOUT_TRANSACTIONS.contains(&oracle) && !has_transactions(plan))
-}
-
-/// Whether the real run of `plan` makes the check that found this violation.
-pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
-    let matches_signature = |condition: &Condition| violation.signature == format!("{}/{condition}", violation.oracle);
-    match violation.oracle.as_str() {
-        "never" => plan.expect.never.iter().any(matches_signature),
-        "eventually" => plan.expect.eventually.iter().any(|eventually| matches_signature(&eventually.that)),
-        oracle => can_judge(plan, oracle),
-    }
 }

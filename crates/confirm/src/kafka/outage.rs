@@ -1,57 +1,22 @@
-//! Measures how broker restarts affect a run. A JVM takes seconds to start, more on a busy machine, while a simulated
-//! broker starts at once.
+//! Finds a topic's longest outage, and the start of a broker's JVM within it.
 
-use sorted::{Map, Set};
-use trace::{Event, EventKind, Name, Partition, Phase, broker_id};
+use sorted::Map;
+use trace::{Event, EventKind, Partition};
 
-/// How much later than a producer the observer may see that a broker is serving, in nanoseconds.
-const OBSERVER_DELAY: u64 = 2_000_000_000;
+use crate::outage::{self, Interval};
 
-/// The longest broker startup during the topic's longest outage, in seconds. A startup lasts until the broker runs a
-/// replica.
+/// The longest broker startup during the topic's longest outage, in seconds.
 pub fn startup_seconds(events: &[Event], topic: &str) -> f64 {
-    let Some((from, to)) = longest_gap(events, topic) else { return 0.0 };
-    let (mut starting, mut longest) = (Map::new(), 0);
-    for event in events.iter().filter(|event| (from..=to + OBSERVER_DELAY).contains(&event.at)) {
-        match event.kind {
-            EventKind::NodeStarted { .. } => _ = starting.insert(event.node, event.at),
-            EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => {
-                let started = starting.remove(&event.node).unwrap_or(to);
-                longest = longest.max(event.at.min(to).saturating_sub(started));
-            }
-            _ => {}
-        }
-    }
-    longest as f64 / 1e9
+    outage::startup_seconds(events, longest_gap(events, topic), is_serving)
 }
 
-/// A broker that was still restarting when the next fault began, the next broker stopped, or the verify phase began.
-pub fn late_broker(events: &[Event]) -> Option<Name> {
-    let mut starting = Set::new();
-    for event in events {
-        let is_broker = || broker_id(event.node).is_some();
-        let is_next_step = match event.kind {
-            EventKind::NodeStarted { incarnation: 1.. } if is_broker() => {
-                starting.insert(event.node);
-                false
-            }
-            EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => {
-                starting.remove(&event.node);
-                false
-            }
-            EventKind::NodeStopped { .. } => is_broker(),
-            EventKind::FaultBegan { .. } | EventKind::PhaseBegan { phase: Phase::Verify } => true,
-            _ => false,
-        };
-        if is_next_step && !starting.is_empty() {
-            return starting.iter().next().copied();
-        }
-    }
-    None
+/// Whether the event shows that its broker runs a replica.
+pub fn is_serving(kind: &EventKind) -> bool {
+    matches!(kind, EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. })
 }
 
 /// The times of the two consecutive acknowledgements in a partition of the topic that are furthest apart.
-fn longest_gap(events: &[Event], topic: &str) -> Option<(u64, u64)> {
+fn longest_gap(events: &[Event], topic: &str) -> Option<Interval> {
     let mut last: Map<Partition, u64> = Map::new();
     let gaps = events.iter().filter_map(|event| match &event.kind {
         EventKind::RecordAcked { partition, .. } if partition.topic.as_str() == topic => {
@@ -64,7 +29,7 @@ fn longest_gap(events: &[Event], topic: &str) -> Option<(u64, u64)> {
 
 #[cfg(test)]
 mod tests {
-    use trace::EventId;
+    use trace::{EventId, Name};
 
     use super::*;
     use crate::fixtures::simulated;

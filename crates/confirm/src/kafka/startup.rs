@@ -1,44 +1,50 @@
 //! Starts the real cluster before the run's clock starts, and brings it to the state that the simulated one reaches at
 //! once.
 
-use std::cell::Cell;
-use std::time::{Duration, Instant};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
 
-use scenario::FaultKind;
 use trace::{Name, Partition};
 use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
 use wire::kafka::messages::{CreateTopicsRequest, MetadataResponse};
 use wire::kafka::{BrokerId, Response};
 
 use super::connection::{Connection, DEBUGGING_REPLICA_ID, LATEST_TIMESTAMP, text, topic_name};
+use super::launcher::Launcher;
 use super::properties::Role;
 use super::release::Kafka;
 use super::topics::InternalTopic;
 use super::version;
 use crate::error::ConfirmError;
 use crate::machines::Machines;
+use crate::network::Network;
 use crate::plan::RealPlan;
+use crate::startup::Startup;
 
-/// How long one step may take. Six JVMs need minutes on a small machine that has other work.
-const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How often progress is reported during a long step.
-const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Formats the directories, starts all processes, waits until they serve, and creates the internal topics.
 ///
 /// # Errors
 /// If a process ends, or a step takes too long.
-pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn Fn(&str)) -> Result<(), ConfirmError> {
-    let (plan, now) = (&real.plan, Instant::now());
-    let startup = Startup { machines, kafka, progress, started_at: now, last_report: Cell::new(now) };
+pub fn start(
+    real: &RealPlan,
+    kafka: &Kafka,
+    data: &Path,
+    progress: &dyn Fn(&str),
+) -> Result<(Machines, Network), ConfirmError> {
+    let plan = &real.plan;
     let names = |roles: &[Role]| roles.iter().map(|role| role.name()).collect::<Vec<_>>();
     let roles = Role::all(plan);
     let (all, is_kraft) = (names(&roles), plan.cluster.controllers > 0);
+    let network = Network::new(&all)?;
+    let launcher = Arc::new(Launcher::new(kafka.clone(), plan, data, &network.hosts())?);
+    let machines = Machines::new(launcher.clone(), data, real.fsync_shim.clone(), &network);
+    let startup = Startup::new(&machines, real, &kafka.version, progress);
     if is_kraft {
         let options = version::format_options(plan, kafka);
-        all.iter().try_for_each(|name| machines.spawn(name, machines.launcher().format_command(name, &options)))?;
+        all.iter().try_for_each(|name| machines.spawn(name, launcher.format_command(name, &options)))?;
         startup.wait("formatting", &all, |name| Ok(machines.has_ended(name)))?;
         if let Some(failed) = all.iter().find(|name| !machines.has_succeeded(name)) {
             return Err(machines.not_started(failed));
@@ -54,101 +60,33 @@ pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn
         group.iter().try_for_each(|name| machines.start(name))?;
         startup.wait_for_running("starting", &group, |name| machines.is_listening(name))?;
     }
-    startup.prepare_brokers(real)?;
-    // The kernel writes these files back soon after a real start. ZooKeeper does not sync its first snapshot, and cannot start without it.
-    if plan.faults.iter().any(|it| matches!(it.kind, FaultKind::PowerLoss { .. } | FaultKind::ReplaceDisk { .. })) {
-        all.iter().try_for_each(|name| machines.disk(name).sync_new_files())?;
-    }
-    if let Some(shim) = &real.fsync_shim {
-        all.iter().try_for_each(|name| check_shim_loaded(machines, name, shim))?;
-    }
-    startup.report("ready");
-    Ok(())
+    prepare_brokers(&startup, &machines, real)?;
+    startup.finish(&all)?;
+    Ok((machines, network))
 }
 
-/// Checks that a process has loaded the fsync shim. Without it, a power loss would also drop synced data.
-fn check_shim_loaded(machines: &Machines, name: &str, shim: &std::path::Path) -> Result<(), ConfirmError> {
-    let maps = std::fs::read_to_string(format!("/proc/{}/maps", machines.process_id(name).unwrap_or_default()))?;
-    if maps.contains(&*shim.to_string_lossy()) {
-        return Ok(());
-    }
-    Err(ConfirmError::Mismatch(format!("the Java of {name} ignores LD_PRELOAD, so a power loss cannot be imitated")))
-}
-
-struct Startup<'a> {
-    machines: &'a Machines,
-    kafka: &'a Kafka,
-    progress: &'a dyn Fn(&str),
-    started_at: Instant,
-    last_report: Cell<Instant>,
-}
-
-impl Startup<'_> {
-    fn report(&self, step: &str) {
-        self.last_report.set(Instant::now());
-        (self.progress)(&format!("Kafka {}, {} s: {step}", self.kafka.version, self.started_at.elapsed().as_secs()));
-    }
-
-    /// Waits until `is_done` has been true for each machine.
-    fn wait(
-        &self,
-        step: &str,
-        names: &[String],
-        is_done: impl Fn(&str) -> Result<bool, ConfirmError>,
-    ) -> Result<(), ConfirmError> {
-        let deadline = Instant::now() + STEP_TIMEOUT;
-        self.report(&format!("{step} {}", names.join(", ")));
-        for (index, name) in names.iter().enumerate() {
-            while !is_done(name)? {
-                let waiting = format!("{step} {}", names[index..].join(", "));
-                if Instant::now() > deadline {
-                    return Err(ConfirmError::NotReady { seconds: STEP_TIMEOUT.as_secs(), waiting });
-                }
-                if self.last_report.get().elapsed() >= REPORT_INTERVAL {
-                    self.report(&waiting);
-                }
-                std::thread::sleep(POLL_INTERVAL);
+/// Waits until each broker knows all brokers and has its replicas of the internal topics.
+fn prepare_brokers(startup: &Startup<'_>, machines: &Machines, real: &RealPlan) -> Result<(), ConfirmError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let brokers = real.plan.group("brokers").unwrap_or_default();
+    let connect = async |name: &str| Connection::open(machines.socket(name)?, REQUEST_TIMEOUT).await;
+    let metadata = |name: &str| runtime.block_on(async { connect(name).await?.metadata().await });
+    let knows_all_brokers = |it: MetadataResponse| it.brokers.len() == brokers.len() && it.controller_id.0 > 0;
+    startup.wait_for_running("registering", &brokers, |name| metadata(name).is_some_and(knows_all_brokers))?;
+    for topic in &real.internal_topics {
+        let is_served = |name: &str| {
+            let Some(metadata) = metadata(name) else { return false };
+            if metadata.topics.iter().all(|it| it.name != Some(topic_name(topic.name))) {
+                let controller = trace::broker_name(metadata.controller_id.0);
+                // The next poll shows whether it worked.
+                runtime.block_on(async { create(connect(controller.as_str()).await?, topic).await });
+                return false;
             }
-        }
-        Ok(())
+            runtime.block_on(async { has_logs(connect(name).await?, name, topic).await }) == Some(true)
+        };
+        startup.wait_for_running(&format!("creating {} on", topic.name), &brokers, is_served)?;
     }
-
-    /// Like [`Startup::wait`], but fails if a process exits.
-    fn wait_for_running(
-        &self,
-        step: &str,
-        names: &[String],
-        is_done: impl Fn(&str) -> bool,
-    ) -> Result<(), ConfirmError> {
-        self.wait(step, names, |name| match self.machines.has_ended(name) {
-            true => Err(self.machines.not_started(name)),
-            false => Ok(is_done(name)),
-        })
-    }
-
-    /// Waits until each broker knows all brokers and has its replicas of the internal topics.
-    fn prepare_brokers(&self, real: &RealPlan) -> Result<(), ConfirmError> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let brokers = real.plan.group("brokers").unwrap_or_default();
-        let connect = async |name: &str| Connection::open(self.machines.socket(name)?, REQUEST_TIMEOUT).await;
-        let metadata = |name: &str| runtime.block_on(async { connect(name).await?.metadata().await });
-        let knows_all_brokers = |it: MetadataResponse| it.brokers.len() == brokers.len() && it.controller_id.0 > 0;
-        self.wait_for_running("registering", &brokers, |name| metadata(name).is_some_and(knows_all_brokers))?;
-        for topic in &real.internal_topics {
-            let is_served = |name: &str| {
-                let Some(metadata) = metadata(name) else { return false };
-                if metadata.topics.iter().all(|it| it.name != Some(topic_name(topic.name))) {
-                    let controller = trace::broker_name(metadata.controller_id.0);
-                    // The next poll shows whether it worked.
-                    runtime.block_on(async { create(connect(controller.as_str()).await?, topic).await });
-                    return false;
-                }
-                runtime.block_on(async { has_logs(connect(name).await?, name, topic).await }) == Some(true)
-            };
-            self.wait_for_running(&format!("creating {} on", topic.name), &brokers, is_served)?;
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
 /// Whether a broker has created all its logs of the topic. Its metadata lists the topic long before that.

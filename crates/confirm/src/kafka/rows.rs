@@ -1,4 +1,4 @@
-//! Compares the sequence of leaders of each partition in the two runs.
+//! Compares the leaders of partitions, the outages of topics and the counts of records in the two runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,10 +6,33 @@ use scenario::Plan;
 use sim::Outcome;
 use trace::{Event, EventKind, Partition};
 
-use crate::compare::Row;
+use super::outage::startup_seconds;
+use crate::compare::{Row, count_row, outage_row, outages, strict_count_row};
+
+/// The rows that are specific to Kafka.
+pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+    let mut rows = leader_rows(plan, ours, theirs);
+    for (topic, simulated, real) in outages(ours, theirs) {
+        let startup = startup_seconds(&theirs.events, topic) - startup_seconds(&ours.events, topic);
+        rows.push(outage_row(format!("{topic}: longest outage"), simulated, real, startup, "a JVM"));
+    }
+    let (a, b) = (&ours.record.records, &theirs.record.records);
+    let counts = [
+        strict_count_row("records acknowledged", a.acked, b.acked),
+        strict_count_row("acknowledged and lost", a.lost, b.lost),
+        strict_count_row("acknowledged and unreadable", a.unreadable, b.unreadable),
+        count_row("records delivered", a.delivered, b.delivered),
+        count_row("stored more than once", a.duplicated, b.duplicated),
+        count_row("stored out of order", a.out_of_order, b.out_of_order),
+        count_row("failed", a.failed, b.failed),
+        count_row("of unknown outcome", a.unknown, b.unknown),
+    ];
+    rows.extend(counts.into_iter().flatten());
+    rows
+}
 
 /// One row for each partition of a user topic.
-pub fn leader_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+fn leader_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
     let mut rows = Vec::new();
     for topic in plan.topics.iter().filter(|topic| !topic.is_internal()) {
         let leaders_of = |outcome: &Outcome| leaders(&outcome.events, &topic.name);

@@ -1,0 +1,64 @@
+//! Finds the differences between two runs on a queue broker that chance or a slow machine has caused.
+
+use scenario::Plan;
+use sim::Outcome;
+use trace::{Event, EventKind, broker_id};
+
+use super::measure::{is_serving, leaders};
+use super::rows::pauses;
+use crate::outage::late_broker;
+use crate::plan::Obstacle;
+use crate::simulation::warmup;
+
+/// The differences that may explain a row that differs.
+pub fn random_differences(plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
+    let mut differences = Vec::new();
+    let is_confirm = |event: &Event| {
+        matches!(event.kind, EventKind::MessageConfirmed { .. } | EventKind::MessageSentUnconfirmed { .. })
+    };
+    if [simulated, real].map(|run| warmup(&run.events).iter().any(is_confirm)) == [true, false] {
+        let product = plan.system.title();
+        let reason = format!(
+            "real {product} confirmed no message before the faults began: make it longer, or use an idle machine"
+        );
+        differences.push(Obstacle::new("phases.warmup", reason));
+    }
+    if let [None, Some(broker)] = [simulated, real].map(|run| late_broker(&run.events, is_serving)) {
+        let reason = "it was still starting at the next fault or at the end: leave more time, or use an idle machine";
+        differences.push(Obstacle::new(format!("restart of {broker}"), reason));
+    }
+    differences.extend(slow_start(plan, simulated, real));
+    differences.extend(
+        plan.queueing.queues.iter().filter_map(|queue| other_winner(&queue.name, &simulated.events, &real.events)),
+    );
+    differences
+}
+
+/// The start of a broker that made an outage much longer, so that more messages were nacked, failed or expired. It explains no
+/// difference in a duration or in the losses.
+fn slow_start(plan: &Plan, simulated: &Outcome, real: &Outcome) -> Option<Obstacle> {
+    let pauses = pauses(plan, simulated, real);
+    let prolonged = pauses.iter().find(|pause| pause.is_prolonged_by_startup())?;
+    let has_same_losses = (simulated.record.records.lost > 0) == (real.record.records.lost > 0);
+    let reason = format!(
+        "it made an outage {:.1} s longer, which changes the counts: a longer `down` makes that matter less",
+        prolonged.startup
+    );
+    (has_same_losses && pauses.iter().all(|pause| pause.row().agrees)).then(|| Obstacle::new("start of a node", reason))
+}
+
+/// An election that another broker won in the real run, if a fault followed it.
+fn other_winner(queue: &str, simulated: &[Event], real: &[Event]) -> Option<Obstacle> {
+    let mut elections = leaders(simulated, queue).into_iter().zip(leaders(real, queue)).skip(1);
+    let ((ours, _), (theirs, at)) = elections.find(|((ours, _), (theirs, _))| ours != theirs)?;
+    let is_fault = |event: &Event| match event.kind {
+        EventKind::FaultBegan { .. } => true,
+        EventKind::NodeStopped { .. } => broker_id(event.node).is_some(),
+        _ => false,
+    };
+    // The old leader of a rolling restart may hand over before it has stopped.
+    let old_leader = leaders(real, queue).into_iter().take_while(|(_, since)| *since < at).last()?.0;
+    let is_followed = real.iter().any(|event| event.at > at && event.node != old_leader && is_fault(event));
+    let reason = format!("{ours} won it in the simulation and {theirs} in the real run, and another fault followed");
+    is_followed.then(|| Obstacle::new(format!("election of {queue}"), reason))
+}

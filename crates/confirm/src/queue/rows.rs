@@ -1,0 +1,121 @@
+//! Compares the leaders of queues, the outages and the counts of messages in the two runs.
+
+use scenario::{Plan, Producer, Queue, QueueType};
+use sim::Outcome;
+use trace::{Event, broker_id};
+
+use super::measure::{self, confirm_pause, delivery_pause, is_serving};
+use crate::compare::{Row, count_row, is_same_duration, outage_row, outages, strict_count_row};
+use crate::outage::{Interval, startup_seconds};
+
+/// The delivery limit of a quorum queue without `x-delivery-limit`, since RabbitMQ 4.0.
+const DEFAULT_DELIVERY_LIMIT: i64 = 20;
+
+/// The rows of a plan for a queue broker.
+pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+    let (queues, runs) = (&plan.queueing.queues, [&*ours.events, &*theirs.events]);
+    let mut rows: Vec<Row> = queues.iter().map(|queue| leader_row(queue, runs)).collect();
+    rows.extend(pauses(plan, ours, theirs).iter().map(Pause::row));
+    rows.extend(count_rows(plan, ours, theirs));
+    rows.extend(queues.iter().filter_map(|queue| delivery_limit_row(plan, queue, runs)));
+    rows
+}
+
+/// An election has a random winner, so the runs must share only the first leader, and whether there was another.
+fn leader_row(queue: &Queue, runs: [&[Event]; 2]) -> Row {
+    let ids = |events| {
+        measure::leaders(events, &queue.name).iter().filter_map(|(node, _)| broker_id(*node)).collect::<Vec<_>>()
+    };
+    let [ours, theirs] = runs.map(ids);
+    let agrees = ours.first() == theirs.first() && (ours.len() > 1) == (theirs.len() > 1);
+    let format_cell = |ids: Vec<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(", ");
+    Row { what: format!("leaders of {}", queue.name), ours: format_cell(ours), theirs: format_cell(theirs), agrees }
+}
+
+/// A time without progress in both runs, in seconds.
+pub(super) struct Pause {
+    what: String,
+    ours: f64,
+    theirs: f64,
+    /// The time that the real run spent longer than the simulated one in waiting for a broker to start.
+    pub startup: f64,
+}
+
+impl Pause {
+    fn new(what: String, runs: [&[Event]; 2], find: &dyn Fn(&[Event]) -> Option<Interval>) -> Pause {
+        let [(ours, our_startup), (theirs, their_startup)] = runs.map(|events| {
+            let interval = find(events);
+            (interval.map_or(0.0, |(from, to)| (to - from) as f64 / 1e9), startup_seconds(events, interval, is_serving))
+        });
+        Pause { what, ours, theirs, startup: their_startup - our_startup }
+    }
+
+    pub fn row(&self) -> Row {
+        outage_row(self.what.clone(), self.ours, self.theirs, self.startup, "a node")
+    }
+
+    /// Whether the pauses agree only because the start of a broker is left out.
+    pub fn is_prolonged_by_startup(&self) -> bool {
+        self.row().agrees && !is_same_duration(self.ours, self.theirs)
+    }
+}
+
+/// The outage of each queue, and the longest pause of each producer's confirms and of each queue's deliveries.
+pub(super) fn pauses(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Pause> {
+    let (runs, mut pauses) = ([&*ours.events, &*theirs.events], Vec::new());
+    let producers_of = |queue: &str| -> Vec<&Producer> {
+        plan.producers.iter().filter(|it| plan.queues_of(it).contains(&queue)).collect()
+    };
+    for (queue, simulated, real) in outages(ours, theirs) {
+        let pause = Pause::new(format!("{queue}: longest outage"), runs, &|events| {
+            confirm_pause(plan, events, &producers_of(queue))
+        });
+        pauses.push(Pause { ours: simulated, theirs: real, ..pause });
+    }
+    for producer in &plan.producers {
+        let what = format!("{}: longest pause of confirms", producer.name);
+        pauses.push(Pause::new(what, runs, &|events| confirm_pause(plan, events, &[producer])));
+    }
+    // Dead letters arrive at random times, so a queue without a producer has no such row.
+    for queue in plan.queueing.queues.iter().filter(|queue| !producers_of(&queue.name).is_empty()) {
+        let what = format!("{}: longest pause of deliveries", queue.name);
+        pauses.push(Pause::new(what, runs, &|events| delivery_pause(events, &queue.name)));
+    }
+    pauses
+}
+
+fn count_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+    let (a, b) = (&ours.record.records, &theirs.record.records);
+    let mut rows = vec![
+        strict_count_row("messages confirmed", a.acked, b.acked),
+        strict_count_row("confirmed and lost", a.lost, b.lost),
+        strict_count_row("confirmed and unreadable", a.unreadable, b.unreadable),
+        count_row("messages delivered", a.delivered, b.delivered),
+        count_row("redelivered", measure::redelivered(&ours.events), measure::redelivered(&theirs.events)),
+        count_row("stored more than once", a.duplicated, b.duplicated),
+        count_row("delivered out of order", a.out_of_order, b.out_of_order),
+        count_row("nacked", measure::nacked(&ours.events), measure::nacked(&theirs.events)),
+        count_row("failed", a.failed, b.failed),
+        count_row("of unknown outcome", a.unknown, b.unknown),
+    ];
+    for Queue { name, .. } in &plan.queueing.queues {
+        let [ours, theirs] = [ours, theirs].map(|run| measure::left_in(&run.events, name));
+        rows.push(strict_count_row(&format!("{name}: messages at the end"), ours, theirs));
+    }
+    rows.into_iter().flatten().collect()
+}
+
+/// The deliveries of the most repeated message, if either run reached the queue's delivery limit. A limit has no tolerance.
+fn delivery_limit_row(plan: &Plan, queue: &Queue, runs: [&[Event]; 2]) -> Option<Row> {
+    let has_default = queue.queue_type == QueueType::Quorum && !plan.queueing.is_rabbitmq_3();
+    let limit =
+        u64::try_from(queue.integer("x-delivery-limit").or(has_default.then_some(DEFAULT_DELIVERY_LIMIT))?).ok()?;
+    let [ours, theirs] = runs.map(|events| measure::most_deliveries(events, &queue.name));
+    let what = format!("{}: most deliveries of a message", queue.name);
+    (ours.max(theirs) > limit).then(|| Row {
+        what,
+        ours: ours.to_string(),
+        theirs: theirs.to_string(),
+        agrees: ours == theirs,
+    })
+}

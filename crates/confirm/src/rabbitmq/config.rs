@@ -1,0 +1,59 @@
+//! Translates a scenario's settings to a node's `rabbitmq.conf` and `advanced.config`.
+
+use scenario::Plan;
+
+use super::version::is_applied;
+
+/// The settings that `rabbitmq.conf` lacks in at least one supported release, each with its key in the application `rabbit`.
+const ADVANCED: [(&str, &str); 3] = [
+    ("channel_tick_interval", "channel_tick_interval"),
+    ("dead_letter_worker_publisher_confirm_timeout", "dead_letter_worker_publisher_confirm_timeout"),
+    ("quorum_queue.initial_cluster_size", "quorum_cluster_size"),
+];
+
+/// The `rabbitmq.conf` of broker `id`. A node refuses to start with a key that it does not know.
+pub fn rabbitmq_conf(plan: &Plan, id: u32) -> String {
+    // The clients log in as `guest` from another address.
+    let mut lines = vec!["loopback_users = none".to_owned(), "log.console.use_colors = off".to_owned()];
+    let peers = (1..=plan.cluster.brokers).filter(|_| plan.cluster.brokers > 1);
+    lines.extend(peers.map(|peer| format!("cluster_formation.classic_config.nodes.{peer} = rabbit@broker-{peer}")));
+    let settings = plan.cluster.broker_settings(id).into_iter();
+    let settings = settings.filter(|(name, _)| is_applied(name) && advanced_key(name).is_none());
+    lines.extend(settings.map(|(name, value)| format!("{name} = {value}")));
+    lines.join("\n") + "\n"
+}
+
+/// The `advanced.config` of broker `id`.
+pub fn advanced_config(plan: &Plan, id: u32) -> String {
+    let settings = plan.cluster.broker_settings(id).into_iter();
+    let entries: Vec<String> =
+        settings.filter_map(|(name, value)| Some(format!("{{{}, {value}}}", advanced_key(&name)?))).collect();
+    format!("[{{rabbit, [{}]}}].\n", entries.join(", "))
+}
+
+fn advanced_key(setting: &str) -> Option<&'static str> {
+    ADVANCED.iter().find(|(name, _)| *name == setting).map(|(_, key)| *key)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::queue_plan;
+
+    #[test]
+    fn each_setting_goes_to_one_file_in_its_own_unit() {
+        let cluster = "config = { net_ticktime = '20s', channel_tick_interval = '5s', disk_free_limit.absolute = '1MiB' }\n\
+            broker = [{ id = 2, config = { net_ticktime = '1m', quorum_queue.initial_cluster_size = 2 } }]";
+        let plan = queue_plan(cluster, "");
+        assert!(
+            rabbitmq_conf(&plan, 1).ends_with("nodes.3 = rabbit@broker-3\nnet_ticktime = 20\n"),
+            "{}",
+            rabbitmq_conf(&plan, 1)
+        );
+        assert!(rabbitmq_conf(&plan, 2).ends_with("nodes.3 = rabbit@broker-3\nnet_ticktime = 60\n"));
+        assert_eq!(
+            advanced_config(&plan, 2),
+            "[{rabbit, [{channel_tick_interval, 5000}, {quorum_cluster_size, 2}]}].\n"
+        );
+    }
+}
