@@ -116,3 +116,30 @@ fn a_client_that_sends_heartbeats_stays_connected() {
     }
     assert!(server.connection.is_open(0));
 }
+
+#[test]
+fn a_deferred_close_is_a_command_and_gets_its_response_when_accepted() {
+    let (_, lines) = conversations().find(|(name, _)| *name == "open and close").unwrap();
+    let mut connection = Server::new(ServerConfig::default()).connection.with_deferred_closes();
+    connection.on_bytes(&client_frames(&lines)[..5].concat(), Duration::ZERO);
+    connection.take_outputs();
+    let (reply_code, class_id, method_id) = (200, 0, 0);
+    for (channel, close, response) in [
+        (1, Method::ChannelClose { reply_code, reply_text: "".into(), class_id, method_id }, Method::ChannelCloseOk),
+        (
+            0,
+            Method::ConnectionClose { reply_code, reply_text: "".into(), class_id, method_id },
+            Method::ConnectionCloseOk,
+        ),
+    ] {
+        connection.on_bytes(&Frame { channel, payload: Payload::Method(close.clone()) }.encode(), Duration::ZERO);
+        assert!(
+            matches!(&connection.take_outputs()[..], [Output::Command(on, it)] if *on == channel && it.method == close)
+        );
+        assert!(connection.is_open(channel));
+        connection.accept_close(channel, Duration::ZERO);
+        let response = Output::Send(Frame { channel, payload: Payload::Method(response) }.encode());
+        assert_eq!(connection.take_outputs().last(), Some(&response));
+        assert!(!connection.is_open(channel));
+    }
+}

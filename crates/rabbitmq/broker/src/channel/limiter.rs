@@ -9,7 +9,7 @@ use crate::context::QueueId;
 
 #[derive(Default)]
 pub struct Limiter {
-    /// Whether the queues were last told that the channel has a limit.
+    /// Whether the channel has a limit, as last sent to the queues.
     pub is_limited: bool,
     /// The number of unacknowledged deliveries to consumers.
     pub unacked: u32,
@@ -17,7 +17,7 @@ pub struct Limiter {
     waiting: VecDeque<QueueId>,
     /// The credit whose use the queues have not reported yet.
     granted: sorted::Map<QueueId, u32>,
-    /// The queues that were told that the channel has a limit.
+    /// The queues that were sent the limit.
     limited_queues: sorted::Set<QueueId>,
 }
 
@@ -50,7 +50,7 @@ impl Limiter {
 }
 
 impl ChannelContext<'_> {
-    /// Tells the queues about a changed limit, and gives them the credit that is free.
+    /// Sends a changed limit to the queues, and gives them the credit that is free.
     pub(super) fn update_limiter(&mut self) {
         let (key, limit) = (self.state.key, self.state.core.prefetch().global);
         let channel = self.ctx.channel_id(key);

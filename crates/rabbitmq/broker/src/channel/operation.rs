@@ -105,7 +105,7 @@ impl Operation {
         });
     }
 
-    /// Accesses the channel. The error, which nobody receives, ends the operation if the channel is closed.
+    /// Accesses the channel. If it is closed, the error ends the operation and is not sent.
     pub fn with<T>(&self, access: impl FnOnce(&mut ChannelContext) -> T) -> Result<T, Exception> {
         let result = self.handle.with(|node| node.with_channel(self.channel.id, access));
         result.ok_or_else(|| Exception::new(ReplyCode::ChannelError, "the channel is closed"))

@@ -125,7 +125,7 @@ impl Clients {
         }
     }
 
-    /// Tells the queues that a channel is closed. A quorum queue's client stays until the queue has applied that.
+    /// Reports a closed channel to its queues. A quorum queue's client stays until the queue has applied that.
     pub fn close_channel(&mut self, ctx: &mut Context, channel: ChannelKey) {
         let keys = Key { channel, queue: 0 }..=Key { channel, queue: QueueId::MAX };
         let is_done = |_: &Key, client: &mut Client| match client {

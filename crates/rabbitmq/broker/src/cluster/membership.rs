@@ -120,7 +120,7 @@ impl Node {
         self.ctx.notify_changed();
     }
 
-    /// Tells all Raft members about a node.
+    /// Reports a node's status to all Raft members.
     pub fn on_peer_status(&mut self, peer: NodeId, status: PeerStatus) {
         self.metadata.group.on_peer_status(&mut self.ctx, peer, status);
         self.drive_metadata();

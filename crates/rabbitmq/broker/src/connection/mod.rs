@@ -39,7 +39,7 @@ pub struct ClientConnection {
 }
 
 impl ClientConnection {
-    /// Stops reading because of an alarm, and tells the client if it understands that.
+    /// Stops reading because of an alarm, and sends Connection.Blocked if the client supports it.
     pub fn block(&mut self, reason: &str) {
         if !std::mem::replace(&mut self.is_blocked, true) && self.core.session().has_capability("connection.blocked") {
             self.core.send(0, Method::ConnectionBlocked { reason: reason.into() });

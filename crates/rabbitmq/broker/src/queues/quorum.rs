@@ -62,7 +62,7 @@ impl QuorumQueues {
         self.update_all(ctx, |member, ctx| member.group.on_peer_status(ctx, peer, status));
     }
 
-    /// Tells the queues that this node leads that its connection to `node` has opened or ended.
+    /// Reports an opened or ended connection to the queues that this node leads.
     pub fn on_connection_changed(&mut self, ctx: &mut Context, node: NodeId) {
         self.update_all(ctx, |member, ctx| member.report_node(ctx, node));
     }

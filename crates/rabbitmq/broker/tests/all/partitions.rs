@@ -33,7 +33,7 @@ fn the_majority_elects_a_leader_after_the_failure_detector_suspects_a_frozen_one
 
 #[test]
 fn a_publisher_on_the_minority_is_confirmed_in_order_after_healing() {
-    for (seconds, pause) in [(40, 50.0..=56.0), (90, 90.0..=92.5)] {
+    for (seconds, pause) in [(40, 53.0..=55.0), (90, 90.0..=92.5)] {
         on_three_nodes(async move |cluster| {
             cluster.declare(1, "q", quorum()).await;
             let (mut publisher, mut consumer) = (cluster.publisher(1).await, cluster.consumer(1, "q", 10).await);
