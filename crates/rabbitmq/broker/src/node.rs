@@ -97,7 +97,7 @@ impl Node {
             return;
         }
         match message {
-            PeerMessage::Hello { .. } | PeerMessage::Offer { .. } | PeerMessage::Accept => {}
+            PeerMessage::Hello { .. } | PeerMessage::Offer { .. } | PeerMessage::Accept { .. } => {}
             PeerMessage::Heartbeat => self.on_heartbeat(from),
             PeerMessage::Alarms(resources) => self.on_alarms(from, resources),
             PeerMessage::Stopping => {

@@ -53,25 +53,21 @@ async fn handshake(handle: &Handle, mut connection: Connection) -> Option<Establ
     let hello = PeerMessage::Hello { node: id, incarnation };
     connection.sender.send(connection.receiver.last_event(), hello.encode()).await.ok()?;
     let PeerMessage::Hello { node: peer, incarnation } = receive(handle, &mut connection).await? else { return None };
-    let known =
-        |node: &mut crate::node::Node| node.ctx.peers.0.get(&peer).filter(|it| !it.is_abandoned).map(|it| it.epoch);
-    let epoch = handle.with(known)?;
+    let lost = handle.with(|node| Some(node.ctx.peers.0.get(&peer).filter(|it| !it.is_abandoned)?.lost_session))?;
     if id > peer {
-        connection.sender.send(handle.cause.get(), PeerMessage::Offer { epoch }.encode()).await.ok()?;
+        connection.sender.send(handle.cause.get(), PeerMessage::Offer { lost }.encode()).await.ok()?;
     }
     let outbox = Rc::new(Outbox::default());
     let session = match receive(handle, &mut connection).await? {
-        PeerMessage::Accept if id > peer => Session { incarnation, epoch: 0 },
-        PeerMessage::Offer { epoch } if id < peer => {
-            let session = Session { incarnation, epoch };
-            if handle.with(|node| node.has_session(peer, session)) {
-                return None;
-            }
-            outbox.push(handle.cause.get(), PeerMessage::Accept.encode());
+        PeerMessage::Accept { session } if id > peer => session,
+        PeerMessage::Offer { lost } if id < peer => {
+            let session = handle.with(|node| node.accept_offer(peer, incarnation, lost))?;
+            outbox.push(handle.cause.get(), PeerMessage::Accept { session }.encode());
             session
         }
         _ => return None,
     };
+    let session = Session { id: session, incarnation };
     handle.with(|node| node.on_link_opened(peer, session, outbox.clone()));
     Some(Established { connection, peer, outbox })
 }

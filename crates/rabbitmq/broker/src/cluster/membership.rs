@@ -9,7 +9,7 @@ use trace::{Detector, EventKind};
 
 use super::message::PeerMessage;
 use super::peers::{Link, Session, TICKS};
-use crate::context::NodeId;
+use crate::context::{Incarnation, NodeId};
 use crate::node::Node;
 use crate::outbox::Outbox;
 use crate::timers::Timer;
@@ -38,9 +38,10 @@ impl Node {
         self.link_mut(peer).filter(|link| Rc::ptr_eq(&link.outbox, outbox))
     }
 
-    /// Whether an offer repeats that of the current connection. Any other offer shows that the peer has lost it.
-    pub(super) fn has_session(&mut self, peer: NodeId, session: Session) -> bool {
-        self.link_mut(peer).is_some_and(|link| link.session == session)
+    /// Returns the id for an offered connection, unless the peer still has the current one or is about to.
+    pub(super) fn accept_offer(&mut self, peer: NodeId, incarnation: Incarnation, lost: u64) -> Option<u64> {
+        let is_alive = |link: &mut Link| link.session.incarnation == incarnation && link.session.id != lost;
+        (!self.link_mut(peer).is_some_and(is_alive)).then(|| self.ctx.next_id())
     }
 
     pub(super) fn on_link_opened(&mut self, id: NodeId, session: Session, outbox: Rc<Outbox>) {
@@ -78,7 +79,7 @@ impl Node {
     fn close_link(&mut self, id: NodeId) {
         let Some(peer) = self.ctx.peers.0.get_mut(&id) else { return };
         let Some(link) = peer.link.take() else { return };
-        peer.epoch += 1;
+        peer.lost_session = link.session.id;
         link.outbox.close();
         if self.detector.is_suspected(id.cast_unsigned()) {
             self.suspected_at_close.insert(id);
@@ -92,7 +93,7 @@ impl Node {
         self.quorum.on_connection_changed(&mut self.ctx, id);
         self.on_unreachable(id);
         self.delete_queues_of_lost_node(id);
-        self.ctx.dial(id);
+        self.ctx.set_timer(Timer::Dial(id), Duration::ZERO);
         let cause = self.ctx.cause;
         self.handle_internal();
         self.ctx.cause = cause;

@@ -20,12 +20,14 @@ pub enum PeerMessage {
         node: NodeId,
         incarnation: Incarnation,
     },
-    /// The node with the higher id offers the connection. `epoch` counts the connections to the receiver that it lost.
+    /// The node with the higher id offers the connection. `lost` is its latest session that has ended, or 0.
     Offer {
-        epoch: u64,
+        lost: u64,
     },
-    /// The node with the lower id has chosen the connection.
-    Accept,
+    /// The node with the lower id has chosen the connection, and given it an id.
+    Accept {
+        session: u64,
+    },
     /// A sign of life for both failure detectors.
     Heartbeat,
     /// The sender's alarms.
@@ -128,7 +130,7 @@ fn describe(frame: &[u8], _from_connector: bool) -> Label {
 impl PeerMessage {
     fn api(&self) -> Api {
         match self {
-            PeerMessage::Hello { .. } | PeerMessage::Offer { .. } | PeerMessage::Accept => Api::Handshake,
+            PeerMessage::Hello { .. } | PeerMessage::Offer { .. } | PeerMessage::Accept { .. } => Api::Handshake,
             PeerMessage::Heartbeat => Api::Heartbeat,
             PeerMessage::Alarms(_) => Api::Alarms,
             PeerMessage::Stopping => Api::Stopping,
@@ -151,8 +153,8 @@ impl PeerMessage {
             PeerMessage::Hello { node, incarnation } => {
                 writer.u8(0).u32(node.cast_unsigned()).u32((*incarnation).into())
             }
-            PeerMessage::Offer { epoch } => writer.u8(1).u64(*epoch),
-            PeerMessage::Accept => writer.u8(2),
+            PeerMessage::Offer { lost } => writer.u8(1).u64(*lost),
+            PeerMessage::Accept { session } => writer.u8(2).u64(*session),
             PeerMessage::Heartbeat => writer.u8(3),
             PeerMessage::Alarms(Resources { memory, disk }) => writer.u8(4).bool(*memory).bool(*disk),
             PeerMessage::Stopping => writer.u8(5),
@@ -180,8 +182,8 @@ impl PeerMessage {
         let reader = &mut Reader::new(frame.slice(PREFIX + 1..));
         let message = match reader.u8()? {
             0 => PeerMessage::Hello { node: reader.u32()?.cast_signed(), incarnation: reader.u32()? as Incarnation },
-            1 => PeerMessage::Offer { epoch: reader.u64()? },
-            2 => PeerMessage::Accept,
+            1 => PeerMessage::Offer { lost: reader.u64()? },
+            2 => PeerMessage::Accept { session: reader.u64()? },
             3 => PeerMessage::Heartbeat,
             4 => PeerMessage::Alarms(Resources { memory: reader.bool()?, disk: reader.bool()? }),
             5 => PeerMessage::Stopping,

@@ -22,12 +22,12 @@ const DIAL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of ticks in `net_ticktime`.
 pub(super) const TICKS: u32 = 4;
 
-/// Identifies the peer's end of a connection.
-#[derive(Clone, Copy, PartialEq, Eq)]
+/// Identifies a connection that both nodes have agreed on.
+#[derive(Clone, Copy)]
 pub(super) struct Session {
+    pub id: u64,
+    /// The peer's incarnation.
     pub incarnation: Incarnation,
-    /// The epoch in the peer's offer; 0 if this node made the offer.
-    pub epoch: u64,
 }
 
 pub(super) struct Link {
@@ -40,8 +40,8 @@ pub(super) struct Link {
 pub(super) struct Peer {
     address: Address,
     pub link: Option<Link>,
-    /// The number of connections that have ended.
-    pub epoch: u64,
+    /// The id of the latest session that has ended, or 0.
+    pub lost_session: u64,
     /// The number of attempts to connect that are under way.
     pub attempts: u32,
     /// The messages that wait for a connection.
@@ -55,8 +55,14 @@ pub struct Peers(pub(super) sorted::Map<NodeId, Peer>);
 
 impl Peers {
     pub fn new(config: &Config) -> Peers {
-        let peer =
-            |address| Peer { address, link: None, epoch: 0, attempts: 0, waiting: Vec::new(), is_abandoned: false };
+        let peer = |address| Peer {
+            address,
+            link: None,
+            lost_session: 0,
+            attempts: 0,
+            waiting: Vec::new(),
+            is_abandoned: false,
+        };
         let others = config.peers.iter().filter(|(id, _)| **id != config.id);
         Peers(others.map(|(id, address)| (*id, peer(*address))).collect())
     }
