@@ -121,7 +121,10 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
     judge.catch_up();
     let disks = system.scan_disks(&run);
     let simulated_ns = run.world.now_ns();
-    judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event });
+    // Without the queues no service has started, and every final check would only repeat the setup error.
+    if !(run.plan.has_queues() && run.state.setup_error.borrow().is_some()) {
+        judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event });
+    }
     let effects = injector.effects();
     let results = judge.into_results();
     let finished = run.world.finish();
