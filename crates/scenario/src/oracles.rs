@@ -142,6 +142,7 @@ pub static QUEUE_ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/dead-letter-dropped", meaning: "A dead letter is dropped if its target is missing, full or down, unless the strategy is at-least-once." },
     Allowance { slug: "lost-write/auto-ack", meaning: "With automatic acknowledgement, the messages on their way to a consumer are lost with its connection." },
     Allowance { slug: "lost-write/expired-early", meaning: "A broker whose clock jumps ahead expires messages before their time to live has passed." },
+    Allowance { slug: "lost-write/power-loss", meaning: "A classic queue of version 4 confirms a message without an fsync, so a power loss takes the latest ones." },
     Allowance { slug: "lost-write/disk-lost", meaning: "A classic queue has one copy, which is lost with its broker's disk." },
     Allowance { slug: "lost-write/split-brain", meaning: "Both sides of a partition serve a mirrored queue, and one side's messages are discarded afterwards." },
     Allowance { slug: "lost-write/mirror-promoted", meaning: "A mirror that is not synchronized takes over without the older messages." },

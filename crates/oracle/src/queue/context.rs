@@ -18,6 +18,8 @@ pub struct QueueContext {
     pub consumers: Map<Name, Vec<Name>>,
     /// The size of the largest message body in bytes; `None` if it is not known.
     pub largest_body: Option<u64>,
+    /// The interval at which a quorum queue publishes an unconfirmed dead letter again, in nanoseconds; `None` if it is not known.
+    pub dead_letter_retry_ns: Option<u64>,
     /// The nodes whose events the judge gets.
     pub visibility: Visibility,
 }
@@ -67,8 +69,11 @@ impl Context {
             Payload::Bytes(size) => Some(largest.max(size.0)),
             Payload::Template(_) | Payload::Fields(_) => None,
         });
+        let retry_ms = |id| plan.cluster.broker_config(id).integer("dead_letter_worker_publisher_confirm_timeout");
+        let dead_letter_retry_ns = (1..=plan.cluster.brokers).map(|id| retry_ms(id).unsigned_abs() * 1_000_000).max();
+        let router = Arc::new(Router::of(plan));
         Context {
-            queues: Some(QueueContext { router: Arc::new(Router::of(plan)), consumers, largest_body, visibility }),
+            queues: Some(QueueContext { router, consumers, largest_body, dead_letter_retry_ns, visibility }),
             allow: plan.expect.allow.iter().cloned().collect(),
             expected: plan.expect.violation.iter().cloned().collect(),
             named: plan.expect.named_oracles().map(str::to_owned).collect(),

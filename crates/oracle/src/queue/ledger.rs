@@ -15,6 +15,8 @@ pub(super) struct Ledger {
     queues: Map<Name, QueueHistory>,
     /// Every `NodeStopped`.
     pub stops: Vec<Occurrence>,
+    /// Every power loss that destroyed unsynced data.
+    pub power_losses: Vec<Occurrence>,
     /// The state when the final read began.
     before_verify: Option<Box<ClusterState>>,
 }
@@ -56,8 +58,8 @@ impl Ledger {
     pub fn new(context: &QueueContext) -> Ledger {
         let mut state = ClusterState::default();
         state.queueing.router = context.router.clone();
-        let (messages, queues) = (Table::default(), Map::new());
-        Ledger { context: context.clone(), state, messages, queues, stops: Vec::new(), before_verify: None }
+        let (messages, queues, stops, power_losses) = Default::default();
+        Ledger { context: context.clone(), state, messages, queues, stops, power_losses, before_verify: None }
     }
 
     pub fn observe(&mut self, event: &Event) {
@@ -117,6 +119,7 @@ impl Ledger {
                 self.stops.push(occurrence(event.node));
                 self.queues.values_mut().for_each(end_subscription);
             }
+            EventKind::UnsyncedLost { pages_lost: 1.., .. } => self.power_losses.push(occurrence(event.node)),
             EventKind::SubscriptionStarted { queue, .. } => {
                 let history = self.queues.entry(queue).or_default();
                 end_subscription(history);

@@ -188,6 +188,15 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     if let Some(fault) = ledger.disk_replacement(stop.name).filter(is_later) {
         return Some(Loss::at("disk-lost", format!("the disk that held {queue} was replaced"), fault));
     }
+    // A queue syncs its file when it recovers, so a later power loss cannot take the message.
+    let recovered = history.leaders.iter().map(|(it, _)| it).find(|it| is_later(it));
+    let is_unsynced =
+        |it: &&Occurrence| is_later(it) && is_holder(it.name) && recovered.is_none_or(|next| it.event < next.event);
+    let confirms_unsynced = spec.queue_type == QueueType::Classic && !ledger.context.router.topology.is_rabbitmq_3();
+    if let Some(power_loss) = ledger.power_losses.iter().find(is_unsynced).filter(|_| confirms_unsynced) {
+        let why = format!("the broker of {queue} lost power, and a classic queue confirms without an fsync");
+        return Some(Loss::at("power-loss", why, *power_loss));
+    }
     Some(Loss::at(
         "confirmed/after-restart",
         format!("the broker of {queue} stopped, and the queue came back without it"),

@@ -3,6 +3,7 @@
 //! - Every queue has a leader, and the final read reaches its end.
 //! - Every running consumer is subscribed, by its own account and by its broker's, and gets the messages that wait.
 //! - Every message of a running publisher has an outcome, and the last one that it sent during settle was not nacked.
+//! - Every at-least-once dead letter is released or published again, if half of settle is long enough for two retries.
 //!
 //! Sources: the issues in the catalogue of flaws.
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
@@ -11,14 +12,14 @@
 
 use sorted::{Map, Set};
 use state::{ClusterState, QueueState};
-use trace::{EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name};
+use trace::{DeadLetter, EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name};
 
 use crate::LivenessExemption;
 use crate::finding::Findings;
 use crate::queue::accounting::{Disposition, is_readable};
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::rules::rejects_when_full;
-use crate::queue::{MessageLife, StepKind};
+use crate::queue::{MessageLife, MessageStep, StepKind};
 
 /// The time for which a message may wait while the queue's consumers are idle and get nothing.
 const MAX_STALL_NS: u64 = 5_000_000_000;
@@ -45,6 +46,10 @@ impl QueueOracle for Liveness {
             }
         }
         check_publishers(ctx, &unavailable, findings);
+        // A dead letter waits without a trace for a target that is unavailable.
+        if unavailable.is_empty() {
+            check_dead_letters(ctx, findings);
+        }
     }
 }
 
@@ -142,6 +147,36 @@ fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name) -> Option<&'a MessageLif
     (!ledger.messages.values().any(is_in_progress)).then_some(waiting)
 }
 
+/// Reports held dead letters that had no step during two retry intervals. A target that refuses one leaves a step.
+fn check_dead_letters(ctx: &FinalContext, findings: &mut Findings) {
+    let state = ctx.ledger.settled();
+    let window = ctx.ledger.context.dead_letter_retry_ns.map(|retry| 2 * retry + MAX_STALL_NS);
+    let Some(window) = window.filter(|it| 2 * it <= ctx.context.bounds.settle_ns && ctx.ledger.context.sees_brokers())
+    else {
+        return;
+    };
+    let mut violations = Grouped::default();
+    for life in ctx.ledger.messages.values() {
+        let before_read = || life.steps.iter().take_while(|step| step.event < state.last);
+        let is_holding = |step: &&MessageStep| matches!(step.kind, StepKind::Removed(_, DeadLetter::AtLeastOnce));
+        let Some((removal, queue)) = before_read().filter(is_holding).last().and_then(|it| Some((it, it.queue?)))
+        else {
+            continue;
+        };
+        findings.count_check();
+        let was_released =
+            life.steps_in(queue).any(|step| step.kind == StepKind::Released && step.event > removal.event);
+        let is_idle = before_read().all(|step| step.at + window < state.at);
+        if is_idle && !was_released && state.queue(queue.as_str()).is_some_and(|it| it.held() > 0) {
+            violations.add(queue, "dead-letter-held", &|kind| {
+                let summary = format!("{} is still held as a dead letter, and is not published again", life.label());
+                ctx.draft(kind, summary, Default::default()).with_evidence([removal.event])
+            });
+        }
+    }
+    violations.raise(findings);
+}
+
 fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut Findings) {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
     let settle_began = state.phase.filter(|(phase, _)| *phase == Phase::Settle).map_or(state.at, |(_, at)| at);
@@ -180,8 +215,7 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
 fn is_refused_by_rule(ctx: &FinalContext, life: &MessageLife) -> bool {
     let context = &ctx.ledger.context;
     let may_be_full = |queue: &Name| {
-        let was_full =
-            |step: &crate::MessageStep| matches!(step.kind, StepKind::Refused(it) if it.as_str() == "queue-full");
+        let was_full = |step: &MessageStep| matches!(step.kind, StepKind::Refused(it) if it.as_str() == "queue-full");
         context.queue(*queue).is_some_and(rejects_when_full)
             && (!context.sees_brokers() || life.steps_in(*queue).any(was_full))
     };

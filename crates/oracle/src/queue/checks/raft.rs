@@ -9,14 +9,19 @@
 //! Sources: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", figure 3.
 //! Legal: a candidate that wins an old term late, with a log that lacks the entries of newer terms; entries that a member
 //! applies again after a restart.
-//! Not checked: entries that no member has applied.
+//! Not checked: entries that no member has applied; under `serve`, entries that are [`WINDOW`] behind the latest.
 
 use state::Table;
 use trace::{Event, EventId, EventKind, Name, QuorumRole};
 
 use crate::finding::{Findings, ViolationDraft};
+use crate::queue::Visibility;
 use crate::queue::judge::QueueOracle;
 use crate::queue::ledger::Ledger;
+
+/// The entries that are kept for each group of a cluster that runs without end. A member that is further behind usually
+/// gets a snapshot.
+const WINDOW: u64 = 16_384;
 
 /// The first application of an entry.
 #[derive(Clone, Copy)]
@@ -43,8 +48,20 @@ impl QueueOracle for Raft {
             let kind = format!("{kind}{}", if is_disk_lost { "/disk-lost" } else { "" });
             findings.raise(ViolationDraft::at(event, None, kind, summary).with_evidence([evidence]));
         };
+        let is_endless = ledger.context.visibility == Visibility::Brokers;
         match event.kind {
+            EventKind::QueueDeleted { queue, .. } if is_endless => {
+                let deleted = ledger.state.queueing.queues.get(&queue).map(|it| it.index).filter(|group| *group != 0);
+                self.leaders.retain(|(group, _), _| Some(*group) != deleted);
+                self.entries.retain(|(group, _), _| Some(*group) != deleted);
+            }
             EventKind::RaftApplied { name, group, index, term, hash } => {
+                if is_endless {
+                    if ledger.state.queueing.raft.get(&group).is_some_and(|it| index + WINDOW <= it.applied) {
+                        return;
+                    }
+                    self.entries.swap_remove(&(group, index.saturating_sub(WINDOW)));
+                }
                 findings.count_check();
                 let first =
                     *self.entries.entry((group, index)).or_insert(Applied { term, hash, node, event: event.id });

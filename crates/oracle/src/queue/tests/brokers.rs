@@ -81,6 +81,18 @@ fn each_of_rafts_safety_properties_is_checked() {
 }
 
 #[test]
+fn a_served_cluster_keeps_only_the_recent_entries_of_existing_queues() {
+    let mut run = TestRun::new();
+    (1..=20_000).for_each(|index| _ = run.apply("broker-1", index, 1, 7));
+    run.apply("broker-2", 1, 1, 8).assert_fires("raft/different-entries");
+    run.context = Context::for_queues(&run.plan, Visibility::Brokers);
+    run.assert_passes("raft").apply("broker-2", 19_000, 1, 8).assert_fires("raft/different-entries");
+    run.events.pop();
+    run.emit("broker-1", K::QueueDeleted { queue: run.queue, reason: Name::new("client"), index: 9 });
+    run.apply("broker-2", 19_000, 1, 8).assert_passes("raft");
+}
+
+#[test]
 fn the_judge_runs_only_the_oracles_for_which_it_gets_the_events() {
     let plan = TestRun::with("", "", "prefetch = 2").plan;
     let slugs = |visibility| {

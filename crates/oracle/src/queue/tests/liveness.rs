@@ -60,3 +60,21 @@ fn a_running_consumer_must_be_subscribed_and_get_messages_unless_it_is_busy() {
     settling("").store(0).drain(&[("mail", 0)]).assert_fires("liveness/no-deliveries");
     settling("").store(0).store(1).deliver(0, false).drain(&[("mail", 1)]).assert_passes("liveness");
 }
+
+#[test]
+fn a_held_dead_letter_must_be_released_or_refused_if_settle_outlasts_its_retries() {
+    let (queue, reason) = (Name::new("mail"), Name::new("queue-full"));
+    let held = |settle_seconds: u64| {
+        let mut run = settling(&format!("arguments = {{ {TO_DEAD} }}"));
+        run.context.bounds.settle_ns = settle_seconds * 1_000_000_000;
+        run.store(0).deliver(0, false).settle(0, Settlement::Reject);
+        run.remove(0, RemovalReason::Rejected, DeadLetter::AtLeastOnce).wait(400);
+        run
+    };
+    held(800).drain(&[]).assert_fires("liveness/dead-letter-held");
+    held(500).drain(&[]).assert_passes("liveness");
+    let refused = K::MessageRefused { queue: Name::new("dead"), message: 0, reason, is_dead_letter: true };
+    held(800).emit("broker-1", refused).drain(&[]).assert_passes("liveness");
+    let released = K::DeadLetterReleased { queue, entry: 0, message: 0, change: 0 };
+    held(800).emit("broker-1", released).wait(400).drain(&[]).assert_passes("liveness");
+}

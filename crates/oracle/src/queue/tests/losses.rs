@@ -65,6 +65,23 @@ fn the_signature_of_a_loss_in_a_restart_names_the_hazard() {
 }
 
 #[test]
+fn a_power_loss_explains_only_the_loss_of_a_message_that_a_classic_queue_had_not_synced() {
+    let unsynced = |pages_lost| K::UnsyncedLost { pages_kept: 0, pages_lost, entries_lost: 0 };
+    let recovered = || K::QueueLeaderStarted { queue: Name::new("mail"), term: 0 };
+    for (queue, events, signature) in [
+        (CLASSIC, [unsynced(1), recovered()], "lost-write/power-loss"),
+        (CLASSIC, [unsynced(0), recovered()], "lost-write/confirmed/after-restart"),
+        (CLASSIC, [recovered(), unsynced(1)], "lost-write/confirmed/after-restart"),
+        ("", [unsynced(1), recovered()], "lost-write/confirmed/after-restart"),
+    ] {
+        let mut run = TestRun::with(queue, "", "");
+        run.store(0).crash("broker-1");
+        events.into_iter().for_each(|kind| _ = run.emit("broker-1", kind));
+        run.drain(&[]).assert_fires(signature);
+    }
+}
+
+#[test]
 fn a_loss_without_confirms_fails_the_run_unless_it_is_allowed() {
     let mut run = TestRun::with("", "confirms = false", "");
     run.publish(0)
