@@ -25,5 +25,8 @@ pub use kafka::fates::{Fate, FateCause, FateRow};
 pub use kafka::group_tally::GroupRow;
 pub use kafka::tally::{ClientRow, PartitionRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
 pub use latency::Latency;
-pub use queue::{MessageFate, MessageLife, MessageStep, QueueContext, QueueRow, StepKind, Visibility};
+pub use queue::{
+    HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, QueueContext, QueueRow,
+    StepKind, Visibility, message_of,
+};
 pub use registry::{SLUGS, UnknownOracle, describe, select};

@@ -24,11 +24,16 @@ pub struct KeyFrames {
 
 impl Default for KeyFrames {
     fn default() -> KeyFrames {
-        KeyFrames { frames: vec![Arc::default()], interval: INITIAL_INTERVAL, state: ClusterState::default(), count: 0 }
+        KeyFrames::new(ClusterState::default())
     }
 }
 
 impl KeyFrames {
+    /// Starts from `state`, the cluster before the first event.
+    pub fn new(state: ClusterState) -> KeyFrames {
+        KeyFrames { frames: vec![Arc::new(state.clone())], interval: INITIAL_INTERVAL, state, count: 0 }
+    }
+
     /// Applies the next event, and takes a snapshot if one is due.
     pub fn push(&mut self, event: &Event) {
         self.state.apply(event);

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::Path;
 
-use scenario::Plan;
+use scenario::{Plan, System};
 use trace::{Event, EventKind};
 
 use super::main_violation;
@@ -12,6 +12,7 @@ use crate::Status;
 use crate::arguments::Report as Arguments;
 use crate::directory::{self, DIGEST, PLAN, REPORT, TRACE};
 use crate::error::CliError;
+use crate::report::queue::QueueReport;
 use crate::report::{HTML_PREFIX, Report, html, lanes};
 use crate::{input, output};
 
@@ -32,13 +33,17 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let traced = read_full_trace(directory)?;
     let (build, events) = traced.unwrap_or_default();
     let has_trace = !events.is_empty();
+    let violation = main_violation_event(&events, &record);
+    let mut lanes = has_trace.then(|| lanes::lanes(&events));
+    let queues = (plan.system != System::Kafka).then(|| QueueReport::new(&plan, &events, violation, lanes.as_mut()));
     let page = html(&Report {
         record: &record,
         intent: &plan.intent,
         story: has_trace.then(|| sim::story(&plan, &events)),
         digest: &digest,
-        lanes: has_trace.then(|| lanes::lanes(&events)),
-        why: causal_chain(&events, &record)?,
+        lanes,
+        queues,
+        why: violation.map(|violation| causal_chain(&events, violation)).transpose()?,
         plan: &text,
         build: &build,
     });
@@ -67,14 +72,18 @@ fn read_full_trace(directory: &Path) -> Result<Option<(String, Vec<Event>)>, Cli
     Ok((header.dropped == 0).then(|| (format!("{} ({})", header.version, header.commit), events)))
 }
 
-/// Renders the causal chain of the run's main violation.
-fn causal_chain(events: &[Event], record: &sim::RunRecord) -> Result<Option<String>, CliError> {
-    let Some((_, violation)) = main_violation(record) else { return Ok(None) };
+/// Finds the event of the run's main violation.
+fn main_violation_event<'a>(events: &'a [Event], record: &sim::RunRecord) -> Option<&'a Event> {
+    let (_, violation) = main_violation(record)?;
     let signature = violation.signature.as_str();
     let has_signature =
         |event: &&Event| matches!(&event.kind, EventKind::Violation { signature: it, .. } if it.as_str() == signature);
-    let Some(event) = events.iter().find(has_signature) else { return Ok(None) };
+    events.iter().find(has_signature)
+}
+
+/// Renders the causal chain of an event.
+fn causal_chain(events: &[Event], event: &Event) -> Result<String, CliError> {
     let mut text = Vec::new();
     print_causes(&mut text, events, &event.id.to_string())?;
-    Ok(Some(String::from_utf8_lossy(&text).into_owned()))
+    Ok(String::from_utf8_lossy(&text).into_owned())
 }

@@ -3,6 +3,7 @@
 
 pub mod csv;
 pub mod perfetto;
+mod queue;
 pub mod shiviz;
 pub mod svg;
 

@@ -1,5 +1,5 @@
 //! Writes Chrome's JSON trace format, which Perfetto (<https://ui.perfetto.dev>) opens. Each node is a process with
-//! tracks for its lifetime, frames and partitions, and each frame is an arrow.
+//! tracks for its lifetime, frames and partitions or queues, and each frame is an arrow.
 
 use std::fmt;
 use std::io::{self, Write};
@@ -8,6 +8,8 @@ use serde_json::json;
 use sorted::Map;
 use state::describe;
 use trace::{Event, EventId, EventKind, Name, Partition};
+
+use super::queue::{Depths, track_name};
 
 /// The length of a frame's slice in nanoseconds; arrows need slices at their ends. Perfetto drops a slice that overlaps another one
 /// in part, and slices of the clock's resolution either coincide or are disjoint.
@@ -23,6 +25,10 @@ enum Track {
     /// Faults that overlap are on separate tracks, numbered from 1.
     Faults(usize),
     Partition(Partition),
+    /// A queue or a Raft group, by name.
+    Queue(Name),
+    /// The events of a queue's client.
+    Messages,
 }
 
 /// A slice that has begun. A track has at most one.
@@ -51,6 +57,7 @@ pub struct Writer<W> {
     process_ids: Map<Name, usize>,
     thread_ids: Map<(Name, Track), usize>,
     open: Map<(Name, Track), OpenSlice>,
+    depths: Depths,
     /// The time of the last event.
     now: u64,
 }
@@ -59,13 +66,25 @@ impl<W: Write> Writer<W> {
     /// Writes the start of the JSON object.
     pub fn new(mut out: W) -> io::Result<Writer<W>> {
         out.write_all(br#"{"displayTimeUnit":"ms","traceEvents":["#)?;
-        Ok(Writer { out, separator: "\n", process_ids: Map::new(), thread_ids: Map::new(), open: Map::new(), now: 0 })
+        Ok(Writer {
+            out,
+            separator: "\n",
+            process_ids: Map::new(),
+            thread_ids: Map::new(),
+            open: Map::new(),
+            depths: Depths::default(),
+            now: 0,
+        })
     }
 
     /// Writes the entries of the next event.
     pub fn event(&mut self, event: &Event) -> io::Result<()> {
         self.now = event.at;
         let node = event.node;
+        if let Some((queue, [ready, unacked])) = self.depths.observe(event) {
+            self.entry("C", (Name::new("world"), Track::Process), event.at, queue.as_str())?;
+            write!(self.out, r#","args":{{"ready":{ready},"unacknowledged":{unacked}}}}}"#)?;
+        }
         match &event.kind {
             EventKind::FrameSent(frame) => {
                 self.frame(event, &format!("{} to {}", frame.api, frame.peer))?;
@@ -98,6 +117,10 @@ impl<W: Write> Writer<W> {
             EventKind::BecameFollower { partition, leader, leader_epoch, .. } => {
                 self.begin(event, Track::Partition(*partition), format!("follows {leader}, epoch {leader_epoch}"), None)
             }
+            EventKind::QueueLeaderStarted { queue, .. } => {
+                self.begin(event, Track::Queue(*queue), describe(&event.kind), None)
+            }
+            EventKind::QueueLeaderStopped { queue } => self.end((node, Track::Queue(*queue))),
             kind => self.instant(event, track_of(kind)),
         }
     }
@@ -119,6 +142,8 @@ impl<W: Write> Writer<W> {
                 Track::Network => "frames".to_owned(),
                 Track::Ensemble => "ZooKeeper".to_owned(),
                 Track::Client => "records".to_owned(),
+                Track::Messages => "messages".to_owned(),
+                Track::Queue(queue) => queue.to_string(),
                 Track::Faults(1) => "faults".to_owned(),
                 Track::Faults(number) => format!("faults {number}"),
                 Track::Partition(partition) => partition.to_string(),
@@ -192,6 +217,8 @@ impl<W: Write> Writer<W> {
 fn track_of(kind: &EventKind) -> Track {
     use EventKind as K;
     match kind {
+        trace::queue_client_events!() => Track::Messages,
+        trace::queue_broker_events!() => track_name(kind).map_or(Track::Process, Track::Queue),
         kind if kind.is_client_event() => Track::Client,
         K::ConnectionOpened { .. }
         | K::ConnectionClosed { .. }
@@ -244,6 +271,23 @@ mod tests {
             assert!(of("X").iter().any(|slice| around(&slice)), "{end}");
         }
         assert!(all.iter().all(|it| it["pid"].as_u64().is_some_and(|pid| pid > 0)));
+    }
+
+    #[test]
+    fn a_queue_has_a_slice_for_its_leader_and_a_counter_unless_the_window_lacks_its_declaration() {
+        let (queue, members) = (Name::new("mail"), trace::BrokerList::new([2]));
+        let kinds = [
+            EventKind::QueueDeclared { queue, queue_type: trace::QueueType::Classic, durable: true, members, index: 1 },
+            EventKind::QueueLeaderStarted { queue, term: 0 },
+            EventKind::MessageEnqueued { queue, entry: 1, message: 7, change: 0 },
+        ];
+        let events = kinds.map(|kind| Event { kind, ..events()[0].clone() });
+        let entries = |events: &[Event], phase: &str| -> Vec<Value> {
+            trace(events)["traceEvents"].as_array().unwrap().iter().filter(|it| it["ph"] == phase).cloned().collect()
+        };
+        assert_eq!(entries(&events, "X")[0]["name"], "serves mail");
+        assert_eq!(entries(&events, "C").last().unwrap()["args"], json!({ "ready": 1, "unacknowledged": 0 }));
+        assert!(entries(&events[1..], "C").is_empty());
     }
 
     #[test]

@@ -20,8 +20,14 @@ const COLUMN_WIDTH: usize = 110;
 
 /// Whether an event gets a row.
 pub fn is_drawn(kind: &EventKind) -> bool {
-    // Polled records add nothing to the event of the fetched batch.
-    !matches!(kind, EventKind::SessionView { .. } | EventKind::RecordPolled { .. } | EventKind::RecordProcessed { .. })
+    // Polled records add nothing to the event of the fetched batch, nor applied entries to the changes that they make.
+    !matches!(
+        kind,
+        EventKind::SessionView { .. }
+            | EventKind::RecordPolled { .. }
+            | EventKind::RecordProcessed { .. }
+            | EventKind::RaftApplied { .. }
+    )
 }
 
 /// Renders the events as an SVG document.
@@ -127,6 +133,9 @@ fn class(kind: &EventKind) -> &'static str {
         | EventKind::BecameFollower { .. }
         | EventKind::IsrChanged { .. }
         | EventKind::Truncated { .. }
+        | EventKind::QueueLeaderStarted { .. }
+        | EventKind::QueueLeaderStopped { .. }
+        | EventKind::RaftRoleChanged { .. }
         | EventKind::ControllerElected { .. } => "turn",
         _ => "plain",
     }

@@ -46,6 +46,6 @@ impl InternalTopicLanes {
 
     /// Closes the lanes at the end of the run.
     pub fn finish(self, at: u64) -> impl Iterator<Item = Lane> {
-        self.0.into_iter().map(move |(name, topic)| Lane { name: name.to_string(), segments: topic.lane.finish(at) })
+        self.0.into_iter().map(move |(name, topic)| Lane::of_bars(name.to_string(), topic.lane.finish(at)))
     }
 }

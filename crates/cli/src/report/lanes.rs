@@ -4,6 +4,7 @@ use sorted::Map;
 use trace::{BrokerList, Event, EventKind, Name, Partition, Phase};
 
 use super::internal_topics::InternalTopicLanes;
+use super::queue::chart::DepthChart;
 
 /// Partitions beyond this many get no lane.
 const MAX_PARTITIONS: usize = 16;
@@ -33,6 +34,15 @@ pub struct Lane {
     pub name: String,
     /// The row's bars, in time order.
     pub segments: Vec<Segment>,
+    /// A queue's depth, which is drawn in place of bars.
+    pub chart: Option<DepthChart>,
+}
+
+impl Lane {
+    /// A row of bars.
+    pub fn of_bars(name: String, segments: Vec<Segment>) -> Lane {
+        Lane { name, segments, chart: None }
+    }
 }
 
 /// The content of the timeline.
@@ -48,6 +58,15 @@ pub struct Lanes {
     pub end: u64,
     /// The number of partitions without a lane.
     pub omitted_partitions: usize,
+    /// The number of queues without lanes.
+    pub omitted_queues: usize,
+}
+
+impl Lanes {
+    /// Whether any lane shows a queue's depth.
+    pub fn has_charts(&self) -> bool {
+        self.lanes.iter().any(|lane| lane.chart.is_some())
+    }
 }
 
 /// A lane's finished segments and its open one.
@@ -143,7 +162,7 @@ pub fn lanes(events: &[Event]) -> Lanes {
             _ => {}
         }
     }
-    let lane = |name: String, builder: LaneBuilder| Lane { name, segments: builder.finish(end) };
+    let lane = |name: String, builder: LaneBuilder| Lane::of_bars(name, builder.finish(end));
     found.lanes.extend(faults.into_iter().map(|(name, builder)| lane(name.to_string(), builder)));
     found.lanes.extend(
         nodes
@@ -156,7 +175,7 @@ pub fn lanes(events: &[Event]) -> Lanes {
         found.lanes.push(lane(format!("{partition} leader"), builder));
         let stale = stale_leaders.segments(partition, end);
         if !stale.is_empty() {
-            found.lanes.push(Lane { name: format!("{partition} deposed"), segments: stale });
+            found.lanes.push(Lane::of_bars(format!("{partition} deposed"), stale));
         }
         found.lanes.extend(isrs.remove(&partition).map(|isr| lane(format!("{partition} ISR"), isr)));
     }

@@ -2,6 +2,7 @@
 
 mod internal_topics;
 pub mod lanes;
+pub mod queue;
 mod timeline;
 
 use maud::{Markup, PreEscaped, html};
@@ -29,6 +30,8 @@ pub struct Report<'a> {
     pub digest: &'a str,
     /// The timeline. `None` without a complete trace.
     pub lanes: Option<lanes::Lanes>,
+    /// The sections on messages. `None` for Kafka.
+    pub queues: Option<queue::QueueReport>,
     /// The causal chain of the main violation, as text.
     pub why: Option<String>,
     /// The plan as TOML.
@@ -48,7 +51,7 @@ pub fn html(report: &Report<'_>) -> String {
     };
     let page = html! {
         (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
-        style { (PreEscaped(STYLE)) }
+        style { (PreEscaped(STYLE)) @if report.queues.is_some() { (PreEscaped(queue::chart::STYLE)) } }
         (PreEscaped("</head>"))
         body {
             header {
@@ -63,7 +66,7 @@ pub fn html(report: &Report<'_>) -> String {
             }
             (section("What happened", story(report)))
             @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes))) }
-            (section("Records", html! { (records(record)) (groups(record)) (fates(record)) }))
+            @if let Some(queues) = &report.queues { (queues.render(record)) } @else { (records_section(record)) }
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
             @if let Some(why) = &report.why {
                 (section("Why", html! {
@@ -117,21 +120,36 @@ fn timeline_section(lanes: &lanes::Lanes) -> Markup {
     html! {
         div.wide { (timeline::render(lanes)) }
         p.quiet { "Point at a bar for its times. A red line is a violation." }
+        @if lanes.has_charts() {
+            p.quiet { "Depth: ready messages are blue, unacknowledged ones green. A strip below marks dead-lettered messages." }
+        }
+        @if lanes.omitted_queues > 0 { p.quiet { (lanes.omitted_queues) " more queues are not shown." } }
         @if lanes.omitted_partitions > 0 { p.quiet { (lanes.omitted_partitions) " more partitions are not shown." } }
     }
 }
 
-fn records(record: &RunRecord) -> Markup {
+fn records_section(record: &RunRecord) -> Markup {
+    let counts = ["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"];
+    let content = html! {
+        (records(record, &counts, &["topic", "longest without a successful write"]))
+        (groups(record))
+        (fates(record, &["topic", "reader", "acked", "fate"]))
+    };
+    section("Records", content)
+}
+
+/// The table of counts and the table of outages, with these headers.
+fn records(record: &RunRecord, count_headers: &[&str; 7], outage_headers: &[&str; 2]) -> Markup {
     let (counts, blocked) = (&record.records, crate::table::longest_outages(record));
     html! {
-        (numbers(&["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"], html! {
+        (numbers(count_headers, html! {
             tr {
                 @for count in [counts.sent, counts.acked, counts.failed, counts.unknown, counts.delivered] { td { (count) } }
                 @for count in [counts.duplicated, counts.lost] { td class=[(count > 0).then_some("bad")] { (count) } }
             }
         }))
         @if !blocked.is_empty() {
-            (numbers(&["topic", "longest without a successful write"], html! {
+            (numbers(outage_headers, html! {
                 @for (topic, longest) in blocked { tr { td { (topic) } td { (seconds(*longest)) } } }
             }))
         }
@@ -148,7 +166,7 @@ fn groups(record: &RunRecord) -> Markup {
 }
 
 /// The fates of the acknowledged records, with a row for each topic and reader.
-fn fates(record: &RunRecord) -> Markup {
+fn fates(record: &RunRecord, headers: &[&str; 4]) -> Markup {
     let rows = html! {
         @for row in &record.fates {
             tr {
@@ -160,7 +178,7 @@ fn fates(record: &RunRecord) -> Markup {
             }
         }
     };
-    html! { @if !record.fates.is_empty() { (numbers(&["topic", "reader", "acked", "fate"], rows)) } }
+    html! { @if !record.fates.is_empty() { (numbers(headers, rows)) } }
 }
 
 fn violations(record: &RunRecord) -> Markup {
@@ -230,6 +248,7 @@ mod tests {
             story: None,
             digest: "<u>digest</u>",
             lanes: None,
+            queues: None,
             why: Some("<a href=x>why</a>".into()),
             plan: "name = \"<em>\"",
             build: "1 <2>",

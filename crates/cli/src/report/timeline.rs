@@ -2,7 +2,8 @@
 
 use maud::{Markup, html};
 
-use super::lanes::{Lanes, Segment};
+use super::lanes::{Lane, Lanes, Segment};
+use super::queue::chart;
 
 const LABEL_WIDTH: f64 = 170.0;
 const WIDTH: f64 = 900.0;
@@ -13,19 +14,26 @@ const BAR_HEIGHT: f64 = 14.0;
 pub fn render(lanes: &Lanes) -> Markup {
     let x = |at: u64| LABEL_WIDTH + WIDTH * at as f64 / lanes.end.max(1) as f64;
     let top = 22.0;
-    let height = top + ROW_HEIGHT * lanes.lanes.len() as f64 + 26.0;
+    let row_height = |lane: &Lane| if lane.chart.is_some() { chart::HEIGHT } else { ROW_HEIGHT };
+    let row_top = |row: usize| top + lanes.lanes[..row].iter().map(row_height).sum::<f64>();
+    let height = row_top(lanes.lanes.len()) + 26.0;
+    let subjects = if lanes.has_charts() { "depths and leaders" } else { "leaders and ISRs" };
     let bottom = rounded(height - 20.0);
     html! {
-        svg.lanes viewBox={ "0 0 " (LABEL_WIDTH + WIDTH + 30.0) " " (height) } role="img" aria-label="Faults, machines, leaders and ISRs over time" {
+        svg.lanes viewBox={ "0 0 " (LABEL_WIDTH + WIDTH + 30.0) " " (height) } role="img" aria-label={ "Faults, machines, " (subjects) " over time" } {
             @for (index, (at, phase)) in lanes.phases.iter().enumerate() {
                 @let width = x(lanes.phases.get(index + 1).map_or(lanes.end, |(next, _)| *next)) - x(*at);
                 rect class={ "phase phase-" (phase) } x=(rounded(x(*at))) y="0" width=(rounded(width)) height=(bottom) {}
                 @if width > 40.0 { text.quiet x=(rounded(x(*at) + 4.0)) y="14" { (phase) } }
             }
             @for (row, lane) in lanes.lanes.iter().enumerate() {
-                @let y = top + ROW_HEIGHT * row as f64;
+                @let y = row_top(row);
                 text.name x=(LABEL_WIDTH - 8.0) y=(y + 11.0) { (truncate(&lane.name, 24)) }
-                line.rail x1=(LABEL_WIDTH) x2=(LABEL_WIDTH + WIDTH) y1=(y + BAR_HEIGHT / 2.0) y2=(y + BAR_HEIGHT / 2.0) {}
+                @if let Some(chart) = &lane.chart {
+                    (chart.render(LABEL_WIDTH, y, WIDTH))
+                } @else {
+                    line.rail x1=(LABEL_WIDTH) x2=(LABEL_WIDTH + WIDTH) y1=(y + BAR_HEIGHT / 2.0) y2=(y + BAR_HEIGHT / 2.0) {}
+                }
                 @for segment in &lane.segments { (bar(segment, x(segment.from), x(segment.to), y)) }
                 "\n"
             }
@@ -59,7 +67,7 @@ fn rounded(coordinate: f64) -> String {
     format!("{coordinate:.1}")
 }
 
-fn time(nanos: u64) -> String {
+pub(super) fn time(nanos: u64) -> String {
     format!("{:.3}s", nanos as f64 / 1e9)
 }
 

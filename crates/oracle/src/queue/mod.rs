@@ -5,6 +5,7 @@ mod accounting;
 mod checks;
 mod context;
 mod fates;
+mod history;
 mod judge;
 mod ledger;
 mod life;
@@ -17,6 +18,7 @@ mod tests;
 
 pub use context::{QueueContext, Visibility};
 pub use fates::MessageFate;
+pub use history::{HistoryStep, MessageHistory, MessageOutcome, message_of};
 pub use life::{MessageLife, MessageStep, StepKind};
 pub use tally::QueueRow;
 

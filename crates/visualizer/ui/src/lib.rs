@@ -2,7 +2,7 @@
 //!
 //! `model` indexes the trace and `layout` computes positions; neither uses egui. `panels` paint the layouts and collect
 //! commands, which `app` applies in one place. `run` starts the `odradek` program. Code that only Kafka needs is in a
-//! `kafka` module inside `model`, `layout` and `panels`.
+//! `kafka` module inside `model`, `layout` and `panels`, and code for queue brokers in a `queue` module.
 
 pub mod app;
 mod compat;

@@ -1,5 +1,7 @@
 //! Applies commands to the view state.
 
+use trace::Name;
+
 use crate::app::command::{Command, Stride};
 use crate::app::focus::Focus;
 use crate::app::runs::ForkDialog;
@@ -31,6 +33,10 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
             let thing = record.or_else(seen).map(Thing::Record).or(view.focus.thing);
             jump(view, model, Focus { partition: Some(partition), offset: Some(offset), thing, ..view.focus });
         }
+        Command::Queue(queue) => {
+            jump(view, model, Focus { queue: Some(queue), thing: Some(Thing::Queue(queue)), ..view.focus });
+        }
+        Command::Message(message) => jump(view, model, Focus { thing: Some(Thing::Message(message)), ..view.focus }),
         Command::Record(record) => {
             let partition = model.partition_of(record).or(view.focus.partition);
             let (offset, thing) = (model.records().offset_of(model, record), Some(Thing::Record(record)));
@@ -78,6 +84,19 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
         Command::Language(language) => view.language = language,
         Command::LogZoom(_) | Command::LogFrom(_) | Command::Graveyard => move_logs(view, &command),
         other => apply_timeline(view, model, other),
+    }
+}
+
+/// Selects the node, queue or message with this name.
+pub(super) fn select_by_name(view: &mut ViewState, model: &Model, name: Name) {
+    if !model.has_queues() || model.outline().nodes.iter().any(|node| node.name == name) {
+        apply(view, model, Command::Node(name));
+    } else if model.queues().all.contains_key(&name) {
+        apply(view, model, Command::Queue(name));
+    } else if let Some(message) = model.find_message(name.as_str()) {
+        apply(view, model, Command::Message(message));
+    } else {
+        view.notice = Some(format!("The trace has no node, queue or message {name}."));
     }
 }
 
@@ -142,7 +161,7 @@ fn apply_overlay(view: &mut ViewState, command: Command) {
         Command::TourEnd => overlays.tour = None,
         Command::AskTime => overlays.dialogs.time = Some(String::new()),
         Command::AskFork => {
-            overlays.dialogs.fork = Some(ForkDialog::new(view.focus.node, view.focus.partition));
+            overlays.dialogs.fork = Some(ForkDialog::new(view.focus.fault_target(), view.focus.partition));
         }
         Command::FindRecord(text) => {
             overlays.dialogs.record = Some((RecordSearch::of(text), 0));
@@ -285,10 +304,11 @@ fn step(view: &mut ViewState, model: &Model, stride: Stride, direction: Directio
     let found = match stride {
         Stride::Events(count) => step_rows(view, model, count, direction),
         Stride::Node => model.along_lane(event, direction),
-        Stride::Partition => view.focus.partition.and_then(|partition| {
-            let query: Query = format!("partition:{partition}").parse().ok()?;
-            model.find(&query, event, direction)
-        }),
+        Stride::Partition => {
+            let queue = view.focus.queue.map(|queue| format!("queue:{queue}"));
+            let query = queue.or(view.focus.partition.map(|partition| format!("partition:{partition}")));
+            query.and_then(|query| model.find(&query.parse().ok()?, event, direction))
+        }
     };
     match found {
         Some(index) => scrub(view, model, index),

@@ -160,6 +160,7 @@ pub(super) fn sync_view(from: &Session, to: &mut Session) {
     {
         (view.focus.partition, view.focus.offset) = (Some(partition), source_view.focus.offset);
     }
+    view.focus.queue = source_view.focus.queue.filter(|it| to.model.queues().all.contains_key(it)).or(view.focus.queue);
     (view.clock, view.playing, view.speed, view.range) =
         (source_view.clock, source_view.playing, source_view.speed, source_view.range);
     (view.theme, view.reduced_motion) = (source_view.theme, source_view.reduced_motion);

@@ -16,7 +16,7 @@ pub enum Stride {
     Events(usize),
     /// To the next event of the same node.
     Node,
-    /// To the next event of the same partition.
+    /// To the next event of the same partition or queue.
     Partition,
 }
 
@@ -35,6 +35,10 @@ pub enum Command {
     Service(Name),
     /// Select this record and show its history from its send on.
     Record(RecordId),
+    /// Select this queue.
+    Queue(Name),
+    /// Select the queue broker's message with this id, and show its history.
+    Message(u64),
     /// Open the record search, prefilled with this text.
     FindRecord(String),
     /// Toggle whether the selected node and partition follow the focused event.

@@ -3,7 +3,7 @@
 use trace::{EventKind, Name, Partition};
 
 use crate::layout::{Thing, diverged, first_lost};
-use crate::model::Model;
+use crate::model::{Model, queue_of};
 
 /// The current event and selection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -14,6 +14,8 @@ pub struct Focus {
     pub node: Option<Name>,
     /// The partition whose replica logs are shown.
     pub partition: Option<Partition>,
+    /// The queue whose details are shown.
+    pub queue: Option<Name>,
     /// The offset highlighted in the replica logs.
     pub offset: Option<i64>,
     /// The violation whose evidence is shown, as an index into the outline's violations.
@@ -39,8 +41,9 @@ impl Focus {
         let (partition, offset) = partition_and_offset(&found.kind);
         let node = (found.node.as_str() != "world").then_some(found.node).or(self.node);
         let offset = if partition.is_some() { offset } else { self.offset };
+        let queue = queue_of(&found.kind).or(self.queue);
         let focus =
-            Focus { event, node, partition: partition.or(self.partition), offset, thing: None, violation: None };
+            Focus { event, node, partition: partition.or(self.partition), queue, offset, thing: None, violation: None };
         let violation = violations_of(model, event).next();
         violation.map_or(focus, |violation| focus.on_evidence(model, violation))
     }
@@ -52,11 +55,21 @@ impl Focus {
         self.on_event(model, item.commits.unwrap_or(item.index)).on_evidence(model, violation)
     }
 
-    /// Selects the evidence in a violation's summary: the offset at which the logs diverge, or the lost record.
+    /// The selector for a new fault: the selected node, or else the leader of the selected queue.
+    pub(crate) fn fault_target(self) -> Option<Name> {
+        self.node.or(self.queue.map(|queue| Name::new(&format!("leader({queue})"))))
+    }
+
+    /// Selects the evidence in a violation's summary: its queue, the offset at which the logs diverge, or the lost record.
     fn on_evidence(self, model: &Model, violation: usize) -> Focus {
         let item = &model.outline().violations[violation];
         let summary = &item.summary;
         let focus = Focus { violation: Some(violation), ..self };
+        if model.has_queues() {
+            let is_named =
+                |queue: &Name| summary.strip_prefix(queue.as_str()).is_some_and(|rest| rest.starts_with(": "));
+            return Focus { queue: model.queues().all.keys().copied().find(is_named).or(self.queue), ..focus };
+        }
         let Some(partition) = partition_in(summary).or(self.partition) else { return focus };
         let summary_offset = offset_in(summary);
         if item.oracle.as_str() == "lost-write" && summary_offset.is_some() {

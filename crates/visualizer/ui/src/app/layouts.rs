@@ -2,6 +2,8 @@
 
 use egui_tiles::{Container, Linear, LinearDir, Tile, TileId, Tiles, Tree};
 
+use crate::model::Model;
+
 /// A panel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
 pub enum Pane {
@@ -9,7 +11,7 @@ pub enum Pane {
     Outline,
     /// The map of nodes, links and messages.
     Cluster,
-    /// The replicas of one partition.
+    /// The replicas of one partition, or the table of queues.
     Logs,
     /// The lanes over time.
     Timeline,
@@ -34,6 +36,11 @@ impl Pane {
             Pane::Inspector => "Inspector",
         }
     }
+
+    /// The title while `model` is open.
+    pub(crate) fn title_for(self, model: &Model) -> &'static str {
+        if self == Pane::Logs && model.has_queues() { "Queues" } else { self.title() }
+    }
 }
 
 /// A saved arrangement.
@@ -56,6 +63,11 @@ impl Preset {
             Preset::Triage => "Triage",
             Preset::Log => "Log",
         }
+    }
+
+    /// The display name while `model` is open.
+    pub(crate) fn name_for(self, model: &Model) -> &'static str {
+        if self == Preset::Log && model.has_queues() { "Queues" } else { self.name() }
     }
 
     /// Builds the default arrangement.

@@ -135,7 +135,8 @@ impl App {
             Some(FocusLink::Offset(partition, offset)) => {
                 apply::apply(view, model, Command::Offset(partition, offset, None));
             }
-            Some(FocusLink::Node(node)) => apply::apply(view, model, Command::Node(node)),
+            Some(FocusLink::Node(name)) => apply::select_by_name(view, model, name),
+            Some(FocusLink::Queue(queue)) => apply::apply(view, model, Command::Queue(queue)),
             None => {}
         }
         view.history = Default::default();

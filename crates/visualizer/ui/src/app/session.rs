@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use egui::{RichText, Ui};
 use egui_tiles::UiResponse;
+use trace::Name;
 
 use crate::app::Settings;
 use crate::app::beside::Beside;
@@ -39,7 +40,8 @@ impl Session {
         let focus = match (self.view.focus.thing, self.view.focus.partition, self.view.focus.offset) {
             (Some(Thing::Node(node)), ..) => Some(FocusLink::Node(node)),
             (Some(Thing::Record(_)), Some(partition), Some(offset)) => Some(FocusLink::Offset(partition, offset)),
-            (_, partition, _) => partition.map(FocusLink::Partition),
+            (Some(Thing::Message(id)), ..) => Some(FocusLink::Node(Name::new(&self.model.message_name(id)))),
+            (_, partition, _) => partition.map(FocusLink::Partition).or(self.view.focus.queue.map(FocusLink::Queue)),
         };
         let focus = focus.map(|focus| format!(" --focus {}", shell_quote(&focus.to_string())));
         let file = self.file.as_ref().map(|file| format!(" {}", shell_quote(&file.display().to_string())));
@@ -212,7 +214,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
             Some(health) => format!("{partition}   {}", health.sentence()),
             None => format!("{partition}   does not exist at this time"),
         });
-        let heading = panels::heading(ui, pane.title(), &detail, self.scene.tokens);
+        let heading = panels::heading(ui, pane.title_for(self.scene.model), &detail, self.scene.tokens);
         let heading = if detail.is_empty() { heading } else { heading.on_hover_text(&detail) };
         let inner = ui.available_rect_before_wrap().shrink2(egui::vec2(4.0, 2.0));
         ui.scope_builder(egui::UiBuilder::new().max_rect(inner).id_salt(pane.title()), |ui| {
@@ -221,6 +223,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
             match pane {
                 Pane::Outline => panels::outline::ui(scene, ui, commands),
                 Pane::Cluster => panels::cluster::ui(scene, ui, commands),
+                Pane::Logs if scene.model.has_queues() => panels::queues::ui(scene, ui, commands),
                 Pane::Logs => panels::logs::ui(scene, ui, commands),
                 Pane::Timeline => panels::timeline::ui(scene, ui, commands),
                 Pane::Events => panels::events::ui(scene, ui, commands),
@@ -232,7 +235,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
     }
 
     fn tab_title_for_pane(&mut self, pane: &Pane) -> egui::WidgetText {
-        pane.title().into()
+        pane.title_for(self.scene.model).into()
     }
 
     fn gap_width(&self, _: &egui::Style) -> f32 {

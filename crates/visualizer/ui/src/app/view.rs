@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use oracle::MessageHistory;
 use trace::{Name, Partition};
 
 use crate::app::files::FileDialog;
@@ -12,8 +13,8 @@ use crate::app::focus::{Focus, History};
 use crate::app::layouts::{Pane, Preset};
 use crate::app::runs::{ForkDialog, RunDialog};
 use crate::layout::{
-    Axis, EventRows, Inspection, Lanes, RangeSummary, ResultTable, Thing, View, partitions_by_need, range_summary,
-    result_table,
+    Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, partitions_by_need,
+    queue_lanes, range_summary, result_table,
 };
 use crate::model::{At, Life, Model, Query, RecordSearch};
 use crate::theme::{Theme, Tokens};
@@ -101,6 +102,9 @@ impl Overlays {
 /// The cache key of an inspection: the event, the violation, and the number of events in the trace.
 type InspectionKey = (usize, Option<usize>, usize);
 
+/// The cache key of the lanes of queues: the visible range, the selected queue, and the number of events in the trace.
+type QueueLanesKey = (View, Option<Name>, usize);
+
 /// The focus, playback state, view options and cached layouts of an open trace.
 pub struct ViewState {
     /// The current event and selection.
@@ -158,6 +162,9 @@ pub struct ViewState {
     figures: Option<(usize, Arc<RangeSummary>)>,
     /// The cached timeline lanes, keyed by the visible range and the number of events in the trace.
     lanes: RefCell<Option<(View, usize, Rc<Lanes>)>>,
+    queue_lanes: RefCell<Option<(QueueLanesKey, Rc<QueueLanes>)>>,
+    /// The cached history of the selected message, keyed by the number of events in the trace.
+    message: RefCell<Option<(usize, Rc<MessageHistory>)>>,
 }
 
 impl ViewState {
@@ -193,8 +200,11 @@ impl ViewState {
             life: None,
             figures: None,
             lanes: RefCell::default(),
+            queue_lanes: RefCell::default(),
+            message: RefCell::default(),
         };
         view.focus.partition = partitions_by_need(model, &view.pinned).first().copied();
+        view.focus.queue = model.queues().by_need().first().copied();
         let start = model.resolve(At::Violation(1)).unwrap_or_else(|| event_before_first_fault(model));
         let has_violation = !model.outline().violations.is_empty();
         view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.at_event(model, start) };
@@ -289,13 +299,30 @@ impl ViewState {
         lanes
     }
 
+    /// The lanes of queues for `view`, cached until the view or the selected queue changes, or the trace grows.
+    pub fn queue_lanes(&self, model: &Model, view: View) -> Rc<QueueLanes> {
+        let (mut cache, key) = (self.queue_lanes.borrow_mut(), (view, self.focus.queue, model.len()));
+        cache.take_if(|(cached_key, _)| *cached_key != key);
+        Rc::clone(&cache.get_or_insert_with(|| (key, Rc::new(queue_lanes(model, &view, self.focus.queue)))).1)
+    }
+
+    /// The selected message's history, cached until the selection changes or the trace grows.
+    pub fn message_history(&self, model: &Model) -> Option<Rc<MessageHistory>> {
+        let Some(Thing::Message(id)) = self.focus.thing else { return None };
+        let mut cache = self.message.borrow_mut();
+        cache.take_if(|(count, history)| (*count, history.id) != (model.len(), id));
+        Some(Rc::clone(&cache.get_or_insert_with(|| (model.len(), Rc::new(model.message_history(id)))).1))
+    }
+
     /// Whether an event is dimmed because it is outside the causal slice being shown.
     pub fn dimmed(&self, event: usize) -> bool {
         self.slice && !self.sliced.contains(&event)
     }
 }
 
-/// The initial event for a run without a violation: the one before the first fault.
+/// The initial event for a run without a violation: the one before the first fault. Without faults, a trace of queues
+/// opens in its middle, because no queue exists at its start.
 fn event_before_first_fault(model: &Model) -> usize {
-    model.outline().faults.first().map_or(0, |fault| fault.index.saturating_sub(1))
+    let without_faults = if model.has_queues() { model.len() / 2 } else { 0 };
+    model.outline().faults.first().map_or(without_faults, |fault| fault.index.saturating_sub(1))
 }

@@ -66,7 +66,7 @@ pub struct RingNode {
     pub controller: bool,
     /// Whether the node leads the ZooKeeper ensemble.
     pub zk_leader: bool,
-    /// The number of partitions that the node leads according to the stored metadata.
+    /// The number of queues that the node leads, or of partitions according to the stored metadata.
     pub leads: usize,
     /// The number of partitions that the node believes it leads, contrary to the stored metadata.
     pub believes_to_lead: usize,
@@ -153,6 +153,9 @@ pub fn cluster(model: &Model, state: &ClusterState, index: usize, width: f32, he
 /// `time`.
 pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, width: f32, height: f32) -> Ring {
     let mut ring = Ring { nodes: position_nodes(model, width, height), ..Ring::default() };
+    if model.has_queues() {
+        super::queue::cluster::spread_nodes(&mut ring.nodes, width, height);
+    }
     ring.nodes.iter_mut().for_each(|node| apply_node_state(node, state));
     let mut cuts: BTreeSet<(usize, usize)> = BTreeSet::new();
     for (fault, active) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
@@ -250,7 +253,8 @@ fn apply_node_state(node: &mut RingNode, state: &ClusterState) {
     node.controller = is_controller(state, node.name);
     node.zk_leader = state.zookeeper_leader() == Some(node.name);
     let Some(id) = broker_id(node.name) else { return };
-    node.leads = state.partitions.values().filter(|partition| partition.leader == Some(id)).count();
+    node.leads = state.partitions.values().filter(|partition| partition.leader == Some(id)).count()
+        + state.queueing.queues.values().filter(|queue| queue.leader == Some(node.name)).count();
     let stale_leaderships = state.partitions.values().filter(|partition| {
         let replica = partition.replicas.get(&id);
         partition.leader != Some(id) && replica.is_some_and(|replica| replica.role == ReplicaRole::Leader)

@@ -1,6 +1,6 @@
 //! Builds the inspector's contents for one event: its fields, state changes, causes and effects.
 
-use state::{Change, describe, difference};
+use state::{Change, difference};
 use trace::{EventId, EventKind, Name};
 
 use super::format_time;
@@ -87,7 +87,7 @@ pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<
         time: format_time(event.at),
         node: event.node,
         kind: event.kind.name(),
-        text: describe(&event.kind),
+        text: model.describe(event),
         severity: model.severity(index),
         raw: value.to_string(),
         fields,
@@ -149,7 +149,7 @@ fn step(model: &Model, index: usize, link: Link, folded: usize) -> WhyStep {
         index,
         time: format_time(event.at),
         node: event.node,
-        text: describe(&event.kind),
+        text: model.describe(event),
         link,
         folded,
         fault: matches!(event.kind, EventKind::FaultBegan { .. }),

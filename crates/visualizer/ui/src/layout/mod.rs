@@ -5,6 +5,7 @@ mod cluster;
 mod inspector;
 mod kafka;
 mod lanes;
+mod queue;
 mod range;
 mod record;
 mod result;
@@ -28,6 +29,9 @@ pub use kafka::logs::{
 pub use kafka::partitions::{IsrLane, IsrSegment, LeaderBlock, LeaderLane, isr_lanes, leader_lanes};
 pub use kafka::transactions::{TransactionBlock, TransactionLane, transaction_lanes};
 pub use lanes::Lanes;
+pub use queue::cluster::{CHIP_HEIGHT, Chip, NAME_HEIGHT, chip_limit, chips};
+pub use queue::lanes::{DepthColumn, PeriodLane, QueueLane, QueueLanes, queue_lanes};
+pub use queue::table::{MemberRole, QueueDetails, QueueRow, queue_details, queue_rows};
 pub use range::{RangeSummary, range_summary};
 pub use record::{FateLabel, describe_fates};
 pub use result::{ResultRow, ResultTable, result_table};

@@ -1,5 +1,6 @@
 //! Computes statistics for a time range: totals, latency percentiles and the longest waits.
 
+use super::queue::subject::count_names;
 use super::{describe_waits, format_time, grouped};
 use crate::model::{Counted, Latency, Model, Wait};
 
@@ -30,20 +31,14 @@ pub fn range_summary(model: &Model, (from, to): (u64, u64)) -> RangeSummary {
     let first = from.checked_sub(1).map_or(0, |before| model.first_after(before));
     let events = first..model.first_after(to).max(first);
     let tallies = model.tallies();
-    let counts = Counted::ALL.map(|counted| {
-        let name = match counted {
-            Counted::Sent => "records sent",
-            Counted::Acknowledged => "acknowledged",
-            Counted::Failed => "failed",
-            Counted::Unknown => "of unknown outcome",
-            Counted::Polled => "polled",
-            Counted::Processed => "processed",
-        };
-        (name.to_owned(), grouped(tallies.count(counted, &events) as u64))
-    });
-    let mut facts = counts.to_vec();
+    let names = count_names(model, None);
+    let names =
+        names.unwrap_or(["records sent", "acknowledged", "failed", "of unknown outcome", "polled", "processed"]);
+    let counts = Counted::ALL.map(|counted| grouped(tallies.count(counted, &events) as u64));
+    let mut facts: Vec<(String, String)> = names.map(str::to_owned).into_iter().zip(counts).collect();
     let latency = tallies.acknowledgement(&events).map_or("none".to_owned(), format_latency);
-    facts.push(("send to ack: p50 / p99 / max".to_owned(), latency));
+    let measured = if model.has_queues() { "publish to confirm" } else { "send to ack" };
+    facts.push((format!("{measured}: p50 / p99 / max"), latency));
     facts.extend(model.services().work.keys().map(|service| {
         let waits = model.waits(*service);
         let clipped = waits.into_iter().filter_map(|wait| clip_wait(wait, (from, to)));

@@ -1,5 +1,6 @@
-//! Builds the result table of a run, with a row for each service and each group.
+//! Builds the result table of a run, with a row for each service, group and queue.
 
+use super::queue::subject::{count_names, result_rows};
 use super::services::describe_waits;
 use super::{Axis, GroupLanes, Thing, View, group_lanes, grouped};
 use crate::model::{Model, service_of};
@@ -22,7 +23,7 @@ pub struct ResultRow {
 pub struct ResultTable {
     /// The reason from `verdict.json`, if that file exists.
     pub verdict: Option<String>,
-    /// Services, then groups, by name.
+    /// Services, then groups or queues, by name.
     pub rows: Vec<ResultRow>,
 }
 
@@ -36,15 +37,17 @@ pub fn result_table(model: &Model) -> ResultTable {
             service_clients.clone().map(|(_, client)| count(client)).sum::<u64>()
         };
         let counts = [
-            ("sent", total(|client| client.sent)),
-            ("acknowledged", total(|client| client.acked)),
-            ("failed", total(|client| client.failed)),
-            ("of unknown outcome", total(|client| client.unknown)),
-            ("got", total(|client| client.polled)),
-            ("processed", total(|client| client.processed)),
+            total(|client| client.sent),
+            total(|client| client.acked),
+            total(|client| client.failed),
+            total(|client| client.unknown),
+            total(|client| client.polled),
+            total(|client| client.processed),
         ];
-        let did: Vec<String> = counts
+        let did: Vec<String> = count_names(model, Some(service))
+            .unwrap_or(["sent", "acknowledged", "failed", "of unknown outcome", "got", "processed"])
             .into_iter()
+            .zip(counts)
             .filter(|(_, count)| *count > 0)
             .map(|(label, count)| format!("{label} {}", grouped(count)))
             .collect();
@@ -55,6 +58,7 @@ pub fn result_table(model: &Model) -> ResultTable {
     }
     let whole = View::whole(model, Axis::Time, 1.0);
     rows.extend(group_lanes(model, &whole).iter().map(group_row));
+    rows.extend(result_rows(model));
     ResultTable { verdict: model.record().map(|record| record.reason.clone()), rows }
 }
 

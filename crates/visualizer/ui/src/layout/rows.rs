@@ -1,6 +1,5 @@
 //! Builds the rows of the event list. Only visible rows are built.
 
-use state::describe;
 use trace::{EventId, Name};
 
 use super::format_time;
@@ -91,7 +90,7 @@ pub fn event_rows(model: &Model, rows: &EventRows, first: usize, count: usize) -
             time: format_time(event.at),
             node: event.node,
             kind: event.kind.name(),
-            text: describe(&event.kind),
+            text: model.describe(event),
             class: model.class(index),
             severity: model.severity(index),
         })

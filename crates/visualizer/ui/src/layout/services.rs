@@ -52,15 +52,20 @@ pub fn describe_waits(waits: &[Wait]) -> String {
     let prefix = match longest.awaited {
         Awaited::Acknowledgement => "no acknowledgement from",
         Awaited::Records => "no records from",
+        Awaited::Confirm => "no confirm from",
+        Awaited::Messages => "no messages from",
     };
+    let is_queue = matches!(longest.awaited, Awaited::Confirm | Awaited::Messages);
+    let name = |partition: &Partition| if is_queue { partition.topic.to_string() } else { partition.to_string() };
+    let plural = if is_queue { "queues" } else { "partitions" };
     let mut partitions: Vec<Partition> = waits.iter().map(|wait| wait.partition).collect();
     partitions.sort_unstable();
     partitions.dedup();
     let seconds = longest.lasted() as f64 / 1e9;
     match partitions.as_slice() {
-        [one] if waits.len() == 1 => format!("{prefix} {one} for {seconds:.1} s"),
-        [one] => format!("{prefix} {one} for up to {seconds:.1} s"),
-        many => format!("{prefix} {} partitions for up to {seconds:.1} s", many.len()),
+        [one] if waits.len() == 1 => format!("{prefix} {} for {seconds:.1} s", name(one)),
+        [one] => format!("{prefix} {} for up to {seconds:.1} s", name(one)),
+        many => format!("{prefix} {} {plural} for up to {seconds:.1} s", many.len()),
     }
 }
 
@@ -100,7 +105,7 @@ pub fn service_lanes(model: &Model, view: &View, columns: usize) -> Vec<ServiceL
 /// Merges overlapping waits of the same kind into bars.
 fn bars(model: &Model, view: &View, waits: &[Wait]) -> Vec<WaitBar> {
     let mut bars = Vec::new();
-    for awaited in [Awaited::Acknowledgement, Awaited::Records] {
+    for awaited in [Awaited::Acknowledgement, Awaited::Records, Awaited::Confirm, Awaited::Messages] {
         let mut merged: Vec<(u64, Vec<Wait>)> = Vec::new();
         for wait in waits.iter().filter(|wait| wait.awaited == awaited) {
             match merged.last_mut().filter(|(until, _)| wait.from < *until) {

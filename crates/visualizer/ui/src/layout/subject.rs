@@ -1,9 +1,10 @@
-//! Describes the selected node, partition, group, service or record at an instant, for the inspector.
+//! Describes the selected node, partition, group, service, record, queue or message at an instant, for the inspector.
 
 use state::ClusterState;
 use trace::{EventId, Name, Partition};
 
 use super::kafka::subject::{broker_facts, describe_group, describe_partition};
+use super::queue::subject::{count_names, describe_message, describe_queue, node_facts};
 use super::{describe_waits, format_time, grouped};
 use crate::model::{Model, RecordId, service_of, text_of};
 
@@ -23,6 +24,10 @@ pub enum Thing {
     Service(Name),
     /// A record, independent of its offset.
     Record(RecordId),
+    /// A queue.
+    Queue(Name),
+    /// A queue broker's message, by its id in events.
+    Message(u64),
 }
 
 /// The description of a selected item.
@@ -44,6 +49,8 @@ pub fn subject(model: &Model, state: &ClusterState, thing: Thing) -> Subject {
         Thing::Group(group) => describe_group(model, state, group),
         Thing::Service(service) => describe_service(model, state, service),
         Thing::Record(record) => describe_record(model, record),
+        Thing::Queue(queue) => describe_queue(model, state, queue),
+        Thing::Message(message) => describe_message(model, message),
     }
 }
 
@@ -83,9 +90,9 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
         }
     };
     facts.push(fact("process", process_status));
-    facts.extend(broker_facts(state, node));
+    facts.extend(if model.has_queues() { node_facts(state, node) } else { broker_facts(state, node) });
     if let Some(client) = state.clients.get(&node) {
-        facts.extend(counts(std::iter::once(client)));
+        facts.extend(counts(model, service_of(node), std::iter::once(client)));
         if let Some(group) = client.membership.group {
             facts.push(fact("group", format!("{group}, generation {}", client.membership.generation)));
             facts.push(fact("owns", format_list(client.membership.owned.iter())));
@@ -95,13 +102,24 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
 }
 
 /// Sums the clients' record counts, omitting zeros.
-fn counts<'a>(clients: impl Iterator<Item = &'a state::ClientState>) -> Vec<(String, String)> {
+fn counts<'a>(
+    model: &Model,
+    service: Option<Name>,
+    clients: impl Iterator<Item = &'a state::ClientState>,
+) -> Vec<(String, String)> {
     let mut sums = [0; 6];
     for client in clients {
         let client_counts = [client.sent, client.acked, client.failed, client.unknown, client.polled, client.processed];
         sums.iter_mut().zip(client_counts).for_each(|(sum, client_counts)| *sum += client_counts);
     }
-    let names = ["sent", "acknowledged", "failed", "unknown outcome", "got", "processed"];
+    let names = count_names(model, service).unwrap_or([
+        "sent",
+        "acknowledged",
+        "failed",
+        "unknown outcome",
+        "got",
+        "processed",
+    ]);
     let non_zero = names.into_iter().zip(sums).filter(|(_, count)| *count > 0);
     non_zero.map(|(name, count)| fact(name, grouped(count))).collect()
 }
@@ -122,7 +140,7 @@ fn describe_record(model: &Model, record: RecordId) -> Subject {
 fn describe_service(model: &Model, state: &ClusterState, service: Name) -> Subject {
     let service_clients = state.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
     let mut facts = vec![fact("nodes", format_list(service_clients.clone().map(|(node, _)| node)))];
-    facts.extend(counts(service_clients.map(|(_, client)| client)));
+    facts.extend(counts(model, Some(service), service_clients.map(|(_, client)| client)));
     let waits = model.waits(service);
     for wait in &waits {
         facts.push((format!("at {}", format_time(wait.from)), describe_waits(&[*wait])));

@@ -23,11 +23,15 @@ pub enum Class {
     Group,
     /// Producers and consumers.
     Client,
+    /// Queues, exchanges and bindings.
+    Queue,
+    /// The Raft groups of a queue broker.
+    Raft,
 }
 
 impl Class {
     /// The number of classes.
-    pub const COUNT: usize = 9;
+    pub const COUNT: usize = 11;
 
     /// All classes, in the order of [`Class::index`].
     pub const ALL: [Class; Class::COUNT] = [
@@ -40,6 +44,8 @@ impl Class {
         Class::Replica,
         Class::Group,
         Class::Client,
+        Class::Queue,
+        Class::Raft,
     ];
 
     /// The position in [`Class::ALL`].
@@ -59,6 +65,8 @@ impl Class {
             Class::Replica => "replicas",
             Class::Group => "groups",
             Class::Client => "clients",
+            Class::Queue => "queues",
+            Class::Raft => "raft",
         }
     }
 }
@@ -114,11 +122,10 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
             (Class::Node, S::Notice)
         }
         K::NodePaused => (Class::Node, S::Warning),
-        trace::queue_events!()
-        | K::NodeStopped { .. }
-        | K::NodePanicked { .. }
-        | K::FatalError { .. }
-        | K::UnsyncedLost { .. } => (Class::Node, S::Error),
+        trace::queue_events!() => super::queue::classify(kind),
+        K::NodeStopped { .. } | K::NodePanicked { .. } | K::FatalError { .. } | K::UnsyncedLost { .. } => {
+            (Class::Node, S::Error)
+        }
         K::FrameSent(_) | K::FrameDelivered(_) => (Class::Network, S::Trace),
         K::ConnectionOpened { .. } | K::ConnectionClosed { .. } => (Class::Network, S::Normal),
         K::FrameDropped(_) | K::FrameHeld(_) | K::ConnectFailed { .. } => (Class::Network, S::Warning),

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use state::{ClusterState, may_silence};
 use trace::{Event, EventKind, Name, Partition, Phase, StopReason};
 
+use super::Counted;
 use super::kafka::history::{ControllerSpan, IsrStep, LeaderSpan, Removal};
 use super::story::CaptionKind;
 
@@ -46,7 +47,7 @@ pub struct History {
     pub disagreements: BTreeMap<Partition, BTreeMap<i64, i64>>,
     /// The events that have a caption, in order.
     pub(crate) captioned: Vec<(u32, CaptionKind)>,
-    /// The `RecordAcked`, `RecordFailed` and `RecordUnknown` events, each in order.
+    /// The events of sends that were acknowledged, failed and ended with an unknown outcome, each in order.
     pub(crate) operations: [Vec<u32>; 3],
 }
 
@@ -87,10 +88,12 @@ impl History {
             }
             EventKind::NoteShown { .. } => CaptionKind::Note,
             EventKind::Violation { .. } => CaptionKind::Violation,
-            EventKind::RecordAcked { .. } => return self.operations[0].push(index),
-            EventKind::RecordFailed { .. } => return self.operations[1].push(index),
-            EventKind::RecordUnknown { .. } => return self.operations[2].push(index),
-            _ => return,
+            _ => match Counted::of(kind) {
+                Some(Counted::Acknowledged) => return self.operations[0].push(index),
+                Some(Counted::Failed) => return self.operations[1].push(index),
+                Some(Counted::Unknown) => return self.operations[2].push(index),
+                _ => return,
+            },
         };
         self.captioned.push((index, caption));
     }

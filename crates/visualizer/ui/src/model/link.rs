@@ -52,8 +52,10 @@ pub enum FocusLink {
     Partition(Partition),
     /// An offset and the record stored there: `orders/0:283`.
     Offset(Partition, i64),
-    /// A node: `broker-1`.
+    /// A node: `broker-1`. In a trace of queues also a queue or a message: `mail`, `shop-0:17`.
     Node(Name),
+    /// A queue whose name could mean something else: `queue:shop/mail`.
+    Queue(Name),
 }
 
 impl FromStr for FocusLink {
@@ -61,6 +63,9 @@ impl FromStr for FocusLink {
 
     fn from_str(text: &str) -> Result<FocusLink, String> {
         let text = text.trim();
+        if let Some(queue) = text.strip_prefix("queue:") {
+            return Ok(FocusLink::Queue(Name::new(queue)));
+        }
         match text.rsplit_once('/') {
             Some((topic, suffix)) if !topic.is_empty() => {
                 let (index, offset) = suffix.split_once(':').map_or((suffix, None), |(index, at)| (index, Some(at)));
@@ -87,6 +92,7 @@ impl fmt::Display for FocusLink {
             FocusLink::Partition(partition) => write!(f, "{partition}"),
             FocusLink::Offset(partition, offset) => write!(f, "{partition}:{offset}"),
             FocusLink::Node(node) => write!(f, "{node}"),
+            FocusLink::Queue(queue) => write!(f, "queue:{queue}"),
         }
     }
 }

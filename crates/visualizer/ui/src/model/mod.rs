@@ -18,6 +18,7 @@ mod link;
 mod load;
 mod notes;
 mod outline;
+mod queue;
 mod record;
 mod record_search;
 mod records;
@@ -29,8 +30,8 @@ mod tally;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use scenario::Plan;
-use state::{Causes, ClusterState, KeyFrames};
+use scenario::{Plan, System};
+use state::{Causes, ClusterState, KeyFrames, Router};
 use trace::{Event, EventId, EventKind, Header, Name, Partition};
 
 pub use comparison::{Divergence, first_divergence};
@@ -49,6 +50,7 @@ pub use link::{At, FocusLink};
 pub use load::{LoadError, Loaded, Loading, Progress, load, parse_bytes};
 pub use notes::{OwnNote, OwnNotes};
 pub use outline::{FaultItem, MarkItem, NodeItem, NodeRole, Outline, TopicItem, ViolationItem};
+pub use queue::{Depth, Period, Periods, QueueHistory, Queues, queue_of};
 pub use record::{RecordCounts, RunRecord};
 pub use record_search::{MAX_RECORDS, RecordSearch};
 pub use records::{Joined, RecordId, Records, text_of};
@@ -80,7 +82,7 @@ pub enum Direction {
 pub enum Jump {
     /// The event that committed a violation, or the report if that event is unknown.
     Violation,
-    /// A change of a partition's stored leader.
+    /// A change of a partition's stored leader, or of a queue's leader.
     LeaderChange,
     /// The start or healing of a fault.
     Fault,
@@ -115,6 +117,7 @@ pub struct Model {
     groups: Groups,
     transactions: Transactions,
     services: Services,
+    queues: Queues,
     tallies: Tallies,
     outline: Outline,
     record: Option<RunRecord>,
@@ -135,6 +138,11 @@ impl Model {
 
     pub(crate) fn empty(header: Header) -> Model {
         let plan = Plan::parse("plan.toml", &header.plan).ok();
+        let (mut queues, mut state) = (Queues::default(), ClusterState::default());
+        if let Some(plan) = plan.as_ref().filter(|plan| plan.system != System::Kafka) {
+            queues.is_used = true;
+            state.queueing.router = Arc::new(Router::of(plan));
+        }
         Model {
             outline: Outline::new(plan.as_ref()),
             plan,
@@ -149,9 +157,10 @@ impl Model {
             groups: Groups::default(),
             transactions: Transactions::default(),
             services: Services::default(),
+            queues,
             tallies: Tallies::default(),
             record: None,
-            frames: KeyFrames::default(),
+            frames: KeyFrames::new(state),
             last_state_requested: Mutex::new(None),
         }
     }
@@ -195,7 +204,11 @@ impl Model {
         self.groups.push(index, event, self.frames.state());
         self.transactions.push(index, event);
         let outages = Services::outages(event, self.frames.state());
+        let is_new_for_queues = self.queues.push_before(event, self.frames.state());
         self.frames.push(event);
+        if is_new_for_queues {
+            self.push_queue(index, event);
+        }
         self.services.push((index, event), outages, self.frames.state(), &self.transactions);
     }
 
@@ -376,6 +389,9 @@ impl Model {
 
     /// The waits of a service, sorted by start.
     pub fn waits(&self, service: Name) -> Vec<Wait> {
+        if self.has_queues() {
+            return self.queues.waits.of(service, self.last_state());
+        }
         self.services.waits(service, self.last_state(), &self.transactions)
     }
 
@@ -467,3 +483,6 @@ impl Model {
 
 #[cfg(test)]
 pub(crate) mod tests;
+
+#[cfg(test)]
+pub(crate) use queue::tests as queue_tests;

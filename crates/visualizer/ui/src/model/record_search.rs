@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use trace::EventKind;
+use trace::{Event, EventKind};
 
 use super::{Model, RecordId, text_of};
 
@@ -52,13 +52,13 @@ impl RecordSearch {
             return false;
         }
         let words: Vec<Word> = text.split_whitespace().map(Word::of).collect();
-        let sent = model.index().kind_names().position(|name| name == "RecordSent");
+        let sent = model.index().kind_names().position(|name| matches!(name, "RecordSent" | "MessagePublished"));
         let kinds = model.index().kinds().iter().enumerate().skip(self.next);
         let mut records = kinds.filter(|(_, kind)| Some(usize::from(**kind)) == sent).map(|(index, _)| index);
         for index in records.by_ref().take(RECORDS_PER_CALL) {
             self.next = index + 1;
-            let Some(record) = RecordId::of(&model.events()[index]) else { continue };
-            if self.found.len() < MAX_RECORDS && matches(model, record, &words) && self.found_set.insert(record) {
+            let Some(record) = matching_record(model, &model.events()[index], &words) else { continue };
+            if self.found.len() < MAX_RECORDS && self.found_set.insert(record) {
                 self.found.push(record);
             }
         }
@@ -92,6 +92,17 @@ impl Word<'_> {
     fn of(text: &str) -> Word<'_> {
         let partition = text.rsplit_once('/').and_then(|(topic, index)| Some((topic, index.parse().ok()?)));
         Word { text, offset: text.parse().ok(), partition }
+    }
+}
+
+/// The record or message that `event` sends, if it matches every word.
+fn matching_record(model: &Model, event: &Event, words: &[Word]) -> Option<RecordId> {
+    match event.kind {
+        EventKind::MessagePublished { sequence, attempt: 0, .. } => {
+            let is_match = words.iter().all(|word| super::queue::matches_word(event, word.text));
+            is_match.then_some(RecordId { producer: event.node, sequence })
+        }
+        _ => RecordId::of(event).filter(|record| matches(model, *record, words)),
     }
 }
 

@@ -114,7 +114,7 @@ impl Records {
     /// Indexes the event that follows `events`.
     pub fn push(&mut self, events: &[Event], index: usize, event: &Event, cause: Option<usize>) {
         match &event.kind {
-            EventKind::RecordSent { sequence, .. } => {
+            EventKind::RecordSent { sequence, .. } | EventKind::MessagePublished { sequence, attempt: 0, .. } => {
                 self.sent.entry(event.node).or_default().insert(*sequence, index as u32);
             }
             EventKind::RecordAcked { partition, offset, sequence } if *offset >= 0 => {
@@ -230,10 +230,10 @@ fn acked_epoch(events: &[Event], partition: Partition, cause: Option<usize>) -> 
     })
 }
 
-/// The key and value of a `RecordSent`. Only full traces have them.
+/// The key and value of a `RecordSent`, or the name and body of a `MessagePublished`. Only full traces have them.
 pub fn text_of(event: &Event) -> Option<&RecordText> {
     match &event.kind {
-        EventKind::RecordSent { text, .. } => text.0.as_deref(),
+        EventKind::RecordSent { text, .. } | EventKind::MessagePublished { text, .. } => text.0.as_deref(),
         _ => None,
     }
 }

@@ -5,9 +5,10 @@ use std::str::FromStr;
 
 use scenario::FaultType;
 use state::describe;
-use trace::{Event, EventId, EventKind, Name, Partition, StopReason, ZabRole};
+use trace::{DeadLetter, Event, EventId, EventKind, Name, Partition, QuorumRole, StopReason, ZabRole, message_id};
 
 use super::facts::{Class, Severity, classify, offsets_of};
+use super::queue::{message_in, queue_of};
 use super::{Direction, Model};
 
 /// A search keyword that matches certain events.
@@ -48,8 +49,13 @@ pub const NAMED: &[Named] = &[
     },
     Named {
         word: "leader-change",
-        meaning: "a partition gets a later leader epoch",
-        test: |kind| matches!(kind, EventKind::LeadershipDecided { leader_epoch, .. } if *leader_epoch > 0),
+        meaning: "a partition gets a later leader epoch, or a queue gets a leader",
+        test: |kind| {
+            matches!(
+                kind,
+                EventKind::LeadershipDecided { leader_epoch: 1.., .. } | EventKind::QueueLeaderStarted { .. }
+            )
+        },
     },
     Named {
         word: "unclean",
@@ -75,6 +81,7 @@ pub const NAMED: &[Named] = &[
                 EventKind::ControllerElected { .. }
                     | EventKind::BecameLeader { .. }
                     | EventKind::ZabRoleChanged { role: ZabRole::Leading, .. }
+                    | EventKind::RaftRoleChanged { role: QuorumRole::Leader, .. }
             )
         },
     },
@@ -97,8 +104,18 @@ pub const NAMED: &[Named] = &[
     Named { word: "note", meaning: "a note is shown", test: |kind| matches!(kind, EventKind::NoteShown { .. }) },
     Named {
         word: "ack",
-        meaning: "a record is acknowledged",
-        test: |kind| matches!(kind, EventKind::RecordAcked { .. }),
+        meaning: "a record is acknowledged, or a consumer acknowledges a message",
+        test: |kind| {
+            matches!(
+                kind,
+                EventKind::RecordAcked { .. } | EventKind::MessageSettled { outcome: trace::Settlement::Ack, .. }
+            )
+        },
+    },
+    Named {
+        word: "dead-letter",
+        meaning: "a queue dead-letters a message",
+        test: |kind| matches!(kind, EventKind::MessageRemoved { dead_letter, .. } if *dead_letter != DeadLetter::No),
     },
     Named {
         word: "refusal",
@@ -106,7 +123,10 @@ pub const NAMED: &[Named] = &[
         test: |kind| {
             matches!(
                 kind,
-                EventKind::ProduceRefused { .. } | EventKind::IsrRefused { .. } | EventKind::ControlRefused { .. }
+                EventKind::ProduceRefused { .. }
+                    | EventKind::IsrRefused { .. }
+                    | EventKind::ControlRefused { .. }
+                    | EventKind::MessageRefused { .. }
             )
         },
     },
@@ -121,6 +141,7 @@ enum Term {
     Node(Name),
     Partition(Partition),
     Topic(Name),
+    Queue(Name),
     Offset(i64),
     Time(u64, u64),
     Id(EventId),
@@ -209,6 +230,7 @@ fn term(word: &str) -> Result<Term, String> {
             "kind" => return kind(value),
             "node" => return Ok(Term::Node(Name::new(value))),
             "topic" => return Ok(Term::Topic(Name::new(value))),
+            "queue" => return Ok(Term::Queue(Name::new(value))),
             "partition" => {
                 let parts = value.rsplit_once('/').and_then(|(topic, index)| Some((topic, index.parse().ok()?)));
                 let (topic, index) = parts.ok_or_else(|| format!("`{value}` is not a partition: write TOPIC/INDEX"))?;
@@ -321,6 +343,7 @@ impl Term {
             Term::Node(node) => event.node == *node,
             Term::Partition(partition) => event.kind.partition() == Some(*partition),
             Term::Topic(topic) => event.kind.partition().is_some_and(|partition| partition.topic == *topic),
+            Term::Queue(queue) => queue_of(&event.kind) == Some(*queue),
             Term::Offset(offset) => offsets_of(&event.kind).is_some_and(|(from, to)| (from..to).contains(offset)),
             Term::Time(from, to) => (*from..*to).contains(&event.at),
             Term::Id(id) => event.id == *id,
@@ -335,9 +358,12 @@ impl Term {
     }
 }
 
-/// Whether the node's name or the event's description contains `text`, which must be lowercase.
+/// Whether the node's name or the event's description contains `text`, which must be lowercase, or the event is about
+/// the message with that name.
 fn contains(event: &Event, text: &str) -> bool {
-    event.node.as_str().contains(text) || describe(&event.kind).to_lowercase().contains(text)
+    message_in(event).is_some_and(|id| id == message_id(text.as_bytes()))
+        || event.node.as_str().contains(text)
+        || describe(&event.kind).to_lowercase().contains(text)
 }
 
 struct Search<'a> {

@@ -18,12 +18,16 @@ pub enum Awaited {
     Acknowledgement,
     /// Records were sent to the partition, and its reader received none.
     Records,
+    /// A publisher had messages for the queue, and none was confirmed.
+    Confirm,
+    /// Messages were ready in the queue or on their way to it, and its consumers had none to work on.
+    Messages,
 }
 
 /// A period of more than a second in which a service waited on a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Wait {
-    /// The partition that the service waited on.
+    /// The partition that the service waited on. A queue is partition 0 of its name.
     pub partition: Partition,
     /// Whether the service waited for acknowledgements or for records.
     pub awaited: Awaited,
@@ -77,9 +81,9 @@ impl Reader {
 /// The event indexes of a service's sends and polls, in order.
 #[derive(Default, Debug)]
 pub struct Work {
-    /// The `RecordSent` events.
+    /// The `RecordSent` or `MessagePublished` events.
     pub sent: Vec<u32>,
-    /// The `RecordPolled` events.
+    /// The `RecordPolled` or `MessageReceived` events.
     pub got: Vec<u32>,
 }
 
@@ -177,6 +181,12 @@ impl Services {
                 }
                 for progress in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
                     progress.since.get_or_insert(event.at);
+                }
+            }
+            EventKind::MessagePublished { .. } | EventKind::MessageReceived { .. } => {
+                if let Some(work) = service_of(event.node).map(|service| self.work.entry(service).or_default()) {
+                    let is_sent = matches!(event.kind, EventKind::MessagePublished { .. });
+                    if is_sent { &mut work.sent } else { &mut work.got }.push(index as u32);
                 }
             }
             // Readers no longer wait for aborted records.

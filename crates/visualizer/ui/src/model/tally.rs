@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind, Name, PublishFailure};
 
 use super::{RecordId, Records, service_of};
 
@@ -30,7 +30,7 @@ impl Counted {
     pub const ALL: [Counted; 6] =
         [Counted::Sent, Counted::Acknowledged, Counted::Failed, Counted::Unknown, Counted::Polled, Counted::Processed];
 
-    fn of(kind: &EventKind) -> Option<Counted> {
+    pub(super) fn of(kind: &EventKind) -> Option<Counted> {
         Some(match kind {
             EventKind::RecordSent { .. } => Counted::Sent,
             EventKind::RecordAcked { .. } => Counted::Acknowledged,
@@ -38,6 +38,14 @@ impl Counted {
             EventKind::RecordUnknown { .. } => Counted::Unknown,
             EventKind::RecordPolled { .. } => Counted::Polled,
             EventKind::RecordProcessed { .. } => Counted::Processed,
+            EventKind::MessagePublished { attempt: 0, .. } => Counted::Sent,
+            EventKind::MessageConfirmed { .. } => Counted::Acknowledged,
+            EventKind::PublishFailed { reason, will_retry: false, .. } => match reason {
+                PublishFailure::Returned | PublishFailure::BufferFull => Counted::Failed,
+                PublishFailure::Nacked | PublishFailure::ConnectionLost => Counted::Unknown,
+            },
+            EventKind::MessageReceived { .. } => Counted::Polled,
+            EventKind::MessageProcessed { succeeded: true, .. } => Counted::Processed,
             _ => return None,
         })
     }
@@ -94,8 +102,13 @@ impl Tallies {
         if counted == Counted::Acknowledged
             && let Some(sent) = RecordId::of(event).and_then(|record| records.sent(record))
         {
-            self.latencies.push((index as u32, event.at.saturating_sub(events[sent].at)));
+            self.push_latency(index, event.at.saturating_sub(events[sent].at));
         }
+    }
+
+    /// Notes the time in ns that the acknowledgement or confirm at `index` took.
+    pub(super) fn push_latency(&mut self, index: usize, latency: u64) {
+        self.latencies.push((index as u32, latency));
     }
 
     /// The number of records that reached a stage in a range of events.

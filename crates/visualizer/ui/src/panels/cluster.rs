@@ -54,6 +54,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             commands.push(Command::Node(node.name));
         }
     }
+    if scene.model.has_queues() {
+        crate::panels::queue::cluster::ui(scene, ui, &ring, rect, commands);
+    }
     if !scene.view.hidden.is_empty() {
         let names: Vec<&str> = scene.view.hidden.iter().map(|name| name.as_str()).collect();
         let text = format!("hidden: {}", names.join(", "));

@@ -5,7 +5,7 @@ use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
 use crate::app::command::Command;
 use crate::layout::{EventRow, event_rows, grouped};
 use crate::model::{Direction, Query};
-use crate::panels::{Scene, severity_colour, severity_glyph};
+use crate::panels::{Scene, queue, severity_colour, severity_glyph};
 
 const ROW_HEIGHT: f32 = 18.0;
 
@@ -58,7 +58,7 @@ fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         }
         response.on_hover_ui(|ui| {
             ui.label("An event must match every word. Examples:");
-            for example in Query::examples() {
+            for example in if scene.model.has_queues() { queue::help::EXAMPLES } else { Query::examples() } {
                 ui.monospace(*example);
             }
         });

@@ -5,7 +5,7 @@ use egui::{Align2, RichText, Ui, Vec2};
 use crate::app::command::Command;
 use crate::app::keys;
 use crate::panels::overlays::framed;
-use crate::panels::{Scene, crown, small};
+use crate::panels::{Scene, crown, queue, small};
 
 /// The width at which nothing wraps.
 const WIDTH: f32 = 880.0;
@@ -47,8 +47,10 @@ fn show_keys(scene: &Scene, ui: &mut Ui) {
     ui.label(RichText::new("Keys").strong());
     egui::Grid::new("keys").num_columns(2).spacing([8.0, 1.0]).show(ui, |ui| {
         for (keys, action) in keys::TABLE {
+            let action = if scene.model.has_queues() { queue::help::key_action(keys, action) } else { Some(*action) };
+            let Some(action) = action else { continue };
             ui.label(RichText::new(*keys).font(egui::FontId::monospace(10.5)).color(scene.tokens.link));
-            ui.label(RichText::new(*action).font(small()));
+            ui.label(RichText::new(action).font(small()));
             ui.end_row();
         }
     });
@@ -56,6 +58,9 @@ fn show_keys(scene: &Scene, ui: &mut Ui) {
 
 fn show_legend(scene: &Scene, ui: &mut Ui) {
     let tokens = scene.tokens;
+    if scene.model.has_queues() {
+        return show_signs(ui, &queue::help::legend(tokens));
+    }
     let (rect, _) = ui.allocate_exact_size(Vec2::new(300.0, 40.0), egui::Sense::hover());
     let painter = ui.painter_at(rect);
     for (x, filled, text) in [(10.0, true, "leads, or is controller"), (170.0, false, "preferred leader")] {
@@ -88,8 +93,12 @@ fn show_legend(scene: &Scene, ui: &mut Ui) {
         ("\u{25c6}", tokens.zookeeper, "diamond on the map: a ZooKeeper message"),
         ("| |", tokens.fault, "two bars across a dashed line: cut both ways; one bar: cut one way"),
     ];
+    show_signs(ui, &rows);
+}
+
+fn show_signs(ui: &mut Ui, rows: &[(&str, egui::Color32, &str)]) {
     egui::Grid::new("legend").num_columns(2).spacing([8.0, 1.0]).show(ui, |ui| {
-        for (sign, colour, meaning) in rows {
+        for (sign, colour, meaning) in rows.iter().copied() {
             ui.label(RichText::new(sign).font(small()).color(colour));
             ui.label(RichText::new(meaning).font(small()));
             ui.end_row();

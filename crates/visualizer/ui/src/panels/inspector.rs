@@ -6,7 +6,7 @@ use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::{Inspection, RangeSummary, Thing, WhyLink, WhyStep, format_time, grouped, subject};
 use crate::model::{RecordId, Severity};
-use crate::panels::{Scene, line, severity_colour, severity_glyph};
+use crate::panels::{Scene, line, queue, severity_colour, severity_glyph};
 
 /// Further effects are only counted.
 const MAX_EFFECTS: usize = 12;
@@ -29,6 +29,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         show_headline(scene, inspection, ui);
         crate::panels::note::show_at_focus(scene, ui, commands);
         show_record_link(scene, ui, commands);
+        queue::message::show_link(scene, ui, commands);
         show_violations(scene, ui, commands);
         show_causes(scene, inspection, ui, commands);
         show_changes(scene, inspection, ui);
@@ -50,7 +51,8 @@ fn show_selected_time(scene: &Scene, figures: &RangeSummary, ui: &mut Ui, comman
         }
     });
     show_properties(scene, "selected time", &figures.facts, ui);
-    section(ui, "Messages", "", false, |ui| show_properties(scene, "messages", &figures.messages, ui));
+    let title = if scene.model.has_queues() { "Frames" } else { "Messages" };
+    section(ui, title, "", false, |ui| show_properties(scene, "messages", &figures.messages, ui));
     ui.separator();
 }
 
@@ -77,15 +79,17 @@ fn show_selection(scene: &Scene, thing: Thing, ui: &mut Ui, commands: &mut Vec<C
     }
     let mut properties = subject.facts;
     if let Thing::Node(node) = thing {
+        let noun = scene.model.frames_noun();
         let sent = crate::panels::timeline::traffic(scene, ui.ctx(), node).into_iter();
         properties.extend(
-            sent.map(|(to, count)| (format!("to {to}"), format!("{} messages on the timeline", grouped(count.into())))),
+            sent.map(|(to, count)| (format!("to {to}"), format!("{} {noun} on the timeline", grouped(count.into())))),
         );
     }
     show_properties(scene, "selected", &properties, ui);
     if let Some(life) = &scene.life {
         crate::panels::record::show_life(scene, life, ui, commands);
     }
+    queue::message::show_history(scene, ui, commands);
     ui.separator();
 }
 
@@ -226,7 +230,7 @@ fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &
     section(ui, "Led to", &effects.len().to_string(), false, |ui| {
         for (i, index) in effects.iter().copied().enumerate().take(MAX_EFFECTS) {
             let Some(event) = scene.model.events().get(index) else { continue };
-            let description = state::describe(&event.kind);
+            let description = scene.model.describe(event);
             let (text, _) = fonts::readable(ui.ctx(), &description);
             let rich_text = RichText::new(format!("\u{2192} {}: {text}", event.node)).color(scene.tokens.text);
             let label = format!("effect {}: {} {description}", i + 1, event.node);

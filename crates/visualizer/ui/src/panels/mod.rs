@@ -11,6 +11,7 @@ mod note;
 pub mod outline;
 pub mod overlays;
 mod palette;
+mod queue;
 mod record;
 pub mod result;
 pub mod run;
@@ -29,6 +30,7 @@ use crate::model::{Life, Likelihood, Model, OwnNotes, Severity};
 use crate::theme::Tokens;
 
 pub use kafka::logs;
+pub use queue::table as queues;
 
 /// The read-only input of all panels for one frame.
 pub struct Scene<'a> {

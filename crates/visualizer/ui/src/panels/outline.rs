@@ -1,4 +1,4 @@
-//! Paints the outline: violations, faults, partitions, groups, nodes and marks, with their state at the focus.
+//! Paints the outline: violations, faults, partitions and groups or queues, nodes and marks, with their state at the focus.
 
 use egui::{RichText, Ui};
 use trace::StopReason;
@@ -7,7 +7,7 @@ use crate::app::command::Command;
 use crate::layout::{format_time, is_controller};
 use crate::model::At;
 use crate::panels::kafka::outline::{show_groups, show_partitions};
-use crate::panels::{Scene, line};
+use crate::panels::{Scene, line, queues};
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -16,8 +16,12 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         show_violations(scene, ui, commands);
         show_faults(scene, ui, commands);
         show_filter(scene, ui, commands);
-        show_partitions(scene, ui, commands);
-        show_groups(scene, ui, commands);
+        if scene.model.has_queues() {
+            queues::show_outline(scene, ui, commands);
+        } else {
+            show_partitions(scene, ui, commands);
+            show_groups(scene, ui, commands);
+        }
         show_nodes(scene, ui, commands);
         show_marks(scene, ui, commands);
     });
@@ -113,6 +117,8 @@ fn show_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 right = format!("controller, {status}");
             } else if scene.state.zookeeper_leader() == Some(item.name) {
                 right = format!("ZooKeeper leader, {status}");
+            } else if scene.state.metadata_leader() == Some(item.name) {
+                right = format!("metadata leader, {status}");
             }
             let shown = first_that_fits(ui, item.name.as_str(), [&right, status]);
             let mut text = egui::text::LayoutJob::default();

@@ -65,7 +65,12 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
         ("Reset the panels", Command::ResetLayouts),
     ];
     entries.extend(fixed.map(|(name, command)| (name.to_owned(), command)));
-    entries.extend(Preset::ALL.map(|preset| (format!("Layout {}", preset.name()), Command::Layout(preset))));
+    if scene.model.has_queues() {
+        entries = entries.into_iter().filter_map(crate::panels::queue::help::palette_entry).collect();
+    }
+    entries.extend(
+        Preset::ALL.map(|preset| (format!("Layout {}", preset.name_for(scene.model)), Command::Layout(preset))),
+    );
     let outline = scene.model.outline();
     for (number, item) in outline.violations.iter().enumerate() {
         let at = At::Violation(number + 1);
@@ -85,6 +90,7 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
         entries.extend(languages.into_iter().map(language_entry));
     }
     entries.extend(outline.nodes.iter().map(|item| (format!("Node {}", item.name), Command::Node(item.name))));
+    entries.extend(scene.model.queues().all.keys().map(|queue| (format!("Queue {queue}"), Command::Queue(*queue))));
     for topic in &outline.topics {
         for index in &topic.partitions {
             let partition = trace::Partition { topic: topic.name, index: *index };
@@ -100,7 +106,8 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
     });
     if !text.trim().is_empty() {
         let text = text.trim();
-        entries.push((format!("Find a record with `{text}`"), Command::FindRecord(text.to_owned())));
+        let noun = if scene.model.has_queues() { "message" } else { "record" };
+        entries.push((format!("Find a {noun} with `{text}`"), Command::FindRecord(text.to_owned())));
         entries.push((format!("Search events for `{text}`"), Command::Filter(text.to_owned())));
     }
     entries

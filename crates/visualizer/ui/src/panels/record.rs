@@ -5,9 +5,9 @@ use egui::{Key, Modifiers, RichText, Ui, WidgetInfo, accesskit::Role};
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::{describe_fates, format_time};
-use crate::model::{Life, LifeStep, MAX_RECORDS, RecordId, RecordSearch, text_of};
+use crate::model::{Life, MAX_RECORDS, RecordId, RecordSearch, text_of};
 use crate::panels::overlays::{dialog, framed};
-use crate::panels::{Scene, line};
+use crate::panels::{Scene, line, queue};
 
 /// A record that is read repeatedly can have more steps than this.
 const MAX_STEPS: usize = 60;
@@ -33,18 +33,21 @@ pub fn show_search(
     let last = record_search.found().len().saturating_sub(1);
     *selected_row = (*selected_row + usize::from(down)).saturating_sub(usize::from(up)).min(last);
     let mut picked_record = enter.then(|| record_search.found().get(*selected_row).copied()).flatten();
+    let (noun, prompt, hint) = match scene.model.has_queues() {
+        true => ("message", "name, body, exchange or routing key", "shop-0:17, or part of a body"),
+        false => ("record", "key, value, offset or partition", "orders/0 283, or part of a key or value"),
+    };
     dialog(context, "record").show(context, |ui| {
         framed(ui, 620.0, |ui| {
-            ui.label("Find a record by its key, value, offset or partition. It must match every word.");
-            let field = egui::TextEdit::singleline(&mut record_search.text)
-                .hint_text("orders/0 283, or part of a key or value");
+            ui.label(format!("Find a {noun} by its {prompt}. It must match every word."));
+            let field = egui::TextEdit::singleline(&mut record_search.text).hint_text(hint);
             let response = ui.add(field.desired_width(f32::INFINITY));
-            response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, "Find a record"));
+            response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, format!("Find a {noun}")));
             response.request_focus();
             if response.changed() {
                 *selected_row = 0;
             }
-            ui.label(RichText::new(status_text(record_search, is_searching)).small().color(scene.tokens.muted));
+            ui.label(RichText::new(status_text(record_search, noun, is_searching)).small().color(scene.tokens.muted));
             let height = (context.content_rect().height() - 260.0).clamp(60.0, 400.0);
             let mut area = egui::ScrollArea::vertical().max_height(height);
             if down || up {
@@ -63,23 +66,26 @@ pub fn show_search(
     });
     if let Some(record) = picked_record {
         *search = None;
-        commands.push(Command::Record(record));
+        commands.push(scene.model.message_of(record).map_or(Command::Record(record), Command::Message));
     }
 }
 
-fn status_text(search: &RecordSearch, is_searching: bool) -> String {
+fn status_text(search: &RecordSearch, noun: &str, is_searching: bool) -> String {
     match search.found().len() {
-        _ if search.text.trim().is_empty() => "Enter or a click shows the record's life.".to_owned(),
+        _ if search.text.trim().is_empty() => format!("Enter or a click shows the {noun}'s life."),
         0 if is_searching => "searching\u{2026}".to_owned(),
-        0 => "No record matches.".to_owned(),
-        1 if !is_searching => "1 record".to_owned(),
-        MAX_RECORDS => format!("the first {MAX_RECORDS} records; another word narrows them"),
-        count if is_searching => format!("{count} records so far\u{2026}"),
-        count => format!("{count} records"),
+        0 => format!("No {noun} matches."),
+        1 if !is_searching => format!("1 {noun}"),
+        MAX_RECORDS => format!("the first {MAX_RECORDS} {noun}s; another word narrows them"),
+        count if is_searching => format!("{count} {noun}s so far\u{2026}"),
+        count => format!("{count} {noun}s"),
     }
 }
 
 fn show_match(scene: &Scene, ui: &mut Ui, record: RecordId, is_selected: bool) -> bool {
+    if let Some(message) = scene.model.message_of(record) {
+        return queue::message::show_match(scene, ui, message, is_selected);
+    }
     let sent = scene.model.records().sent(record).map(|sent| &scene.model.events()[sent]);
     let offset = scene.model.records().offset_of(scene.model, record);
     let location = match (scene.model.partition_of(record), offset) {
@@ -95,49 +101,75 @@ fn show_match(scene: &Scene, ui: &mut Ui, record: RecordId, is_selected: bool) -
     line(ui, is_selected, rich_text, &at, &label).clicked()
 }
 
+/// One step in the life of a record or a message.
+pub struct Step {
+    /// The event's index in the trace.
+    pub index: usize,
+    /// A phrase that follows the node's name.
+    pub text: String,
+    pub is_loss: bool,
+}
+
+/// The steps of a record's life.
+pub fn steps_of(life: &Life) -> Vec<Step> {
+    life.steps.iter().map(|it| Step { index: it.index, text: it.what.describe(), is_loss: it.what.is_loss() }).collect()
+}
+
 /// Shows the selected record's fates and the steps of its life.
 pub fn show_life(scene: &Scene, life: &Life, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let tokens = scene.tokens;
-    for fate in describe_fates(life) {
-        let colour = if fate.bad { tokens.violation_text } else { tokens.text };
-        let sign = if fate.bad { "\u{26a0}" } else { "\u{2714}" };
-        ui.label(RichText::new(format!("{sign} {}", fate.words)).color(colour).strong());
-    }
+    describe_fates(life).iter().for_each(|fate| show_fate(scene, ui, &fate.words, fate.bad));
     if let Some((_, fault)) = life.blame {
-        let event = &scene.model.events()[fault];
-        let description = format!("\u{26a1} Behind it: {}", state::describe(&event.kind));
-        let link = ui.link(RichText::new(&description).color(tokens.fault));
-        link.widget_info(|| {
-            WidgetInfo::labeled(Role::Link, true, format!("the fault that ended the record: {description}"))
-        });
-        if link.clicked() {
-            commands.push(Command::Event(fault));
-        }
+        show_blame(scene, ui, "record", fault, commands);
     }
-    for (i, step) in life.steps.iter().take(MAX_STEPS).enumerate() {
-        show_step(scene, ui, i, *step, commands);
-    }
-    if life.steps.len() > MAX_STEPS {
-        let rest = format!("and {} more steps", life.steps.len() - MAX_STEPS);
-        ui.label(RichText::new(rest).small().color(tokens.muted));
+    show_steps(scene, ui, &steps_of(life), commands);
+}
+
+/// Shows one outcome.
+pub fn show_fate(scene: &Scene, ui: &mut Ui, text: &str, is_bad: bool) {
+    let (sign, colour) =
+        if is_bad { ("\u{26a0}", scene.tokens.violation_text) } else { ("\u{2714}", scene.tokens.text) };
+    ui.label(RichText::new(format!("{sign} {text}")).color(colour).strong());
+}
+
+/// Links to the fault behind a bad outcome. `noun` is `record` or `message`.
+pub fn show_blame(scene: &Scene, ui: &mut Ui, noun: &str, fault: usize, commands: &mut Vec<Command>) {
+    let event = &scene.model.events()[fault];
+    let description = format!("\u{26a1} Behind it: {}", state::describe(&event.kind));
+    let link = ui.link(RichText::new(&description).color(scene.tokens.fault));
+    link.widget_info(|| {
+        WidgetInfo::labeled(Role::Link, true, format!("the fault that ended the {noun}: {description}"))
+    });
+    if link.clicked() {
+        commands.push(Command::Event(fault));
     }
 }
 
-fn show_step(scene: &Scene, ui: &mut Ui, i: usize, step: LifeStep, commands: &mut Vec<Command>) {
+/// Lists the steps. A click goes to the time of one.
+pub fn show_steps(scene: &Scene, ui: &mut Ui, steps: &[Step], commands: &mut Vec<Command>) {
+    for (i, step) in steps.iter().take(MAX_STEPS).enumerate() {
+        show_step(scene, ui, i, step, commands);
+    }
+    if steps.len() > MAX_STEPS {
+        let rest = format!("and {} more steps", steps.len() - MAX_STEPS);
+        ui.label(RichText::new(rest).small().color(scene.tokens.muted));
+    }
+}
+
+fn show_step(scene: &Scene, ui: &mut Ui, i: usize, step: &Step, commands: &mut Vec<Command>) {
     let event = &scene.model.events()[step.index];
     let now = scene.view.focus.event;
     // Steps after the focus are muted.
-    let colour = match (step.what.is_loss(), step.index <= now) {
+    let colour = match (step.is_loss, step.index <= now) {
         (true, _) => scene.tokens.violation_text,
         (false, true) => scene.tokens.text,
         (false, false) => scene.tokens.muted,
     };
-    let glyph = match (step.what.is_loss(), step.index <= now) {
+    let glyph = match (step.is_loss, step.index <= now) {
         (true, _) => "\u{2716}",
         (false, true) => "\u{25cf}",
         (false, false) => "\u{25cb}",
     };
-    let description = format!("{} {}", event.node, step.what.describe());
+    let description = format!("{} {}", event.node, step.text);
     let rich_text = RichText::new(format!("{glyph} {description}")).color(colour);
     let response =
         line(ui, step.index == now, rich_text, &format_time(event.at), &format!("life {}: {description}", i + 1));

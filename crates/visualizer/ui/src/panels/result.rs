@@ -35,6 +35,8 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &ResultRow, commands: &mut Vec<Comm
                 Thing::Node(node) => Command::Node(node),
                 Thing::Partition(partition) => Command::Partition(partition),
                 Thing::Record(record) => Command::Record(record),
+                Thing::Queue(queue) => Command::Queue(queue),
+                Thing::Message(message) => Command::Message(message),
             });
         }
         ui.label(RichText::new(&row.did).small().color(scene.tokens.muted));

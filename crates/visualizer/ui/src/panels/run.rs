@@ -133,12 +133,16 @@ pub fn another_fault(
             ui.label(RichText::new(format!("The same run, with another fault at {at}")).strong());
             ui.label("It is written as in a scenario. The new run opens beside this one.");
             let combo_box = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
-                for fault_type in FaultType::ALL {
+                let faults: Vec<FaultType> = match scene.model.plan().filter(|_| scene.model.has_queues()) {
+                    Some(plan) => plan.system.catalogue().faults().collect(),
+                    None => FaultType::ALL.to_vec(),
+                };
+                for fault_type in &faults {
                     let form = fault_type.form();
                     let selected = FaultType::parse(fault.kind) == Some(*fault_type);
                     if ui.selectable_label(selected, form.name).on_hover_text(form.meaning).clicked() {
                         fault.kind = form.name;
-                        fault.text = fault_template(form, scene.view.focus.node, scene.view.focus.partition);
+                        fault.text = fault_template(form, scene.view.focus.fault_target(), scene.view.focus.partition);
                     }
                 }
             });

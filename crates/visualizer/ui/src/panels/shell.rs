@@ -84,7 +84,8 @@ fn show_playback_controls(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command
     }
     let follow = ui.selectable_label(scene.view.follows, "Follow");
     follow.widget_info(|| WidgetInfo::selected(Role::Button, true, scene.view.follows, "Follow the event"));
-    if follow.on_hover_text("Node and partition go with each event (E); else they stay").clicked() {
+    let noun = if scene.model.has_queues() { "queue" } else { "partition" };
+    if follow.on_hover_text(format!("Node and {noun} go with each event (E); else they stay")).clicked() {
         commands.push(Command::Follow);
     }
     let speed = scene.view.speed;
@@ -120,7 +121,7 @@ fn show_clock(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 fn show_settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     for preset in Preset::ALL {
-        if ui.selectable_label(scene.view.preset == preset, preset.name()).clicked() {
+        if ui.selectable_label(scene.view.preset == preset, preset.name_for(scene.model)).clicked() {
             commands.push(Command::Layout(preset));
         }
     }

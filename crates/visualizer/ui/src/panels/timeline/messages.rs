@@ -26,7 +26,11 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -
     let diagram = diagram(scene, frame.painter.ctx(), view, nodes);
     let y = |lane: usize| top + NODE_LANE_HEIGHT * (lane as f32 + 0.5);
     for (i, node) in nodes.iter().enumerate() {
-        frame.paint_name(y(i) - NODE_LANE_HEIGHT / 2.0, NODE_LANE_HEIGHT, &format!("messages {node}"));
+        frame.paint_name(
+            y(i) - NODE_LANE_HEIGHT / 2.0,
+            NODE_LANE_HEIGHT,
+            &format!("{} {node}", scene.model.frames_noun()),
+        );
         frame.painter.hline(frame.area.x_range(), y(i), Stroke::new(0.5, frame.tokens.line));
     }
     for cut in &diagram.cuts {

@@ -4,7 +4,7 @@ mod cluster;
 pub(super) mod frame;
 mod likelihood;
 mod messages;
-mod record;
+pub(super) mod record;
 mod services;
 
 use egui::epaint::Mesh;
@@ -16,7 +16,7 @@ use crate::app::command::Command;
 use crate::layout::{Axis, DensityColumn, View, fault_bars, markers, phases, ticks};
 use crate::model::{CaptionKind, Class, NodeRole, Severity};
 use crate::panels::kafka::timeline as kafka;
-use crate::panels::{Scene, mark, quad, severity_colour, small};
+use crate::panels::{Scene, mark, quad, queue, severity_colour, small};
 use crate::theme::thin;
 
 pub use messages::traffic;
@@ -45,6 +45,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         let mut top = paint_density(&frame, &cached.density, rect.top() + RULER_HEIGHT);
         top = likelihood::ui(scene, &frame, &view, top, commands);
         top = record::ui(scene, &frame, &view, top, commands);
+        top = queue::message::paint_lane(scene, &frame, &view, top, commands);
         top = cluster::paint_faults(scene, &frame, &bars, top, commands);
         top = services::paint_services(&frame, &cached.services, top, commands);
         top = kafka::groups::paint_groups(&frame, &cached.groups, top, commands);
@@ -52,6 +53,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         top = kafka::transactions::ui(&frame, &cached.transactions, top, commands);
         top = kafka::controllers::ui(scene, &frame, &view, top, commands);
         top = kafka::partitions::paint_leaders(scene, &frame, &view, &partitions, top, commands);
+        if scene.model.has_queues() {
+            top = queue::timeline::ui(scene, &frame, &view, top, commands);
+        }
         top = cluster::paint_nodes(scene, &frame, &view, &nodes, top + 2.0);
         top = kafka::partitions::paint_isr(scene, &frame, &view, &partitions, top + 2.0);
         top = cluster::paint_operations(&frame, &cached.operations, top);

@@ -1,0 +1,165 @@
+//! The parts of the report that only queue brokers need: the tables of messages and queues, and one message's life.
+
+pub mod chart;
+mod lanes;
+
+use maud::{Markup, html};
+use oracle::{MessageHistory, message_of};
+use scenario::Plan;
+use sim::RunRecord;
+use trace::{Event, EventKind, RemovalReason};
+
+use self::lanes::{QueueLanes, QueueTotals};
+use super::{numbers, section};
+
+/// The maximum number of a message's steps listed. A message in a retry loop can have more.
+const MAX_STEPS: usize = 100;
+
+/// The content of a report on a queue broker.
+pub struct QueueReport {
+    /// Whether every publisher uses confirms.
+    has_confirms: bool,
+    /// Empty without a complete trace.
+    totals: Vec<QueueTotals>,
+    /// One message, and the reason why it was chosen.
+    message: Option<(&'static str, MessageHistory)>,
+}
+
+impl QueueReport {
+    /// Collects the content, and appends the lanes of queues to `lanes`. `events` is empty without a complete trace.
+    pub fn new(
+        plan: &Plan,
+        events: &[Event],
+        violation: Option<&Event>,
+        lanes: Option<&mut super::lanes::Lanes>,
+    ) -> QueueReport {
+        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(events);
+        if let Some(lanes) = lanes {
+            lanes.lanes.extend(own_lanes);
+            lanes.omitted_queues = omitted;
+        }
+        let message = choose_message(events, violation);
+        QueueReport {
+            has_confirms: plan.queueing.publishers.iter().all(|publisher| publisher.confirms),
+            totals,
+            message: message.map(|(reason, id)| (reason, MessageHistory::of(Some(plan), events, id))),
+        }
+    }
+
+    /// Renders the sections on messages.
+    pub fn render(&self, record: &RunRecord) -> Markup {
+        let accepted = if self.has_confirms { "confirmed" } else { "confirmed, or sent without confirms" };
+        let counts = ["published", accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
+        html! {
+            (section("Messages", html! {
+                (super::records(record, &counts, &["queue", "longest without a confirm"]))
+                (super::fates(record, &["queue", "consumers", accepted, "fate"]))
+                @if !self.totals.is_empty() { (totals(&self.totals)) }
+            }))
+            @if let Some((reason, history)) = &self.message { (section("One message", life(reason, history))) }
+        }
+    }
+}
+
+/// Chooses the violation's message, or else the first one that left its normal way, or else the first one.
+fn choose_message(events: &[Event], violation: Option<&Event>) -> Option<(&'static str, u64)> {
+    let first = |is_wanted: fn(&EventKind) -> bool| events.iter().find(|event| is_wanted(&event.kind));
+    let is_dropped =
+        |kind: &EventKind| matches!(kind, EventKind::MessageRemoved { reason, .. } if *reason != RemovalReason::Acked);
+    let is_repeated =
+        |kind: &EventKind| matches!(kind, EventKind::MessageRequeued { .. } | EventKind::PublishFailed { .. });
+    let candidates = [
+        ("the message that the violation names", violation),
+        ("the first message that was dead-lettered or dropped", first(is_dropped)),
+        ("the first message that was requeued or whose publish failed", first(is_repeated)),
+        ("the first message", first(|kind| matches!(kind, EventKind::MessagePublished { .. }))),
+    ];
+    candidates.into_iter().find_map(|(reason, event)| Some((reason, message_of(events, event?)?)))
+}
+
+fn totals(queues: &[QueueTotals]) -> Markup {
+    let headers = ["queue", "type", "enqueued", "greatest depth", "dead-lettered", "left before the final read"];
+    let rows = html! {
+        @for it in queues {
+            tr {
+                td { (it.queue) } td { (it.queue_type) }
+                @for count in [it.enqueued, it.peak, it.dead_letters, it.left] { td { (count) } }
+            }
+        }
+    };
+    numbers(&headers, rows)
+}
+
+fn life(reason: &str, history: &MessageHistory) -> Markup {
+    html! {
+        p { code { (history.name) } " is " (reason) "." }
+        @for outcome in &history.outcomes { div class=[outcome.is_bad.then_some("bad")] { (outcome.text) } }
+        table.story {
+            @for step in history.steps.iter().take(MAX_STEPS) {
+                tr class=[step.is_failure.then_some("bad")] {
+                    td { (super::timeline::time(step.at)) } td { (step.node) " " (step.text) }
+                } "\n"
+            }
+        }
+        @if history.steps.len() > MAX_STEPS { p.quiet { "... and " (history.steps.len() - MAX_STEPS) " more steps" } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::{BrokerList, DeadLetter, EventId, Name, Phase, QueueType, StopReason, Text};
+
+    use super::*;
+    use crate::report::lanes::lanes;
+
+    /// One event per second. The leader of a queue with markup in its name crashes, and the next one dead-letters a message.
+    fn events() -> Vec<Event> {
+        use EventKind as K;
+        let (queue, message, entry, members) = (Name::new("<i>q"), 7, 1, BrokerList::new([1, 2]));
+        let (exchange, text) = (Name::new(""), Text(None));
+        let (reason, dead_letter) = (RemovalReason::Expired, DeadLetter::AtMostOnce);
+        let kinds = [
+            ("broker-1", K::QueueDeclared { queue, queue_type: QueueType::Quorum, durable: true, members, index: 1 }),
+            ("broker-1", K::QueueLeaderStarted { queue, term: 1 }),
+            ("shop-0", K::MessagePublished { message, sequence: 17, exchange, routing_key: queue, attempt: 0, text }),
+            ("broker-1", K::MessageEnqueued { queue, entry, message, change: 1 }),
+            ("broker-1", K::NodeStopped { reason: StopReason::Crash }),
+            ("broker-2", K::QueueLeaderStarted { queue, term: 2 }),
+            ("broker-2", K::MessageEnqueued { queue, entry, message, change: 1 }),
+            ("broker-2", K::MessageRemoved { queue, entry, message, reason, dead_letter, change: 2 }),
+            ("world", K::PhaseBegan { phase: Phase::Verify }),
+        ];
+        let event = |((node, kind), id): ((&str, K), u64)| Event {
+            id: EventId(id),
+            at: id * 1_000_000_000,
+            node: Name::new(node),
+            cause: EventId::ROOT,
+            kind,
+        };
+        kinds.into_iter().zip(1..).map(event).collect()
+    }
+
+    #[test]
+    fn a_crashed_leader_leaves_a_gap_and_a_repeated_change_counts_once() {
+        let QueueLanes { lanes, totals, .. } = QueueLanes::of(&events());
+        let leaders = lanes.iter().find(|lane| lane.name == "<i>q leader").unwrap().segments.iter();
+        let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.text.as_str())).collect();
+        assert_eq!(leaders, [(2, "broker-1 (term 1)"), (5, "no leader"), (6, "broker-2 (term 2)")]);
+        let QueueTotals { enqueued, peak, dead_letters, left, .. } = totals[0];
+        assert_eq!((enqueued, peak, dead_letters, left), (1, 1, 1, 0));
+    }
+
+    #[test]
+    fn the_chart_the_table_and_the_life_escape_the_name_of_a_queue() {
+        let (events, plan) = (events(), crate::bench::score::tests::plan());
+        let mut lanes = lanes(&events);
+        let report = QueueReport::new(&plan, &events, None, Some(&mut lanes));
+        let (reason, history) = report.message.as_ref().unwrap();
+        let parts = [crate::report::timeline::render(&lanes), totals(&report.totals), life(reason, history)];
+        assert!(parts.iter().all(|part| part.0.contains("&lt;i&gt;q") && !part.0.contains("<i>")));
+        assert!(
+            parts[2].0.contains("shop-0:17")
+                && parts[2].0.contains("broker-2 dead-lettered it from &lt;i&gt;q: expired")
+        );
+    }
+}

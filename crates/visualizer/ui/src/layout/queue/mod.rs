@@ -1,0 +1,9 @@
+//! The layouts that only queue brokers need: the brokers' chips, the queues table, timeline lanes and descriptions.
+
+pub(super) mod cluster;
+pub(super) mod lanes;
+pub(super) mod subject;
+pub(super) mod table;
+
+#[cfg(test)]
+mod tests;

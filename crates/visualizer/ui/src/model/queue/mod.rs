@@ -1,0 +1,174 @@
+//! The indexes that only queue brokers need: depths, leaders, alarms, the waits of clients, and messages.
+
+mod facts;
+mod messages;
+mod periods;
+mod waits;
+
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use state::{ClusterState, QueueState, queue_change};
+use trace::{Event, EventKind, Name, QuorumRole};
+
+pub use facts::queue_of;
+pub(super) use facts::{classify, message_in};
+pub(super) use messages::matches_word;
+pub use periods::{Period, Periods};
+use waits::Waits;
+
+use super::{Model, service_of};
+
+/// The size of a queue after an event that changed it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Depth {
+    /// The event's index in the trace.
+    pub index: usize,
+    /// The messages that wait for a consumer.
+    pub ready: u64,
+    /// The messages that consumers hold.
+    pub unacked: u64,
+    /// The messages that have been dead-lettered since the start of the run.
+    pub dead_letters: u64,
+}
+
+/// One queue over time.
+#[derive(Default, Debug)]
+pub struct QueueHistory {
+    /// The changes of the queue's size, in order.
+    pub depths: Vec<Depth>,
+    /// The periods in which brokers served the queue.
+    pub leaders: Periods,
+    /// The indexes of the events that deleted the queue.
+    pub deletions: Vec<usize>,
+}
+
+/// A queue broker's cluster over time. Empty in a trace of Kafka.
+#[derive(Default)]
+pub struct Queues {
+    /// Every queue that existed at some time.
+    pub all: BTreeMap<Name, QueueHistory>,
+    /// The leaders of the metadata store.
+    pub metadata_leaders: Periods,
+    /// The brokers' alarms, by resource.
+    pub alarms: BTreeMap<Name, Periods>,
+    /// The periods in which an alarm blocked a publisher's connection.
+    pub blocked_publishers: Periods,
+    /// The services that publish without confirms.
+    pub unconfirmed: BTreeSet<Name>,
+    /// The index of each message's first `MessagePublished`, by id.
+    published: BTreeMap<u64, usize>,
+    pub(super) waits: Waits,
+    /// Whether the plan or an event belongs to a queue broker.
+    pub(super) is_used: bool,
+}
+
+impl Queues {
+    /// Indexes the parts of an event that need the state before it. Returns whether the event is new, and not a change
+    /// that a new leader reports again.
+    pub(super) fn push_before(&mut self, event: &Event, before: &ClusterState) -> bool {
+        self.is_used |= matches!(event.kind, trace::queue_events!());
+        self.waits.push_before(event, before);
+        self.is_used && !before.queueing.is_repeated(&event.kind)
+    }
+
+    /// Indexes a new event. `state` must already include it.
+    fn push(&mut self, index: usize, event: &Event, state: &ClusterState) {
+        self.waits.push(event, state);
+        self.push_periods(index, event);
+        match event.kind {
+            EventKind::MessagePublished { message, .. } => drop(self.published.entry(message).or_insert(index)),
+            EventKind::MessageSentUnconfirmed { .. } => self.unconfirmed.extend(service_of(event.node)),
+            EventKind::QueueDeclared { queue, .. }
+            | EventKind::QueueDeleted { queue, .. }
+            | EventKind::QueueRecovered { queue, .. }
+            | EventKind::QueueLeaderStarted { queue, .. }
+            | EventKind::QueueLeaderStopped { queue } => self.push_depth(index, queue, state),
+            ref kind => queue_change(kind).into_iter().for_each(|(queue, _)| self.push_depth(index, queue, state)),
+        }
+    }
+
+    fn push_depth(&mut self, index: usize, name: Name, state: &ClusterState) {
+        let depth =
+            |it: &QueueState| Depth { index, ready: it.ready(), unacked: it.unacked(), dead_letters: it.dead_letters };
+        self.all.entry(name).or_default().depths.extend(state.queueing.queues.get(&name).map(depth));
+    }
+
+    fn push_periods(&mut self, index: usize, event: &Event) {
+        let node = event.node;
+        match event.kind {
+            EventKind::QueueLeaderStarted { queue, term } => {
+                self.all.entry(queue).or_default().leaders.begin(node, term, index);
+            }
+            EventKind::QueueLeaderStopped { queue } => self.all.entry(queue).or_default().leaders.end(node, index),
+            EventKind::QueueDeleted { queue, .. } => {
+                let history = self.all.entry(queue).or_default();
+                history.leaders.end_all(index);
+                history.deletions.push(index);
+            }
+            EventKind::RaftRoleChanged { group: 0, role: QuorumRole::Leader, term, .. } => {
+                self.metadata_leaders.begin(node, term, index);
+            }
+            EventKind::RaftRoleChanged { group: 0, .. } => self.metadata_leaders.end(node, index),
+            EventKind::AlarmChanged { resource, active } => {
+                self.alarms.entry(resource).or_default().set(node, active, index);
+            }
+            EventKind::PublisherBlocked { blocked } => self.blocked_publishers.set(node, blocked, index),
+            EventKind::NodeStopped { .. } => {
+                let leaders = self.all.values_mut().map(|history| &mut history.leaders);
+                let others = self.alarms.values_mut().chain([&mut self.metadata_leaders, &mut self.blocked_publishers]);
+                leaders.chain(others).for_each(|periods| periods.end(node, index));
+            }
+            _ => {}
+        }
+    }
+
+    /// The index of a message's first `MessagePublished`, if the trace has it.
+    pub fn published(&self, message: u64) -> Option<usize> {
+        self.published.get(&message).copied()
+    }
+
+    /// The queues in lane order: those whose leader changed come first.
+    pub fn by_need(&self) -> Vec<Name> {
+        let is_stable = |history: &QueueHistory| matches!(history.leaders.all(), [] | [Period { to: None, .. }]);
+        let mut names: Vec<Name> = self.all.keys().copied().collect();
+        names.sort_by_key(|name| is_stable(&self.all[name]));
+        names
+    }
+}
+
+impl Model {
+    /// Indexes a new event of a queue broker's trace, which the state already includes.
+    pub(super) fn push_queue(&mut self, index: usize, event: &Event) {
+        match event.kind {
+            EventKind::QueueLeaderStarted { queue, .. }
+                if self.queues.all.get(&queue).is_some_and(|history| !history.leaders.all().is_empty()) =>
+            {
+                self.history.leader_changes.push(index as u32);
+            }
+            EventKind::MessageConfirmed { message } => {
+                let latency = self.queues.published(message).map(|sent| event.at.saturating_sub(self.at(sent)));
+                latency.into_iter().for_each(|latency| self.tallies.push_latency(index, latency));
+            }
+            _ => {}
+        }
+        self.queues.push(index, event, self.frames.state());
+    }
+
+    /// Whether the trace is of a queue broker, and not of Kafka.
+    pub fn has_queues(&self) -> bool {
+        self.queues.is_used
+    }
+
+    /// The queues over time.
+    pub fn queues(&self) -> &Queues {
+        &self.queues
+    }
+
+    /// The word for the units of network traffic. With queues, `messages` means their contents.
+    pub fn frames_noun(&self) -> &'static str {
+        if self.has_queues() { "frames" } else { "messages" }
+    }
+}

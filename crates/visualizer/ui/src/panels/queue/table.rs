@@ -1,0 +1,138 @@
+//! Paints the queues at the focus: as a table with the details of the selected queue, and as a section of the outline.
+
+use egui::{Color32, RichText, Ui, WidgetInfo, accesskit::Role};
+use trace::Name;
+
+use crate::app::command::Command;
+use crate::layout::{QueueRow, Thing, grouped, queue_details, queue_rows};
+use crate::model::Severity;
+use crate::panels::outline::{first_that_fits, matches_filter, section};
+use crate::panels::{Scene, line, severity_colour, severity_glyph};
+
+/// The limit on queues in one list. The outline's filter finds the others.
+const MAX_QUEUES: usize = 100;
+/// The panel's width from which the column names are written in full, in points.
+const WIDE: f32 = 520.0;
+
+/// Paints the panel.
+pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let rows = matching_rows(scene);
+    if rows.is_empty() {
+        ui.label(RichText::new("There is no queue at this time.").color(scene.tokens.muted));
+        return;
+    }
+    let headers = match ui.available_width() >= WIDE {
+        true => ["queue", "type", "leader", "ready", "unacknowledged", "dead-lettered", "consumers"].as_slice(),
+        false => &["queue", "type", "leader", "ready", "unacked", "dead"],
+    };
+    egui::ScrollArea::both().auto_shrink(false).show(ui, |ui| {
+        egui::Grid::new("queues").striped(true).spacing([12.0, 1.0]).min_col_width(24.0).show(ui, |ui| {
+            for header in headers {
+                ui.label(RichText::new(*header).small().color(scene.tokens.muted));
+            }
+            ui.end_row();
+            rows.iter().take(MAX_QUEUES).for_each(|row| show_row(scene, ui, row, headers.len(), commands));
+        });
+        show_rest(scene, ui, rows.len());
+        if let Some(row) = rows.iter().find(|row| Some(row.queue) == scene.view.focus.queue) {
+            ui.separator();
+            show_details(scene, ui, row, commands);
+        }
+    });
+}
+
+fn matching_rows(scene: &Scene) -> Vec<QueueRow> {
+    let mut rows = queue_rows(&scene.state);
+    rows.retain(|row| matches_filter(scene, row.queue.as_str()));
+    rows
+}
+
+fn show_rest(scene: &Scene, ui: &mut Ui, count: usize) {
+    if count > MAX_QUEUES {
+        ui.label(RichText::new(format!("and {} more: filter by name", count - MAX_QUEUES)).color(scene.tokens.muted));
+    }
+}
+
+fn name_with_glyph(scene: &Scene, row: &QueueRow) -> RichText {
+    let (glyph, colour) = match row.severity {
+        Severity::Trace => ("\u{25cb}", scene.tokens.muted),
+        Severity::Normal => ("\u{25cf}", scene.tokens.text),
+        severity => (severity_glyph(severity), severity_colour(scene.tokens, severity)),
+    };
+    RichText::new(format!("{glyph} {}", row.queue)).color(colour)
+}
+
+fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, columns: usize, commands: &mut Vec<Command>) {
+    let selected = scene.view.focus.queue == Some(row.queue);
+    let response = ui.selectable_label(selected, name_with_glyph(scene, row));
+    let label = format!("row of queue {}: {}", row.queue, row.sentence());
+    response.widget_info(|| WidgetInfo::selected(Role::Button, true, selected, &label));
+    if response.clicked() {
+        commands.push(Command::Queue(row.queue));
+    }
+    ui.label(RichText::new(&row.queue_type).color(scene.tokens.muted));
+    ui.label(&row.leader);
+    for count in [row.ready, row.unacked, row.dead_letters, row.consumers as u64].into_iter().take(columns - 3) {
+        ui.label(RichText::new(grouped(count)).color(if count == 0 { scene.tokens.muted } else { scene.tokens.text }));
+    }
+    ui.end_row();
+}
+
+fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<Command>) {
+    ui.spacing_mut().item_spacing.y = 0.0;
+    if let Some(problem) = &row.problem {
+        ui.add(egui::Label::new(RichText::new(format!("\u{25b2} {problem}")).color(scene.tokens.waiting)).wrap());
+    }
+    let details = queue_details(scene.model, &scene.state, scene.view.focus.event, row.queue);
+    let caption = |ui: &mut Ui, text: &str| {
+        ui.label(RichText::new(format!("{text} of {}", row.queue)).small().color(scene.tokens.muted));
+    };
+    for (title, nodes) in [("members", &details.members), ("consumers", &details.consumers)] {
+        if !nodes.is_empty() {
+            caption(ui, title);
+        }
+        nodes.iter().for_each(|(node, text)| show_node(scene, ui, *node, text, commands));
+    }
+    if !details.messages.is_empty() {
+        caption(ui, "latest messages");
+    }
+    for (message, text) in &details.messages {
+        let (name, selected) = (scene.model.message_name(*message), Some(Thing::Message(*message)));
+        if show_line(ui, scene.view.focus.thing == selected, &name, scene.tokens.link, text) {
+            commands.push(Command::Message(*message));
+        }
+    }
+}
+
+fn show_node(scene: &Scene, ui: &mut Ui, node: Name, text: &str, commands: &mut Vec<Command>) {
+    if show_line(ui, scene.view.focus.thing == Some(Thing::Node(node)), node.as_str(), scene.tokens.text, text) {
+        commands.push(Command::Node(node));
+    }
+}
+
+fn show_line(ui: &mut Ui, selected: bool, name: &str, colour: Color32, text: &str) -> bool {
+    line(ui, selected, RichText::new(name).color(colour), text, &format!("{name}: {text}")).clicked()
+}
+
+/// Lists the queues in the outline, the unhealthy ones first.
+pub(in crate::panels) fn show_outline(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let rows = matching_rows(scene);
+    section(ui, "Queues", rows.len(), true, |ui| {
+        for row in rows.iter().take(MAX_QUEUES) {
+            let depth = grouped(row.ready + row.unacked);
+            let [long, short] = match row.severity {
+                Severity::Trace => ["deleted".to_owned(), String::new()],
+                Severity::Error => [format!("no leader, depth {depth}"), "no leader".to_owned()],
+                _ => [format!("{}, depth {depth}", row.leader), format!("depth {depth}")],
+            };
+            let shown = first_that_fits(ui, row.queue.as_str(), [&long, &short]);
+            let (selected, sentence) = (scene.view.focus.queue == Some(row.queue), row.sentence());
+            let response =
+                line(ui, selected, name_with_glyph(scene, row), shown, &format!("queue {}: {long}", row.queue));
+            if response.on_hover_text(sentence).clicked() {
+                commands.push(Command::Queue(row.queue));
+            }
+        }
+        show_rest(scene, ui, rows.len());
+    });
+}

@@ -1,0 +1,138 @@
+//! Paints the timeline lanes of a queue broker. Each function takes the top of its lanes and returns their bottom.
+
+use egui::epaint::Mesh;
+use egui::{Stroke, StrokeKind};
+
+use crate::app::command::Command;
+use crate::layout::{PeriodLane, QueueLane, Span, View, grouped};
+use crate::model::Period;
+use crate::panels::timeline::frame::{Block, Frame, LANE_HEIGHT, paint_gap};
+use crate::panels::{Scene, mark, quad};
+use crate::theme::thin;
+
+/// The height of a depth chart, in points.
+const DEPTH_HEIGHT: f32 = 34.0;
+/// With more queues than this, each depth chart has the height of a plain lane.
+const MAX_TALL_CHARTS: usize = 4;
+/// The height of the strip of dead letters below a depth chart.
+const STRIP_HEIGHT: f32 = 3.0;
+/// The least depth that fills a chart, so that a few messages in transit do not look like a backlog.
+const MIN_SCALE: u64 = 10;
+
+/// Paints the alarms, each queue's depth and leaders, and the leaders of the metadata store.
+pub fn ui(scene: &Scene, frame: &Frame, view: &View, mut top: f32, commands: &mut Vec<Command>) -> f32 {
+    let lanes = scene.view.queue_lanes(scene.model, *view);
+    for (resource, lane) in &lanes.alarms {
+        top = paint_warnings(frame, &format!("{resource} alarm"), lane, top, commands);
+    }
+    if let Some(lane) = &lanes.blocked {
+        top = paint_warnings(frame, "blocked publishers", lane, top, commands);
+    }
+    let height = if lanes.queues.len() > MAX_TALL_CHARTS { LANE_HEIGHT + STRIP_HEIGHT } else { DEPTH_HEIGHT };
+    for lane in &lanes.queues {
+        if frame.is_visible(top, height + LANE_HEIGHT) {
+            let names = [(top, height, "depth"), (top + height, LANE_HEIGHT, "leader")];
+            let clicks =
+                names.map(|(top, height, noun)| frame.paint_name(top, height, &format!("{} {noun}", lane.queue)));
+            commands.extend(clicks.contains(&true).then_some(Command::Queue(lane.queue)));
+            paint_depth(frame, lane, top, height);
+            paint_leaders(frame, lane.queue.as_str(), &lane.leaders, top + height, commands);
+        }
+        top += height + LANE_HEIGHT + 2.0;
+    }
+    if lanes.omitted > 0 {
+        frame.paint_name(top, LANE_HEIGHT, &format!("{} more queues", lanes.omitted));
+        frame.paint_end_label(top, LANE_HEIGHT, "select a queue to see its lanes");
+        top += LANE_HEIGHT;
+    }
+    if !scene.model.queues().metadata_leaders.all().is_empty() {
+        frame.paint_name(top, LANE_HEIGHT, "metadata leader");
+        paint_leaders(frame, "the metadata store", &lanes.metadata, top, commands);
+        top += LANE_HEIGHT;
+    }
+    top
+}
+
+/// Stacks the ready messages on the unacknowledged ones, above a strip that marks dead letters.
+fn paint_depth(frame: &Frame, lane: &QueueLane, top: f32, height: f32) {
+    let (tokens, base) = (frame.tokens, top + height - STRIP_HEIGHT - 1.0);
+    let width = frame.area.width() / lane.columns.len().max(1) as f32;
+    let scale = (base - top - 1.0) / lane.peak().max(MIN_SCALE) as f32;
+    let bar_height = |count: u64| if count == 0 { 0.0 } else { (count as f32 * scale).max(1.0) };
+    let mut layer = Mesh::default();
+    for (nth, column) in lane.columns.iter().enumerate() {
+        let (x, unacked, ready) = (nth as f32 * width, bar_height(column.unacked), bar_height(column.ready));
+        quad(&mut layer, frame.rect(x, width, base - unacked, unacked), tokens.good);
+        quad(&mut layer, frame.rect(x, width, base - unacked - ready, ready), thin(tokens.kafka, 0.75));
+        if column.dead_letters > 0 {
+            quad(&mut layer, frame.rect(x, width, base + 0.5, STRIP_HEIGHT), tokens.waiting);
+        }
+    }
+    frame.painter.add(layer);
+    let mut summary = format!("at most {}", grouped(lane.peak()));
+    summary.extend((lane.dead_letters() > 0).then(|| format!(", {} dead-lettered", grouped(lane.dead_letters()))));
+    frame.paint_end_label(top, LANE_HEIGHT, &summary);
+    let rect = frame.rect(0.0, frame.area.width(), top, height);
+    let response = frame.ui.interact(rect, frame.ui.scope_id().with(("depth", lane.queue)), egui::Sense::hover());
+    let label = format!("depth of {}: {summary}", lane.queue);
+    response.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Label, true, &label));
+    let hovered = response.hover_pos().and_then(|at| lane.columns.get(((at.x - rect.left()) / width) as usize));
+    if let Some(it) = hovered {
+        let text = format!("{} ready, {} unacknowledged, {} dead-lettered", it.ready, it.unacked, it.dead_letters);
+        response.on_hover_text_at_pointer(text);
+    }
+}
+
+fn paint_leaders(frame: &Frame, subject: &str, lane: &PeriodLane, top: f32, commands: &mut Vec<Command>) {
+    for gap in &lane.gaps {
+        let label = format!("{subject} without a leader for {}", seconds(gap));
+        paint_gap(frame, gap, top, &["no leader", ""], &label, commands);
+    }
+    let with_term = |period: &Period, separator: &str| match period.term {
+        0 => period.node.to_string(),
+        term => format!("{}{separator}term {term}", period.node),
+    };
+    let block = |(period, span): &(Period, Span)| {
+        let id = trace::broker_id(period.node).unwrap_or(0);
+        let labels = [with_term(period, ", "), id.to_string()];
+        Block { x: span.x, width: span.width, fill: frame.tokens.epoch(id.saturating_sub(1)), labels }
+    };
+    frame.paint_blocks(top, &lane.blocks.iter().map(block).collect::<Vec<_>>(), &lane.overlaps);
+    for (period, span) in &lane.blocks {
+        mark_span(frame, span, top, &format!("{subject} led by {}", with_term(period, " in ")), commands);
+    }
+    for overlap in &lane.overlaps {
+        let rect = frame.rect(overlap.x, overlap.width, top, LANE_HEIGHT - 1.0);
+        frame.painter.rect_stroke(rect, 0.0, Stroke::new(1.5, frame.tokens.waiting), StrokeKind::Inside);
+        frame.paint_label(
+            rect,
+            &[&format!("two leaders {}", seconds(overlap)), "two leaders", "two"],
+            frame.tokens.text,
+        );
+        mark_span(frame, overlap, top, &format!("{subject} has two leaders for {}", seconds(overlap)), commands);
+    }
+}
+
+fn paint_warnings(frame: &Frame, name: &str, lane: &PeriodLane, top: f32, commands: &mut Vec<Command>) -> f32 {
+    frame.paint_name(top, LANE_HEIGHT, name);
+    let block = |(period, span): &(Period, Span)| {
+        let labels = [format!("{} for {}", period.node, seconds(span)), seconds(span)];
+        Block { x: span.x, width: span.width, fill: frame.tokens.waiting, labels }
+    };
+    frame.paint_blocks(top, &lane.blocks.iter().map(block).collect::<Vec<_>>(), &[]);
+    for (period, span) in &lane.blocks {
+        mark_span(frame, span, top, &format!("{name}: {} for {}", period.node, seconds(span)), commands);
+    }
+    top + LANE_HEIGHT
+}
+
+fn mark_span(frame: &Frame, span: &Span, top: f32, label: &str, commands: &mut Vec<Command>) {
+    let rect = frame.rect(span.x, span.width - 1.0, top + 1.0, LANE_HEIGHT - 3.0);
+    if mark(frame.ui, rect, (label, span.index), label).on_hover_text(label).clicked() {
+        commands.push(Command::Event(span.index));
+    }
+}
+
+fn seconds(span: &Span) -> String {
+    format!("{:.1} s", span.lasted as f64 / 1e9)
+}
