@@ -368,7 +368,7 @@ pub struct View {
     /// Where to begin: violation:1, a time such as 12.5s, or event:N.
     #[arg(long, value_name = "PLACE")]
     pub at: Option<String>,
-    /// The partition to show, such as orders/0.
+    /// The partition to show, such as orders/0; with queues, a queue or a message such as shop-0:17.
     #[arg(long, value_name = "TOPIC/PARTITION")]
     pub focus: Option<String>,
     /// Show this trace beside it, with the first difference between both.

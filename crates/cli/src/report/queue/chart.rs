@@ -68,7 +68,7 @@ impl DepthChart {
             path.ready d=(area(&|it| base - height(it.depth))) { title { "ready" } }
             path.unacked d=(area(&|it| base - height(it.unacked))) { title { "unacknowledged" } }
             path.dead d=(area(&|it| if it.has_dead_letters { base + STRIP_HEIGHT } else { base })) { title { "dead-lettered" } }
-            text.quiet x=(left + width - 4.0) y=(top + 10.0) text-anchor="end" { "at most " (self.peak()) }
+            text.quiet x=(left - 8.0) y=(top + 26.0) text-anchor="end" { "at most " (self.peak()) }
         }
     }
 

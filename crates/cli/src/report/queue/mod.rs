@@ -69,7 +69,7 @@ fn choose_message(events: &[Event], violation: Option<&Event>) -> Option<(&'stat
     let is_repeated =
         |kind: &EventKind| matches!(kind, EventKind::MessageRequeued { .. } | EventKind::PublishFailed { .. });
     let candidates = [
-        ("the message that the violation names", violation),
+        ("the message of the main violation", violation),
         ("the first message that was dead-lettered or dropped", first(is_dropped)),
         ("the first message that was requeued or whose publish failed", first(is_repeated)),
         ("the first message", first(|kind| matches!(kind, EventKind::MessagePublished { .. }))),

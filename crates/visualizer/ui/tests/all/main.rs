@@ -3,6 +3,7 @@
 mod app;
 mod first_screen;
 mod gallery;
+mod queues;
 mod robustness;
 mod runs;
 mod selected;

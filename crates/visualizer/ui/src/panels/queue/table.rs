@@ -11,7 +11,7 @@ use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
 /// The limit on queues in one list. The outline's filter finds the others.
 const MAX_QUEUES: usize = 100;
-/// The panel's width from which the column names are written in full, in points.
+/// The panel's width from which the column names are written in full, and the greatest width of the details, in points.
 const WIDE: f32 = 520.0;
 
 /// Paints the panel.
@@ -80,6 +80,7 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, columns: usize, commands
 
 fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<Command>) {
     ui.spacing_mut().item_spacing.y = 0.0;
+    ui.set_max_width(ui.available_width().min(WIDE));
     if let Some(problem) = &row.problem {
         ui.add(egui::Label::new(RichText::new(format!("\u{25b2} {problem}")).color(scene.tokens.waiting)).wrap());
     }

@@ -7,7 +7,7 @@ use crate::app::command::Command;
 use crate::layout::{PeriodLane, QueueLane, Span, View, grouped};
 use crate::model::Period;
 use crate::panels::timeline::frame::{Block, Frame, LANE_HEIGHT, paint_gap};
-use crate::panels::{Scene, mark, quad};
+use crate::panels::{Scene, mark, quad, small};
 use crate::theme::thin;
 
 /// The height of a depth chart, in points.
@@ -71,7 +71,9 @@ fn paint_depth(frame: &Frame, lane: &QueueLane, top: f32, height: f32) {
     frame.painter.add(layer);
     let mut summary = format!("at most {}", grouped(lane.peak()));
     summary.extend((lane.dead_letters() > 0).then(|| format!(", {} dead-lettered", grouped(lane.dead_letters()))));
-    frame.paint_end_label(top, LANE_HEIGHT, &summary);
+    let label_width = frame.painter.layout_no_wrap(summary.clone(), small(), tokens.muted).size().x + 8.0;
+    let corner = frame.rect(frame.area.width() - label_width, label_width, top, LANE_HEIGHT);
+    frame.paint_label(corner, &[&summary], tokens.muted);
     let rect = frame.rect(0.0, frame.area.width(), top, height);
     let response = frame.ui.interact(rect, frame.ui.scope_id().with(("depth", lane.queue)), egui::Sense::hover());
     let label = format!("depth of {}: {summary}", lane.queue);
