@@ -99,13 +99,17 @@ fn traces_with_missing_reordered_and_extreme_events_are_shown() {
         }
     }
     let (first_half, second_half) = model.events().split_at(model.len() / 2);
-    for events in [reversed, extreme, first_half.to_vec(), second_half.to_vec(), Vec::new()] {
+    for events in [reversed, extreme, first_half.to_vec(), second_half.to_vec()] {
         let damaged = Model::new(model.header().clone(), events, None);
-        let message = (0..damaged.len()).find_map(|index| damaged.message_at(index)).unwrap_or(0);
+        let message = (0..damaged.len()).find_map(|index| damaged.message_at(index)).unwrap();
         let mut harness = open(damaged, None);
         for command in [Command::Queue("mail".into()), Command::Last, Command::Message(message)] {
             run(&mut harness, command);
         }
-        assert_shown(&harness, &["Queues", "message "]);
+        assert_shown(&harness, &["Queues", "life 1: "]);
     }
+    assert_shown(
+        &open(Model::new(model.header().clone(), Vec::new(), None), None),
+        &["There is no queue at this time."],
+    );
 }
