@@ -131,7 +131,12 @@ impl QuorumMember {
         let decoded = QueueEntry::decode(command).map_err(|error| FatalError::undecodable(self.info.name, error));
         let QueueEntry { time, change } = decoded?;
         let info = &self.info;
-        let queue = self.queue.get_or_insert_with(|| Queue::new(info.declaration.name.clone(), info.config(ctx), time));
+        let queue = self.queue.get_or_insert_with(|| {
+            let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), time);
+            // A command reports only changes of the timer, and `x-expires` runs from the start.
+            ctx.set_queue_timer(info.id, queue.next_timer().filter(|_| is_own));
+            queue
+        });
         let (effects, receipt) = match change {
             Change::Command { receipt, command } => (queue.apply(time, command), receipt),
             Change::NodeUp { node, incarnation } => {
