@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v091::{Exception, Method, ReplyCode, ShortString};
+use host::Time;
 use rabbitmq_queue::{ChannelId, Command, Counts, Kind, Reply};
 use tokio::sync::oneshot;
 use trace::EventId;
@@ -49,6 +50,8 @@ impl ChannelContext<'_> {
 pub struct Attempts {
     /// The queue of the previous attempt, which was down.
     previous: Option<QueueId>,
+    /// The start of the previous attempt.
+    started: Option<Time>,
     waited: Duration,
 }
 
@@ -136,19 +139,22 @@ impl Operation {
         if let Some(queue) =
             self.lookup(name).filter(|queue| attempts.previous == Some(queue.id) && !self.is_stopped(queue))
         {
+            let (host, start) = (&self.handle.host, self.handle.host.now());
+            // `RETRY_TIME` includes attempts that fail at once. A slow one is still only one of the 2,000.
+            attempts.waited += attempts.started.map_or(Duration::ZERO, |started| start.since(started).min(RETRY_PAUSE));
             let Some(remaining) = RETRY_TIME.checked_sub(attempts.waited) else {
                 return Err(not_found(format!(
                     "failed to perform operation on {} due to timeout",
                     queue.declaration.name
                 )));
             };
-            let (host, start) = (&self.handle.host, self.handle.host.now());
             let _ = host.timeout(RETRY_WAIT.min(remaining), self.handle.changed()).await;
             host.sleep(RETRY_PAUSE).await;
             attempts.waited += host.now().since(start);
         }
         let queue = self.lookup(name);
         attempts.previous = queue.as_ref().map(|queue| queue.id);
+        attempts.started = Some(self.handle.host.now());
         match queue {
             Some(queue) if self.is_stopped(&queue) => {
                 Err(not_found(format!("{} process is stopped by supervisor", queue.declaration.name)))
