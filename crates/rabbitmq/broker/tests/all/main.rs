@@ -3,8 +3,13 @@
 mod alarms;
 mod channels;
 mod chaos;
+mod dead_letters;
+mod minority;
 mod mistakes;
+mod node_loss;
 mod partitions;
+mod probe;
 mod queues;
 mod restarts;
+mod rules;
 mod support;
