@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 
 use super::flow::Flow;
-use super::load::Run;
+use super::load::{Load, Run};
 use crate::support::file;
 
 type Range = RangeInclusive<f64>;
@@ -20,6 +20,8 @@ const NOISE: f64 = 1.0;
 pub struct Measure {
     label: &'static str,
     is_time: bool,
+    /// The distance from the real range that still counts as equal.
+    noise: f64,
     values: Values,
     real: Range,
     expectation: Expectation,
@@ -36,11 +38,15 @@ enum Expectation {
 
 impl Measure {
     pub fn seconds(label: &'static str, real: Range, values: Values) -> Measure {
-        Measure { label, is_time: true, values, real, expectation: Expectation::Same }
+        Measure { label, is_time: true, noise: NOISE, values, real, expectation: Expectation::Same }
     }
 
     pub fn count(label: &'static str, real: RangeInclusive<u32>, values: Values) -> Measure {
-        Measure { is_time: false, ..Measure::seconds(label, f64::from(*real.start())..=f64::from(*real.end()), values) }
+        Measure {
+            is_time: false,
+            noise: 0.0,
+            ..Measure::seconds(label, f64::from(*real.start())..=f64::from(*real.end()), values)
+        }
     }
 
     /// Accepts the range of the quantity's mechanism, which the page shows in brackets.
@@ -54,7 +60,7 @@ impl Measure {
     }
 
     fn accepts(&self, values: &[f64]) -> bool {
-        let noise = if self.is_time { NOISE } else { 0.0 };
+        let noise = self.noise;
         let are_in = |range: &Range| values.iter().all(|it| (range.start() - noise..=range.end() + noise).contains(it));
         !values.is_empty()
             && match &self.expectation {
@@ -104,7 +110,8 @@ pub fn assert_rows(page: &str, situation: &str, run: &Run, rows: Vec<Row>) {
         let first = if lines.is_empty() { format!("{situation} ") } else { String::new() };
         lines.push(format!("| {first}| {} | {} | {} |", flows.join(", "), real.join("; "), simulated.join("; ")));
     }
-    assert!(failures.is_empty(), "{}\n{}", failures.join("\n"), run.outcome.digest.render(true));
+    let story = || run.outcome.digest.render(true);
+    assert!(failures.is_empty(), "{}\n{}\n{}", failures.join("\n"), lines.join("\n"), story());
     assert_on_page(page, situation, lines);
 }
 
@@ -158,8 +165,10 @@ pub fn out_of_order(real: RangeInclusive<u32>) -> Measure {
     Measure::count("out of order", real, |flow| vec![flow.out_of_order as f64])
 }
 
+/// The nacked messages. Their number follows from the length of an outage, so its noise is the messages of one second.
 pub fn nacked(real: RangeInclusive<u32>) -> Measure {
-    Measure::count("nacked", real, |flow| vec![flow.nacked as f64])
+    let noise = if *real.end() == 0 { 0.0 } else { NOISE * f64::from(Load::default().rate) };
+    Measure { noise, ..Measure::count("nacked", real, |flow| vec![flow.nacked as f64]) }
 }
 
 pub fn nacked_but_arrived(real: RangeInclusive<u32>) -> Measure {

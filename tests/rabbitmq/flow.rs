@@ -67,8 +67,14 @@ struct Messages {
 }
 
 impl Flow {
+    /// Whether [`Flow::measure`] reads events of this kind.
+    pub fn needs(kind: &EventKind) -> bool {
+        use EventKind::{AmqpException, ConnectionClosed};
+        matches!(kind, trace::queue_client_events!() | AmqpException { .. } | ConnectionClosed { .. })
+    }
+
     /// `zero` is the load's time 0, in seconds from the start of the run.
-    pub fn measure(name: &str, events: &[Event], zero: f64, end: f64) -> Flow {
+    pub fn measure(name: &str, events: &[&Event], zero: f64, end: f64) -> Flow {
         let (mut flow, mut messages) = (Flow::default(), Messages::default());
         let clients = [format!("to-{name}-0"), format!("from-{name}-0")];
         for event in events {

@@ -27,6 +27,8 @@ pub struct Load {
     pub flows: &'static [&'static str],
     /// Messages a second in each flow.
     pub rate: u32,
+    /// The flows that have a fifth of that rate, to save time.
+    pub slow_flows: &'static [&'static str],
     /// The time of each fault, and its other keys as the inside of a TOML inline table.
     pub faults: Vec<(f64, String)>,
     /// The time at which the measurement of pauses ends, and all faults are healed.
@@ -37,7 +39,17 @@ pub struct Load {
 
 impl Default for Load {
     fn default() -> Load {
-        Load { seed: 1, version: "4.2", config: "", flows: &[], rate: 25, faults: Vec::new(), end: 10.0, allow: &[] }
+        Load {
+            seed: 1,
+            version: "4.2",
+            config: "",
+            flows: &[],
+            rate: 25,
+            slow_flows: &[],
+            faults: Vec::new(),
+            end: 10.0,
+            allow: &[],
+        }
     }
 }
 
@@ -60,7 +72,8 @@ impl Load {
             outcome.record.reason,
             outcome.digest.render(true)
         );
-        let measure = |name: &&'static str| (*name, Flow::measure(name, &outcome.events, WARMUP + LEAD, self.end));
+        let events: Vec<_> = outcome.events.iter().filter(|event| Flow::needs(&event.kind)).collect();
+        let measure = |name: &&'static str| (*name, Flow::measure(name, &events, WARMUP + LEAD, self.end));
         Run { flows: self.flows.iter().map(measure).collect(), outcome }
     }
 
@@ -68,7 +81,8 @@ impl Load {
         let Load { version, config, allow, .. } = self;
         let faults = self.faults.iter().map(|(at, keys)| format!("{{ at = {}, {keys} }},\n", duration(LEAD + at)));
         let faults: String = faults.chain(self.flows.iter().map(|name| delayed_acks(name))).collect();
-        let flows: String = self.flows.iter().map(|name| flow(name, self.rate)).collect();
+        let rate = |name| if self.slow_flows.contains(name) { self.rate / 5 } else { self.rate };
+        let flows: String = self.flows.iter().map(|name| flow(name, rate(name))).collect();
         let (warmup, chaos) = (duration(WARMUP), duration(LEAD + self.end));
         format!(
             r#"
@@ -141,4 +155,10 @@ pub fn freeze(seconds: f64) -> (f64, String) {
 /// Cuts broker-1 off from the nodes that `others` selects, at time 0.
 pub fn cut(others: &str, seconds: f64) -> (f64, String) {
     (0.0, format!(r#"kind = "partition", from = "broker-1", to = "{others}", for = {}"#, duration(seconds)))
+}
+
+/// A [`cut`] as on the real machines, whose firewalls were changed one after the other: frames to broker-1 pass for another 50 ms.
+pub fn staggered_cut(others: &str, seconds: f64) -> Vec<(f64, String)> {
+    let half = |at: f64, direction| (at, format!(r#"{}, direction = "{direction}""#, cut(others, seconds - at).1));
+    vec![half(0.0, "outbound"), half(0.05, "inbound")]
 }

@@ -1,5 +1,6 @@
 //! Compares simulated RabbitMQ clusters with measurements of real ones.
 
 mod comparison;
+mod faults;
 mod flow;
 mod load;
