@@ -4,7 +4,7 @@ use scenario::Plan;
 use sim::Outcome;
 use trace::{Event, EventKind, broker_id};
 
-use super::measure::{is_serving, leaders};
+use super::measure::{is_confirm, is_serving, leaders};
 use super::rows::pauses;
 use crate::outage::late_broker;
 use crate::plan::Obstacle;
@@ -13,9 +13,6 @@ use crate::simulation::warmup;
 /// The differences that may explain a row that differs.
 pub fn random_differences(plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
     let mut differences = Vec::new();
-    let is_confirm = |event: &Event| {
-        matches!(event.kind, EventKind::MessageConfirmed { .. } | EventKind::MessageSentUnconfirmed { .. })
-    };
     if [simulated, real].map(|run| warmup(&run.events).iter().any(is_confirm)) == [true, false] {
         let product = plan.system.title();
         let reason = format!(

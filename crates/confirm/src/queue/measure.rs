@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use scenario::{Plan, Producer};
-use sorted::Map;
 use trace::{Event, EventKind, Name, PublishFailure};
 
 use crate::outage::Interval;
@@ -23,30 +22,32 @@ pub fn leaders(events: &[Event], name: &str) -> Vec<(Name, u64)> {
     leaders
 }
 
-/// The longest interval between two confirms to a node of one of these producers.
+/// Whether a publisher considers a message sent with this event.
+pub fn is_confirm(event: &Event) -> bool {
+    matches!(event.kind, EventKind::MessageConfirmed { .. } | EventKind::MessageSentUnconfirmed { .. })
+}
+
+/// The longest interval between two confirms to a node of one of these producers, or between its last confirm and its last publish.
 pub fn confirm_pause(plan: &Plan, events: &[Event], producers: &[&Producer]) -> Option<Interval> {
-    let nodes: Vec<String> =
-        producers.iter().flat_map(|producer| plan.group(&producer.name).unwrap_or_default()).collect();
-    let is_confirm = |event: &&Event| {
-        matches!(event.kind, EventKind::MessageConfirmed { .. } | EventKind::MessageSentUnconfirmed { .. })
+    let of_node = |node: String| {
+        let own = || events.iter().filter(|event| event.node.as_str() == node);
+        let last_publish = own().rfind(|event| matches!(event.kind, EventKind::MessagePublished { .. }));
+        longest_gap(own().filter(|event| is_confirm(event)).chain(last_publish).map(|event| event.at).collect())
     };
-    let confirms =
-        events.iter().filter(is_confirm).filter(|event| nodes.iter().any(|node| node == event.node.as_str()));
-    longest_gap(&mut confirms.map(|event| (event.node, event.at)))
+    let nodes = producers.iter().flat_map(|producer| plan.group(&producer.name).unwrap_or_default());
+    nodes.filter_map(of_node).max_by_key(|(from, to)| to - from)
 }
 
 /// The longest interval between two deliveries from a queue.
 pub fn delivery_pause(events: &[Event], name: &str) -> Option<Interval> {
-    longest_gap(&mut events.iter().filter_map(|event| match event.kind {
-        EventKind::MessageReceived { queue, .. } if queue.as_str() == name => Some((queue, event.at)),
-        _ => None,
-    }))
+    let is_delivery =
+        |event: &&Event| matches!(event.kind, EventKind::MessageReceived { queue, .. } if queue.as_str() == name);
+    longest_gap(events.iter().filter(is_delivery).map(|event| event.at).collect())
 }
 
-/// The two consecutive times of one name that are furthest apart.
-fn longest_gap(times: &mut dyn Iterator<Item = (Name, u64)>) -> Option<Interval> {
-    let mut last = Map::new();
-    times.filter_map(|(name, at)| Some((last.insert(name, at)?, at))).max_by_key(|(from, to)| to - from)
+/// The two consecutive times that are furthest apart, in this order.
+fn longest_gap(times: Vec<u64>) -> Option<Interval> {
+    times.windows(2).map(|pair| (pair[0], pair[1])).filter(|(from, to)| from <= to).max_by_key(|(from, to)| to - from)
 }
 
 /// The highest number of times that a queue delivered one message, by the header `x-delivery-count`.

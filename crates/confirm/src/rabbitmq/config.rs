@@ -4,11 +4,12 @@ use scenario::Plan;
 
 use super::version::is_applied;
 
-/// The settings that `rabbitmq.conf` lacks in at least one supported release, each with its key in the application `rabbit`.
-const ADVANCED: [(&str, &str); 3] = [
-    ("channel_tick_interval", "channel_tick_interval"),
-    ("dead_letter_worker_publisher_confirm_timeout", "dead_letter_worker_publisher_confirm_timeout"),
-    ("quorum_queue.initial_cluster_size", "quorum_cluster_size"),
+/// The settings that `rabbitmq.conf` lacks in at least one supported release, each with its Erlang application and its key there.
+const ADVANCED: [(&str, &str, &str); 4] = [
+    ("channel_tick_interval", "rabbit", "channel_tick_interval"),
+    ("dead_letter_worker_publisher_confirm_timeout", "rabbit", "dead_letter_worker_publisher_confirm_timeout"),
+    ("quorum_queue.initial_cluster_size", "rabbit", "quorum_cluster_size"),
+    ("raft.adaptive_failure_detector.poll_interval", "aten", "poll_interval"),
 ];
 
 /// The `rabbitmq.conf` of broker `id`. A node refuses to start with a key that it does not know.
@@ -18,21 +19,22 @@ pub fn rabbitmq_conf(plan: &Plan, id: u32) -> String {
     let peers = (1..=plan.cluster.brokers).filter(|_| plan.cluster.brokers > 1);
     lines.extend(peers.map(|peer| format!("cluster_formation.classic_config.nodes.{peer} = rabbit@broker-{peer}")));
     let settings = plan.cluster.broker_settings(id).into_iter();
-    let settings = settings.filter(|(name, _)| is_applied(name) && advanced_key(name).is_none());
+    let settings =
+        settings.filter(|(name, _)| is_applied(name) && ADVANCED.iter().all(|(advanced, ..)| advanced != name));
     lines.extend(settings.map(|(name, value)| format!("{name} = {value}")));
     lines.join("\n") + "\n"
 }
 
 /// The `advanced.config` of broker `id`.
 pub fn advanced_config(plan: &Plan, id: u32) -> String {
-    let settings = plan.cluster.broker_settings(id).into_iter();
-    let entries: Vec<String> =
-        settings.filter_map(|(name, value)| Some(format!("{{{}, {value}}}", advanced_key(&name)?))).collect();
-    format!("[{{rabbit, [{}]}}].\n", entries.join(", "))
-}
-
-fn advanced_key(setting: &str) -> Option<&'static str> {
-    ADVANCED.iter().find(|(name, _)| *name == setting).map(|(_, key)| *key)
+    let settings = plan.cluster.broker_settings(id);
+    let section = |application: &str| {
+        let entries = ADVANCED.iter().filter(|(_, it, _)| *it == application).filter_map(|(setting, _, key)| {
+            settings.iter().find(|(name, _)| name == setting).map(|(_, value)| format!("{{{key}, {value}}}"))
+        });
+        format!("{{{application}, [{}]}}", entries.collect::<Vec<_>>().join(", "))
+    };
+    format!("[{}, {}].\n", section("rabbit"), section("aten"))
 }
 
 #[cfg(test)]
@@ -53,7 +55,7 @@ mod tests {
         assert!(rabbitmq_conf(&plan, 2).ends_with("nodes.3 = rabbit@broker-3\nnet_ticktime = 60\n"));
         assert_eq!(
             advanced_config(&plan, 2),
-            "[{rabbit, [{channel_tick_interval, 5000}, {quorum_cluster_size, 2}]}].\n"
+            "[{rabbit, [{channel_tick_interval, 5000}, {quorum_cluster_size, 2}]}, {aten, []}].\n"
         );
     }
 }

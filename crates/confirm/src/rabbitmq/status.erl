@@ -7,8 +7,9 @@ Id = fun(Node) -> lists:last(string:split(atom_to_list(Node), "-", trailing)) en
 
 %% The line of a Raft member, and the result of Query on its state.
 Member = fun(Name, Server, Query) ->
-    Role = ets:lookup_element(ra_state, Server, 2),
     {ok, {{Applied, Term}, Result}, _} = ra:local_query({Server, node()}, Query, 500),
+    %% The role is read last, or a leader that has just stepped down would be reported with its successor's term.
+    Role = ets:lookup_element(ra_state, Server, 2),
     {Role, io_lib:format("member ~ts ~s ~b ~b~n", [Name, Role, Term, Applied]), Result}
 end.
 
@@ -45,10 +46,16 @@ Queue = fun(Q) ->
     end
 end.
 
+%% RabbitMQ 3.10 has a Mnesia table in place of this module.
+Queues = case code:which(rabbit_db_queue) of
+    non_existing -> fun() -> ets:tab2list(rabbit_queue) end;
+    _ -> fun rabbit_db_queue:get_all/0
+end.
+
 Status = fun() ->
     [io_lib:format("process ~s~nnodes ~b~n", [os:getpid(), length(nodes()) + 1]),
      Poll(metadata, fun() -> element(2, Member("/", rabbitmq_metadata, fun erlang:is_map/1)) end),
-     lists:map(Queue, rabbit_db_queue:get_all())]
+     lists:map(Queue, Queues())]
 end.
 
 spawn(fun Loop() ->
