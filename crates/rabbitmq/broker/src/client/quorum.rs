@@ -40,8 +40,8 @@ pub struct QuorumClient {
     has_sent: bool,
     is_full: bool,
     is_blocked: bool,
-    /// Whether the leader changed or became unreachable while the publisher was blocked.
-    was_blocked_at_failure: bool,
+    /// Whether the queue has responded to any command, and so knows this channel.
+    has_response: bool,
     /// The nodes whose connection has ended since the last announcement.
     lost_nodes: sorted::Set<NodeId>,
     is_closed: bool,
@@ -62,7 +62,7 @@ impl QuorumClient {
             has_sent: false,
             is_full: false,
             is_blocked: false,
-            was_blocked_at_failure: false,
+            has_response: false,
             lost_nodes: sorted::Set::new(),
             is_closed: false,
         }
@@ -112,8 +112,9 @@ impl QuorumClient {
         let follows_partition = self.lost_nodes.contains(&leader.node);
         self.lost_nodes.clear();
         self.leader = Some(leader);
-        self.was_blocked_at_failure |= self.is_blocked;
-        if self.has_sent && follows_partition && ctx.has_flaw(Flaw::PublishNotResent) {
+        if self.has_sent && follows_partition && ctx.has_flaw(Flaw::PublishNotResent)
+            || self.is_blocked && !self.has_response && ctx.has_flaw(Flaw::FlowControlNotReleased)
+        {
             return;
         }
         self.has_sent |= !self.pending.is_empty();
@@ -136,8 +137,8 @@ impl QuorumClient {
             Response::Applied(number) => drop(self.pending.remove(&number)),
             Response::Gone { .. } => {}
         }
-        let stays_blocked = self.was_blocked_at_failure && ctx.has_flaw(Flaw::FlowControlNotReleased);
-        if self.is_blocked && self.pending.len() < SOFT_LIMIT && !stays_blocked {
+        self.has_response = true;
+        if self.is_blocked && self.pending.len() < SOFT_LIMIT {
             self.is_blocked = false;
             self.key.notify(ctx, Notice::Blocked(false));
         }
