@@ -44,7 +44,12 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
             .report
             .error(table.key_span("unrestricted"), Problem::with_help("`unrestricted` has no effect here", help));
     }
-    let buggify = table.optional::<bool>("buggify", &mut reader.report).unwrap_or(true);
+    let buggify = table.optional::<bool>("buggify", &mut reader.report);
+    if buggify == Some(true) && !is_kafka {
+        let help = "leave it out: only Kafka has buggify marks";
+        reader.report.error(table.key_span("buggify"), Problem::with_help("`buggify` has no effect here", help));
+    }
+    let buggify = buggify.unwrap_or(true);
     let correlated = table.optional::<bool>("correlated", &mut reader.report).unwrap_or(false);
     let mut vary = BTreeMap::new();
     if let Some(entry) = table.entry("vary") {

@@ -39,6 +39,7 @@ fn kafkas_names_are_errors_that_name_the_equivalent() {
         ("expect.violation=['isr-safety']", "`isr-safety` is for Kafka"),
         ("chaos.max_down.zookeepers=1", "write `brokers`"),
         ("chaos.unrestricted=true", "only for Kafka"),
+        ("chaos.buggify=true", "only Kafka has buggify marks"),
         ("chaos.weights.bit-rot=1", "the fault `bit-rot` is not available with RabbitMQ"),
     ] {
         assert_error("", &[set], part);
