@@ -29,15 +29,16 @@ fn no_follower(plan: &Plan, fault: &Fault) -> Option<Problem> {
     })
 }
 
-/// Nodes that have given up their connections may need another net tick to notice that the links work again.
+/// After a partition of about one net tick, a connection may stay silent until TCP retransmits or the tick closes it.
+/// After a longer one, all connections are closed, and the nodes connect again within seconds.
 fn short_settle(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let is_cut = matches!(fault.kind.fault_type(), FaultType::Partition | FaultType::Isolate);
     let (true, Trigger::At(at)) = (is_cut, &fault.trigger) else { return None };
     let (lasts, _) = duration(plan, fault)?;
     let tick = crate::rabbitmq::net_ticktime(plan);
     let remaining = Duration::from_nanos(plan.phases.chaos.plus(plan.phases.settle).nanos() - at.plus(lasts).nanos());
-    // A silent node is noticed after three quarters of the tick at the earliest.
-    (lasts.nanos() >= tick.nanos() / 4 * 3 && remaining < tick).then(|| {
+    let is_near_tick = (tick.nanos() / 4 * 3..=tick.nanos() / 4 * 5).contains(&lasts.nanos());
+    (is_near_tick && remaining < tick).then(|| {
         let name = fault.kind.name();
         let message = format!(
             "{name} lasts {lasts} and the run ends {remaining} later, but net_ticktime is {tick}: the cluster may not have recovered"

@@ -55,11 +55,12 @@ fn options_of_services_that_cannot_work_are_reported() {
 }
 
 #[test]
-fn a_long_partition_needs_a_net_tick_to_recover() {
+fn a_partition_of_about_one_net_tick_needs_another_to_recover() {
     let cut = fault("kind = 'isolate'; node = 'leader(mail)'");
     assert_warns(&cut, &["phases.settle=20s"], "isolate lasts 55s and the run ends 20s later, but net_ticktime is 60s");
     assert_eq!(plan(&cut, &[]).warnings(), []);
     assert_eq!(plan(&cut, &["phases.settle=20s", "cluster.config.net_ticktime=10"]).warnings(), []);
+    assert_eq!(plan(&cut, &["phases.settle=20s", "phases.chaos=90s"]).warnings(), []);
 }
 
 #[test]
