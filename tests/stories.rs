@@ -93,3 +93,13 @@ fn the_lag_violations_of_a_group_without_a_coordinator_name_that_cause() {
     let violations = outcome.record.violations.len();
     assert_eq!(violations, 3, "one for the 50 partitions of the internal topic: {:?}", outcome.record.violations);
 }
+
+#[test]
+fn the_story_of_a_poison_message_counts_its_failures_and_the_messages_that_it_takes_along() {
+    let options = Options { variant: Some("prefetch-10".into()), ..Options::default() };
+    let outcome = crate::support::run(&crate::support::plan("rabbitmq/poison-message", 1, None, &options));
+    let story = outcome.digest.render(true);
+    for line in ["a consumer failed on a message (21 in all)", "dropped: over the delivery limit (10 in all)"] {
+        assert!(story.contains(line), "{story}");
+    }
+}

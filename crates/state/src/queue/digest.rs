@@ -43,6 +43,7 @@ enum Incident {
     PublishFailed { client: Name, reason: PublishFailure },
     Cancelled { client: Name, queue: Name },
     Closed { client: Name, code: u16, closes_connection: bool },
+    Failed { queue: Name },
     Redelivered { queue: Name },
 }
 
@@ -194,6 +195,7 @@ impl Incident {
                 Incident::Closed { client: peer, code, closes_connection }
             }
             EventKind::MessageReceived { queue, redelivered: true, .. } => Incident::Redelivered { queue },
+            EventKind::MessageProcessed { queue, succeeded: false, .. } => Incident::Failed { queue },
             _ => return None,
         })
     }
@@ -204,6 +206,7 @@ impl Incident {
         matches!(
             self,
             Incident::Redelivered { .. }
+                | Incident::Failed { .. }
                 | Incident::PublishFailed { reason: PublishFailure::ConnectionLost, .. }
                 | Incident::Closed { code: CONNECTION_FORCED, .. }
         )
@@ -241,6 +244,7 @@ impl Incident {
                 let subject = if closes_connection { "connection" } else { "channel" };
                 format!("{client}  {subject} closed by the broker with {code}")
             }
+            Incident::Failed { queue } => format!("{queue}  a consumer failed on a message"),
             Incident::Redelivered { queue } => format!("{queue}  messages redelivered"),
         }
     }
