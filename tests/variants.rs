@@ -96,3 +96,17 @@ fn an_unknown_variant_is_refused_with_a_suggestion() {
     let plan = odradek(&folder.0, &["plan", &scenario(), "--variant", "acks-1"]);
     assert!(plan.status.success() && text(&plan).contains("acks-compared/acks-1, seed 1"), "{}", text(&plan));
 }
+
+#[test]
+fn variants_with_several_queues_show_how_many_messages_each_queue_got() {
+    let folder = Folder::new("variants-of-queues");
+    let output = text(&odradek(&folder.0, &["run", "rabbitmq/fanout", "--trace", "none"]));
+    let rows = output.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
+    let mut rows = rows.skip_while(|row| *row != ["variant", "to", "mail", "to", "stock"]).skip(1);
+    // The stock service is away for 100 orders.
+    for (variant, missed) in [("durable", 0), ("exclusive", 100)] {
+        let row = rows.next().unwrap_or_else(|| panic!("{output}"));
+        let [mail, stock] = [row[1], row[2]].map(|count| count.parse::<u64>().expect("a count"));
+        assert!(row[0] == variant && (mail - stock).abs_diff(missed) <= 1, "{output}");
+    }
+}

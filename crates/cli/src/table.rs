@@ -238,6 +238,20 @@ pub fn render_single_seed(rows: &[Row]) -> String {
     table.render_to_fit()
 }
 
+/// Renders the number of confirmed messages that were routed to each queue, for a single seed. `None` with one queue.
+pub fn routing_table(records: &[&RunRecord]) -> Option<String> {
+    let queues: sorted::Set<&str> = records.iter().flat_map(|it| &it.fates).map(|row| row.topic.as_str()).collect();
+    let labels: Vec<String> = queues.iter().map(|queue| format!("to {queue}")).collect();
+    let header: Vec<&str> = ["variant"].into_iter().chain(labels.iter().map(String::as_str)).collect();
+    let mut table = Columns::new(&header, 1);
+    for record in records {
+        let count = |queue: &&str| record.fates.iter().find(|row| row.topic == *queue).map_or(0, |row| row.acked);
+        let counts = queues.iter().map(|queue| count(queue).to_string());
+        table.add([record.variant.clone().unwrap_or_default()].into_iter().chain(counts));
+    }
+    (queues.len() > 1).then(|| table.render_to_fit())
+}
+
 /// Renders the variants' latencies and, if there are any, their consumer groups, for a single seed. `verbose` adds the
 /// 99th percentile.
 pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {

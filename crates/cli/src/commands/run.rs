@@ -116,7 +116,8 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         screen.table(&table::render_single_seed(&table::rows(&records, first.has_queues())));
         result::note_missing_confirms(&mut screen, done.iter().map(|done| &done.report));
         screen.blank();
-        for table in table::reader_tables(&records, arguments.verbose) {
+        let routing = first.has_queues().then(|| table::routing_table(&records)).flatten();
+        for table in routing.into_iter().chain(table::reader_tables(&records, arguments.verbose)) {
             screen.table(&table);
             screen.blank();
         }
