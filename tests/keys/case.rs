@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use scenario::System;
 use serde::Deserialize;
 use toml::{Table, Value};
 
@@ -16,10 +17,19 @@ use crate::support::file;
 pub enum Mode {
     ZooKeeper,
     Kraft,
+    /// RabbitMQ's.
+    Khepri,
 }
 
 impl Mode {
     pub const BOTH: [Mode; 2] = [Mode::ZooKeeper, Mode::Kraft];
+
+    pub fn of(system: System) -> &'static [Mode] {
+        match system {
+            System::Kafka => &Mode::BOTH,
+            System::RabbitMq => &[Mode::Khepri],
+        }
+    }
 }
 
 /// One change of one key, and its effect.
@@ -67,7 +77,15 @@ struct Shared {
     set: Table,
 }
 
-/// All cases and setups.
+/// The folder with a system's `setups.toml` and `cases/`.
+pub fn folder(system: System) -> &'static str {
+    match system {
+        System::Kafka => "tests/keys",
+        System::RabbitMq => "tests/keys/rabbitmq",
+    }
+}
+
+/// All cases and setups of one system.
 pub struct Cases {
     setups: Table,
     shared: BTreeMap<String, Shared>,
@@ -75,10 +93,11 @@ pub struct Cases {
 }
 
 impl Cases {
-    pub fn load() -> Cases {
-        let setups = read(&file("tests/keys/setups.toml"));
+    pub fn load(system: System) -> Cases {
+        let folder = file(folder(system));
+        let setups = read(&folder.join("setups.toml"));
         let (mut shared, mut by_id) = (BTreeMap::new(), BTreeMap::new());
-        let files = std::fs::read_dir(file("tests/keys/cases")).expect("the folder of cases exists");
+        let files = std::fs::read_dir(folder.join("cases")).expect("the folder of cases exists");
         for (section, entries) in files.flat_map(|entry| read(&entry.expect("the folder can be listed").path())) {
             for (name, entry) in entries.as_table().expect("a section is a table").clone() {
                 let id = format!("{section}/{name}");
@@ -105,11 +124,12 @@ impl Cases {
 
     /// Returns the setup `base` for this mode.
     pub fn base(&self, mode: Mode) -> Table {
+        let mut document = self.setup("base").clone();
         let nodes = match mode {
             Mode::ZooKeeper => "zookeepers",
             Mode::Kraft => "controllers",
+            Mode::Khepri => return document,
         };
-        let mut document = self.setup("base").clone();
         document["cluster"].as_table_mut().expect("[cluster] is a table").insert(nodes.into(), 1.into());
         document
     }

@@ -1,6 +1,6 @@
 //! Lists all keys that a scenario may have, from the catalogues of crate `scenario`.
 
-use scenario::{Scope, Setting};
+use scenario::{Scope, Setting, System};
 use toml::{Table, Value};
 
 use super::case::{element, merge};
@@ -11,9 +11,10 @@ pub enum Group {
     Table,
     Fault,
     Setting(Scope),
+    QueueArgument,
 }
 
-/// A key of a table, a parameter of a kind of fault, or a setting.
+/// A key of a table, a parameter of a kind of fault, a setting, or an argument of a queue.
 #[derive(Clone, Copy)]
 pub struct Key {
     pub group: Group,
@@ -56,20 +57,41 @@ impl Key {
     }
 }
 
+/// The tables and kinds of fault that every system has, but that RabbitMQ applies with code of its own.
+const APPLIED_BY_RABBITMQ: [&str; 5] = ["chaos", "hold", "add-member", "remove-member", "slow-consumer"];
+
+/// Returns the keys that need a case for this system. Kafka's cases cover the keys that all systems apply with the same code.
+pub fn keys(system: System) -> Vec<Key> {
+    let mut keys = accepted_keys(system);
+    if system == System::RabbitMq {
+        let is_shared = |table: &&scenario::TableForm| System::Kafka.tables().any(|it| std::ptr::eq(it, *table));
+        let shared: Vec<&str> = system.tables().filter(is_shared).map(|table| table.name).collect();
+        keys.retain(|key| !shared.contains(&key.table) || APPLIED_BY_RABBITMQ.contains(&key.section));
+    }
+    keys
+}
+
 /// Returns every key that the parser accepts.
-pub fn keys() -> Vec<Key> {
-    let of_tables = scenario::keys().map(|key| {
+pub fn accepted_keys(system: System) -> Vec<Key> {
+    let of_tables = system.keys().map(|key| {
         let section = if key.table.is_empty() { "scenario" } else { key.table };
         Key { group: Group::Table, section, table: key.table, name: key.name }
     });
     let of_faults = scenario::FAULTS.iter().flat_map(|form| {
         form.parameters.iter().map(|it| Key { group: Group::Fault, section: form.name, table: "fault", name: it.name })
     });
-    let settings = scenario::settings().filter(|setting| setting.implemented()).map(Key::of_setting);
-    of_tables.chain(of_faults).chain(settings).collect()
+    let settings = system.catalogue().settings.iter().copied().flatten();
+    let settings = settings.filter(|setting| setting.implemented()).map(Key::of_setting);
+    let arguments = scenario::QUEUE_ARGUMENTS.iter().filter(|_| system == System::RabbitMq).map(|argument| Key {
+        group: Group::QueueArgument,
+        section: "arguments",
+        table: "queue.arguments",
+        name: argument.name,
+    });
+    of_tables.chain(of_faults).chain(settings).chain(arguments).collect()
 }
 
-/// Finds a key by `SECTION/KEY`.
+/// Finds a key of Kafka by `SECTION/KEY`.
 pub fn find(id: &str) -> Key {
-    keys().into_iter().find(|key| key.id() == id).unwrap_or_else(|| panic!("there is no key {id}"))
+    keys(System::Kafka).into_iter().find(|key| key.id() == id).unwrap_or_else(|| panic!("there is no key {id}"))
 }

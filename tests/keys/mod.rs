@@ -11,6 +11,8 @@
 //! fields that describe the scenario, and `effect.rs` those that name the effect. The entry `"*"` holds the fields that
 //! all cases of a section share.
 //!
+//! RabbitMQ's keys, settings and queue arguments have their own cases and setups in `rabbitmq/`.
+//!
 //! A changed fingerprint alone proves little: an unused value changes it too, if it is stored in the metadata or sent
 //! in a request. So a case names the events that become more or less frequent, or occur sooner or later. A control run,
 //! in which only the schedule changes, must not show that effect.
@@ -26,7 +28,7 @@ mod events;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{Options, Scenario, Scope};
+use scenario::{Options, Scenario, Scope, System};
 use sim::Verdict;
 use toml::Value;
 
@@ -37,13 +39,17 @@ use check::Checker;
 
 #[test]
 fn every_key_has_a_case_and_every_case_has_a_key() {
-    let cases = Cases::load();
-    let keys: BTreeSet<String> = catalogue::keys().iter().map(Key::id).collect();
+    System::ALL.iter().copied().for_each(assert_cases_match_keys);
+}
+
+fn assert_cases_match_keys(system: System) {
+    let (cases, folder) = (Cases::load(system), case::folder(system));
+    let keys: BTreeSet<String> = catalogue::keys(system).iter().map(Key::id).collect();
     let covered: BTreeSet<String> = cases.ids().collect();
     let missing = keys.difference(&covered).map(|id| {
         let (section, name) = id.split_once('/').expect("an id is SECTION/KEY");
         format!(
-            "{id} has no case. Add a line under [\"{section}\"] in tests/keys/cases/, such as\n    \
+            "{id} has no case. Add a line under [\"{section}\"] in {folder}/cases/, such as\n    \
              \"{name}\" = {{ with = \"SETUP\", to = VALUE, more = \"EVENT\" }}\n  tests/keys/mod.rs describes the fields."
         )
     });
@@ -54,28 +60,40 @@ fn every_key_has_a_case_and_every_case_has_a_key() {
 
 #[test]
 fn every_key_of_a_table_has_its_effect() {
-    assert_effects(|group| group == Group::Table);
+    assert_effects(System::Kafka, |group| group == Group::Table);
 }
 
 #[test]
 fn every_parameter_of_a_fault_has_its_effect() {
-    assert_effects(|group| group == Group::Fault);
+    assert_effects(System::Kafka, |group| group == Group::Fault);
 }
 
 #[test]
 fn every_setting_of_brokers_and_zookeeper_has_its_effect() {
-    assert_effects(|group| matches!(group, Group::Setting(Scope::Broker | Scope::ZooKeeper)));
+    assert_effects(System::Kafka, |group| matches!(group, Group::Setting(Scope::Broker | Scope::ZooKeeper)));
 }
 
 #[test]
 fn every_setting_of_topics_and_clients_has_its_effect() {
-    assert_effects(|group| matches!(group, Group::Setting(Scope::Topic | Scope::Producer | Scope::Consumer)));
+    assert_effects(System::Kafka, |group| {
+        matches!(group, Group::Setting(Scope::Topic | Scope::Producer | Scope::Consumer))
+    });
+}
+
+#[test]
+fn every_key_of_a_rabbitmq_scenario_has_its_effect() {
+    assert_effects(System::RabbitMq, |group| matches!(group, Group::Table | Group::Fault));
+}
+
+#[test]
+fn every_setting_and_queue_argument_of_rabbitmq_has_its_effect() {
+    assert_effects(System::RabbitMq, |group| matches!(group, Group::Setting(_) | Group::QueueArgument));
 }
 
 /// Retention of 100 or 200 days cannot matter in a run of seconds, but the cluster stores the value.
 #[test]
 fn a_value_that_is_only_stored_changes_the_fingerprint_but_does_not_count_as_an_effect() {
-    let (cases, key) = (Cases::load(), catalogue::find("topic-config/retention.ms"));
+    let (cases, key) = (Cases::load(System::Kafka), catalogue::find("topic-config/retention.ms"));
     let case = |effect: &str| Case::parse(&format!("from = \"100d\"\nto = \"200d\"\n{effect}"));
     for mode in Mode::BOTH {
         let mut checker = Checker::new(&cases);
@@ -90,10 +108,14 @@ fn a_value_that_is_only_stored_changes_the_fingerprint_but_does_not_count_as_an_
 /// The cases show that the parser accepts every key of the catalogue. This test shows that it accepts no other.
 #[test]
 fn every_table_refuses_the_keys_that_the_catalogue_lists_only_elsewhere() {
-    let (cases, keys) = (Cases::load(), catalogue::keys());
-    let tables = scenario::TABLES.iter().map(|table| table.name).filter(|name| !name.is_empty() && !name.contains('.'));
+    System::ALL.iter().copied().for_each(assert_foreign_keys_are_refused);
+}
+
+fn assert_foreign_keys_are_refused(system: System) {
+    let (cases, keys) = (Cases::load(system), catalogue::accepted_keys(system));
+    let tables = system.tables().map(|table| table.name).filter(|name| !name.is_empty() && !name.contains('.'));
     let tables: BTreeSet<&str> = tables.collect();
-    let of_grammar = || keys.iter().filter(|key| !matches!(key.group, Group::Setting(_)));
+    let of_grammar = || keys.iter().filter(|key| matches!(key.group, Group::Table | Group::Fault));
     let names: BTreeSet<&str> = of_grammar().map(|key| key.name).chain(["no_such_key"]).collect();
     let sections: BTreeMap<&str, &Key> = of_grammar().map(|key| (key.section, key)).collect();
     let mut failures = Vec::new();
@@ -110,21 +132,26 @@ fn every_table_refuses_the_keys_that_the_catalogue_lists_only_elsewhere() {
             is_listed || (key.table.is_empty() && tables.contains(name))
         };
         let foreign: Vec<&str> = names.iter().copied().filter(|name| !is_own(name)).collect();
-        let mut document = cases.baseline(key, case, Mode::ZooKeeper);
-        for name in &foreign {
-            Key { name, ..*key }.set(&mut document, case.of.as_deref(), &Value::Integer(1));
+        // The parser reports at most 100 errors.
+        for foreign in foreign.chunks(80) {
+            let mut document = cases.baseline(key, case, Mode::of(system)[0]);
+            for name in foreign {
+                Key { name, ..*key }.set(&mut document, case.of.as_deref(), &Value::Integer(1));
+            }
+            let error = Scenario::parse(section, &document.to_string()).err().map(|it| it.to_string());
+            let error = error.unwrap_or_default();
+            let accepted = foreign.iter().filter(|name| !error.contains(&format!("unknown key `{name}`")));
+            failures.extend(
+                accepted.map(|name| format!("[{section}] accepts `{name}`, which its catalogue does not list")),
+            );
         }
-        let error = Scenario::parse(section, &document.to_string()).err().map(|it| it.to_string()).unwrap_or_default();
-        let accepted = foreign.iter().filter(|name| !error.contains(&format!("unknown key `{name}`")));
-        failures
-            .extend(accepted.map(|name| format!("[{section}] accepts `{name}`, which its catalogue does not list")));
     }
     assert_no_failures(failures);
 }
 
 #[test]
 fn every_setting_that_is_not_simulated_is_refused_by_name() {
-    let cases = Cases::load();
+    let cases = Cases::load(System::Kafka);
     let case = Case::parse("with = \"group\"\nto = 1\nwarned = true");
     for setting in scenario::settings().filter(|setting| !setting.implemented()) {
         let key = Key::of_setting(setting);
@@ -137,7 +164,7 @@ fn every_setting_that_is_not_simulated_is_refused_by_name() {
 
 #[test]
 fn a_setting_of_one_broker_does_not_reach_the_controllers() {
-    let (cases, key) = (Cases::load(), catalogue::find("cluster/broker"));
+    let (cases, key) = (Cases::load(System::Kafka), catalogue::find("cluster/broker"));
     let case = Case::parse(
         r#"to = [{ id = 1, config = { metadata.max.idle.interval.ms = 0 } }]
            fewer = "MetadataAppended node=controller-1""#,
@@ -159,12 +186,15 @@ fn more_network_loss_makes_records_slower_until_the_run_does_not_pass() {
     assert_ne!(most.verdict, Verdict::Pass, "{}", most.reason);
 }
 
-fn assert_effects(is_in_group: impl Fn(Group) -> bool) {
+fn assert_effects(system: System, is_in_group: impl Fn(Group) -> bool) {
     let selection = std::env::var("ODRADEK_KEYS").unwrap_or_default();
-    let mut keys = catalogue::keys();
-    keys.retain(|key| selection.split(',').any(|text| key.id().contains(text)));
-    assert!(!keys.is_empty(), "ODRADEK_KEYS={selection} selects no key");
-    let cases = Cases::load();
+    let selected = |system: &System| {
+        let mut keys = catalogue::keys(*system);
+        keys.retain(|key| selection.split(',').any(|text| key.id().contains(text)));
+        keys
+    };
+    assert!(System::ALL.iter().any(|it| !selected(it).is_empty()), "ODRADEK_KEYS={selection} selects no key");
+    let (cases, keys) = (Cases::load(system), selected(&system));
     let mut checker = Checker::new(&cases);
     checker.runs_controls = crate::support::runs_all_seeds();
     let mut failures = Vec::new();
@@ -172,8 +202,8 @@ fn assert_effects(is_in_group: impl Fn(Group) -> bool) {
         for case in cases.of(key) {
             // A case that holds in both modes runs with ZooKeeper only in CI.
             let is_wanted =
-                |mode: &Mode| *mode == Mode::Kraft || case.only.is_some() || crate::support::runs_all_seeds();
-            for mode in Mode::BOTH.into_iter().filter(is_wanted) {
+                |mode: &Mode| *mode != Mode::ZooKeeper || case.only.is_some() || crate::support::runs_all_seeds();
+            for mode in Mode::of(system).iter().copied().filter(is_wanted) {
                 if let Err(error) = checker.check(key, case, mode) {
                     failures.push(format!("{} = {} with {mode:?}: {error}", key.id(), case.to));
                 }
