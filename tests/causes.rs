@@ -19,7 +19,9 @@ fn leads_to_a_fault(events: &[Event], event: &Event) -> bool {
 
 #[test]
 fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
-    for name in ["hw-truncation-loss", "fast-failover-divergence", "isr-blind-write", "no-dir-fsync"] {
+    let of_kafka = ["hw-truncation-loss", "fast-failover-divergence", "isr-blind-write", "no-dir-fsync"];
+    let of_rabbitmq = ["cleanup-deletes-new-queue", "recovered-journal-not-written", "raft-log-divergence"];
+    for name in of_kafka.into_iter().chain(of_rabbitmq) {
         let outcome = run_traced(&format!("flaws/{name}"));
         let events = &outcome.events;
         let first = events.iter().find(|event| matches!(event.kind, EventKind::Violation { .. }));

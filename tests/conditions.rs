@@ -98,3 +98,47 @@ wait_for = "isr(orders/0) > 3"
     let reason = "broker-1 was not restarted, because `isr(orders/0) > 3` did not become true";
     assert!(outcome.record.reason.contains(reason), "{}", outcome.record.reason);
 }
+
+/// A backlog that a new leader takes over, with messages that are rejected and messages that are delivered again.
+const QUEUES: &str = r#"schema = 1
+name = "queues"
+intent = "Every function has a value."
+seed = 5
+cluster = { system = "rabbitmq", brokers = 3 }
+queue = [{ name = "q", arguments = { x-dead-letter-exchange = "", x-dead-letter-routing-key = "dead" } }, { name = "dead" }]
+producer = [{ name = "p", queue = "q", rate = "5/s", brokers = [1, 2] }]
+consumer = [{ name = "c", queues = ["q"], prefetch = 2, process = "400ms", fails = [8], on_failure = "reject", brokers = [1, 2] }]
+phases = { warmup = "2s", chaos = "8s", settle = "4s" }
+fault = [
+    { at = "1s", kind = "pause", node = "broker-1", for = "3s" },
+    { id = "outage", at = "2s", kind = "crash", node = "brokers", down = "2s" },
+]
+"#;
+
+#[test]
+fn every_function_on_queues_becomes_true_in_a_run_that_has_its_state() {
+    let conditions = [
+        "depth(q) > 5",
+        "ready(q) > 5",
+        "unacked(q) == 2",
+        "dead-letters(q) == 1",
+        "consumers(q) == 1",
+        "blocked(q) > 2s",
+        "leaderless(q) > 1s",
+        "in-sync(q)",
+        "acked(p) > 30",
+        "failed(p) > 0",
+        "delivered(c) > 10",
+        "redelivered(c) > 0",
+        "done(outage)",
+        "reached(retried)",
+    ];
+    for function in scenario::System::RabbitMq.catalogue().functions {
+        assert!(conditions.iter().any(|it| it.starts_with(&format!("{}(", function.name))), "{}", function.name);
+    }
+    let notes = conditions.map(|it| format!("[[note]]\nwhen = '{it}'\ntext.en = '{it}'\n")).concat();
+    let plan = Plan::parse("plan.toml", &format!("{QUEUES}{notes}")).unwrap_or_else(|error| panic!("{error}"));
+    let story = crate::support::run(&plan).digest.render(true);
+    let missing: Vec<&str> = conditions.into_iter().filter(|it| !story.contains(&format!("note: {it}"))).collect();
+    assert!(missing.is_empty(), "{missing:?}\n{story}");
+}

@@ -18,7 +18,11 @@ fn fingerprint(output: &std::process::Output) -> String {
 
 #[test]
 fn a_seed_has_one_fingerprint_in_every_process_folder_environment_and_trace_mode() {
-    let scenario = file("scenarios/mail.toml").display().to_string();
+    ["scenarios/mail.toml", "scenarios/rabbitmq/mail.toml"].into_iter().for_each(assert_one_fingerprint);
+}
+
+fn assert_one_fingerprint(path: &str) {
+    let scenario = file(path).display().to_string();
     let here = Folder::new("fingerprint-here");
     let there = Folder::new("fingerprint-there");
     let first = fingerprint(&odradek(&here.0, &["run", &scenario, "--seed", "7", "--json"]));
@@ -114,7 +118,7 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
 
 #[test]
 fn judging_by_batch_and_by_record_give_the_same_tables() {
-    for name in ["chaos/clients", "chaos/transactions"] {
+    for name in ["chaos/clients", "chaos/transactions", "flaws/recovered-journal-not-written"] {
         let plan = plan(name, 3, None, &Options::default());
         let [by_batch, by_record] = [trace::Mode::None, trace::Mode::Ring]
             .map(|trace| sim::run_plan(&plan, &sim::RunOptions { trace, ..Default::default() }).unwrap());
@@ -128,7 +132,7 @@ fn madsims_executor_gives_the_same_fingerprint() {
     // A user-supplied check makes the run use madsim's executor.
     let check = sim::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };
     let guests = sim::UserServices { checks: vec![check], ..sim::UserServices::default() };
-    for name in ["chaos/failovers", "chaos/groups"] {
+    for name in ["chaos/failovers", "chaos/groups", "rabbitmq/disk-alarm"] {
         let plan = plan(name, 2, None, &Options::default());
         let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("the plan runs");
         assert_eq!(on_madsim.record.fingerprint, run(&plan).record.fingerprint, "{name}");

@@ -29,6 +29,8 @@ const SCHEDULE_DEPENDENT: [&str; 6] = [
 const RACES: [&str; 3] =
     ["flaws/same-leader-skip-truncate", "flaws/verify-then-append-race", "flaws/stale-generation-commit"];
 
+const RABBITMQ_CHAOS: &str = "rabbitmq/chaos";
+
 /// A scenario's variants, or the scenario itself if it has none.
 fn variants(name: &str) -> Vec<Option<String>> {
     let text = std::fs::read_to_string(file(&format!("scenarios/{name}.toml"))).expect("the scenario can be read");
@@ -96,7 +98,8 @@ const NOT_RERUN_WITH_KRAFT: [&str; 5] =
 
 #[test]
 fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
-    for name in take(PLAIN.iter().filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
+    let of_kafka = PLAIN.iter().filter(|name| !name.starts_with("rabbitmq/"));
+    for name in take(of_kafka.filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
         for variant in variants(name) {
             let label = variant.as_ref().map_or_else(|| (*name).to_owned(), |variant| format!("{name}/{variant}"));
             let set = vec!["cluster.controllers=3".to_owned()];
@@ -194,6 +197,16 @@ scenarios! {
     rolling_update_with_reassignment: "rolling-update-with-reassignment",
     throttled_reassignment: "throttled-reassignment",
     client_libraries: "client-libraries",
+    rabbitmq_mail: "rabbitmq/mail",
+    rabbitmq_classic_or_quorum: "rabbitmq/classic-or-quorum",
+    rabbitmq_confirms: "rabbitmq/confirms",
+    rabbitmq_poison_message: "rabbitmq/poison-message",
+    rabbitmq_retry_loop: "rabbitmq/retry-loop",
+    rabbitmq_minority_side: "rabbitmq/minority-side",
+    rabbitmq_work_queue: "rabbitmq/work-queue",
+    rabbitmq_fanout: "rabbitmq/fanout",
+    rabbitmq_topic_routing: "rabbitmq/topic-routing",
+    rabbitmq_disk_alarm: "rabbitmq/disk-alarm",
 }
 
 caught! {
@@ -282,14 +295,33 @@ caught! {
     slow_poll: "hazards/slow-poll",
     offsets_expire: "hazards/offsets-expire",
     clock_jump_expires_records: "hazards/clock-jump-expires-records",
+    rabbitmq_publish_not_resent: "flaws/publish-not-resent",
+    rabbitmq_exclusive_queue_deleted_in_partition: "flaws/exclusive-queue-deleted-in-partition",
+    rabbitmq_no_reconnect_after_partition: "flaws/no-reconnect-after-partition",
+    rabbitmq_cleanup_deletes_new_queue: "flaws/cleanup-deletes-new-queue",
+    rabbitmq_recovered_journal_not_written: "flaws/recovered-journal-not-written",
+    rabbitmq_flow_control_not_released: "flaws/flow-control-not-released",
+    rabbitmq_raft_log_divergence: "flaws/raft-log-divergence",
+    rabbitmq_message_as_lock: "hazards/message-as-lock",
 }
 
 #[test]
 fn every_shipped_scenario_is_covered_here() {
     let mut shipped = BTreeSet::new();
     collect(&file("scenarios"), "", &mut shipped);
+    // The test of chaos scenarios runs this one.
+    shipped.remove(RABBITMQ_CHAOS);
     let covered: BTreeSet<String> = PLAIN.iter().chain(CAUGHT).map(|name| (*name).to_owned()).collect();
     assert_eq!(shipped, covered);
+}
+
+#[test]
+fn every_flaw_of_rabbitmq_has_a_scenario_that_switches_it_on_and_expects_its_oracle() {
+    for flaw in scenario::System::RabbitMq.catalogue().flaws {
+        let plan = plan(&format!("flaws/{}", flaw.name), 1, None, &Options::default());
+        assert_eq!(plan.cluster.flaws, [flaw.name]);
+        assert!(plan.expect.violation.iter().any(|it| it.starts_with(flaw.caught_by)), "{}", flaw.name);
+    }
 }
 
 fn collect(folder: &Path, prefix: &str, names: &mut BTreeSet<String>) {

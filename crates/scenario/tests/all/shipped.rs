@@ -54,10 +54,14 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         for variant in &scenario.variants {
             let options = Options { variant: Some(variant.name.clone()), ..Options::default() };
             let plan = parse(&file, &text, &options).resolve(0, None).expect("0 is a seed");
-            assert_eq!(plan.warnings(), [], "{file}, variant {}", variant.name);
+            let mut warnings = plan.warnings();
+            // The missing binding is the subject of this scenario.
+            warnings.retain(|it| !(plan.name == "topic-routing" && it.message.contains("`refunds`")));
+            assert_eq!(warnings, [], "{file}, variant {}", variant.name);
         }
         let stem = Path::new(&file).file_stem().expect("it has a name").to_string_lossy();
-        assert_eq!(plan.name, stem, "{file}");
+        // A scenario that has a namesake for Kafka begins with its system, so that their runs have different folders.
+        assert!(plan.name == stem || plan.name == format!("{}-{stem}", plan.system.name()), "{file}: {}", plan.name);
         // A scenario with variants is only run as one of them.
         if scenario.variants.is_empty() {
             let warnings: Vec<String> = plan.warnings().iter().map(ToString::to_string).collect();
