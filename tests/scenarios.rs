@@ -345,6 +345,7 @@ fn every_chaos_scenario_passes_on_its_first_seeds() {
     let mut names = BTreeSet::new();
     collect(&file("scenarios/chaos"), "chaos/", &mut names);
     assert!(names.len() >= 3, "{names:?}");
+    names.insert(RABBITMQ_CHAOS.to_owned());
     for name in names {
         for seed in take([0, 1], 1) {
             let outcome = run(&plan(&name, seed, None, &Options::default()));
