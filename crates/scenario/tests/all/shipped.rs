@@ -68,7 +68,9 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
             assert_eq!(warnings, [""; 0], "{file}");
         }
         assert!(text.starts_with("# Intent: "), "{file} opens with its intent");
-        assert!(plan.phases.end().nanos() <= 120_000_000_000, "{file} takes {}", plan.phases.end());
+        // RabbitMQ's random faults, and the recovery from them, must outlast the net tick.
+        let seconds = if plan.name == "rabbitmq-chaos" { 320 } else { 120 };
+        assert!(plan.phases.end().nanos() <= seconds * 1_000_000_000, "{file} takes {}", plan.phases.end());
     }
 }
 
