@@ -15,7 +15,7 @@ pub(super) struct Ledger {
     queues: Map<Name, QueueHistory>,
     /// Every `NodeStopped`.
     pub stops: Vec<Occurrence>,
-    /// Every power loss that destroyed unsynced data.
+    /// Every power loss of a machine that had unsynced data.
     pub power_losses: Vec<Occurrence>,
     /// The state when the final read began.
     before_verify: Option<Box<ClusterState>>,
@@ -119,7 +119,10 @@ impl Ledger {
                 self.stops.push(occurrence(event.node));
                 self.queues.values_mut().for_each(end_subscription);
             }
-            EventKind::UnsyncedLost { pages_lost: 1.., .. } => self.power_losses.push(occurrence(event.node)),
+            // A page that was kept is lost all the same if the file's new length was not.
+            EventKind::UnsyncedLost { pages_kept, pages_lost, .. } if pages_kept > 0 || pages_lost > 0 => {
+                self.power_losses.push(occurrence(event.node));
+            }
             EventKind::SubscriptionStarted { queue, .. } => {
                 let history = self.queues.entry(queue).or_default();
                 end_subscription(history);

@@ -66,7 +66,7 @@ fn the_signature_of_a_loss_in_a_restart_names_the_hazard() {
 
 #[test]
 fn a_power_loss_explains_only_the_loss_of_a_message_that_a_classic_queue_had_not_synced() {
-    let unsynced = |pages_lost| K::UnsyncedLost { pages_kept: 0, pages_lost, entries_lost: 0 };
+    let unsynced = |pages_kept| K::UnsyncedLost { pages_kept, pages_lost: 0, entries_lost: 0 };
     let recovered = || K::QueueLeaderStarted { queue: Name::new("mail"), term: 0 };
     for (queue, events, signature) in [
         (CLASSIC, [unsynced(1), recovered()], "lost-write/power-loss"),
