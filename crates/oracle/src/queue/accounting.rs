@@ -102,13 +102,14 @@ fn expected_queues(ledger: &Ledger, life: &MessageLife) -> Vec<Name> {
     };
     let is_expected = |queue: &Name| {
         ledger.context.queue(*queue).is_none_or(|spec| spec.owner.is_none())
-            || life.steps_in(*queue).next().is_some()
+            || life.steps_in(*queue).any(|step| !matches!(step.kind, StepKind::Refused(_)))
             || was_subscribed(*queue)
     };
     let mut queues: Vec<Name> = life.queues.iter().copied().filter(is_expected).collect();
     if queues.is_empty() {
         // An alternate exchange takes the message while such a queue is absent.
-        queues.extend(life.steps.iter().find_map(|step| step.queue));
+        let accepted = life.steps.iter().filter(|step| !matches!(step.kind, StepKind::Refused(_)));
+        queues.extend(accepted.chain(&life.steps).find_map(|step| step.queue));
     }
     queues
 }

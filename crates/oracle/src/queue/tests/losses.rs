@@ -82,6 +82,18 @@ fn a_power_loss_explains_only_the_loss_of_a_message_that_a_classic_queue_had_not
 }
 
 #[test]
+fn an_absent_queue_of_a_consumer_that_refused_an_earlier_attempt_is_not_owed_the_message() {
+    let bindings = "type = 'classic'\nowner = 'mailer'\n[[binding]]\nexchange = 'amq.fanout'\nqueue = 'mail'\n\
+                    [[binding]]\nexchange = 'amq.fanout'\nqueue = 'dead'";
+    let mut run = TestRun::with(bindings, "exchange = 'amq.fanout'", "");
+    let (queue, reason) = (run.queue, Name::new("queue-down"));
+    run.crash("mailer-0").publish(0);
+    run.emit("broker-1", K::MessageRefused { queue, message: 0, reason, is_dead_letter: false });
+    run.fail(0, PublishFailure::Nacked, true).in_queue("dead").store(0);
+    run.drain(&[("dead", 0)]).assert_passes("lost-write");
+}
+
+#[test]
 fn a_loss_without_confirms_fails_the_run_unless_it_is_allowed() {
     let mut run = TestRun::with("", "confirms = false", "");
     run.publish(0)
