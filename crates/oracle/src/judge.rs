@@ -127,10 +127,12 @@ impl Judge {
 
     fn dispatch_other(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
         let traffic = Traffic::of(&range.first().kind);
-        if let (None, Some(queues), Some(tally)) = (traffic, &mut self.queues, &mut self.tally.queues) {
-            return queues.observe(range.first(), &self.context, tally, findings);
+        match (traffic, &mut self.queues, &mut self.tally.queues) {
+            (None, Some(queues), Some(tally)) => queues.observe(range.first(), &self.context, tally, findings),
+            // Only the oracles of queues need to know a client's broker.
+            (None, ..) if matches!(range.first().kind, EventKind::ConnectionOpened { .. }) => {}
+            _ => self.dispatch(range, traffic, findings),
         }
-        self.dispatch(range, traffic, findings);
     }
 
     #[inline(always)]

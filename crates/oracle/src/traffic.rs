@@ -87,7 +87,6 @@ impl EventClass {
             | EventKind::FrameDelivered(_)
             | EventKind::FrameDropped(_)
             | EventKind::FrameHeld(_)
-            | EventKind::ConnectionOpened { .. }
             | EventKind::ConnectionClosed { .. }
             | EventKind::ConnectFailed { .. }
             | EventKind::RequestTimedOut { .. }
@@ -98,6 +97,7 @@ impl EventClass {
             | EventKind::NoteShown { .. }
             | EventKind::Violation { .. } => EventClass::Ignored,
             EventKind::PhaseBegan { .. }
+            | EventKind::ConnectionOpened { .. }
             | EventKind::RunEnded
             | EventKind::NodeStarted { .. }
             | EventKind::NodeStopped { .. }

@@ -25,6 +25,19 @@ impl FinalContext<'_> {
         self.tally.accounts.iter().map(|account| (account, &self.ledger.messages[account.message]))
     }
 
+    /// The client's broker at the end of settle, if that is outside the live core. Such a broker may keep its
+    /// connections and answer heartbeats while it serves nothing, so the client has no reason to move.
+    pub fn broker_outside_core(&self, client: Name) -> Option<Name> {
+        let core = self.context.core.as_ref()?;
+        self.ledger.connections.get(&client).copied().filter(|broker| !core.contains(broker))
+    }
+
+    /// The queue's running consumers that the live core must serve.
+    pub fn served_consumers(&self, queue: Name) -> Vec<Name> {
+        let running = self.ledger.running_consumers(queue).into_iter();
+        running.filter(|client| self.broker_outside_core(*client).is_none()).collect()
+    }
+
     /// A violation that an earlier event caused.
     pub fn draft(&self, kind: &str, summary: String, (event, at): (EventId, u64)) -> ViolationDraft {
         ViolationDraft::at_end(self.end, None, kind, summary).caused_by(event, at)
@@ -109,7 +122,8 @@ impl QueueJudge {
             oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out });
             if *id == QueueOracleId::Liveness {
                 is_stuck = stats.violations + stats.allowed > 0;
-                tally.excused = stats.exemptions.iter().map(|exemption| exemption.partition.topic).collect();
+                let of_queues = stats.exemptions.iter().filter(|exemption| exemption.group.is_none());
+                tally.excused = of_queues.map(|exemption| exemption.partition.topic).collect();
             }
         }
     }

@@ -17,6 +17,8 @@ pub(super) struct Ledger {
     pub stops: Vec<Occurrence>,
     /// Every power loss of a machine that had unsynced data.
     pub power_losses: Vec<Occurrence>,
+    /// The broker to which each client last connected before the final read.
+    pub connections: Map<Name, Name>,
     /// The state when the final read began.
     before_verify: Option<Box<ClusterState>>,
 }
@@ -58,8 +60,17 @@ impl Ledger {
     pub fn new(context: &QueueContext) -> Ledger {
         let mut state = ClusterState::default();
         state.queueing.router = context.router.clone();
-        let (messages, queues, stops, power_losses) = Default::default();
-        Ledger { context: context.clone(), state, messages, queues, stops, power_losses, before_verify: None }
+        let (messages, queues, stops, power_losses, connections) = Default::default();
+        Ledger {
+            context: context.clone(),
+            state,
+            messages,
+            queues,
+            stops,
+            power_losses,
+            connections,
+            before_verify: None,
+        }
     }
 
     pub fn observe(&mut self, event: &Event) {
@@ -122,6 +133,9 @@ impl Ledger {
             // A page that was kept is lost all the same if the file's new length was not.
             EventKind::UnsyncedLost { pages_kept, pages_lost, .. } if pages_kept > 0 || pages_lost > 0 => {
                 self.power_losses.push(occurrence(event.node));
+            }
+            EventKind::ConnectionOpened { peer, .. } if self.before_verify.is_none() => {
+                self.connections.extend(trace::broker_id(event.node).is_none().then_some((event.node, peer)));
             }
             EventKind::SubscriptionStarted { queue, .. } => {
                 let history = self.queues.entry(queue).or_default();

@@ -7,7 +7,8 @@
 //!
 //! Sources: the issues in the catalogue of flaws.
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
-//! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks.
+//! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks;
+//! a client that is connected to a broker outside the live core.
 //! Not checked: the time that recovery takes within settle; progress before settle.
 
 use sorted::{Map, Set};
@@ -45,6 +46,10 @@ impl QueueOracle for Liveness {
                 findings.raise(draft.with_evidence([evidence]));
             }
         }
+        findings
+            .stats
+            .exemptions
+            .extend(ctx.ledger.connections.keys().filter_map(|client| excuse_client(ctx, *client)));
         check_publishers(ctx, &unavailable, findings);
         // A dead letter waits without a trace for a target that is unavailable.
         if unavailable.is_empty() {
@@ -73,6 +78,14 @@ fn prove_unrecoverable(ctx: &FinalContext, name: Name) -> Option<String> {
         .then(|| format!("{name} is on brokers {members} and needs {needed} of them, but {intact} kept their disks"))
 }
 
+/// The exemption of a running client whose broker is outside the live core. No queue is exempt because of it.
+fn excuse_client(ctx: &FinalContext, client: Name) -> Option<LivenessExemption> {
+    let is_running = ctx.ledger.settled().nodes.get(&client).is_some_and(|node| node.up);
+    let broker = ctx.broker_outside_core(client).filter(|_| is_running)?;
+    let proof = format!("{client} is connected to {broker}, which is outside the live core");
+    Some(LivenessExemption { partition: Partition { topic: Name::new(""), index: 0 }, group: Some(client), proof })
+}
+
 fn is_led(queue: &QueueState) -> bool {
     queue.leader.is_some() && queue.leaderless_since.is_none()
 }
@@ -88,7 +101,7 @@ fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
 
 fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
-    let (consumers, queue) = (ledger.running_consumers(name), state.queueing.queues.get(&name));
+    let (consumers, queue) = (ctx.served_consumers(name), state.queueing.queues.get(&name));
     let is_deleted = queue.is_some_and(|queue| queue.deleted);
     for &client in &consumers {
         let subscription = ledger.subscription(name, client, state.last);
@@ -185,6 +198,9 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
         let (first, process) = (life.steps[0], state.nodes.get(&life.steps[0].node));
         let has_run_since = process.is_some_and(|it| it.up && it.started_at <= first.at);
         let Some(publisher) = life.publisher.filter(|_| has_run_since) else { continue };
+        if ctx.broker_outside_core(publisher).is_some() {
+            continue;
+        }
         findings.count_check();
         if first.at >= settle_began {
             last_messages.insert(publisher, life);

@@ -1,7 +1,7 @@
 //! `unseen`: reports a confirmed message that is still in its queue and was never delivered, although a consumer runs.
 //!
 //! Sources: Jepsen's queue workload.
-//! Legal: queues whose consumers stay down; queues that provably cannot recover; messages that arrived in the last
+//! Legal: queues whose consumers stay down or outside the live core; queues that provably cannot recover; messages that arrived in the last
 //! second of settle.
 //! Not checked: dead letters; whether delivered messages were processed (see `unprocessed`).
 
@@ -19,8 +19,7 @@ pub(super) struct Unseen;
 
 impl QueueOracle for Unseen {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
-        let is_consumed =
-            |queue: &Name| !ctx.tally.excused.contains(queue) && !ctx.ledger.running_consumers(*queue).is_empty();
+        let is_consumed = |queue: &Name| !ctx.tally.excused.contains(queue) && !ctx.served_consumers(*queue).is_empty();
         let consumed: Set<Name> = ctx.ledger.context.consumers.keys().copied().filter(is_consumed).collect();
         let mut violations = Grouped::default();
         for (account, life) in ctx.accounts().filter(|(it, _)| !it.is_dead_letter && consumed.contains(&it.queue)) {

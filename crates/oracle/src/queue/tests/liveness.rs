@@ -78,3 +78,16 @@ fn a_held_dead_letter_must_be_released_or_refused_if_settle_outlasts_its_retries
     let released = K::DeadLetterReleased { queue, entry: 0, message: 0, change: 0 };
     held(800).emit("broker-1", released).wait(400).drain(&[]).assert_passes("liveness");
 }
+
+#[test]
+fn only_a_client_whose_broker_is_outside_the_live_core_may_wait_to_the_end() {
+    for (broker, exemptions, violations) in [("broker-3", 2, 0), ("broker-2", 0, 3)] {
+        let mut run = settling("");
+        run.context.core = Some(["broker-1", "broker-2"].map(Name::new).into());
+        for client in ["shop-0", "mailer-0"] {
+            run.emit(client, K::ConnectionOpened { connection: 1, peer: Name::new(broker) });
+        }
+        let (judge, findings) = run.store(0).publish(1).drain(&[("mail", 0)]).judge(&["liveness", "unseen"]);
+        assert_eq!((judge.exemptions().count(), findings.len()), (exemptions, violations), "{findings:#?}");
+    }
+}
