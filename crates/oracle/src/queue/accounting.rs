@@ -76,7 +76,9 @@ pub(super) fn compute(ledger: &Ledger) -> Vec<Account> {
         let (queues, is_accepted) = (expected_queues(ledger, life), life.acceptance().is_some());
         if queues.is_empty() {
             let queue = if life.exchange.as_str().is_empty() { life.routing_key } else { life.exchange };
-            let disposition = is_accepted.then(|| Disposition::Lost(Box::new(loss::unroutable(life))));
+            let at_deletion = life.queues.iter().find_map(|queue| loss::routed_to_deleted(ledger, life, *queue));
+            let loss = at_deletion.unwrap_or_else(|| loss::unroutable(life));
+            let disposition = is_accepted.then(|| Disposition::Lost(Box::new(loss)));
             accounts.push(Account { message, queue, is_dead_letter: false, disposition });
         }
         let mut trace = Trace { ledger, life, path: Vec::new(), targets: Vec::new() };

@@ -39,6 +39,19 @@ pub(super) fn unroutable(life: &MessageLife) -> Loss {
     Loss::at_step("unroutable", why, life.acceptance().unwrap_or(&life.steps[0]))
 }
 
+/// The loss of a message that a broker routed to a consumer's queue before it learned of that queue's deletion.
+pub(super) fn routed_to_deleted(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss> {
+    let has_owner = ledger.context.queue(queue)?.owner.is_some();
+    let was_deleted = !ledger.history(queue)?.deletions.is_empty();
+    let accepted = life.acceptance().filter(|_| has_owner && was_deleted && !had_no_route(life))?;
+    let why = format!("{queue} was deleted before the message arrived, and the broker confirms such a message");
+    Some(Loss::at_step("routed-to-deleted", why, accepted))
+}
+
+fn had_no_route(life: &MessageLife) -> bool {
+    life.steps.iter().any(|step| step.queue.is_none() && matches!(step.kind, StepKind::Refused(_)))
+}
+
 pub(super) fn unroutable_dead_letter(removal: &MessageStep, exchange: Name, routing_key: Name) -> Loss {
     let why = format!("the dead-letter exchange \"{exchange}\" routes the key \"{routing_key}\" to no queue");
     Loss::at_step("dead-letter-dropped/unroutable", why, removal)
@@ -104,14 +117,11 @@ pub(super) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> 
             Loss::at_step("unconfirmed", why, accepted)
         }
         Some(loss) => loss,
-        None if life.steps.iter().any(|step| step.queue.is_none() && matches!(step.kind, StepKind::Refused(_))) => {
-            unroutable(life)
-        }
-        None if !may_be_stored => Loss::at_step(
-            "confirmed/never-enqueued",
-            "the broker confirmed it, but the queue never accepted it",
-            accepted,
-        ),
+        None if had_no_route(life) => unroutable(life),
+        None if !may_be_stored => routed_to_deleted(ledger, life, arrival.queue).unwrap_or_else(|| {
+            let why = "the broker confirmed it, but the queue never accepted it";
+            Loss::at_step("confirmed/never-enqueued", why, accepted)
+        }),
         None if !ledger.context.sees_brokers() && has_auto_ack(ledger, arrival.queue) => {
             Loss::at_step("auto-ack", AUTO_ACK, accepted)
         }

@@ -94,6 +94,18 @@ fn an_absent_queue_of_a_consumer_that_refused_an_earlier_attempt_is_not_owed_the
 }
 
 #[test]
+fn a_confirm_without_an_enqueue_is_explained_only_by_the_deletion_of_a_consumers_queue() {
+    let owned = || TestRun::with("type = 'classic'\nowner = 'mailer'", "", "");
+    owned().publish(0).confirm(0).drain(&[]).assert_fires("lost-write/confirmed/never-enqueued");
+    let deleted = || K::QueueDeleted { queue: Name::new("mail"), reason: Name::new("node-down"), index: 9 };
+    for crashed in ["broker-3", "mailer-0"] {
+        let mut run = owned();
+        run.crash(crashed);
+        run.emit("broker-1", deleted()).publish(0).confirm(0).drain(&[]).assert_fires("lost-write/routed-to-deleted");
+    }
+}
+
+#[test]
 fn a_loss_without_confirms_fails_the_run_unless_it_is_allowed() {
     let mut run = TestRun::with("", "confirms = false", "");
     run.publish(0)
