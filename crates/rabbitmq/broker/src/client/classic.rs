@@ -22,11 +22,13 @@ pub struct ClassicClient {
     published: u64,
     /// The number of messages that the queue is known to have received.
     received: u64,
+    /// Whether the queue has responded to this client. RabbitMQ's channel then has a monitor that reports a deletion.
+    has_reached_queue: bool,
 }
 
 impl ClassicClient {
     pub(super) fn new(key: Key, home: NodeId) -> ClassicClient {
-        ClassicClient { key, home, unconfirmed: BTreeMap::new(), published: 0, received: 0 }
+        ClassicClient { key, home, unconfirmed: BTreeMap::new(), published: 0, received: 0, has_reached_queue: false }
     }
 
     pub fn send(&self, ctx: &mut Context, request: Request) {
@@ -53,6 +55,7 @@ impl ClassicClient {
 
     /// Returns whether the client has ended.
     pub fn on_response(&mut self, ctx: &mut Context, response: Response) -> bool {
+        let had_reached_queue = std::mem::replace(&mut self.has_reached_queue, true);
         match response {
             Response::Reply(Reply::Confirm { sequence }) => {
                 self.key.resolve(ctx, self.unconfirmed.remove(&sequence), true)
@@ -71,7 +74,8 @@ impl ClassicClient {
             Response::Gone { is_deleted } => {
                 // The queue may have started in time for a later command.
                 self.close(ctx);
-                self.end(ctx, is_deleted);
+                // A new monitor reports only that the process does not exist, and the messages are nacked.
+                self.end(ctx, is_deleted && had_reached_queue);
                 return true;
             }
         }
