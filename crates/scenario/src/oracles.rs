@@ -138,6 +138,7 @@ pub static QUEUE_ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/unconfirmed", meaning: "A publisher without confirms does not learn that a message never reached its queue." },
     Allowance { slug: "lost-write/transient", meaning: "A restart of a classic queue's broker loses messages that are not persistent, and all messages of a queue that is not durable." },
     Allowance { slug: "lost-write/unroutable", meaning: "Without `mandatory`, the broker confirms and drops a message that no binding matches." },
+    Allowance { slug: "lost-write/routed-to-deleted", meaning: "The broker confirms the messages that are on their way to a queue when it is deleted, even mandatory ones." },
     Allowance { slug: "lost-write/delivery-limit", meaning: "A quorum queue without a dead-letter exchange drops a message after 21 deliveries, although the scenario sets no limit." },
     Allowance { slug: "lost-write/dead-letter-dropped", meaning: "A dead letter is dropped if its target is missing, full or down, unless the strategy is at-least-once." },
     Allowance { slug: "lost-write/auto-ack", meaning: "With automatic acknowledgement, the messages on their way to a consumer are lost with its connection." },
