@@ -79,13 +79,13 @@ fn on_the_majority(unreachable: RangeInclusive<f64>, healing: f64) -> Vec<Probe>
     probes
 }
 
-/// Cuts broker-1 off for 90 s, and starts the probes `at` seconds into the partition.
-fn assert_during_partition(at: f64, probes: fn() -> [Vec<Probe>; 2]) {
+/// Cuts broker-1 off for `seconds`, and starts the probes `at` seconds into the partition.
+fn assert_during_partition(seconds: f64, at: f64, probes: fn() -> [Vec<Probe>; 2]) {
     on_three_nodes(async move |cluster| {
         declare_known_queues(cluster).await;
         let fault = cluster.isolate(1);
         let heal = async {
-            cluster.sleep(90.0).await;
+            cluster.sleep(seconds).await;
             cluster.world.heal(fault);
         };
         tokio::join!(biased; heal, assert_probes(cluster, at, probes().into_iter().flatten().collect()));
@@ -94,15 +94,15 @@ fn assert_during_partition(at: f64, probes: fn() -> [Vec<Probe>; 2]) {
 
 #[test]
 fn each_call_before_the_net_tick_gets_the_real_response() {
-    assert_during_partition(15.0, || {
+    assert_during_partition(90.0, 15.0, || {
         [on_the_minority(76.0..=76.0), on_the_majority(NET_TICK.start() - 15.0..=NET_TICK.end() - 15.0, 75.0)]
     });
 }
 
 #[test]
 fn each_call_after_the_net_tick_gets_the_real_response() {
-    // A difference: the minority's calls on the quorum queue took 65 s on the real cluster, and not 13 s. See docs/rabbitmq.md.
-    assert_during_partition(78.0, || [on_the_minority(13.0..=13.0), on_the_majority(6.6..=6.9, 12.0)]);
+    // A difference: on the real cluster, healing did not end the minority's calls before their timeouts. See docs/rabbitmq.md.
+    assert_during_partition(120.0, 78.0, || [on_the_minority(43.0..=43.0), on_the_majority(6.6..=6.9, 42.0)]);
 }
 
 #[test]
