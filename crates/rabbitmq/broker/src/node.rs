@@ -71,20 +71,25 @@ impl Node {
     /// Handles the internal messages until none is left, and then sends the publisher confirms that they have produced.
     pub fn handle_internal(&mut self) {
         loop {
-            while let Some((cause, internal)) = self.ctx.internal.pop_front() {
-                self.ctx.cause = cause;
-                match internal {
-                    Internal::Message(message) => self.on_message(self.ctx.id, message),
-                    Internal::Notice { channel, queue, notice } => {
-                        self.on_worker_notice(channel, queue, &notice);
-                        self.with_channel(channel, |channel| channel.on_notice(queue, notice));
-                    }
-                    Internal::DeadLetter { source, message, held } => self.on_dead_letter(source, message, held),
-                    Internal::LeaderStopped(queue) => self.stop_dead_letter_worker(queue),
-                }
-            }
+            self.handle_internal_messages();
             if !self.send_confirms() {
                 return;
+            }
+        }
+    }
+
+    /// Handles the internal messages until none is left.
+    pub fn handle_internal_messages(&mut self) {
+        while let Some((cause, internal)) = self.ctx.internal.pop_front() {
+            self.ctx.cause = cause;
+            match internal {
+                Internal::Message(message) => self.on_message(self.ctx.id, message),
+                Internal::Notice { channel, queue, notice } => {
+                    self.on_worker_notice(channel, queue, &notice);
+                    self.with_channel(channel, |channel| channel.on_notice(queue, notice));
+                }
+                Internal::DeadLetter { source, message, held } => self.on_dead_letter(source, message, held),
+                Internal::LeaderStopped(queue) => self.stop_dead_letter_worker(queue),
             }
         }
     }

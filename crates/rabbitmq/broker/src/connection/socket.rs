@@ -2,11 +2,13 @@
 
 use std::cell::Cell;
 use std::convert::Infallible;
+use std::pin::pin;
 use std::rc::Rc;
+use std::task::{self, Poll, Waker};
 use std::time::Duration;
 
 use amqp::v091::{AMQPValue, FieldTable, MAX_FRAME_LENGTH, ServerConfig, frame_label, frame_length};
-use host::{Connection, Framing, Label, Listener, Notify};
+use host::{Connection, Frame, FrameReceiver, Framing, Label, Listener, Notify};
 use trace::{Name, Protocol};
 
 use crate::config::Version;
@@ -16,6 +18,9 @@ use crate::outbox::Outbox;
 
 /// The time that a client has to read the last frames of a connection that the node has closed.
 const LINGER: Duration = Duration::from_secs(5);
+
+/// The number of frames after which a node sends its confirms, although more frames have arrived.
+const MAX_BATCH: usize = 192;
 
 /// RabbitMQ's extensions of AMQP 0-9-1.
 const CAPABILITIES: [&str; 9] = [
@@ -113,8 +118,19 @@ async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Co
     let socket = Rc::new(Socket::default());
     let key = handle.with(|node| node.open_connection(peer, socket.clone()));
     let reading = async {
-        while let Ok(frame) = receiver.next().await {
-            handle.on(frame.cause, |node| node.with_core(key, |core, now| core.on_bytes(&frame.bytes, now)));
+        while let Ok(first) = receiver.next().await {
+            // As in RabbitMQ, the messages that arrive together are confirmed together.
+            handle.with(|node| {
+                let arrived = std::iter::from_fn(|| next_arrived(&mut receiver));
+                for frame in std::iter::once(first).chain(arrived).take(MAX_BATCH) {
+                    node.ctx.cause = frame.cause;
+                    node.with_core(key, |core, now| core.on_bytes(&frame.bytes, now));
+                    node.handle_internal_messages();
+                    if socket.is_paused() {
+                        break;
+                    }
+                }
+            });
             while socket.is_paused() {
                 socket.resumed.notified().await;
             }
@@ -131,4 +147,12 @@ async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Co
         () = lingering => {}
     }
     handle.on(receiver.last_event(), |node| node.remove_connection(key));
+}
+
+/// Returns the next frame if it needs no wait. The next `FrameReceiver::next` repeats an error.
+fn next_arrived(receiver: &mut FrameReceiver) -> Option<Frame> {
+    match pin!(receiver.next()).poll(&mut task::Context::from_waker(Waker::noop())) {
+        Poll::Ready(result) => result.ok(),
+        Poll::Pending => None,
+    }
 }

@@ -15,6 +15,21 @@ fn an_unroutable_mandatory_message_is_returned_before_its_confirm() {
 }
 
 #[test]
+fn transient_messages_that_arrive_together_share_one_confirm() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "q", classic()).await;
+        let mut publisher = cluster.publisher(1).await;
+        cluster.world.pause(trace::broker_name(1), ROOT);
+        for number in 1..=5 {
+            publisher.publish(ROOT, "", "q", true, &message_with(number, Properties::default()));
+        }
+        cluster.sleep(0.1).await;
+        cluster.world.resume(trace::broker_name(1), ROOT);
+        assert_eq!(next(&mut publisher).await, Event::Confirm { delivery_tag: 5, multiple: true, is_ack: true });
+    });
+}
+
+#[test]
 fn a_message_follows_exchange_bindings_and_its_cc_and_bcc_keys() {
     on_three_nodes(async |cluster| {
         let mut channel = cluster.channel(1).await;
@@ -69,6 +84,24 @@ fn a_global_prefetch_limits_the_consumers_of_queues_on_different_nodes_together(
             cluster.sleep(0.1).await;
             assert_eq!(std::iter::from_fn(|| channel.try_next()).count(), 3);
             channel.send(ROOT, Method::BasicAck { delivery_tag: 3 * round, multiple: true });
+        }
+    });
+}
+
+#[test]
+fn a_consumer_without_acknowledgements_waits_while_the_global_prefetch_is_used_up() {
+    on_one_node(async |cluster| {
+        let mut channel = cluster.channel(1).await;
+        call(&mut channel, Method::BasicQos { prefetch_size: 0, prefetch_count: 1, global_qos: true }).await;
+        for (queue, no_ack, messages) in [("a", false, 1..=1), ("b", true, 2..=4)] {
+            cluster.declare(1, queue, classic()).await;
+            call(&mut channel, request::consume(queue, no_ack, FieldTable::default())).await;
+            assert_confirmed(&mut cluster.publisher(1).await, queue, messages).await;
+        }
+        for expected in [1, 3] {
+            cluster.sleep(0.1).await;
+            assert_eq!(std::iter::from_fn(|| channel.try_next()).count(), expected);
+            channel.send(ROOT, Method::BasicAck { delivery_tag: 0, multiple: true });
         }
     });
 }

@@ -2,7 +2,7 @@
 
 use host::sim::{DiskFault, Keep};
 use odradek_rabbitmq_broker::{Flaw, Flaws};
-use rabbitmq_client::{Event, Properties, request};
+use rabbitmq_client::{Event, Method, Properties, request};
 use trace::{EventKind, broker_name};
 
 use crate::support::*;
@@ -197,5 +197,32 @@ fn the_flawed_cleanup_deletes_a_transient_queue_that_was_declared_again() {
             error_of(&mut channel, request::inspect_queue("q")).await,
             "404 NOT_FOUND - no queue 'q' in vhost '/'"
         );
+    });
+}
+
+#[test]
+fn a_leader_that_starts_from_snapshots_reports_its_queues_and_messages_if_configured() {
+    Setup { nodes: 1, reports_snapshots: true, ..Setup::default() }.run(async |cluster| {
+        cluster.declare(1, "q", quorum()).await;
+        let mut channel = cluster.publisher(1).await;
+        assert_confirmed(&mut channel, "q", 1..=3).await;
+        get(&mut channel, "q", false).await.unwrap();
+        // Each log needs 4096 entries for a snapshot.
+        for _ in 0..2050 {
+            call(&mut channel, request::declare_exchange("x", "fanout", classic())).await;
+            let delete = Method::ExchangeDelete { ticket: 0, exchange: "x".into(), if_unused: false, nowait: false };
+            call(&mut channel, delete).await;
+            call(&mut channel, request::consume("q", false, classic())).await;
+            call(&mut channel, request::cancel("q")).await;
+        }
+        cluster.kill(1);
+        let earlier = cluster.events(|_| true).len();
+        cluster.restart(1);
+        assert_eq!(cluster.drain(1, "q").await, numbers(1..=3));
+        let events = cluster.events(|_| true).split_off(earlier);
+        let is_reported = |name: &&str| ["QueueDeclared", "MessageEnqueued", "MessageAssigned"].contains(name);
+        let names: Vec<_> = events.iter().map(|event| event.kind.name()).filter(is_reported).take(7).collect();
+        assert_eq!(names, [&["QueueDeclared"][..], &["MessageEnqueued"; 3], &["MessageAssigned"; 3]].concat());
+        assert!(events.len() < 100, "the logs were not replayed from their start");
     });
 }

@@ -23,11 +23,12 @@ pub struct Setup {
     pub nodes: i32,
     pub settings: &'static [(&'static str, &'static str)],
     pub flaws: Flaws,
+    pub reports_snapshots: bool,
 }
 
 impl Default for Setup {
     fn default() -> Setup {
-        Setup { seed: 1, nodes: 3, settings: &[], flaws: Flaws::NONE }
+        Setup { seed: 1, nodes: 3, settings: &[], flaws: Flaws::NONE, reports_snapshots: false }
     }
 }
 
@@ -78,7 +79,11 @@ impl Cluster {
         let stops: BTreeMap<_, _> = ids.clone().map(|id| (id, Rc::<Notify>::default())).collect();
         for (&id, stop) in &stops {
             let peers = ids.clone().map(|id| (id, Address::new(broker_name(id), DISTRIBUTION_PORT))).collect();
-            let mut config = Config { flaws: setup.flaws, ..Config::new(id, peers, Version::V4_2) };
+            let mut config = Config {
+                flaws: setup.flaws,
+                reports_snapshots: setup.reports_snapshots,
+                ..Config::new(id, peers, Version::V4_2)
+            };
             setup.settings.iter().for_each(|(key, value)| config.set(key, value).unwrap());
             let stop = stop.clone();
             world.add_node(broker_name(id), move |host| {

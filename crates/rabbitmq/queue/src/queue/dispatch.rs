@@ -48,9 +48,9 @@ impl Queue {
         })
     }
 
+    /// As in `rabbit_limiter`, a consumer without acknowledgements uses no credit, but waits while its channel has none.
     fn lacks_credit(&self, consumer: &Consumer) -> bool {
-        let subscription = &consumer.subscription;
-        !subscription.auto_ack && self.limits.get(&subscription.channel).is_some_and(|limit| limit.credit == 0)
+        self.limits.get(&consumer.subscription.channel).is_some_and(|limit| limit.credit == 0)
     }
 
     fn next_consumer(&self, active: Option<Option<ConsumerId>>) -> Option<ConsumerId> {
