@@ -28,6 +28,7 @@ pub use event_formatter::EventFormatter;
 pub use kafka::{ClusterSettings, KAFKA_PORT, KafkaSetup, Layout, LayoutOptions, ZOOKEEPER_PORT};
 pub use node::Node;
 pub use probe::{Probe, Readiness};
+pub use queue::elections::PendingElections;
 pub use rabbitmq::{RabbitMqOptions, RabbitMqSetup};
 pub use setup::ClusterSetup;
 pub use trace_file::TraceFile;

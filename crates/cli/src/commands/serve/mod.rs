@@ -12,7 +12,9 @@ use std::time::{Duration, Instant};
 use host::real::SharedRecorder;
 use scenario::System;
 use serve::control::Control;
-use serve::{Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, Readiness, ServeError, TraceFile};
+use serve::{
+    Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, PendingElections, Readiness, ServeError, TraceFile,
+};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use trace::{Event, Mode, Name};
@@ -92,9 +94,15 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let interrupts = interrupts()?;
     nodes.iter().try_for_each(|node| cluster.start(*node))?;
     let probe = setup.probe(&nodes);
+    let mut elections = PendingElections::default();
     let (mut ready, mut healthy, mut next_report) = (false, true, FIRST_REPORT_DELAY);
     while healthy && matches!(interrupts.recv_timeout(TICK), Err(RecvTimeoutError::Timeout)) {
+        // Read first, so that all events that precede the probe's result are observed below.
+        let probed = probe.readiness();
         logger.drain();
+        if !ready && arguments.node.is_none() {
+            elections.observe(&logger.events);
+        }
         if let Some(control) = &mut control {
             control.observe(&logger.events);
         }
@@ -115,7 +123,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         if !healthy || ready {
             continue;
         }
-        match probe.readiness() {
+        match elections.restrict(probed) {
             Readiness::Ready { warnings } => {
                 ready = true;
                 print_limited("warning: ", &warnings);
