@@ -1,4 +1,4 @@
-"""A Kafka cluster for testing your service, with brokers that a test can crash, pause or cut off."""
+"""A Kafka or RabbitMQ cluster for testing your service, with brokers that a test can crash, pause or cut off."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
-from typing import IO, Any
+from typing import IO, Any, Literal
 
 __all__ = ["BrokenPromise", "Cluster", "OdradekError"]
 
@@ -24,7 +24,7 @@ class OdradekError(Exception):
 
 
 class BrokenPromise(AssertionError):
-    """An oracle found a violation of one of Kafka's guarantees."""
+    """An oracle found a violation of one of the brokers' guarantees."""
 
 
 def _program() -> str:
@@ -37,17 +37,30 @@ def _program() -> str:
 
 
 class Cluster:
-    """Brokers and KRaft controllers on free ports of this machine. Use it in a `with` statement, or call `start` and `stop`."""
+    """Kafka or RabbitMQ brokers on free ports of this machine. Use it in a `with` statement, or call `start` and `stop`."""
 
     def __init__(
         self,
         brokers: int = 3,
-        controllers: int = 1,
+        controllers: int | None = None,
         settings: Mapping[str, str] | None = None,
         properties: str | os.PathLike[str] | None = None,
+        *,
+        system: Literal["kafka", "rabbitmq"] = "kafka",
+        virtual_hosts: Sequence[str] = (),
     ) -> None:
-        """`properties` is the path of a broker's `server.properties`. `settings` override the values in that file."""
-        self._options = ["--brokers", str(brokers), "--controllers", str(controllers)]
+        """`settings` have the names of `server.properties` or `rabbitmq.conf`.
+
+        Only Kafka has `controllers` (default: 1), and `properties`: the path of a broker's `server.properties`, whose
+        values `settings` override. Only RabbitMQ has `virtual_hosts`, which exist besides `/`.
+        """
+        if isinstance(virtual_hosts, str):
+            raise TypeError(f"virtual_hosts takes a list of names, such as [{virtual_hosts!r}]")
+        self._system = system
+        self._options = ["--system", system, "--brokers", str(brokers)]
+        if system == "kafka" or controllers is not None:
+            self._options += ["--controllers", str(1 if controllers is None else controllers), "--controller-port", "0"]
+        self._options += [f"--vhost={name}" for name in virtual_hosts]
         if properties is not None:
             self._options += ["--properties", os.fspath(properties)]
         for name, value in (settings or {}).items():
@@ -56,15 +69,29 @@ class Cluster:
         self._log: IO[str] | None = None
         self._control = ""
         self._bootstrap = ""
+        self._urls: list[str] = []
 
     @property
     def bootstrap_servers(self) -> str:
-        """The value of `bootstrap.servers` for clients."""
+        """The value of `bootstrap.servers` for Kafka's clients: each broker's `HOST:PORT`, separated by commas."""
         return self._bootstrap
+
+    @property
+    def urls(self) -> list[str]:
+        """The `amqp://` URL of each RabbitMQ broker, with the user and the default virtual host."""
+        if not self._urls:
+            reason = "has not been started" if self._system == "rabbitmq" else 'is Kafka; pass system="rabbitmq"'
+            raise OdradekError(f"there is no AMQP URL, since the cluster {reason}")
+        return list(self._urls)
+
+    @property
+    def url(self) -> str:
+        """The first of `urls`, which is that of `broker-1`."""
+        return self.urls[0]
 
     def start(self) -> None:
         """Starts the cluster and waits until it is ready."""
-        ports = ["--port", "0", "--controller-port", "0", "--control", "127.0.0.1:0"]
+        ports = ["--port", "0", "--control", "127.0.0.1:0"]
         self._log = tempfile.TemporaryFile("w+", encoding="utf-8")
         command = [_program(), "serve", "--json", *ports, *self._options]
         self._process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=self._log, text=True)
@@ -75,6 +102,7 @@ class Cluster:
             raise OdradekError(f"the cluster did not start: {self.log()}")
         ready = json.loads(line)
         self._bootstrap, self._control = ready["bootstrap"], ready["control"]
+        self._urls = ready.get("urls", [])
 
     def stop(self) -> None:
         """Stops the cluster and deletes its data."""
@@ -156,12 +184,12 @@ class Cluster:
         self._ask("DELETE", "faults")
 
     def state(self) -> dict[str, Any]:
-        """Returns the current nodes, partitions and faults."""
+        """Returns the current nodes, faults, and partitions or queues."""
         state: dict[str, Any] = self._ask("GET", "state")
         return state
 
     def wait_until_healthy(self, timeout: float = 60) -> None:
-        """Waits until all nodes run, no fault is left, and all replicas are in sync."""
+        """Waits until all nodes run, no fault is left, and all replicas are in sync or all queues have a leader."""
         deadline = time.monotonic() + timeout
         while True:
             state = self.state()

@@ -1,4 +1,4 @@
-"""Provides the fixture `odradek`: a cluster for one test. The test fails if the brokers violate one of Kafka's guarantees."""
+"""Provides the fixtures `odradek` and `odradek_rabbitmq`: a cluster for one test. The test fails if the brokers violate a guarantee."""
 
 from __future__ import annotations
 
@@ -8,14 +8,22 @@ import pytest
 
 from . import Cluster
 
-_CLUSTER = pytest.StashKey[Cluster]()
+_CLUSTERS = pytest.StashKey[list[Cluster]]()
 
 
 @pytest.fixture
 def odradek(request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """A new cluster of three brokers and one KRaft controller."""
+    """A new cluster of three Kafka brokers and one KRaft controller."""
     with Cluster() as cluster:
-        request.node.stash[_CLUSTER] = cluster
+        request.node.stash.setdefault(_CLUSTERS, []).append(cluster)
+        yield cluster
+
+
+@pytest.fixture
+def odradek_rabbitmq(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    """A new cluster of three RabbitMQ brokers."""
+    with Cluster(system="rabbitmq") as cluster:
+        request.node.stash.setdefault(_CLUSTERS, []).append(cluster)
         yield cluster
 
 
@@ -23,8 +31,7 @@ def odradek(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
     """Checks the verdict in the call phase, so that a violation fails the test and not its teardown."""
     yield
-    cluster = item.stash.get(_CLUSTER, None)
-    if cluster is not None:
+    for cluster in item.stash.get(_CLUSTERS, []):
         cluster.check()
 
 
@@ -32,9 +39,8 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Attaches the cluster's log to the report of a failed test."""
+    """Attaches the clusters' logs to the report of a failed test."""
     report = yield
-    cluster = item.stash.get(_CLUSTER, None)
-    if cluster is not None and report.when == "call" and report.failed:
-        report.sections.append(("what the cluster did", cluster.log()))
+    if report.when == "call" and report.failed:
+        report.sections.extend(("what the cluster did", cluster.log()) for cluster in item.stash.get(_CLUSTERS, []))
     return report
