@@ -13,11 +13,11 @@ use crate::support::{Folder, odradek};
 const OPTIONS: [&str; 8] = ["--port", "0", "--zookeeper-port", "0", "--zookeepers", "1", "--control", "127.0.0.1:0"];
 
 /// Runs a command against the control endpoint, with `--json`.
-fn run_control(folder: &Folder, control: &str, arguments: &[&str]) -> Output {
+pub fn run_control(folder: &Folder, control: &str, arguments: &[&str]) -> Output {
     odradek(&folder.0, &[arguments, &["--control", control, "--json"]].concat())
 }
 
-fn assert_ok_json(output: &Output) -> Value {
+pub fn assert_ok_json(output: &Output) -> Value {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     serde_json::from_slice(&output.stdout).expect("JSON")
 }

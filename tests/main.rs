@@ -10,6 +10,7 @@ mod command_line;
 mod common_questions;
 mod conditions;
 mod control;
+mod data_directory;
 mod determinism;
 mod evidence;
 mod fates;
@@ -25,11 +26,11 @@ mod live_core;
 mod outputs;
 mod own_cluster;
 mod pages;
+mod rabbitmq;
 mod real_sockets;
 // Helpers that run Odradek's clients against a real cluster. Shared with the tests of crate `serve`.
 #[path = "../crates/serve/tests/serve/kafka/load.rs"]
 mod load;
-mod rabbitmq;
 mod random_streams;
 mod scenarios;
 mod screen;

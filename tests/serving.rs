@@ -22,10 +22,15 @@ pub struct ServeProcess {
 }
 
 impl ServeProcess {
+    /// Starts a Kafka cluster with short sessions.
     pub fn start(folder: &Path, arguments: &[&str]) -> ServeProcess {
+        ServeProcess::start_with(folder, &[&SHORT_SESSIONS, arguments].concat())
+    }
+
+    /// Starts any cluster, with only these options and `--json`.
+    pub fn start_with(folder: &Path, arguments: &[&str]) -> ServeProcess {
         let mut process = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
             .arg("serve")
-            .args(SHORT_SESSIONS)
             .args(arguments)
             .arg("--json")
             .current_dir(folder)

@@ -1,14 +1,12 @@
 //! Tests `odradek serve --data`: which directories open, what can be read from them, and which files stay untouched.
 
-use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 use client::{Consumer, ConsumerConfig, Producer, ProducerConfig};
 use trace::{Name, Partition};
 
+use crate::data_directory::{assert_refused_untouched, snapshot, stop, unpack};
 use crate::load::{Client, DEADLINE, Load, PARTITIONS, addresses, create_topic, create_topic_with};
 use crate::serving::ServeProcess;
 use crate::support::{Folder, file, odradek};
@@ -16,15 +14,6 @@ use crate::support::{Folder, file, odradek};
 const ZOOKEEPER: &str = "--zookeeper-port 0 --zookeepers 3";
 const KRAFT: &str = "--controller-port 0 --controllers 3";
 const MANIFEST: &str = "data/odradek-data.json";
-
-/// Unpacks a data directory written by a release into `data` in a new folder. See
-/// tests/cases/data-directories/README.md.
-fn unpack(archive: &str, test: &str) -> Folder {
-    let folder = Folder::new(&format!("{test}-{archive}"));
-    let archive = file(&format!("tests/cases/data-directories/{archive}.tar.gz"));
-    assert!(Command::new("tar").arg("-xzf").arg(archive).current_dir(&folder.0).status().unwrap().success());
-    folder
-}
 
 /// Starts a cluster on `data` and waits until it is ready. Returns the process and its `bootstrap.servers`.
 fn start(folder: &Folder, options: &str) -> (ServeProcess, String) {
@@ -36,34 +25,6 @@ fn start(folder: &Folder, options: &str) -> (ServeProcess, String) {
     let mut serving = ServeProcess::start(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
     let bootstrap = serving.ready()["bootstrap"].as_str().unwrap().to_owned();
     (serving, bootstrap)
-}
-
-fn stop(mut serving: ServeProcess) -> String {
-    serving.signal("-TERM");
-    let stderr_text = serving.stderr_text();
-    assert_eq!(serving.wait().code(), Some(0), "{stderr_text}");
-    stderr_text
-}
-
-/// All files and folders below a folder, with the files' bytes.
-fn snapshot(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let mut all = BTreeMap::new();
-    for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
-        if path.is_dir() {
-            all.extend(snapshot(&path));
-        }
-        all.insert(path.clone(), if path.is_dir() { Vec::new() } else { fs::read(path).unwrap() });
-    }
-    all
-}
-
-fn assert_refused_untouched(folder: &Folder, options: &str, expected: &str) {
-    let before = snapshot(&folder.0);
-    let output = odradek(&folder.0, &format!("serve {options}").split_whitespace().collect::<Vec<_>>());
-    let stderr_text = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{options}: {stderr_text}");
-    assert!(stderr_text.contains(expected), "{options} should say `{expected}`: {stderr_text}");
-    assert!(snapshot(&folder.0) == before, "{options} changed a file");
 }
 
 fn orders() -> Vec<Partition> {

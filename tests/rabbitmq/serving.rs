@@ -1,0 +1,121 @@
+//! Tests `odradek serve --system rabbitmq` as a process: its options, data directories, traces and control API.
+
+use serde_json::{Value, json};
+
+use super::blocking_client::BlockingClient;
+use crate::control::{assert_ok_json, run_control};
+use crate::data_directory::{assert_refused_untouched, stop, unpack};
+use crate::load::until;
+use crate::serving::ServeProcess;
+use crate::support::{Folder, odradek};
+
+/// Starts a cluster on free ports, and returns it with its ready line.
+fn start(folder: &Folder, options: &str) -> (ServeProcess, Value) {
+    let line = format!("--system rabbitmq --port 0 --control 127.0.0.1:0 {options}");
+    let mut serving = ServeProcess::start_with(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
+    let ready = serving.ready();
+    (serving, ready)
+}
+
+fn connect(ready: &Value, broker: usize) -> BlockingClient {
+    BlockingClient::connect(ready["bootstrap"].as_str().unwrap().split(',').nth(broker - 1).unwrap())
+}
+
+fn control(folder: &Folder, ready: &Value, arguments: &[&str]) -> Value {
+    assert_ok_json(&run_control(folder, ready["control"].as_str().unwrap(), arguments))
+}
+
+#[test]
+fn a_queue_fails_over_on_command_and_the_state_log_and_trace_show_it() {
+    let folder = Folder::new("rabbitmq-control");
+    let (serving, ready) = start(&folder, "--trace t.jsonl");
+    let control = |arguments: &[&str]| control(&folder, &ready, arguments);
+    connect(&ready, 2).declare("mail", "quorum");
+    let mut client = connect(&ready, 3);
+    client.publish("", "mail", "before");
+    assert_eq!(control(&["fault", "crash", "leader(mail)"])["nodes"], json!(["broker-2"]));
+    client.publish("", "mail", "after");
+    assert_eq!(control(&["state"])["healthy"], false);
+    control(&["fault", "heal"]);
+    until("the cluster is healthy", || control(&["state"])["healthy"] == true);
+    let queue = &control(&["state"])["queues"][0];
+    assert_eq!(json!([queue["name"], queue["type"], queue["ready"]]), json!(["mail", "quorum", 2]));
+    assert_eq!(connect(&ready, 2).drain("mail"), ["before", "after"]);
+    assert_eq!(control(&["verdict"])["verdict"], "pass");
+    let log = stop(serving);
+    for line in ["queue mail declared: quorum", "broker-2   leads mail", "broker-3   stops: exit"] {
+        assert!(log.contains(line), "`{line}` is not in {log}");
+    }
+    let shown = odradek(&folder.0, &["show", "t.jsonl", "--kind", "MessageEnqueued"]);
+    assert!(String::from_utf8_lossy(&shown.stdout).contains("mail enqueues message"), "{shown:?}");
+}
+
+#[test]
+fn confirmed_messages_survive_a_kill_and_a_shutdown() {
+    let folder = Folder::new("rabbitmq-restart");
+    let (serving, ready) = start(&folder, "--data data");
+    let mut client = connect(&ready, 1);
+    for queue in ["classic", "quorum"] {
+        client.declare(queue, queue);
+        client.publish("", queue, "before the kill");
+    }
+    drop(serving); // kill -9
+    let (serving, ready) = start(&folder, "--data data");
+    let mut client = connect(&ready, 2);
+    ["classic", "quorum"].into_iter().for_each(|queue| client.publish("", queue, "before the shutdown"));
+    stop(serving);
+    let (serving, ready) = start(&folder, "--data data");
+    for queue in ["classic", "quorum"] {
+        assert_eq!(connect(&ready, 3).drain(queue), ["before the kill", "before the shutdown"], "{queue}");
+    }
+    stop(serving);
+}
+
+#[test]
+fn a_directory_of_format_2_opens_with_its_queues_bindings_and_messages() {
+    let folder = unpack("format-2-rabbitmq", "whole");
+    let (serving, ready) = start(&folder, "--data data");
+    let mut client = connect(&ready, 3);
+    client.publish("events", "order.placed", "order 12");
+    let orders: Vec<String> = (2..=12).map(|number| format!("order {number}")).collect();
+    for queue in ["mail", "audit"] {
+        assert_eq!(client.drain(queue), orders, "{queue}");
+    }
+    assert_eq!(client.drain("dead"), ["order 1"]);
+    stop(serving);
+}
+
+#[test]
+fn a_directory_of_the_other_system_or_of_another_size_is_refused() {
+    let kafka = unpack("a98499a-kraft", "other-system");
+    assert_refused_untouched(&kafka, "--system rabbitmq --port 0 --data data", "open it with `--system kafka`");
+    let rabbitmq = unpack("format-2-rabbitmq", "other-system");
+    assert_refused_untouched(&rabbitmq, "--system rabbitmq --port 0 --data data --brokers 5", "--brokers 3`");
+    let as_kafka = "--port 0 --zookeeper-port 0 --data data";
+    assert_refused_untouched(&rabbitmq, as_kafka, "open it with `--system rabbitmq`");
+    std::fs::remove_file(rabbitmq.0.join("data/odradek-data.json")).unwrap();
+    assert_refused_untouched(&rabbitmq, as_kafka, "open it with `--system rabbitmq`");
+}
+
+#[test]
+fn options_of_the_other_system_are_refused() {
+    let folder = Folder::new("rabbitmq-options");
+    std::fs::write(folder.0.join("server.properties"), "num.partitions=2\n").unwrap();
+    for option in [
+        "--zookeepers 3",
+        "--zookeeper-port 0",
+        "--controllers 0",
+        "--controller-port 0",
+        "--properties server.properties",
+    ] {
+        let expected = format!("{} applies only to Kafka", option.split_once(' ').unwrap().0);
+        assert_refused_untouched(&folder, &format!("--system rabbitmq --port 0 --data data {option}"), &expected);
+    }
+    assert_refused_untouched(&folder, "--port 0 --zookeeper-port 0 --vhost shop", "--vhost applies only to RabbitMQ");
+    assert_refused_untouched(
+        &folder,
+        "--system rabbitmq --node broker-1 --control 127.0.0.1:0",
+        "events of all brokers",
+    );
+    assert_refused_untouched(&folder, "--system rabbitmq --scenario mail", "cannot be used with");
+}
