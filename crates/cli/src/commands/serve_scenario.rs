@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use scenario::Plan;
+use scenario::{Plan, System};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use sim::{Outcome, Progress, RunOptions};
@@ -184,8 +184,12 @@ fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, 
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));
     }
     if let Some(trace) = &arguments.trace {
+        let leader_changes = match plan.system {
+            System::Kafka => "--kind LeadershipDecided",
+            System::RabbitMq => "--kind QueueLeaderStarted",
+        };
         let why = main_violation(&outcome.record)
-            .map_or("--kind LeadershipDecided".to_owned(), |(number, _)| format!("--why violation:{number}"));
+            .map_or(leader_changes.to_owned(), |(number, _)| format!("--why violation:{number}"));
         result::command(
             &mut screen,
             "why",
