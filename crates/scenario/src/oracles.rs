@@ -147,6 +147,8 @@ pub static QUEUE_ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/disk-lost", meaning: "A classic queue has one copy, which is lost with its broker's disk." },
     Allowance { slug: "lost-write/split-brain", meaning: "Both sides of a partition serve a mirrored queue, and one side's messages are discarded afterwards." },
     Allowance { slug: "lost-write/mirror-promoted", meaning: "A mirror that is not synchronized takes over without the older messages." },
+    Allowance { slug: "lost-write/queue-down", meaning: "Version 3.10 confirms and drops a message for a classic queue whose broker is down, unless it is mandatory and reaches no other queue." },
+    Allowance { slug: "liveness/partitioned", meaning: "Brokers of version 3.10 stay partitioned after the network has healed, until those of one side restart." },
     Allowance { slug: "liveness/blocked-by-alarm", meaning: "An alarm that never clears blocks publishers to the end." },
     Allowance { slug: "unseen", meaning: "A confirmed message may stay in its queue, because the consumers are too slow." },
 ];

@@ -2,7 +2,7 @@
 //!
 //! A message is lost unless there is evidence that it is not. Counts, fates and `lost-write` all use this one decision.
 
-use scenario::Ack;
+use scenario::{Ack, QueueType};
 use sorted::Set;
 use trace::{DeadLetter, DrainOutcome, EventId, Name, RemovalReason, Settlement};
 
@@ -265,5 +265,12 @@ pub(super) fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) ->
         _ => false,
     };
     let steps = life.steps.iter().take_while(|step| !dead_letters(step));
-    steps.filter(|step| step.queue == Some(queue) && step.kind == StepKind::Enqueued).collect()
+    let mut copies: Vec<_> =
+        steps.filter(|step| step.queue == Some(queue) && step.kind == StepKind::Enqueued).collect();
+    if ledger.context.queue(queue).is_some_and(|spec| spec.queue_type == QueueType::Mirrored) {
+        // A promoted mirror accepts a message again that its master had not passed on.
+        let on_one_broker = copies.iter().map(|copy| copies.iter().filter(|it| it.node == copy.node).count()).max();
+        copies.truncate(life.attempts().max(on_one_broker.unwrap_or(0)));
+    }
+    copies
 }

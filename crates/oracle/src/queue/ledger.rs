@@ -13,7 +13,7 @@ pub(super) struct Ledger {
     /// By id, in the order of their first events.
     pub messages: Table<u64, MessageLife>,
     queues: Map<Name, QueueHistory>,
-    /// Every `NodeStopped`.
+    /// Every `NodeStopped`, and every pause of a broker in a minority.
     pub stops: Vec<Occurrence>,
     /// Every power loss of a machine that had unsynced data.
     pub power_losses: Vec<Occurrence>,
@@ -137,6 +137,7 @@ impl Ledger {
             EventKind::ConnectionOpened { peer, .. } if self.before_verify.is_none() => {
                 self.connections.extend(trace::broker_id(event.node).is_none().then_some((event.node, peer)));
             }
+            EventKind::MinorityPauseChanged { paused: true } => self.stops.push(occurrence(event.node)),
             EventKind::SubscriptionStarted { queue, .. } => {
                 let history = self.queues.entry(queue).or_default();
                 end_subscription(history);

@@ -117,6 +117,16 @@ pub(super) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> 
             Loss::at_step("unconfirmed", why, accepted)
         }
         Some(loss) => loss,
+        None if !may_be_stored
+            && ledger.context.router.topology.is_rabbitmq_3()
+            && life.steps_in(arrival.queue).any(|step| is_refusal(step, "queue-down")) =>
+        {
+            let why = format!(
+                "the broker of {} was down, and RabbitMQ 3.10 routes past such a queue and confirms the message",
+                arrival.queue
+            );
+            Loss::at_step("queue-down", why, accepted)
+        }
         None if had_no_route(life) => unroutable(life),
         None if !may_be_stored => routed_to_deleted(ledger, life, arrival.queue).unwrap_or_else(|| {
             let why = "the broker confirmed it, but the queue never accepted it";
@@ -142,6 +152,10 @@ pub(super) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> 
             }
         }
     }
+}
+
+fn is_refusal(step: &MessageStep, reason: &str) -> bool {
+    matches!(step.kind, StepKind::Refused(it) if it.as_str() == reason)
 }
 
 fn dropped_dead_letter(life: &MessageLife, arrival: Arrival) -> Loss {
@@ -170,7 +184,12 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     let stop = ledger.stops.iter().copied().find(|stop| is_later(stop) && is_holder(stop.name));
     let deletion = history.deletions.iter().copied().find(is_later);
     let is_persistent = life.publisher.and_then(|node| ledger.context.publisher(node)).is_none_or(|it| it.persistent);
-    if let Some(stop) = stop.filter(|_| spec.queue_type == QueueType::Classic) {
+    let has_stopped = |id| ledger.stops.iter().any(|stop| is_later(stop) && stop.name == trace::broker_name(id));
+    let have_all_stopped =
+        || ledger.state.queueing.queues.get(&queue).is_some_and(|it| it.members.iter().all(has_stopped));
+    let has_lost_memory =
+        spec.queue_type == QueueType::Classic || (spec.queue_type == QueueType::Mirrored && have_all_stopped());
+    if let Some(stop) = stop.filter(|_| has_lost_memory) {
         if !spec.durable || spec.exclusive {
             return Some(Loss::at("transient", format!("{queue} is not durable, and its broker stopped"), stop));
         }

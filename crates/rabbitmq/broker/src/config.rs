@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use flaws::rabbitmq::Flaws;
 use host::Address;
+use rabbitmq_metadata::Pattern;
 use thiserror::Error;
 
 /// The port for AMQP clients.
@@ -28,7 +29,7 @@ pub enum Version {
 pub enum PartitionHandling {
     /// Both sides of a partition keep running.
     Ignore,
-    /// In 4.2, a node that knows that it is in a minority withholds publisher confirms.
+    /// A node that knows that it is in a minority stops serving in 3.10, and only withholds publisher confirms in 4.2.
     PauseMinority,
 }
 
@@ -149,6 +150,9 @@ pub struct Settings {
     pub default_pass: String,
     /// The virtual host that always exists.
     pub default_vhost: String,
+    /// `ha_policy.pattern`: the names of the classic queues to mirror. Stands for a policy with `ha-mode: all` and
+    /// `ha-sync-mode: automatic`. Only for version 3.10.
+    pub ha_policy_pattern: Option<Pattern>,
 }
 
 /// The memory of the machine that the default high watermark is a share of.
@@ -178,6 +182,7 @@ impl Settings {
         "default_user",
         "default_pass",
         "default_vhost",
+        "ha_policy.pattern",
     ];
 
     /// The defaults of `version`.
@@ -206,6 +211,7 @@ impl Settings {
             default_user: "guest".into(),
             default_pass: "guest".into(),
             default_vhost: "/".into(),
+            ha_policy_pattern: None,
         }
     }
 
@@ -252,6 +258,10 @@ impl Settings {
             "default_user" => self.default_user = value.name()?,
             "default_pass" => self.default_pass = value.name()?,
             "default_vhost" => self.default_vhost = value.name()?,
+            "ha_policy.pattern" => {
+                let expected = "a regular expression with only text, escaped punctuation and . * + ? ^ $ |";
+                self.ha_policy_pattern = Some(Pattern::parse(text).map_err(|_| value.invalid(expected.into()))?);
+            }
             _ => return Err(ConfigError::UnknownKey(key.to_owned())),
         }
         Ok(())

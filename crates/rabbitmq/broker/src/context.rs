@@ -15,6 +15,7 @@ use crate::client::Notice;
 use crate::cluster::{PeerMessage, Peers, WalWriter};
 use crate::config::{Config, Settings, Version};
 use crate::handle::Handle;
+use crate::mnesia::{RunningNodes, Tasks};
 use crate::node::Node;
 use crate::timers::{Timer, Timers};
 
@@ -64,6 +65,9 @@ pub struct Context {
     pub is_stopping: bool,
     pub timers: Timers,
     pub peers: Peers,
+    pub running: RunningNodes,
+    /// `None` in version 4.2, whose tasks end only with the process.
+    pub tasks: Option<Rc<Tasks>>,
     pub wal: Rc<WalWriter>,
     pub internal: VecDeque<(EventId, Internal)>,
     /// Wakes the tasks in [`Handle::wait_until`].
@@ -91,6 +95,8 @@ impl Context {
             is_stopping: false,
             timers: Timers::default(),
             peers: Peers::new(&config),
+            running: RunningNodes::default(),
+            tasks: (config.version == Version::V3_10).then(Rc::default),
             wal,
             internal: VecDeque::new(),
             changed: Rc::default(),
@@ -209,6 +215,10 @@ impl Context {
     /// Starts a task that accesses the node through a handle.
     pub fn spawn<F: Future<Output = ()> + 'static>(&self, name: &'static str, task: impl FnOnce(Handle) -> F) {
         let node = self.node.upgrade().expect("the node exists while it handles an input");
-        self.host.spawn(name, task(Handle::new(self.host.clone(), node, self.cause)));
+        let task = task(Handle::new(self.host.clone(), node, self.cause));
+        match self.tasks.clone() {
+            None => self.host.spawn(name, task),
+            Some(tasks) => self.host.spawn(name, tasks.run(Box::pin(task))),
+        };
     }
 }

@@ -11,6 +11,7 @@ mod context;
 mod fatal;
 mod handle;
 mod metadata;
+mod mnesia;
 mod node;
 mod outbox;
 mod queues;

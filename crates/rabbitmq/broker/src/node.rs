@@ -11,6 +11,7 @@ use crate::cluster::{Alarms, Group, PeerMessage, Request, Response};
 use crate::connection::Connections;
 use crate::context::{Context, Internal, NodeId, QueueId};
 use crate::metadata::{METADATA_GROUP, MetadataStore};
+use crate::mnesia::Mnesia;
 use crate::queues::{ClassicQueues, DeadLetterWorkers, QuorumQueues, respond};
 use crate::timers::Timer;
 
@@ -29,6 +30,8 @@ pub struct Node {
     /// Whether the node has caught up with the metadata and has started its queues.
     pub is_ready: bool,
     pub metadata: MetadataStore,
+    /// Used only in version 3.10.
+    pub mnesia: Mnesia,
     pub classic: ClassicQueues,
     pub quorum: QuorumQueues,
     pub dead_letters: DeadLetterWorkers,
@@ -50,6 +53,7 @@ impl Node {
         Node {
             is_ready: false,
             metadata: MetadataStore::start(&mut ctx),
+            mnesia: Mnesia::default(),
             classic: ClassicQueues::default(),
             quorum: QuorumQueues::default(),
             dead_letters: DeadLetterWorkers::default(),
@@ -95,6 +99,7 @@ impl Node {
     }
 
     pub fn on_message(&mut self, from: NodeId, message: PeerMessage) {
+        let Some(message) = self.defer_while_loading(from, message) else { return };
         if self.is_early(&message) {
             if !matches!(message, PeerMessage::Raft { .. }) || self.early.len() < MAX_EARLY_RAFT_MESSAGES {
                 self.early.push_back(EarlyMessage { from, cause: self.ctx.cause, message });
@@ -129,6 +134,10 @@ impl Node {
             PeerMessage::Response { queue, channel, response } => {
                 self.clients.on_response(&mut self.ctx, from, queue, channel, response);
             }
+            PeerMessage::Mnesia(message) => self.on_mnesia_message(from, message),
+            PeerMessage::Mirror { queue, message } => {
+                self.classic.on_mirror_message(&mut self.ctx, from, queue, message);
+            }
             PeerMessage::DirectReply { channel, name, message } => {
                 self.with_channel(channel, |channel| channel.on_direct_reply(&name, &message));
             }
@@ -162,7 +171,7 @@ impl Node {
     }
 
     fn on_request(&mut self, queue: QueueId, channel: ChannelId, request: Request) {
-        if self.is_ready && self.classic.is_running(queue) {
+        if self.is_ready && self.classic.is_running(queue) && self.ctx.is_running(channel.node) {
             self.classic.on_request(&mut self.ctx, queue, channel, request);
         } else if self.metadata.queue(queue).is_some_and(|info| info.kind == Kind::Quorum) {
             self.quorum.on_request(&mut self.ctx, queue, channel, request);
@@ -183,7 +192,9 @@ impl Node {
     /// Gives the Raft member of the metadata store or of a queue an input.
     pub fn update_group(&mut self, id: GroupId, input: impl FnOnce(&mut Group, &mut Context)) {
         if id == METADATA_GROUP {
-            input(&mut self.metadata.group, &mut self.ctx);
+            if let Some(group) = &mut self.metadata.group {
+                input(group, &mut self.ctx);
+            }
             self.drive_metadata();
         } else {
             self.quorum.update_group(&mut self.ctx, id, input);

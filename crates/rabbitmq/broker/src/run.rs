@@ -1,6 +1,6 @@
 //! Starts a node and shuts it down.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::convert::Infallible;
 use std::future::{Future, pending};
 use std::rc::Rc;
@@ -9,15 +9,16 @@ use std::time::Duration;
 use host::{BoxFuture, Host, LocalBoxFuture};
 use rabbitmq_metadata::Command;
 use rabbitmq_queue::Kind;
-use trace::EventId;
+use trace::{EventId, EventKind};
 
-use crate::cluster::{PeerMessage, WalWriter, accept_nodes, distribution_framing, wait_for_disk_space};
-use crate::config::Config;
+use crate::cluster::{Group, PeerMessage, WalWriter, accept_nodes, distribution_framing, wait_for_disk_space};
+use crate::config::{Config, Version};
 use crate::connection::{accept_clients, amqp_framing};
 use crate::context::{Context, Incarnation};
 use crate::fatal::FatalError;
 use crate::handle::Handle;
 use crate::metadata::{METADATA_GROUP, QueueInfo};
+use crate::mnesia::{Interruption, check_files};
 use crate::node::Node;
 use crate::queues::{close_stores, recover_stores};
 
@@ -53,19 +54,28 @@ async fn run_until_stopped(
     config: Config,
     mut stop: BoxFuture<'_, EventId>,
 ) -> Result<EventId, FatalError> {
-    let handle = tokio::select! {
-        biased;
-        cause = &mut stop => return Ok(cause),
-        opened = open(host, config) => opened?,
-    };
-    let cause = tokio::select! {
-        biased;
-        cause = &mut stop => cause,
-        Err(error) = serve(&handle) => return Err(error),
-    };
-    handle.cause.set(cause);
-    shut_down(&handle).await?;
-    Ok(cause)
+    let is_paused = Cell::new(false);
+    loop {
+        let handle = tokio::select! {
+            biased;
+            cause = &mut stop => return Ok(cause),
+            opened = open(host, config.clone()) => opened?,
+        };
+        let interruption = tokio::select! {
+            biased;
+            cause = &mut stop => {
+                handle.cause.set(cause);
+                return shut_down(&handle).await.map(|()| cause);
+            }
+            interruption = handle.interrupted(), if config.version == Version::V3_10 => interruption,
+            Err(error) = serve(&handle, &is_paused) => return Err(error),
+        };
+        if interruption == Interruption::Minority {
+            is_paused.set(true);
+            shut_down(&handle).await?;
+        }
+        handle.end_tasks().await;
+    }
 }
 
 /// Opens the node's files, and starts to connect to the other nodes.
@@ -73,9 +83,15 @@ async fn open(host: &Host, config: Config) -> Result<Handle, FatalError> {
     if !config.peers.keys().chain([&config.id]).all(|id| (1..=255).contains(id)) {
         return Err(FatalError::InvalidConfig("a node's id must be from 1 to 255"));
     }
+    if config.version == Version::V4_2 && config.settings.ha_policy_pattern.is_some() {
+        return Err(FatalError::InvalidConfig(
+            "RabbitMQ 4 has no mirrored queues; `ha_policy.pattern` needs version 3.10",
+        ));
+    }
     wait_for_disk_space(host).await;
     let incarnation = next_incarnation(host).await.map_err(|error| FatalError::file(host, INCARNATION_FILE, error))?;
     let wal = WalWriter::open(host).await?;
+    check_files(host, &wal.wal, config.version)?;
     let port = config.distribution_port;
     let listener = match config.peers.keys().any(|id| *id != config.id) {
         true => Some(host.listen(port, distribution_framing()).await.map_err(|_| FatalError::BindFailed(port))?),
@@ -84,6 +100,7 @@ async fn open(host: &Host, config: Config) -> Result<Handle, FatalError> {
     let context = |node: &std::rc::Weak<_>| Context::new(host.clone(), config, incarnation, wal.clone(), node.clone());
     let node = Rc::new_cyclic(|node| RefCell::new(Node::new(context(node))));
     let handle = Handle::new(host.clone(), node, host.started());
+    handle.with(Node::load_mnesia)?;
     handle.with(|node| {
         node.ctx.spawn("timers", run_timers);
         node.ctx.spawn("write-ahead-log", |handle| wal.run(handle));
@@ -125,17 +142,21 @@ async fn run_timers(handle: Handle) {
 }
 
 /// Catches up with the metadata, starts the node's queues, and then accepts clients.
-async fn serve(handle: &Handle) -> Result<Infallible, FatalError> {
+async fn serve(handle: &Handle, is_paused: &Cell<bool>) -> Result<Infallible, FatalError> {
     let (config, incarnation) = handle.with(|node| (node.ctx.config.clone(), node.ctx.incarnation));
-    // When the node applies this change, it has applied all that were made while it was down.
-    let (node, except_incarnation) = (config.id.cast_unsigned(), Some(incarnation.into()));
-    handle.change_eventually(Command::DeleteTransientQueues { node, except_incarnation }).await;
-    for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
-        handle.change_eventually(Command::AddVirtualHost(vhost.clone())).await;
+    if config.version == Version::V3_10 {
+        handle.join_partition(is_paused.get()).await;
+    } else {
+        // When the node applies this change, it has applied all that were made while it was down.
+        let (node, except_incarnation) = (config.id.cast_unsigned(), Some(incarnation.into()));
+        handle.change_eventually(Command::DeleteTransientQueues { node, except_incarnation }).await;
     }
-    let is_stored =
-        |queue: &&Rc<QueueInfo>| queue.kind == Kind::Classic && queue.home() == config.id && queue.declaration.durable;
-    let stored: Vec<_> = handle.with(|node| node.metadata.queues().filter(is_stored).cloned().collect());
+    let stored: Vec<_> = handle.with(|node| {
+        let is_stored = |queue: &&Rc<QueueInfo>| {
+            queue.kind == Kind::Classic && node.ctx.home_of(queue) == Some(config.id) && queue.declaration.durable
+        };
+        node.metadata.queues().filter(is_stored).cloned().collect()
+    });
     recover_stores(handle, &stored).await?;
     handle.with(|node| {
         for queue in stored {
@@ -145,8 +166,15 @@ async fn serve(handle: &Handle) -> Result<Infallible, FatalError> {
         }
         node.is_ready = true;
         node.start_queues();
+        if is_paused.take() {
+            node.ctx.emit(EventKind::MinorityPauseChanged { paused: false });
+        }
+        node.finish_loading();
         node.handle_early_messages();
     });
+    for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
+        handle.change_eventually(Command::AddVirtualHost(vhost.clone())).await;
+    }
     let listener =
         handle.host.listen(config.port, amqp_framing()).await.map_err(|_| FatalError::BindFailed(config.port))?;
     Ok(accept_clients(handle, listener).await)
@@ -164,7 +192,9 @@ async fn shut_down(handle: &Handle) -> Result<(), FatalError> {
         node.quorum.transfer_leaderships(&mut node.ctx);
         node.update_group(METADATA_GROUP, |group, ctx| _ = group.member.transfer_leadership(ctx.raft_now()));
     });
-    let is_transferred = |node: &Node| !node.quorum.is_transferring() && !node.metadata.group.is_transferring();
+    let is_transferred = |node: &Node| {
+        !node.quorum.is_transferring() && !node.metadata.group.as_ref().is_some_and(Group::is_transferring)
+    };
     let _ = host.timeout(SHUTDOWN_STEP_TIMEOUT, handle.wait_until(is_transferred)).await;
     handle.with(|node| node.ctx.broadcast(&PeerMessage::Stopping));
     host.sleep(LINGER).await;

@@ -68,7 +68,7 @@ pub struct UnsupportedPattern {
 }
 
 /// One step of a pattern. `None` stands for any character.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Step {
     Start,
     End,
@@ -78,7 +78,7 @@ enum Step {
 }
 
 /// A regular expression without groups, classes and counts. As in RabbitMQ, a match anywhere in the name is enough.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Pattern {
     source: String,
     alternatives: Vec<Vec<Step>>,

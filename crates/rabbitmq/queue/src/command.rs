@@ -141,6 +141,13 @@ pub enum Command {
         /// The `held` of each [`crate::Effect::DeadLetter`].
         entries: Vec<u64>,
     },
+    /// Adds a message that an earlier master of a mirrored queue may have delivered, so that it counts as redelivered.
+    Republish {
+        /// The sender.
+        publisher: Publisher,
+        /// The message.
+        message: Message,
+    },
 }
 
 impl crate::codec::Codec for Box<Config> {
@@ -172,5 +179,6 @@ enum_codec!(Command {
     12 Credit { channel, count },
     13 Configure { config },
     14 ReleaseDeadLetters { entries },
+    15 Republish { publisher, message },
 });
 public_codec!(Command, "command");

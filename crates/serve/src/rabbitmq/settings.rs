@@ -6,9 +6,22 @@ use rabbitmq_broker::{Settings, Version};
 use crate::ServeError;
 use crate::ports::NO_IDLE_TIMEOUT;
 
+/// Returns the release that the last `version=` names, which decides the defaults of the other settings.
+pub(super) fn version(given: &[String]) -> Result<Version, ServeError> {
+    let mut pairs = given.iter().filter_map(|given| given.split_once('='));
+    match pairs.rfind(|(name, _)| name.trim() == "version").map(|(_, value)| value.trim()) {
+        None | Some("4.2") => Ok(Version::V4_2),
+        Some("3.10") => Ok(Version::V3_10),
+        Some(other) => {
+            Err(ServeError::Setting { given: format!("version={other}"), reason: "must be 4.2 or 3.10".into() })
+        }
+    }
+}
+
 /// Parses `NAME=VALUE` arguments into the brokers' settings and their listeners' limits.
 pub(super) fn parse(given: &[String]) -> Result<(Settings, Limits), ServeError> {
-    let mut settings = Settings::new(Version::default());
+    let version = version(given)?;
+    let mut settings = Settings::new(version);
     // Only heartbeats end an idle AMQP connection.
     let mut limits = Limits { idle: NO_IDLE_TIMEOUT, ..Limits::default() };
     for given in given {
@@ -19,6 +32,10 @@ pub(super) fn parse(given: &[String]) -> Result<(Settings, Limits), ServeError> 
             ("connection_max", value) => {
                 let not_a_count = || invalid(format!("`{value}` must be a whole number of at least 1"));
                 limits.connections = value.parse().ok().filter(|count| *count > 0).ok_or_else(not_a_count)?;
+            }
+            ("version", _) => {}
+            ("ha_policy.pattern", _) if version == Version::V4_2 => {
+                return Err(invalid("RabbitMQ 4 has no mirrored queues; add --set version=3.10".into()));
             }
             (name, value) => settings.set(name, value).map_err(|error| invalid(error.to_string()))?,
         }
@@ -41,6 +58,8 @@ mod tests {
         for (given, reason) in [
             ("heartbeat", "must be NAME=VALUE"),
             ("heartbeat=soon", "a whole number"),
+            ("version=3", "must be 4.2 or 3.10"),
+            ("ha_policy.pattern=^ha", "add --set version=3.10"),
             ("connection_max=0", "at least 1"),
             ("min.insync.replicas=2", "there is no RabbitMQ setting `min.insync.replicas`"),
         ] {

@@ -54,6 +54,7 @@ pub struct RabbitMqSetup {
     layout: Layout,
     separate_processes: bool,
     virtual_hosts: Vec<String>,
+    version: Version,
     settings: Settings,
     limits: Limits,
 }
@@ -73,6 +74,7 @@ impl RabbitMqSetup {
             layout: Layout::new(options)?,
             separate_processes: options.separate_processes,
             virtual_hosts: options.virtual_hosts.clone(),
+            version: settings::version(&options.settings)?,
             settings,
             limits,
         })
@@ -93,7 +95,7 @@ impl RabbitMqSetup {
             virtual_hosts: self.virtual_hosts.clone(),
             reports_snapshots: true,
             settings: self.settings.clone(),
-            ..Config::new(id, peers, Version::default())
+            ..Config::new(id, peers, self.version)
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rabbitmq_client::{AMQPValue, FieldTable, Method, request};
-use scenario::{Binding, Exchange, Queue, Queueing, Value};
+use scenario::{Binding, Exchange, Queue, QueueType, Queueing, Value};
 
 pub fn exchange(exchange: &Exchange) -> Method {
     let mut arguments = FieldTable::default();
@@ -16,7 +16,9 @@ pub fn exchange(exchange: &Exchange) -> Method {
 /// The declaration of a queue, followed by those of the bindings to it.
 pub fn queue_with_bindings(queue: &Queue, queueing: &Queueing) -> Vec<Method> {
     let mut arguments = FieldTable::default();
-    arguments.insert("x-queue-type".into(), text(queue.queue_type.name()));
+    // A policy of the brokers makes a classic queue mirrored.
+    let queue_type = if queue.queue_type == QueueType::Quorum { "quorum" } else { "classic" };
+    arguments.insert("x-queue-type".into(), text(queue_type));
     for (name, value) in &queue.arguments {
         let value = match value {
             Value::Integer(number) => AMQPValue::LongLongInt(*number),

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use host::{Address, Host, LocalBoxFuture};
 use rabbitmq_broker::{Config, ConfigError, DISTRIBUTION_PORT, Flaws, Version};
-use scenario::Plan;
+use scenario::{Plan, QueueType};
 use trace::{EventId, Name, broker_name};
 
 use super::auditor::{AUDITOR, audit};
@@ -38,6 +38,11 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     config.flaws = Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
         .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"));
     plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
+    let mirrored = plan.queueing.queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
+    let patterns: Vec<_> = mirrored.map(|queue| format!("^{}$", queue.name.replace('.', "\\."))).collect();
+    if !patterns.is_empty() {
+        config.set("ha_policy.pattern", &patterns.join("|"))?;
+    }
     Ok(config)
 }
 

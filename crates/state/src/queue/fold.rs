@@ -106,7 +106,12 @@ impl QueueCluster {
                 set_membership(&mut self.brokers.entry(node).or_default().alarms, resource, active);
             }
             EventKind::MinorityPauseChanged { paused } => {
-                self.brokers.entry(node).or_default().is_paused_as_minority = paused;
+                if paused {
+                    self.raft.values_mut().for_each(|group| _ = group.members.remove(&node));
+                }
+                let view = self.brokers.entry(node).or_default();
+                view.is_paused_as_minority = paused;
+                view.unreachable.retain(|(_, detector)| *detector == Detector::NetTick);
             }
             ref kind => {
                 if let Some((queue, change)) = queue_change(kind) {

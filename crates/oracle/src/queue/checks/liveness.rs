@@ -5,6 +5,8 @@
 //! - Every message of a running publisher has an outcome, and the last one that it sent during settle was not nacked.
 //! - Every at-least-once dead letter is released or published again, if half of settle is long enough for two retries.
 //!
+//! The signature is `partitioned` if nodes of RabbitMQ 3.10 have stayed in separate partitions.
+//!
 //! Sources: the issues in the catalogue of flaws.
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
 //! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks;
@@ -13,10 +15,12 @@
 
 use sorted::{Map, Set};
 use state::{ClusterState, QueueState};
-use trace::{DeadLetter, EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name};
+use trace::{
+    DeadLetter, Detector, EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name,
+};
 
 use crate::LivenessExemption;
-use crate::finding::Findings;
+use crate::finding::{Findings, ViolationDraft};
 use crate::queue::accounting::{Disposition, is_readable};
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::rules::rejects_when_full;
@@ -42,7 +46,7 @@ impl QueueOracle for Liveness {
             findings.count_check();
             let problem = check_queue(ctx, queue).inspect(|_| _ = unavailable.insert(queue));
             if let Some((kind, problem, evidence)) = problem.or_else(|| check_consumers(ctx, queue)) {
-                let draft = ctx.draft(kind, format!("{queue}: {problem}"), Default::default());
+                let draft = draft(ctx, kind, format!("{queue}: {problem}"));
                 findings.raise(draft.with_evidence([evidence]));
             }
         }
@@ -56,6 +60,27 @@ impl QueueOracle for Liveness {
             check_dead_letters(ctx, findings);
         }
     }
+}
+
+/// Drafts a violation, and names a lasting partition as its cause if there is one.
+fn draft(ctx: &FinalContext, kind: &str, summary: String) -> ViolationDraft {
+    let Some((node, peer)) = lasting_partition(ctx) else { return ctx.draft(kind, summary, Default::default()) };
+    let summary = format!(
+        "{summary}; {node} and {peer} are still partitioned, since RabbitMQ 3.10 ends a partition only when a node restarts"
+    );
+    ctx.draft("partitioned", summary, Default::default())
+}
+
+/// Two running nodes of RabbitMQ 3.10 that do not count each other as running at the end of settle.
+fn lasting_partition(ctx: &FinalContext) -> Option<(Name, Name)> {
+    let brokers = &ctx.ledger.settled().queueing.brokers;
+    let has_removed = |node: Name, peer: Name| {
+        let view = brokers.get(&node).filter(|view| !view.is_paused_as_minority);
+        view.is_some_and(|view| view.unreachable.contains(&(peer, Detector::NetTick)))
+    };
+    let mut pairs = brokers.keys().flat_map(|node| brokers.keys().map(move |peer| (*node, *peer)));
+    let pair = pairs.find(|(node, peer)| has_removed(*node, *peer) && has_removed(*peer, *node));
+    pair.filter(|_| ctx.ledger.context.router.topology.is_rabbitmq_3())
 }
 
 /// The signature, the description and the evidence of a violation.
@@ -212,7 +237,7 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
                 if is_blocked { ("blocked-by-alarm", ": an alarm blocks the publisher") } else { ("unconfirmed", "") };
             violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
                 let summary = format!("{} still has no confirm at the end of settle{reason}", life.label());
-                ctx.draft(kind, summary, Default::default()).with_evidence([first.event])
+                draft(ctx, kind, summary).with_evidence([first.event])
             });
         }
     }
@@ -221,7 +246,7 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
         let Some((reason, false)) = life.last_failure() else { continue };
         violations.add(life.queues.first().copied().unwrap_or(life.exchange), "no-confirms", &|kind| {
             let summary = format!("{}, the last that it sent after healing, failed: {reason}", life.label());
-            ctx.draft(kind, summary, Default::default()).with_evidence([life.steps[0].event])
+            draft(ctx, kind, summary).with_evidence([life.steps[0].event])
         });
     }
     violations.raise(findings);

@@ -135,7 +135,7 @@ impl Operation {
     /// Waits until each member of a new quorum queue has started or is unreachable, and then briefly for its leader.
     async fn wait_for_members(&self, queue: QueueId, members: &[NodeId]) {
         self.handle.with(|node| {
-            for member in members {
+            for member in members.iter().filter(|member| node.ctx.is_running(**member)).collect::<Vec<_>>() {
                 node.starting_members.insert((queue, *member));
                 node.ctx.send_or_connect(*member, PeerMessage::StartQueue { queue });
             }
@@ -151,6 +151,7 @@ impl Operation {
     /// Returns the number of messages that were ready.
     async fn delete(&self, name: &str, if_unused: bool, if_empty: bool) -> Result<u32, Exception> {
         let Some(queue) = self.lookup(name) else { return Ok(0) };
+        self.check_home(&queue)?;
         self.check_access(&queue)?;
         let check = |counts| queue.declaration.check_delete(if_unused, if_empty, counts);
         let mut ready = 0;
@@ -217,11 +218,18 @@ impl Node {
         }
         let leaders =
             |node: &NodeId| self.metadata.queues().filter(|queue| self.clients.leader(queue) == Some(*node)).count();
-        let candidates =
-            nodes.iter().copied().filter(|node| is_balanced && !declaration.exclusive && ctx.is_connected(*node));
+        let candidates = nodes
+            .iter()
+            .copied()
+            .filter(|node| is_balanced && !declaration.exclusive && ctx.is_connected(*node) && ctx.is_running(*node));
         let leader = candidates.min_by_key(leaders).unwrap_or(ctx.id);
         nodes.sort_by_key(|node| *node != leader);
-        nodes.truncate(size.clamp(1, BrokerList::CAPACITY));
+        let is_mirrored = kind == Kind::Classic
+            && !declaration.exclusive
+            && settings.ha_policy_pattern.as_ref().is_some_and(|pattern| pattern.matches(&declaration.name.name));
+        if !is_mirrored {
+            nodes.truncate(size.clamp(1, BrokerList::CAPACITY));
+        }
         nodes
     }
 }

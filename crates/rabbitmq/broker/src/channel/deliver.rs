@@ -125,7 +125,11 @@ impl ChannelContext<'_> {
     /// Closes the channel if its oldest delivery has exceeded the consumer timeout.
     pub fn on_tick(&mut self) {
         let Some(oldest) = self.state.core.oldest_unacked() else { return };
-        let of_queue = self.metadata.queue(oldest.queue).and_then(|queue| consumer_timeout(queue));
+        let of_queue = self
+            .metadata
+            .queue(oldest.queue)
+            .filter(|_| !self.ctx.has_mnesia())
+            .and_then(|queue| consumer_timeout(queue));
         let timeout = of_queue.unwrap_or(self.ctx.settings().consumer_timeout);
         if self.ctx.now.since(oldest.delivered_at) <= timeout {
             return self.ctx.set_timer(Timer::ChannelTick(self.state.key), self.ctx.settings().channel_tick_interval);
@@ -140,7 +144,7 @@ impl ChannelContext<'_> {
     }
 }
 
-/// The queue's argument `x-consumer-timeout`.
+/// The queue's argument `x-consumer-timeout`, which version 3.10 ignores.
 fn consumer_timeout(queue: &QueueInfo) -> Option<Duration> {
     let milliseconds = match *queue.declaration.arguments.inner().get("x-consumer-timeout")? {
         AMQPValue::ShortShortInt(value) => value.into(),

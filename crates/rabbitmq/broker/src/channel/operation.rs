@@ -131,7 +131,16 @@ impl Operation {
     pub fn is_stopped(&self, queue: &QueueInfo) -> bool {
         queue.kind == Kind::Classic
             && queue.owner.is_none()
-            && self.handle.with(|node| node.stopped_nodes.contains(&queue.home()))
+            && self.handle.with(|node| !node.ctx.has_mnesia() && node.stopped_nodes.contains(&queue.home()))
+    }
+
+    /// Fails for a durable queue that RabbitMQ 3.10 knows to be down.
+    pub fn check_home(&self, queue: &QueueInfo) -> Result<(), Exception> {
+        if !queue.declaration.durable || !self.handle.with(|node| node.ctx.is_down(queue)) {
+            return Ok(());
+        }
+        let (node, name) = (trace::broker_name(queue.home()), &queue.declaration.name);
+        Err(not_found(format!("home node 'rabbit@{node}' of durable {name} is down or inaccessible")))
     }
 
     /// Looks a queue up for the next attempt, after a pause if the previous attempt found it down.
@@ -153,6 +162,7 @@ impl Operation {
             attempts.waited += host.now().since(start);
         }
         let queue = self.lookup(name);
+        queue.iter().try_for_each(|queue| self.check_home(queue))?;
         attempts.previous = queue.as_ref().map(|queue| queue.id);
         attempts.started = Some(self.handle.host.now());
         match queue {

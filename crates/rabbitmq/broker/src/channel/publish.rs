@@ -20,7 +20,10 @@ impl ChannelContext<'_> {
         self.check_user_id(&publish)?;
         let tag = publish.confirm_tag.or_else(|| self.state.core.is_transactional().then(|| self.ctx.next_id()));
         let is_reply = self.send_direct_replies(&message);
-        let queues = self.metadata.route(&self.state.vhost, &message, publish.properties.headers.as_ref());
+        let mut queues = self.metadata.route(&self.state.vhost, &message, publish.properties.headers.as_ref());
+        for queue in queues.extract_if(.., |queue| self.ctx.is_down(queue)) {
+            self.ctx.emit_refused(queue.name, &message, "queue-down");
+        }
         if queues.is_empty() && !is_reply {
             self.ctx.emit_refused(trace_name(&self.state.vhost, message.exchange()), &message, "unroutable");
             if publish.mandatory {

@@ -3,6 +3,7 @@
 //! A client sends commands to its queue's node, and reports to its channel with [`Notice`]s.
 
 mod classic;
+mod mirrored;
 mod quorum;
 
 use std::collections::BTreeMap;
@@ -10,6 +11,7 @@ use std::collections::BTreeMap;
 use rabbitmq_queue::{Command, Kind, Message, Reply};
 
 use self::classic::ClassicClient;
+use self::mirrored::MirroredClient;
 use self::quorum::{Leader, QuorumClient};
 use crate::cluster::{PeerMessage, Request, Response};
 use crate::context::{ChannelKey, Context, Internal, NodeId, QueueId};
@@ -50,6 +52,7 @@ impl Key {
 
 enum Client {
     Classic(ClassicClient),
+    Mirrored(MirroredClient),
     Quorum(QuorumClient),
 }
 
@@ -57,6 +60,7 @@ impl Client {
     fn send(&mut self, ctx: &mut Context, command: Command) {
         match self {
             Client::Classic(client) => client.send(ctx, Request::new(command)),
+            Client::Mirrored(client) => client.send(ctx, Request::new(command)),
             Client::Quorum(client) => client.send(ctx, command),
         }
     }
@@ -74,6 +78,7 @@ impl Clients {
     fn client(&mut self, channel: ChannelKey, queue: &QueueInfo) -> &mut Client {
         let key = Key { channel, queue: queue.id };
         self.clients.entry(key).or_insert_with(|| match queue.kind {
+            Kind::Classic if queue.is_mirrored() => Client::Mirrored(MirroredClient::new(key, queue.home())),
             Kind::Classic => Client::Classic(ClassicClient::new(key, queue.home())),
             Kind::Quorum => Client::Quorum(QuorumClient::new(key, queue.name, self.leaders.get(&queue.id).copied())),
         })
@@ -98,13 +103,15 @@ impl Clients {
     ) {
         match self.client(channel, queue) {
             Client::Classic(client) => client.publish(ctx, message, tag),
+            Client::Mirrored(client) => client.publish(ctx, message, tag),
             Client::Quorum(client) => client.publish(ctx, message, tag),
         }
     }
 
     /// Publishes a message once and without a client, as RabbitMQ does with at-most-once dead letters.
     pub fn publish_untracked(&self, ctx: &mut Context, queue: &QueueInfo, message: Message) {
-        let Some(node) = self.leader(queue) else { return ctx.emit_refused(queue.name, &message, "queue-down") };
+        let node = if queue.kind == Kind::Classic { ctx.home_of(queue) } else { self.leader(queue) };
+        let Some(node) = node else { return ctx.emit_refused(queue.name, &message, "queue-down") };
         let term = self.leaders.get(&queue.id).map_or(0, |leader| leader.term);
         let request = Request::Command { term, receipt: None, command: Command::Enqueue { publisher: None, message } };
         ctx.send_or_connect(node, Key { channel: 0, queue: queue.id }.message(request));
@@ -113,6 +120,7 @@ impl Clients {
     pub fn send(&mut self, ctx: &mut Context, channel: ChannelKey, queue: &QueueInfo, request: Request) {
         match (self.client(channel, queue), request) {
             (Client::Classic(client), request) => client.send(ctx, request),
+            (Client::Mirrored(client), request) => client.send(ctx, request),
             (Client::Quorum(client), Request::Command { command, .. }) => client.send(ctx, command),
             (Client::Quorum(_), Request::Delete { .. }) => unreachable!("a quorum queue is deleted in the metadata"),
         }
@@ -130,6 +138,10 @@ impl Clients {
         let keys = Key { channel, queue: 0 }..=Key { channel, queue: QueueId::MAX };
         let is_done = |_: &Key, client: &mut Client| match client {
             Client::Classic(client) => {
+                client.close(ctx);
+                true
+            }
+            Client::Mirrored(client) => {
                 client.close(ctx);
                 true
             }
@@ -152,6 +164,7 @@ impl Clients {
         let key = Key { channel, queue };
         let is_done = match self.clients.get_mut(&key) {
             Some(Client::Classic(client)) => client.on_response(ctx, response),
+            Some(Client::Mirrored(client)) => client.on_response(ctx, from, response),
             Some(Client::Quorum(client)) => {
                 client.on_response(ctx, from, response);
                 client.is_done()
@@ -185,11 +198,26 @@ impl Clients {
                 client.end(ctx, false);
                 false
             }
-            Client::Classic(_) => true,
+            Client::Classic(_) | Client::Mirrored(_) => true,
             Client::Quorum(client) => {
                 client.on_node_down(node);
                 true
             }
+        });
+    }
+
+    /// Handles the removal of a node from this node's partition, which may precede the end of their connection.
+    pub fn on_member_removed(&mut self, ctx: &mut Context, node: NodeId) {
+        self.clients.retain(|_, client| match client {
+            Client::Classic(client) if client.home == node => {
+                client.end(ctx, false);
+                false
+            }
+            Client::Mirrored(client) => {
+                client.on_member_removed(ctx, node);
+                true
+            }
+            Client::Classic(_) | Client::Quorum(_) => true,
         });
     }
 
@@ -198,6 +226,7 @@ impl Clients {
         for (_, client) in self.clients.extract_if(.., |key, _| key.queue == queue) {
             match client {
                 Client::Classic(mut client) => client.end(ctx, true),
+                Client::Mirrored(mut client) => client.end(ctx, true),
                 Client::Quorum(client) => client.on_queue_deleted(ctx),
             }
         }

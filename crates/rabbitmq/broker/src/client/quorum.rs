@@ -44,6 +44,8 @@ pub struct QuorumClient {
     has_response: bool,
     /// The nodes whose connection has ended since the last announcement.
     lost_nodes: sorted::Set<NodeId>,
+    /// In version 3.10, a channel that was on the minority side of a partition never finds the queue's new leader.
+    is_stuck: bool,
     is_closed: bool,
 }
 
@@ -64,6 +66,7 @@ impl QuorumClient {
             is_blocked: false,
             has_response: false,
             lost_nodes: sorted::Set::new(),
+            is_stuck: false,
             is_closed: false,
         }
     }
@@ -102,7 +105,7 @@ impl QuorumClient {
     }
 
     fn transmit(&self, ctx: &mut Context, number: Option<u64>, command: Command) {
-        if let Some(Leader { node, term }) = self.leader {
+        if let Some(Leader { node, term }) = self.leader.filter(|_| !self.is_stuck || self.is_closed) {
             let receipt = number.filter(|_| !is_call(&command) && !matches!(command, Command::Enqueue { .. }));
             ctx.send(node, self.key.message(Request::Command { term, receipt, command }));
         }
@@ -110,6 +113,7 @@ impl QuorumClient {
 
     pub fn on_leader(&mut self, ctx: &mut Context, leader: Leader) {
         let follows_partition = self.lost_nodes.contains(&leader.node);
+        self.is_stuck |= self.has_sent && follows_partition && !ctx.is_running(leader.node) && ctx.is_in_minority();
         self.lost_nodes.clear();
         self.leader = Some(leader);
         if self.has_sent && follows_partition && ctx.has_flaw(Flaw::PublishNotResent)
@@ -129,7 +133,7 @@ impl QuorumClient {
     }
 
     pub fn on_response(&mut self, ctx: &mut Context, from: NodeId, response: Response) {
-        if self.leader.is_none_or(|leader| leader.node != from) {
+        if self.leader.is_none_or(|leader| leader.node != from) || (self.is_stuck && !self.is_closed) {
             return;
         }
         match response {

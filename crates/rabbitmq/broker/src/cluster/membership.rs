@@ -10,6 +10,7 @@ use trace::{Detector, EventKind};
 use super::message::PeerMessage;
 use super::peers::{Link, Session, TICKS};
 use crate::context::{Incarnation, NodeId};
+use crate::metadata::METADATA_GROUP;
 use crate::node::Node;
 use crate::outbox::Outbox;
 use crate::timers::Timer;
@@ -54,6 +55,7 @@ impl Node {
         self.stopped_nodes.remove(&id);
         self.record_status(id, Detector::NetTick, true);
         self.ctx.send(id, PeerMessage::Alarms(self.alarms.of(self.ctx.id)));
+        self.on_mnesia_connected(id);
         self.on_peer_status(id, PeerStatus::Up);
         self.metadata.on_node_up(&mut self.ctx, id);
         self.drive_metadata();
@@ -86,6 +88,7 @@ impl Node {
         }
         self.detector.on_disconnect(id.cast_unsigned());
         self.record_status(id, Detector::NetTick, false);
+        self.on_mnesia_disconnected(id);
         self.early.retain(|early| early.from != id);
         self.on_peer_status(id, PeerStatus::Down);
         self.on_alarms(id, Default::default());
@@ -123,8 +126,7 @@ impl Node {
 
     /// Reports a node's status to all Raft members.
     pub fn on_peer_status(&mut self, peer: NodeId, status: PeerStatus) {
-        self.metadata.group.on_peer_status(&mut self.ctx, peer, status);
-        self.drive_metadata();
+        self.update_group(METADATA_GROUP, |group, ctx| group.on_peer_status(ctx, peer, status));
         self.quorum.on_peer_status(&mut self.ctx, peer, status);
     }
 
@@ -158,7 +160,7 @@ impl Node {
             let Some(link) = self.link_mut(id) else { continue };
             link.silent_ticks += 1;
             if link.silent_ticks > TICKS {
-                let leads = self.metadata.group.is_leader() || self.quorum.leads_any();
+                let leads = self.metadata.is_leader(&self.ctx) || self.quorum.leads_any();
                 if leads && self.is_cut_off() && self.ctx.has_flaw(Flaw::NoReconnectAfterPartition) {
                     self.ctx.peers.0.values_mut().for_each(|peer| peer.is_abandoned = true);
                 }

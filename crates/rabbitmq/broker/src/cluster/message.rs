@@ -9,6 +9,8 @@ use trace::{Name, Protocol};
 
 use super::alarms::Resources;
 use crate::context::{ChannelKey, Incarnation, NodeId, QueueId};
+use crate::mnesia::MnesiaMessage;
+use crate::queues::MirrorMessage;
 
 const PREFIX: usize = 4;
 
@@ -71,6 +73,12 @@ pub enum PeerMessage {
         name: String,
         message: Message,
     },
+    Mnesia(MnesiaMessage),
+    /// A message between a mirrored queue's master and a mirror.
+    Mirror {
+        queue: QueueId,
+        message: MirrorMessage,
+    },
 }
 
 /// A channel's request to a queue.
@@ -107,7 +115,7 @@ macro_rules! labels {
 labels! {
     Handshake Heartbeat Alarms Stopping PreVote RequestVote Vote AppendEntries AppendEntriesReply InstallSnapshot
     TimeoutNow MetadataCommand StartQueue QueueStarted LeaderChange Enqueue Consume Cancel Get Settle ChannelDown
-    QueueCommand Confirm Nack Deliver QueueReply Applied QueueDown DirectReply
+    QueueCommand Confirm Nack Deliver QueueReply Applied QueueDown DirectReply Mnesia Mirror
 }
 
 /// The framing of connections between nodes.
@@ -142,6 +150,8 @@ impl PeerMessage {
             PeerMessage::Request { request, .. } => request.api(),
             PeerMessage::Response { response, .. } => response.api(),
             PeerMessage::DirectReply { .. } => Api::DirectReply,
+            PeerMessage::Mnesia(_) => Api::Mnesia,
+            PeerMessage::Mirror { .. } => Api::Mirror,
         }
     }
 
@@ -170,6 +180,8 @@ impl PeerMessage {
             PeerMessage::DirectReply { channel, name, message } => {
                 writer.u8(13).u64(*channel).string(name).bytes(&message.encode())
             }
+            PeerMessage::Mnesia(message) => message.encode(writer.u8(30)),
+            PeerMessage::Mirror { queue, message } => message.encode(writer.u8(31).u64(*queue)),
         };
         let mut frame = Vec::from(writer.finish());
         let length = u32::try_from(frame.len()).expect("a message is shorter than 4 GiB");
@@ -205,6 +217,8 @@ impl PeerMessage {
                 name: reader.string()?,
                 message: Message::decode(reader.bytes()?).map_err(invalid)?,
             },
+            30 => PeerMessage::Mnesia(MnesiaMessage::decode(reader)?),
+            31 => PeerMessage::Mirror { queue: reader.u64()?, message: MirrorMessage::decode(reader)? },
             _ => return Err(DecodeError::Invalid("type of a message")),
         };
         reader.finish().map(|()| message)
@@ -244,7 +258,7 @@ impl Request {
     fn api(&self) -> Api {
         let Request::Command { command, .. } = self else { return Api::QueueCommand };
         match command {
-            Command::Enqueue { .. } => Api::Enqueue,
+            Command::Enqueue { .. } | Command::Republish { .. } => Api::Enqueue,
             Command::Consume { .. } => Api::Consume,
             Command::Cancel { .. } => Api::Cancel,
             Command::Get { .. } => Api::Get,

@@ -208,6 +208,7 @@ impl Node {
         }
         let channels = std::mem::take(&mut self.connections.confirming);
         if self.ctx.settings().cluster_partition_handling == PartitionHandling::PauseMinority
+            && !self.ctx.has_mnesia()
             && !self.ctx.peers.has_majority()
         {
             self.connections.withholding.extend(channels);
@@ -302,6 +303,17 @@ impl Node {
             channels.into_iter().for_each(|channel| self.run_channel(channel));
             self.handle_outputs(key);
         }
+    }
+
+    /// Drops all connections without a handshake.
+    pub fn remove_connections(&mut self) {
+        self.connections
+            .connections
+            .keys()
+            .copied()
+            .collect::<Vec<_>>()
+            .into_iter()
+            .for_each(|key| self.remove_connection(key));
     }
 
     /// Closes all connections because of a shutdown.

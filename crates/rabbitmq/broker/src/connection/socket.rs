@@ -50,8 +50,9 @@ pub(super) fn server_config(ctx: &Context) -> ServerConfig {
     ServerConfig {
         properties: server_properties(ctx),
         users: vec![(settings.default_user.clone(), settings.default_pass.clone())],
-        // `anonymous_login_user` and its password are `guest`, whatever the default user is.
-        anonymous_user: (settings.default_user == "guest" && settings.default_pass == "guest").then(|| "guest".into()),
+        // `anonymous_login_user` and its password are `guest`, whatever the default user is. Version 3.10 has no such login.
+        anonymous_user: (!ctx.has_mnesia() && settings.default_user == "guest" && settings.default_pass == "guest")
+            .then(|| "guest".into()),
         virtual_hosts: ctx.config.virtual_hosts.iter().chain([&settings.default_vhost]).cloned().collect(),
         channel_max: settings.channel_max,
         frame_max: settings.frame_max,

@@ -18,13 +18,17 @@ impl Node {
     pub fn drive_metadata(&mut self) {
         let applied = self.metadata.applied;
         loop {
-            while let Some(event) = self.metadata.group.next_event(&mut self.ctx) {
+            while let Some(event) = self.metadata.group.as_mut().and_then(|group| group.next_event(&mut self.ctx)) {
                 if let Err(error) = self.on_metadata_event(event) {
-                    return FatalError::undecodable(self.metadata.group.name, error)
-                        .exit(&self.ctx.host, self.ctx.cause);
+                    return FatalError::undecodable("khepri".into(), error).exit(&self.ctx.host, self.ctx.cause);
                 }
             }
-            if !self.metadata.group.compact_if_due(|| self.metadata.state.snapshot()) {
+            if !self
+                .metadata
+                .group
+                .as_mut()
+                .is_some_and(|group| group.compact_if_due(|| self.metadata.state.snapshot()))
+            {
                 break;
             }
         }
@@ -36,11 +40,7 @@ impl Node {
 
     fn on_metadata_event(&mut self, event: GroupEvent) -> Result<(), DecodeError> {
         match event {
-            GroupEvent::Apply { index, entry } => {
-                for change in self.metadata.apply(self.ctx.cause, index, entry.command)? {
-                    self.on_change(index, &change);
-                }
-            }
+            GroupEvent::Apply { index, entry } => self.apply_metadata_entry(index, entry.command)?,
             GroupEvent::Restore(snapshot) => {
                 self.metadata.restore(snapshot)?.into_iter().for_each(|id| self.stop_queue(id));
                 self.metadata.resend(&mut self.ctx);
@@ -49,18 +49,32 @@ impl Node {
                 }
             }
             GroupEvent::LeaderChanged(_) => self.metadata.resend(&mut self.ctx),
-            GroupEvent::Leading(true) if self.metadata.group.must_report_snapshot(&self.ctx) => {
-                let mut queues: Vec<&Queue> = self.metadata.state.queues().map(|queue| &**queue).collect();
-                queues.sort_by_key(|queue| queue.id);
-                queues.into_iter().for_each(|queue| _ = self.ctx.emit(declared_event(queue, queue.id)));
+            GroupEvent::Leading(true)
+                if self.metadata.group.as_ref().is_some_and(|it| it.must_report_snapshot(&self.ctx)) =>
+            {
+                self.report_stored_queues();
             }
             GroupEvent::Leading(_) => {}
         }
         Ok(())
     }
 
+    pub fn apply_metadata_entry(&mut self, index: u64, entry: Option<bytes::Bytes>) -> Result<(), DecodeError> {
+        for change in self.metadata.apply(self.ctx.cause, index, entry)? {
+            self.on_change(index, &change);
+        }
+        Ok(())
+    }
+
+    /// Records the queues that the node has read from its files, for an observer that has not seen their declarations.
+    pub fn report_stored_queues(&self) {
+        if self.ctx.config.reports_snapshots {
+            self.metadata.state.queues().for_each(|queue| _ = self.ctx.emit(declared_event(queue, queue.id)));
+        }
+    }
+
     fn on_change(&mut self, index: u64, change: &Change) {
-        if let Some(event) = self.metadata.group.is_leader().then(|| event_of(index, change)).flatten() {
+        if let Some(event) = self.metadata.is_leader(&self.ctx).then(|| event_of(index, change)).flatten() {
             self.ctx.emit(event);
         }
         match change {
@@ -92,7 +106,8 @@ impl Node {
         match info.kind {
             _ if !info.members.contains(&ctx.id) || ctx.is_stopping => {}
             Kind::Quorum => self.quorum.start(ctx, info),
-            Kind::Classic if self.classic.contains(id) => {}
+            Kind::Classic if self.classic.contains(id) || ctx.is_down(&info) => {}
+            Kind::Classic if ctx.home_of(&info) != Some(ctx.id) => self.classic.create_mirror(ctx, info),
             Kind::Classic => {
                 self.classic.create(ctx, info);
                 if owner.is_some_and(|owner| !self.connections.acquire_queue(owner, id)) {
@@ -128,9 +143,13 @@ fn event_of(index: u64, change: &Change) -> Option<EventKind> {
 fn declared_event(queue: &Queue, index: u64) -> EventKind {
     EventKind::QueueDeclared {
         queue: trace_name(&queue.vhost, &queue.name),
-        queue_type: if queue.kind == QueueKind::Quorum { QueueType::Quorum } else { QueueType::Classic },
+        queue_type: match queue.kind {
+            QueueKind::Quorum => QueueType::Quorum,
+            QueueKind::Classic if queue.members.len() > 1 => QueueType::Mirrored,
+            QueueKind::Classic => QueueType::Classic,
+        },
         durable: queue.durable,
-        members: BrokerList::new(queue.members.iter().map(|node| node.cast_signed())),
+        members: BrokerList::new(queue.members.iter().take(BrokerList::CAPACITY).map(|node| node.cast_signed())),
         index,
     }
 }

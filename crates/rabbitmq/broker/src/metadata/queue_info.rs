@@ -13,7 +13,7 @@ pub struct QueueInfo {
     pub name: Name,
     pub declaration: Declaration,
     pub kind: Kind,
-    /// A classic queue's home node, or a quorum queue's members with the first leader first.
+    /// A classic queue's home node and its mirrors, or a quorum queue's members with the first leader first.
     pub members: Vec<NodeId>,
     /// The connection that owns an exclusive queue.
     pub owner: Option<ConnectionKey>,
@@ -44,9 +44,13 @@ impl QueueInfo {
         self.members[0]
     }
 
+    pub fn is_mirrored(&self) -> bool {
+        self.kind == Kind::Classic && self.members.len() > 1
+    }
+
     /// The queue's settings. No client can set a policy, so they follow from its arguments.
     pub fn config(&self, ctx: &Context) -> Config {
-        self.declaration.config(&FieldTable::default(), ctx.queue_version())
+        Config { mirrored: self.is_mirrored(), ..self.declaration.config(&FieldTable::default(), ctx.queue_version()) }
     }
 }
 

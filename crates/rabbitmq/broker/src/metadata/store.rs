@@ -17,6 +17,7 @@ use super::QueueInfo;
 use crate::cluster::{Group, PeerMessage};
 use crate::context::{Context, NodeId, QueueId};
 use crate::handle::Handle;
+use crate::mnesia::MnesiaMessage;
 
 pub const METADATA_GROUP: GroupId = 0;
 /// The time after which a change fails: `khepri_default_timeout`.
@@ -26,11 +27,15 @@ const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// A change that this node has requested and not applied yet.
 struct Proposal {
     entry: Bytes,
-    result: oneshot::Sender<(EventId, Result<Outcome, Exception>)>,
+    result: oneshot::Sender<Applied>,
 }
 
+/// The event at which a proposal was applied, and its result.
+type Applied = (EventId, Result<Outcome, Exception>);
+
 pub struct MetadataStore {
-    pub group: Group,
+    /// `None` in version 3.10, where the module `mnesia` orders the entries.
+    pub group: Option<Group>,
     pub state: Metadata,
     /// The index of the latest applied entry.
     pub applied: u64,
@@ -42,7 +47,8 @@ pub struct MetadataStore {
 impl MetadataStore {
     pub fn start(ctx: &mut Context) -> MetadataStore {
         let nodes = ctx.nodes();
-        let group = Group::start(ctx, METADATA_GROUP, Name::new("khepri"), &nodes, TICK_INTERVAL);
+        let group =
+            (!ctx.has_mnesia()).then(|| Group::start(ctx, METADATA_GROUP, Name::new("khepri"), &nodes, TICK_INTERVAL));
         MetadataStore { group, state: Metadata::new(), applied: 0, queues: BTreeMap::new(), proposals: BTreeMap::new() }
     }
 
@@ -73,26 +79,42 @@ impl MetadataStore {
             .collect()
     }
 
+    /// Whether this node orders the changes.
+    pub fn is_leader(&self, ctx: &Context) -> bool {
+        self.group.as_ref().map_or_else(|| ctx.running.oldest() == Some(ctx.id), Group::is_leader)
+    }
+
     fn forward(&self, ctx: &mut Context, entry: &Bytes) {
-        if let Some(leader) = self.group.member.leader() {
+        if let Some(leader) = self.group.as_ref().and_then(|group| group.member.leader()) {
             ctx.send(leader.cast_signed(), PeerMessage::Propose(entry.clone()));
+        } else if let Some(oldest) = ctx.running.oldest() {
+            ctx.send(oldest, PeerMessage::Mnesia(MnesiaMessage::propose(entry.clone())));
         }
     }
 
+    /// Requests a change, and returns the proposal's id with the receiver of its result.
+    pub fn propose(&mut self, ctx: &mut Context, command: &Command) -> (u64, oneshot::Receiver<Applied>) {
+        let (id, (result, applied)) = (ctx.next_id(), oneshot::channel());
+        let entry = command.encode(Writer::new().u64(id)).finish();
+        self.forward(ctx, &entry);
+        self.proposals.insert(id, Proposal { entry, result });
+        (id, applied)
+    }
+
     /// Sends all open proposals to the leader again. Applying a command twice has no further effect.
-    pub(super) fn resend(&self, ctx: &mut Context) {
+    pub fn resend(&self, ctx: &mut Context) {
         self.proposals.values().for_each(|proposal| self.forward(ctx, &proposal.entry));
     }
 
     /// Appends an entry if this node leads. Otherwise the sender resends it when it learns of the leader.
     pub fn on_propose(&mut self, entry: Bytes) {
-        if decode_entry(entry.clone()).is_ok() {
-            let _ = self.group.member.propose(entry);
+        if let Some(group) = self.group.as_mut().filter(|_| decode_entry(entry.clone()).is_ok()) {
+            let _ = group.member.propose(entry);
         }
     }
 
     pub fn on_node_up(&mut self, ctx: &mut Context, node: NodeId) {
-        let member = &mut self.group.member;
+        let Some(Group { member, .. }) = &mut self.group else { return };
         if member.role() == Role::Prospective {
             // The node may complete a majority, so the cluster need not wait for the next election timeout.
             member.start_election(ctx.raft_now());
@@ -125,7 +147,7 @@ impl MetadataStore {
     }
 
     /// Replaces the state, and returns the queues that the new one lacks.
-    pub(super) fn restore(&mut self, snapshot: Snapshot) -> Result<Vec<QueueId>, DecodeError> {
+    pub fn restore(&mut self, snapshot: Snapshot) -> Result<Vec<QueueId>, DecodeError> {
         (self.state, self.applied) = (Metadata::restore(snapshot.data)?, snapshot.last.index);
         let queues = self.state.queues().map(|queue| (queue.id, Rc::new(QueueInfo::new(queue)))).collect();
         let previous = std::mem::replace(&mut self.queues, queues);
@@ -146,14 +168,10 @@ impl Handle {
         if let Some(result) = self.with(|node| node.metadata.state.try_locally(&command)) {
             return Some(result);
         }
-        let (result, applied) = oneshot::channel();
-        let id = self.with(|node| {
-            let id = node.ctx.next_id();
-            let entry = command.encode(Writer::new().u64(id)).finish();
-            node.metadata.forward(&mut node.ctx, &entry);
-            node.metadata.proposals.insert(id, Proposal { entry, result });
-            id
-        });
+        if self.with(|node| node.ctx.has_mnesia()) {
+            return self.transact(&command).await;
+        }
+        let (id, applied) = self.with(|node| node.metadata.propose(&mut node.ctx, &command));
         let Ok(Ok((cause, result))) = self.host.timeout(CHANGE_TIMEOUT, applied).await else {
             self.with(|node| node.metadata.proposals.remove(&id));
             return None;

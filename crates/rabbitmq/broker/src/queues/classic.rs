@@ -6,6 +6,7 @@ use std::rc::Rc;
 use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
 use trace::EventKind;
 
+use super::mirroring::Mirroring;
 use super::respond;
 use super::store::Store;
 use crate::cluster::{Request, Response};
@@ -18,12 +19,15 @@ pub struct ClassicQueue {
     pub(super) queue: Queue,
     /// `None` in a transient queue.
     pub(super) store: Option<Store>,
-    state: State,
+    pub(super) state: State,
+    pub(super) mirroring: Option<Mirroring>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
+pub(super) enum State {
     Running,
+    /// The queue is a copy of one that another node serves.
+    Mirror,
     /// The queue waits for its removal from the metadata.
     Deleting,
     /// The node is shutting down.
@@ -31,15 +35,21 @@ enum State {
 }
 
 impl ClassicQueue {
+    pub(super) fn is_mirror(&self) -> bool {
+        self.mirroring.as_ref().is_some_and(Mirroring::is_mirror)
+    }
+
     fn apply(&mut self, ctx: &mut Context, command: Command) {
-        if self.state == State::Running {
+        if self.state == State::Running && self.mirroring.is_some() {
+            self.apply_and_mirror(ctx, command);
+        } else if self.state == State::Running {
             for effect in self.queue.apply(ctx.wall(), command) {
                 self.execute(ctx, effect);
             }
         }
     }
 
-    fn execute(&mut self, ctx: &mut Context, effect: Effect) {
+    pub(super) fn execute(&mut self, ctx: &mut Context, effect: Effect) {
         const HAS_STORE: &str = "only a durable queue writes records";
         let id = self.info.id;
         match effect {
@@ -94,7 +104,10 @@ impl ClassicQueues {
     pub(super) fn start(&mut self, ctx: &mut Context, info: Rc<QueueInfo>, queue: Queue, store: Option<Store>) {
         ctx.emit(EventKind::QueueLeaderStarted { queue: info.name, term: 0 });
         ctx.set_queue_timer(info.id, queue.next_timer());
-        self.0.insert(info.id, ClassicQueue { info, queue, store, state: State::Running });
+        let mirroring = info.is_mirrored().then(Mirroring::default);
+        let mut started = ClassicQueue { info, queue, store, state: State::Running, mirroring };
+        started.update_mirrors(ctx);
+        self.0.insert(started.info.id, started);
     }
 
     pub fn contains(&self, id: QueueId) -> bool {
@@ -118,12 +131,14 @@ impl ClassicQueues {
     pub fn remove(&mut self, ctx: &mut Context, id: QueueId) {
         let Some(queue) = self.0.remove(&id) else { return };
         ctx.timers.cancel(Timer::Queue(id));
-        ctx.emit(EventKind::QueueLeaderStopped { queue: queue.info.name });
+        if !queue.is_mirror() {
+            ctx.emit(EventKind::QueueLeaderStopped { queue: queue.info.name });
+        }
         queue.store.into_iter().for_each(|store| store.delete(ctx));
     }
 
     /// Makes all queues refuse further requests.
-    pub(super) fn stop(&mut self) {
+    pub fn stop(&mut self) {
         self.0.values_mut().for_each(|queue| queue.state = State::Stopped);
     }
 

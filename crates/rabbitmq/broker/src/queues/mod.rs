@@ -3,6 +3,8 @@
 mod classic;
 mod dead_letters;
 mod entry;
+mod mirror_message;
+mod mirroring;
 mod quorum;
 mod quorum_member;
 mod store;
@@ -11,6 +13,7 @@ use rabbitmq_queue::ChannelId;
 
 pub use self::classic::ClassicQueues;
 pub use self::dead_letters::DeadLetterWorkers;
+pub use self::mirror_message::MirrorMessage;
 pub use self::quorum::QuorumQueues;
 pub use self::store::{close_stores, recover_stores};
 use crate::cluster::{PeerMessage, Response};

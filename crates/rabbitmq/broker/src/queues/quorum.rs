@@ -76,6 +76,10 @@ impl QuorumQueues {
         self.0.values().any(|member| member.group.is_transferring())
     }
 
+    pub fn names_of_led(&self) -> impl Iterator<Item = trace::Name> {
+        self.0.values().filter(|member| member.group.is_leader()).map(|member| member.group.name)
+    }
+
     pub fn leads_any(&self) -> bool {
         self.0.values().any(|member| member.group.is_leader())
     }

@@ -12,6 +12,7 @@ use host::{File, Host, Open, Time};
 use rabbitmq_queue::{ChannelId, Queue, Record, Reply, StoredQueue};
 
 use super::classic::{ClassicQueue, ClassicQueues};
+use super::mirroring::send_receipt;
 use super::respond;
 use crate::cluster::{Response, wait_for_disk_space};
 use crate::config::Version;
@@ -47,6 +48,8 @@ pub(super) struct Store {
     is_due: bool,
     is_writing: bool,
     needs_sync: bool,
+    /// Whether the next write must replace the file.
+    needs_rewrite: bool,
     /// The last entry that was recovered after a crash, for the flaw `recovered-journal-not-written`.
     last_crash_entry: Option<u64>,
 }
@@ -72,6 +75,7 @@ impl Store {
             is_due: false,
             is_writing: false,
             needs_sync: false,
+            needs_rewrite: false,
             last_crash_entry: None,
         }
     }
@@ -89,6 +93,12 @@ impl Store {
     pub fn confirm_after_write(&mut self, ctx: &mut Context, channel: ChannelId, sequence: u64) {
         self.confirms.push((channel, sequence));
         self.needs_sync |= ctx.config.version == Version::V3_10;
+        self.write(ctx);
+    }
+
+    /// Replaces the file, because the queue's state no longer follows from its records.
+    pub fn rewrite(&mut self, ctx: &mut Context) {
+        self.needs_rewrite = true;
         self.write(ctx);
     }
 
@@ -115,9 +125,13 @@ impl ClassicQueue {
         }
         let appended = std::mem::take(&mut store.buffer);
         store.buffered_records = 0;
-        let file = store.file.clone().filter(|file| !self.queue.needs_compaction(file.len()));
-        let bytes = if file.is_some() { appended } else { self.queue.compacted() };
         let (needs_sync, confirms) = (std::mem::take(&mut store.needs_sync), std::mem::take(&mut store.confirms));
+        let file = if std::mem::take(&mut store.needs_rewrite) { None } else { store.file.clone() };
+        let file = file.filter(|file| !self.needs_compaction(file.len()));
+        let bytes = if file.is_some() { appended } else { self.compacted() };
+        if file.is_none() {
+            self.on_compacted(bytes.len());
+        }
         Some(Batch { file, bytes, needs_sync, confirms })
     }
 
@@ -125,7 +139,7 @@ impl ClassicQueue {
     fn final_file(&self, ctx: &Context) -> Vec<u8> {
         let lost = self.store.as_ref().and_then(|store| store.last_crash_entry);
         let mut file = match lost.filter(|_| ctx.has_flaw(Flaw::RecoveredJournalNotWritten)) {
-            None => self.queue.compacted(),
+            None => self.compacted(),
             Some(last_lost) => {
                 let mut file = Queue::new(self.queue.name().clone(), self.queue.config().clone(), 0).compacted();
                 let is_kept =
@@ -167,7 +181,11 @@ impl ClassicQueues {
             None => Store::new(queue).delete(ctx),
         }
         for (channel, sequence) in confirms {
-            respond(ctx, queue, channel, Response::Reply(Reply::Confirm { sequence }));
+            match channel.id {
+                // No channel has this id: the write is a mirrored queue's, and its master waits for the receipt.
+                0 => send_receipt(ctx, queue, channel.node, sequence),
+                _ => respond(ctx, queue, channel, Response::Reply(Reply::Confirm { sequence })),
+            }
         }
         ctx.ensure_timer(Timer::StoreSync(queue), WRITEBACK_DELAY);
     }
@@ -248,7 +266,10 @@ async fn recover(handle: &Handle, info: Rc<QueueInfo>) -> io::Result<()> {
 
 /// Stops all classic queues, and writes and syncs their files.
 pub async fn close_stores(handle: &Handle) -> Result<(), FatalError> {
-    handle.with(|node| node.classic.stop());
+    handle.with(|node| {
+        node.classic.stop();
+        node.leave_partition();
+    });
     let is_idle = |queue: &ClassicQueue| queue.store.as_ref().is_none_or(|store| !store.is_writing);
     handle.wait_until(|node| node.classic.0.values().all(is_idle)).await;
     let files: Vec<_> = handle.with(|node| {

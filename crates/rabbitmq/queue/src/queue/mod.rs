@@ -53,6 +53,8 @@ struct Step {
     effects: Vec<Effect>,
     /// The entry that this command added. A waiting consumer gets it even if its time to live is 0.
     new_entry: Option<u64>,
+    /// Whether that entry counts as redelivered.
+    is_republished: bool,
 }
 
 impl Step {
@@ -92,7 +94,7 @@ impl Queue {
 
     /// Applies a command. In a quorum queue, `now` is the time that the leader wrote into the log entry.
     pub fn apply(&mut self, now: u64, command: Command) -> Vec<Effect> {
-        let mut step = Step { now, effects: Vec::new(), new_entry: None };
+        let mut step = Step { now, effects: Vec::new(), new_entry: None, is_republished: false };
         let (timer, is_tick) = (self.next_timer(), matches!(command, Command::Tick));
         let was_in_use = self.is_in_use();
         self.execute(&mut step, command);
@@ -114,6 +116,10 @@ impl Queue {
     fn execute(&mut self, step: &mut Step, command: Command) {
         match command {
             Command::Enqueue { publisher, message } => self.enqueue(step, publisher, message),
+            Command::Republish { publisher, message } => {
+                step.is_republished = true;
+                self.enqueue(step, Some(publisher), message);
+            }
             Command::Consume { subscription } => self.consume(step, subscription),
             Command::Cancel { channel, consumer } => self.cancel(step, channel, consumer),
             Command::Get { channel, consumer, auto_ack } => self.get(step, channel, consumer, auto_ack),

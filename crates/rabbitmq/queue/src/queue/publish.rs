@@ -83,6 +83,7 @@ impl Queue {
         step.emit(EventKind::MessageEnqueued { queue: self.trace_name, entry, message: message.id(), change });
         if self.is_recorded(&message) {
             step.effects.push(Effect::Write(Record::Published { entry, expires_at, message: message.clone() }));
+            step.effects.extend(step.is_republished.then_some(Effect::Write(Record::Delivered { entry })));
         }
         match publisher {
             Some(Publisher { channel, sequence }) if self.is_recorded(&message) => {
@@ -93,7 +94,7 @@ impl Queue {
         }
         step.new_entry = Some(entry);
         self.memory_bytes += message.memory_bytes();
-        self.ready.push(Entry { id: entry, message, expires_at, returns: 0 }, &self.config);
+        self.ready.push(Entry { id: entry, message, expires_at, returns: step.is_republished.into() }, &self.config);
     }
 
     /// The number and the size of the messages that count towards the length limits.

@@ -1,0 +1,231 @@
+//! The master and the mirrors of a mirrored classic queue, with `ha-mode: all` and `ha-sync-mode: automatic`.
+//!
+//! The master sends its records to all other running nodes, and confirms a message when all of them have stored it.
+//! A new mirror, and each mirror after a promotion, first gets a snapshot.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+use rabbitmq_queue::{ChannelId, Command, Effect, Publisher, Queue, Reply, StoredQueue};
+use trace::EventKind;
+
+use super::classic::{ClassicQueue, ClassicQueues, State};
+use super::mirror_message::{MirrorMessage, Progress, Update};
+use super::respond;
+use super::store::Store;
+use crate::cluster::{PeerMessage, Response};
+use crate::context::{Context, NodeId, QueueId, incarnation_of};
+use crate::metadata::QueueInfo;
+
+/// The size below which a mirror's file is not worth compacting, in bytes.
+const MIN_COMPACTION_BYTES: u64 = 1 << 20;
+
+/// The state that a classic queue has in addition if it is mirrored.
+#[derive(Default)]
+pub(super) struct Mirroring {
+    /// A mirror's messages; `None` in the master.
+    copy: Option<StoredQueue>,
+    /// The size of a mirror's file after its latest compaction.
+    compacted_bytes: u64,
+    publishers: BTreeMap<ChannelId, Progress>,
+    /// In the master: the latest receipt of each running node, this one included.
+    receipts: sorted::Map<NodeId, u64>,
+    /// In the master: the messages to confirm, each with the receipt that it needs from all nodes.
+    confirms: VecDeque<(u64, Publisher)>,
+}
+
+impl Mirroring {
+    pub fn is_mirror(&self) -> bool {
+        self.copy.is_some()
+    }
+}
+
+impl ClassicQueue {
+    fn mirroring(&mut self) -> &mut Mirroring {
+        self.mirroring.as_mut().expect("the queue is mirrored")
+    }
+
+    /// Applies a command in the master.
+    pub(super) fn apply_and_mirror(&mut self, ctx: &mut Context, command: Command) {
+        let (id, mut update) = (self.info.id, Update::default());
+        let effects = match command {
+            Command::Republish { publisher, .. }
+                if self.mirroring().publishers.get(&publisher.channel).is_some_and(|it| it.has_seen(publisher)) =>
+            {
+                vec![self.mirroring().publishers[&publisher.channel].repeat_outcome(publisher)]
+            }
+            Command::ChannelDown { channel } if self.mirroring().publishers.remove(&channel).is_some() => {
+                update.publishers.push((channel, None));
+                self.queue.apply(ctx.wall(), command)
+            }
+            command => self.queue.apply(ctx.wall(), command),
+        };
+        let mut local = Vec::new();
+        for effect in effects {
+            match effect {
+                Effect::Write(record) => update.records.push(record),
+                Effect::ConfirmAfterSync { channel, sequence } => {
+                    let receipt = *update.receipt.get_or_insert_with(|| ctx.next_id());
+                    self.mirroring().confirms.push_back((receipt, Publisher { channel, sequence }));
+                    let progress = self.mirroring().publishers.entry(channel).or_default();
+                    update.publishers.push((channel, Some(progress.record(sequence, true))));
+                }
+                Effect::Reply { channel, reply: Reply::Nack { sequence } } => {
+                    let progress = self.mirroring().publishers.entry(channel).or_default();
+                    update.publishers.push((channel, Some(progress.record(sequence, false))));
+                    local.push(effect);
+                }
+                effect => local.push(effect),
+            }
+        }
+        if update != Update::default() {
+            self.store_update(ctx, ctx.id, &update);
+            let message = PeerMessage::Mirror { queue: id, message: MirrorMessage::Update(update) };
+            ctx.running.others(ctx.id).into_iter().for_each(|node| ctx.peers.send(node, ctx.cause, &message));
+        }
+        local.into_iter().for_each(|effect| self.execute(ctx, effect));
+    }
+
+    /// Writes an update, and then sends its receipt to the master.
+    fn store_update(&mut self, ctx: &mut Context, master: NodeId, update: &Update) {
+        let Some(store) = &mut self.store else {
+            return update.receipt.into_iter().for_each(|receipt| send_receipt(ctx, self.info.id, master, receipt));
+        };
+        if update.is_snapshot {
+            store.rewrite(ctx);
+        } else {
+            update.records.iter().for_each(|record| store.append(ctx, record));
+        }
+        if let Some(receipt) = update.receipt {
+            store.confirm_after_write(ctx, ChannelId { node: master, id: 0 }, receipt);
+        }
+    }
+
+    fn on_update(&mut self, ctx: &mut Context, master: NodeId, update: Update) {
+        self.store_update(ctx, master, &update);
+        let Mirroring { copy: Some(copy), publishers, .. } = self.mirroring() else {
+            unreachable!("a mirror has a copy")
+        };
+        if update.is_snapshot {
+            *copy = StoredQueue::default();
+            publishers.clear();
+        }
+        update.records.into_iter().for_each(|record| copy.apply(record));
+        for (channel, progress) in update.publishers {
+            match progress {
+                Some(progress) => publishers.insert(channel, progress),
+                None => publishers.remove(&channel),
+            };
+        }
+    }
+
+    fn release_confirms(&mut self, ctx: &mut Context) {
+        let id = self.info.id;
+        let Some(mirroring) = self.mirroring.as_mut().filter(|_| ctx.running.is_saved) else { return };
+        let stored = mirroring.receipts.values().copied().min().unwrap_or(0);
+        while let Some((_, publisher)) = mirroring.confirms.pop_front_if(|(receipt, _)| *receipt <= stored) {
+            respond(ctx, id, publisher.channel, Response::Reply(Reply::Confirm { sequence: publisher.sequence }));
+        }
+    }
+
+    /// Follows a change of the running nodes: promotes this mirror, and synchronises the new mirrors of this master.
+    pub(super) fn update_mirrors(&mut self, ctx: &mut Context) {
+        let Some(mirroring) = &mut self.mirroring else { return };
+        mirroring.publishers.retain(|channel, _| ctx.running.contains(channel.node));
+        if self.state == State::Mirror && ctx.home_of(&self.info) == Some(ctx.id) {
+            self.promote(ctx);
+        }
+        if self.state != State::Running {
+            return;
+        }
+        let receipts = &mut self.mirroring().receipts;
+        receipts.retain(|node, _| ctx.running.contains(*node));
+        let new: Vec<_> = ctx.running.nodes().filter(|node| !receipts.contains_key(node)).collect();
+        for node in new {
+            self.mirroring().receipts.insert(node, 0);
+            if node != ctx.id {
+                let message = MirrorMessage::Update(self.snapshot(ctx.next_id()));
+                ctx.send(node, PeerMessage::Mirror { queue: self.info.id, message });
+            }
+        }
+        self.release_confirms(ctx);
+    }
+
+    fn snapshot(&mut self, receipt: u64) -> Update {
+        let publishers = self.mirroring().publishers.iter().map(|(channel, it)| (*channel, Some(*it))).collect();
+        Update { is_snapshot: true, receipt: Some(receipt), records: self.queue.records(), publishers }
+    }
+
+    /// Serves the mirror's messages. As in RabbitMQ, all of them count as redelivered.
+    fn promote(&mut self, ctx: &mut Context) {
+        let copy = self.mirroring().copy.take().expect("a mirror has a copy");
+        self.queue = Queue::recover(self.queue.name().clone(), self.queue.config().clone(), copy, ctx.wall());
+        self.state = State::Running;
+        self.store.iter_mut().for_each(|store| store.rewrite(ctx));
+        ctx.emit(self.queue.recovered_event());
+        ctx.emit(EventKind::QueueLeaderStarted { queue: self.info.name, term: 0 });
+        ctx.set_queue_timer(self.info.id, self.queue.next_timer());
+    }
+
+    /// The complete file of the queue or of the mirror.
+    pub(super) fn compacted(&self) -> Vec<u8> {
+        match self.mirroring.as_ref().and_then(|mirroring| mirroring.copy.clone()) {
+            Some(copy) => Queue::recover(self.queue.name().clone(), self.queue.config().clone(), copy, 0).compacted(),
+            None => self.queue.compacted(),
+        }
+    }
+
+    /// Whether a file of this size consists mostly of removed messages. A mirror assumes so when the size has quadrupled.
+    pub(super) fn needs_compaction(&self, file_bytes: u64) -> bool {
+        match self.mirroring.as_ref().filter(|mirroring| mirroring.is_mirror()) {
+            Some(mirroring) => file_bytes > MIN_COMPACTION_BYTES + 4 * mirroring.compacted_bytes,
+            None => self.queue.needs_compaction(file_bytes),
+        }
+    }
+
+    pub(super) fn on_compacted(&mut self, file_bytes: usize) {
+        self.mirroring.iter_mut().for_each(|mirroring| mirroring.compacted_bytes = file_bytes as u64);
+    }
+}
+
+/// Reports to a master, which may be this node, that the updates up to the one with `receipt` are stored.
+pub(super) fn send_receipt(ctx: &mut Context, queue: QueueId, master: NodeId, receipt: u64) {
+    ctx.send(master, PeerMessage::Mirror { queue, message: MirrorMessage::Stored(receipt) });
+}
+
+impl ClassicQueues {
+    /// Starts an empty mirror. An earlier copy on this node is discarded, as in RabbitMQ.
+    pub fn create_mirror(&mut self, ctx: &mut Context, info: Rc<QueueInfo>) {
+        let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), ctx.wall());
+        let store = info.declaration.durable.then(|| Store::new(info.id));
+        let mirroring = Some(Mirroring { copy: Some(StoredQueue::default()), ..Mirroring::default() });
+        self.0.insert(info.id, ClassicQueue { info, queue, store, state: State::Mirror, mirroring });
+    }
+
+    pub fn on_mirror_message(&mut self, ctx: &mut Context, from: NodeId, id: QueueId, message: MirrorMessage) {
+        let Some(queue) = self.0.get_mut(&id).filter(|queue| queue.mirroring.is_some()) else { return };
+        match message {
+            MirrorMessage::Update(update) if queue.state == State::Mirror && ctx.home_of(&queue.info) == Some(from) => {
+                queue.on_update(ctx, from, update);
+            }
+            MirrorMessage::Stored(receipt) if incarnation_of(receipt) == ctx.incarnation => {
+                queue.mirroring().receipts.get_mut(&from).into_iter().for_each(|latest| *latest = receipt);
+                queue.release_confirms(ctx);
+            }
+            _ => {}
+        }
+    }
+
+    pub fn update_mirrors(&mut self, ctx: &mut Context) {
+        self.0.values_mut().for_each(|queue| queue.update_mirrors(ctx));
+    }
+
+    pub fn release_confirms(&mut self, ctx: &mut Context) {
+        self.0.values_mut().for_each(|queue| queue.release_confirms(ctx));
+    }
+
+    /// The queues that this node has started to serve.
+    pub fn names_of_served(&self) -> impl Iterator<Item = trace::Name> {
+        self.0.values().filter(|queue| !queue.is_mirror()).map(|queue| queue.info.name)
+    }
+}
