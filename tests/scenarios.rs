@@ -191,6 +191,7 @@ scenarios! {
     nearest_replica: "nearest-replica",
     exactly_once: "exactly-once",
     duplicates_after_restart: "duplicates-after-restart",
+    rabbitmq_mirrored_split_brain: "rabbitmq/mirrored-split-brain",
     more_partitions: "more-partitions",
     new_address: "new-address",
     disk_fails: "disk-fails",

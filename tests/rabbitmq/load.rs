@@ -13,9 +13,9 @@ use trace::Mode;
 use super::flow::Flow;
 
 /// The seconds before the phase `chaos`.
-const WARMUP: f64 = 5.0;
+pub const WARMUP: f64 = 5.0;
 /// The seconds from the start of that phase to time 0 of a [`Load`].
-const LEAD: f64 = 1.0;
+pub const LEAD: f64 = 1.0;
 
 /// Flows on three brokers, and the faults that hit them. Times are in seconds.
 #[derive(Clone)]

@@ -6,3 +6,4 @@ mod faults;
 mod flow;
 mod load;
 mod serving;
+mod version_3;

@@ -30,6 +30,15 @@ fn only_a_queue_without_enough_members_in_the_live_core_is_excused() {
 }
 
 #[test]
+fn a_failure_while_brokers_of_version_3_are_partitioned_names_the_partition() {
+    let removal =
+        |peer| K::PeerStatusChanged { peer: Name::new(peer), detector: trace::Detector::NetTick, reachable: false };
+    let mut run = settling("");
+    run.publish(0).emit("broker-1", removal("broker-2")).emit("broker-2", removal("broker-1"));
+    run.drain(&[]).assert_fires("liveness/unconfirmed").use_version_3().assert_fires("liveness/partitioned");
+}
+
+#[test]
 fn a_message_needs_an_outcome_unless_its_publisher_stopped() {
     settling("").publish(0).drain(&[]).assert_fires("liveness/unconfirmed");
     let blocked = K::PublisherBlocked { blocked: true };

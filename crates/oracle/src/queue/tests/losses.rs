@@ -128,6 +128,15 @@ fn a_loss_in_a_mirrored_queue_tells_a_split_brain_from_a_promotion() {
 }
 
 #[test]
+fn a_message_that_version_3_routes_past_a_queue_that_is_down_is_lost() {
+    let mut run = TestRun::with(CLASSIC, "", "");
+    let refused =
+        K::MessageRefused { queue: run.queue, message: 0, reason: "queue-down".into(), is_dead_letter: false };
+    run.publish(0).emit("broker-2", refused).confirm(0).drain(&[]).assert_fires("lost-write/confirmed/never-enqueued");
+    run.use_version_3().assert_fires("lost-write/queue-down");
+}
+
+#[test]
 fn a_message_expires_only_after_its_time_to_live() {
     let ttl = || with_arguments("x-message-ttl = 5000");
     ttl().store(0).wait(5).remove(0, Expired, No).drain(&[]).assert_passes("lost-write");

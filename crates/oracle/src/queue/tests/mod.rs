@@ -89,6 +89,12 @@ impl TestRun {
         self
     }
 
+    fn use_version_3(&mut self) -> &mut TestRun {
+        self.plan.queueing.version = "3.10".into();
+        self.context = Context::for_queues(&self.plan, Visibility::All);
+        self
+    }
+
     fn wait(&mut self, seconds: u64) -> &mut TestRun {
         self.now += seconds * 1_000_000_000;
         self

@@ -13,3 +13,4 @@ mod queues;
 mod restarts;
 mod rules;
 mod support;
+mod version_3;

@@ -21,6 +21,7 @@ pub const ROOT: EventId = EventId::ROOT;
 pub struct Setup {
     pub seed: u64,
     pub nodes: i32,
+    pub version: Version,
     pub settings: &'static [(&'static str, &'static str)],
     pub flaws: Flaws,
     pub reports_snapshots: bool,
@@ -28,7 +29,7 @@ pub struct Setup {
 
 impl Default for Setup {
     fn default() -> Setup {
-        Setup { seed: 1, nodes: 3, settings: &[], flaws: Flaws::NONE, reports_snapshots: false }
+        Setup { seed: 1, nodes: 3, version: Version::V4_2, settings: &[], flaws: Flaws::NONE, reports_snapshots: false }
     }
 }
 
@@ -82,7 +83,7 @@ impl Cluster {
             let mut config = Config {
                 flaws: setup.flaws,
                 reports_snapshots: setup.reports_snapshots,
-                ..Config::new(id, peers, Version::V4_2)
+                ..Config::new(id, peers, setup.version)
             };
             setup.settings.iter().for_each(|(key, value)| config.set(key, value).unwrap());
             let stop = stop.clone();
