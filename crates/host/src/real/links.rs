@@ -9,13 +9,21 @@ use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use trace::{EventId, Name};
+use trace::{EventId, Name, Protocol};
 
 use crate::Entropy;
-use crate::sim::{Latency, LatencyTable};
+use crate::sim::{Latency, LatencyTable, WorldOptions};
 
-/// How long data may wait for its acknowledgement before its connection breaks (TCP_USER_TIMEOUT), as in simulation.
-const USER_TIMEOUT: Duration = Duration::from_secs(15);
+/// The time that data may wait for its acknowledgement before its connection breaks (TCP_USER_TIMEOUT), as in simulation.
+///
+/// RabbitMQ's connections have the default of Linux, so that a partition is noticed by heartbeats and the net tick.
+pub(super) fn user_timeout(protocol: Protocol) -> Duration {
+    let options = match protocol {
+        Protocol::Amqp | Protocol::Distribution => WorldOptions::default().with_linux_tcp_timeouts(),
+        Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Other => WorldOptions::default(),
+    };
+    Duration::from_nanos(options.user_timeout_ns)
+}
 
 /// A directed link, from the first node to the second.
 pub type Link = (Name, Name);
@@ -164,13 +172,13 @@ impl Links {
         }
     }
 
-    /// Waits until a frame may be sent. Returns false if the link stayed cut for [`USER_TIMEOUT`], which breaks the
+    /// Waits until a frame may be sent. Returns false if the link stayed cut for `timeout`, which breaks the
     /// connection.
-    pub async fn admit(&self, link: Link, due: Option<Instant>) -> bool {
+    pub async fn admit(&self, link: Link, due: Option<Instant>, timeout: Duration) -> bool {
         if let Some(due) = due {
             tokio::time::sleep_until(due).await;
         }
-        tokio::time::timeout(USER_TIMEOUT, self.wait_until_open(link)).await.is_ok()
+        tokio::time::timeout(timeout, self.wait_until_open(link)).await.is_ok()
     }
 
     /// Notes that a frame is sent. If the reverse link is cut, no acknowledgement can arrive, and `unacknowledged_since`
@@ -183,15 +191,20 @@ impl Links {
         }
     }
 
-    /// Completes once data sent over a link has been unacknowledged for [`USER_TIMEOUT`].
-    pub async fn wait_for_ack_timeout(&self, (from, to): Link, unacknowledged_since: &Cell<Option<Instant>>) {
+    /// Completes once data sent over a link has been unacknowledged for `timeout`.
+    pub async fn wait_for_ack_timeout(
+        &self,
+        (from, to): Link,
+        unacknowledged_since: &Cell<Option<Instant>>,
+        timeout: Duration,
+    ) {
         loop {
             let changed = self.changed.notified();
             if self.cuts((to, from)).is_empty() {
                 unacknowledged_since.set(None);
             }
             let Some(first) = unacknowledged_since.get() else { return pending().await };
-            if tokio::time::timeout_at(first + USER_TIMEOUT, changed).await.is_err() {
+            if tokio::time::timeout_at(first + timeout, changed).await.is_err() {
                 return;
             }
         }
@@ -201,6 +214,13 @@ impl Links {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn cut_connections_of_rabbitmq_outlast_the_net_tick_and_those_of_kafka_break_after_15_seconds() {
+        assert_eq!(user_timeout(Protocol::Kafka), Duration::from_secs(15));
+        assert!(user_timeout(Protocol::Distribution) > Duration::from_secs(75));
+        assert!(user_timeout(Protocol::Amqp) > Duration::from_secs(75));
+    }
 
     #[test]
     fn all_of_selects_every_link_of_a_node_except_loopback() {

@@ -80,8 +80,10 @@ impl Listener {
             Some(handle) => (handle.connection.connector, handle.connection.cause),
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
-        let serves_clients = !matches!(self.framing.protocol, Protocol::Quorum | Protocol::Distribution);
-        let accepted = AcceptedLimits { idle: serves_clients.then_some(process.options.limits.idle), _slot: slot };
+        // Nodes keep their connections to each other. AMQP has heartbeats, and a consumer without them may be silent for ever.
+        let closes_when_idle =
+            !matches!(self.framing.protocol, Protocol::Quorum | Protocol::Distribution | Protocol::Amqp);
+        let accepted = AcceptedLimits { idle: closes_when_idle.then_some(process.options.limits.idle), _slot: slot };
         open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
     }
 }
@@ -188,6 +190,7 @@ async fn connect_to(process: &Process, address: SocketAddr, cause: EventId) -> i
 pub(super) struct ConnectionShared {
     process: Rc<Process>,
     framing: Framing,
+    user_timeout: Duration,
     id: u32,
     peer: Name,
     end: Endpoint,
@@ -237,6 +240,7 @@ fn open(
     let shared = Rc::new(ConnectionShared {
         process: process.clone(),
         framing,
+        user_timeout: super::links::user_timeout(framing.protocol),
         id,
         peer,
         end,
@@ -402,13 +406,13 @@ impl ConnectionShared {
     /// Waits until a frame may be sent. Returns false if the connection broke in the meantime.
     async fn admit(&self, due: Option<Instant>) -> bool {
         let links = &self.process.links;
-        let admitted = links.admit(self.link(), due).await;
+        let admitted = links.admit(self.link(), due, self.user_timeout).await;
         links.on_frame_sent(self.link(), &self.unacknowledged_since);
         admitted && self.state.borrow().broken.is_none()
     }
 
     async fn wait_for_ack_timeout(&self) {
-        self.process.links.wait_for_ack_timeout(self.link(), &self.unacknowledged_since).await;
+        self.process.links.wait_for_ack_timeout(self.link(), &self.unacknowledged_since, self.user_timeout).await;
     }
 
     /// Holds back a frame from an external process while its link is cut. Our own nodes wait before sending instead.
