@@ -5,7 +5,6 @@ use std::fmt::Write;
 use indexmap::IndexSet;
 
 use crate::glossary::terms;
-use crate::kafka::exits::EXITS;
 use crate::{FAULTS, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, fault_form};
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
@@ -23,6 +22,11 @@ pub fn explain(word: &str) -> Option<String> {
         }
     }
     (!parts.is_empty()).then(|| parts.join("\n"))
+}
+
+/// The fatal errors of every system, with their meanings.
+fn exits() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
+    crate::kafka::exits::EXITS.iter().chain(crate::rabbitmq::exits::EXITS)
 }
 
 /// The meanings of `word` in a scenario of one system.
@@ -89,7 +93,7 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
         format!("{}: an error {origin}\n  {}\n", error.name, error.meaning)
     }));
     // Also accept a violation's signature or a hazard's path, which end with the name: `quorum/metadata-lost`.
-    let exit = EXITS.iter().find(|(name, _)| word.rsplit('/').next() == Some(name));
+    let exit = exits().find(|(name, _)| word.rsplit('/').next() == Some(name));
     parts.extend(
         exit.map(|(name, meaning)| format!("{name}: a reason why a broker or a controller exits\n  {meaning}\n")),
     );
@@ -132,7 +136,7 @@ pub fn explain_index() -> String {
     line("buggify", systems().flat_map(|it| it.catalogue().buggify).map(|mark| mark.name).collect());
     line("flaws", systems().flat_map(|it| it.catalogue().flaws).map(|flaw| flaw.name).collect());
     line("errors", WRITE_ERRORS.iter().map(|error| error.name).collect());
-    line("exits", EXITS.iter().map(|(name, _)| *name).collect());
+    line("exits", exits().map(|(name, _)| *name).collect());
     line(
         "settings",
         unique(systems().flat_map(|it| it.catalogue().all_settings()).map(|setting| setting.name).collect()),
@@ -226,7 +230,7 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
             })
             .collect(),
         "errors" => WRITE_ERRORS.iter().map(|error| (error.name.into(), error.meaning.into())).collect(),
-        "exits" => EXITS.iter().map(|(name, meaning)| ((*name).into(), (*meaning).into())).collect(),
+        "exits" => exits().map(|(name, meaning)| ((*name).into(), (*meaning).into())).collect(),
         "settings" => catalogue
             .all_settings()
             .map(|setting| {

@@ -4,6 +4,7 @@ mod arguments;
 mod catalogue;
 pub(crate) mod chaos;
 pub(crate) mod equivalents;
+pub(crate) mod exits;
 pub(crate) mod grammar;
 pub(crate) mod methods;
 pub(crate) mod read;

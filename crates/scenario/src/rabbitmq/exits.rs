@@ -1,0 +1,9 @@
+//! The fatal errors with which a RabbitMQ node exits, for `odradek explain`. Kafka's table has the shared ones.
+
+/// Each name as it appears in stories and violations, with its meaning.
+#[rustfmt::skip] // one row per line
+pub(crate) static EXITS: &[(&str, &str)] = &[
+    ("raft-log-failed", "A RabbitMQ node cannot read or write the write-ahead log of its quorum queues and its metadata."),
+    ("data-file-failed", "A RabbitMQ node cannot read or write the file of a classic queue, or another file in its data directory."),
+    ("invalid-config", "The ids of a RabbitMQ node and its peers do not form a cluster."),
+];
