@@ -8,16 +8,19 @@
 
 extern crate wire as odradek_wire;
 
+mod amqp;
 mod compat;
 mod kafka;
 pub mod mutation;
 
+pub use self::amqp::amqp_frames;
 #[allow(deprecated)]
 pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, seeds};
 
 /// The names of all targets, as accepted by [`Target::named`].
-pub const TARGETS: &[&str] = &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core"];
+pub const TARGETS: &[&str] =
+    &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core", "amqp-frames"];
 
 /// A fuzz target, with any state that it keeps between inputs.
 pub enum Target {
@@ -31,6 +34,8 @@ pub enum Target {
     LogSegment(LogSegment),
     /// A running broker.
     BrokerCore(BrokerCore),
+    /// Decoders of AMQP 0-9-1's frames.
+    AmqpFrames,
 }
 
 impl Target {
@@ -42,6 +47,7 @@ impl Target {
             "jute-frames" => Target::JuteFrames,
             "log-segment" => Target::LogSegment(LogSegment::default()),
             "broker-core" => Target::BrokerCore(BrokerCore::default()),
+            "amqp-frames" => Target::AmqpFrames,
             _ => return None,
         })
     }
@@ -57,6 +63,7 @@ impl Target {
             Target::JuteFrames => jute_frames(input),
             Target::LogSegment(segment) => segment.feed(input),
             Target::BrokerCore(core) => core.feed(input),
+            Target::AmqpFrames => amqp_frames(input),
         }
     }
 }

@@ -50,6 +50,11 @@ fn mutated_jute_frames_cause_no_panic() {
 }
 
 #[test]
+fn mutated_amqp_frames_cause_no_panic() {
+    feed("amqp-frames", 20_000);
+}
+
+#[test]
 fn a_log_recovers_from_any_segment() {
     feed("log-segment", 3_000);
 }

@@ -66,6 +66,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
         "kafka-frames" => requests().into_iter().chain(responses()).collect(),
         "broker-core" => requests(),
         "jute-frames" => jute(),
+        "amqp-frames" => crate::amqp::seeds(),
         _ => batches(),
     }
 }
