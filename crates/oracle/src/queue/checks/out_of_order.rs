@@ -14,6 +14,9 @@ use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::order::first_deliveries;
 use crate::queue::{MessageLife, StepKind};
 
+/// Selects the messages whose order is compared.
+type MessageFilter<'a> = &'a dyn Fn(&MessageLife) -> bool;
+
 pub(super) struct OutOfOrder;
 
 impl QueueOracle for OutOfOrder {
@@ -26,7 +29,7 @@ impl QueueOracle for OutOfOrder {
             });
             is_on_one_channel && life.attempts() == 1
         };
-        let mut passes: Vec<(&'static str, &dyn Fn(&MessageLife) -> bool)> = vec![("first-delivery", &is_ordered)];
+        let mut passes: Vec<(&'static str, MessageFilter<'_>)> = vec![("first-delivery", &is_ordered)];
         if ctx.context.is_requested(QueueOracleId::OutOfOrder.slug()) {
             passes.push(("resent", &|_| true));
         }
