@@ -55,7 +55,7 @@ impl ClassicClient {
 
     /// Returns whether the client has ended.
     pub fn on_response(&mut self, ctx: &mut Context, response: Response) -> bool {
-        let had_reached_queue = std::mem::replace(&mut self.has_reached_queue, true);
+        self.has_reached_queue |= !matches!(response, Response::Gone { .. });
         match response {
             Response::Reply(Reply::Confirm { sequence }) => {
                 self.key.resolve(ctx, self.unconfirmed.remove(&sequence), true)
@@ -74,8 +74,7 @@ impl ClassicClient {
             Response::Gone { is_deleted } => {
                 // The queue may have started in time for a later command.
                 self.close(ctx);
-                // A new monitor reports only that the process does not exist, and the messages are nacked.
-                self.end(ctx, is_deleted && had_reached_queue);
+                self.end(ctx, is_deleted);
                 return true;
             }
         }
@@ -87,10 +86,11 @@ impl ClassicClient {
         self.send(ctx, Request::new(Command::ChannelDown { channel }));
     }
 
-    /// Reports that the queue is gone. As in RabbitMQ, the messages for a deleted queue count as confirmed.
+    /// Reports that the queue is gone. As in RabbitMQ, the messages for a deleted queue count as confirmed,
+    /// unless the queue was gone before the channel began to monitor it.
     pub fn end(&mut self, ctx: &mut Context, is_deleted: bool) {
         for tag in std::mem::take(&mut self.unconfirmed).into_values() {
-            self.key.resolve(ctx, Some(tag), is_deleted);
+            self.key.resolve(ctx, Some(tag), is_deleted && self.has_reached_queue);
         }
         self.key.notify(ctx, Notice::Down);
     }

@@ -147,3 +147,20 @@ fn an_exclusive_queue_survives_a_partition_unless_the_flaw_is_on() {
         });
     }
 }
+
+#[test]
+fn a_message_for_a_deleted_classic_queue_is_confirmed_only_if_the_channel_had_reached_the_queue() {
+    for (has_reached, nacked) in [(true, vec![]), (false, vec![2])] {
+        on_three_nodes(async move |cluster| {
+            cluster.declare(2, "q", classic()).await;
+            cluster.sleep(1.0).await;
+            let mut publisher = cluster.publisher(1).await;
+            if has_reached {
+                assert_confirmed(&mut publisher, "q", 1..=1).await;
+            }
+            isolate_for(cluster, 20);
+            call(&mut cluster.channel(2).await, delete("q", false, false)).await;
+            assert_eq!(publish(&mut publisher, "q", 2..=2).await, nacked);
+        });
+    }
+}
