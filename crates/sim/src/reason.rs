@@ -43,6 +43,10 @@ fn subject_obstacle(comparison: &Comparison, target: &Target, view: &View<'_>) -
             let is_topic = view.plan.topics.iter().any(|topic| topic.name == *name);
             if is_topic { topic_obstacle(name, comparison, view) } else { service_obstacle(name, view) }
         }
+        // The node that declares the queues exits when it is done, which blocks nothing.
+        (Target::Cluster, _) if view.plan.has_queues() => {
+            view.plan.nodes().iter().find_map(|node| view.state.obstacle_of_node(Name::new(node)))
+        }
         (Target::Cluster, _) => view.state.nodes.keys().find_map(|node| view.state.obstacle_of_node(*node)),
     }
 }
