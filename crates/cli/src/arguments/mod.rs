@@ -16,7 +16,7 @@ use values::{duration, seed, seeds, shard, time};
 
 use crate::settings_file::SettingsFile;
 
-/// Simulate a Kafka cluster under seeded faults, and see what happens to your messages.
+/// Simulate Kafka or RabbitMQ under seeded faults, and see what happens to your messages.
 #[derive(Parser)]
 #[command(name = "odradek", version, about, max_term_width = 100)]
 pub struct Arguments {
