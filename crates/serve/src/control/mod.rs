@@ -235,7 +235,8 @@ impl Control {
     fn state(&self) -> StateResponse {
         let (nodes, partitions) =
             (status::node_states(&self.state, &self.nodes), status::partition_states(&self.state));
-        let all_up = nodes.iter().all(|node| node.state == "up");
+        // A node reports its stop or pause some time after the fault's response.
+        let all_up = self.stopped.is_empty() && self.paused.is_empty() && nodes.iter().all(|node| node.state == "up");
         let to_json = |fault: &Fault| ActiveFault {
             fault: fault.name.clone(),
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
