@@ -7,7 +7,7 @@ use trace::{Event, EventKind, Name, Phase, broker_id};
 /// The beginning and the end of an outage, in nanoseconds.
 pub type Interval = (u64, u64);
 
-/// How much later than a producer the observer may see that a broker is serving, in nanoseconds.
+/// The maximum delay, relative to a producer, with which the observer sees that a broker is serving, in nanoseconds.
 const OBSERVER_DELAY: u64 = 2_000_000_000;
 
 /// The longest broker startup during an outage, in seconds. A startup lasts until the broker's first event that `is_serving`

@@ -10,10 +10,10 @@ use crate::error::ConfirmError;
 use crate::machines::Machines;
 use crate::plan::RealPlan;
 
-/// How long one step may take. Six JVMs need minutes on a small machine that has other work.
+/// The timeout of one step. Six JVMs need minutes on a small machine that has other work.
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How often progress is reported during a long step.
+/// The interval between progress reports during a long step.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// One start of a cluster.

@@ -29,7 +29,7 @@ struct ViewArguments {
     /// Where to look first: `violation:1`, `12.5s` or `event:48211`.
     #[arg(long)]
     at: Option<At>,
-    /// What to look at: `orders/0`, `broker-1`, or `orders/0:283` for the record at that offset. With queues: `mail`,
+    /// The subject to show: `orders/0`, `broker-1`, or `orders/0:283` for the record at that offset. With queues: `mail`,
     /// or `shop-0:17` for that message.
     #[arg(long)]
     focus: Option<FocusLink>,

@@ -114,7 +114,7 @@ async fn open(host: &Host, config: Config) -> Result<Handle, FatalError> {
     Ok(handle)
 }
 
-/// Counts this start on disk. The host's count covers a lost disk, and the file a real process that starts anew.
+/// Counts this start on disk. The host's count covers a lost disk, and the file covers the restart of a real process.
 async fn next_incarnation(host: &Host) -> std::io::Result<Incarnation> {
     let disk = host.disk();
     let stored = if disk.exists(INCARNATION_FILE) { disk.read(INCARNATION_FILE)? } else { b"0".to_vec() };

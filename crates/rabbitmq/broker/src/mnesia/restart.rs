@@ -1,4 +1,4 @@
-//! Stops a node and starts it anew within one process, as `pause_minority` does.
+//! Stops and restarts a node within one process, as `pause_minority` does.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,7 +13,7 @@ use crate::node::Node;
 /// The time for a stopped node's tasks to end and to release its ports.
 const RELEASE_TIME: Duration = Duration::from_millis(100);
 
-/// The reason why a node starts anew.
+/// The reason why a node restarts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Interruption {
     /// The node is in a minority, with `pause_minority`.
@@ -57,7 +57,7 @@ impl Node {
 }
 
 impl Handle {
-    /// Waits until the node must start anew.
+    /// Waits until the node must restart.
     pub async fn interrupted(&self) -> Interruption {
         loop {
             match self.with(|node| node.mnesia.interruption) {
