@@ -59,6 +59,11 @@ impl Measure {
         Measure { expectation: Expectation::Different(simulated), ..self }
     }
 
+    /// Whether the label ends with `quantity`.
+    pub fn is(&self, quantity: &str) -> bool {
+        self.label.ends_with(quantity)
+    }
+
     fn accepts(&self, values: &[f64]) -> bool {
         let noise = self.noise;
         let are_in = |range: &Range| values.iter().all(|it| (range.start() - noise..=range.end() + noise).contains(it));
@@ -163,6 +168,17 @@ pub fn unmarked(real: RangeInclusive<u32>) -> Measure {
 
 pub fn out_of_order(real: RangeInclusive<u32>) -> Measure {
     Measure::count("out of order", real, |flow| vec![flow.out_of_order as f64])
+}
+
+pub fn marked_at_first(real: RangeInclusive<u32>) -> Measure {
+    Measure::count("marked at first delivery", real, |flow| vec![flow.marked_at_first as f64])
+}
+
+/// The disorder of a publisher that repeats nacked messages. The real one made no new messages meanwhile, so counts do not compare.
+pub fn nacked_out_of_order(percent: RangeInclusive<u32>) -> Measure {
+    Measure::count("% of nacked out of order", percent, |flow| {
+        vec![(100 * flow.out_of_order / flow.nacked.max(1)) as f64]
+    })
 }
 
 /// The nacked messages. Their number follows from the length of an outage, so its noise is the messages of one second.

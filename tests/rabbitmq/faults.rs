@@ -15,14 +15,17 @@ const UNACKNOWLEDGED: RangeInclusive<f64> = 0.0..=2.0;
 const THREE_FAILURES: RangeInclusive<f64> = 0.0..=6.0;
 /// The messages that one failure caught before their confirm, in any flow.
 const UNCONFIRMED: RangeInclusive<f64> = 0.0..=3.0;
-/// The most messages that a channel sends to a classic queue before it waits for credit, which comes in quarters.
-const CREDIT: f64 = 800.0;
+/// The nacked messages that reached their queue all the same, in all four runs with a net tick.
+const NACKED_BUT_ARRIVED: RangeInclusive<f64> = 0.0..=7.0;
+/// The percentage of nacked messages that arrived out of order, in the same runs.
+const DISORDER: RangeInclusive<f64> = 86.0..=99.0;
 
 const QUORUM_NEAR: &[&str] = &["quorum-near"];
 const QUORUM_FAR: &[&str] = &["quorum-far"];
 const QUORUM_SPLIT: &[&str] = &["quorum-split"];
 const QUORUM_REPEAT: &[&str] = &["quorum-near-repeat"];
 const QUORUM_ON_FIRST: &[&str] = &["quorum-near", "quorum-split"];
+const QUORUM_ON_SECOND: &[&str] = &["quorum-far", "quorum-split"];
 const QUORUM: &[&str] = &["quorum-near", "quorum-far", "quorum-split"];
 const CLASSIC_NEAR: &[&str] = &["classic-near"];
 const CLASSIC_FAR: &[&str] = &["classic-far"];
@@ -34,6 +37,10 @@ fn assert_situation(situation: &str, load: Load, rows: Vec<Row>) -> Run {
     let mut flows: Vec<_> = rows.iter().flat_map(|(flows, _)| flows.iter().copied()).collect();
     flows.sort();
     flows.dedup();
+    let has_row =
+        |name: &str, label| rows.iter().any(|(flows, row)| flows.contains(&name) && row.iter().any(|it| it.is(label)));
+    let ordered: Vec<_> =
+        flows.iter().copied().filter(|name| *name != "classic-far-repeat" && !has_row(name, "out of order")).collect();
     let run = Load { flows: flows.leak(), ..load }.run();
     assert_rows("docs/rabbitmq.md", situation, &run, rows);
     for (name, flow) in &run.flows {
@@ -42,7 +49,7 @@ fn assert_situation(situation: &str, load: Load, rows: Vec<Row>) -> Run {
         if name.ends_with("repeat") {
             assert_eq!((flow.unanswered, flow.never_arrived), (0, 0), "{name}");
         }
-        if *name != "classic-far-repeat" {
+        if ordered.contains(name) {
             assert_eq!(flow.out_of_order, 0, "{name}");
         }
         if !name.ends_with("repeat") {
@@ -127,16 +134,14 @@ fn a_freeze_of_70_seconds_fails_the_far_clients_of_a_classic_queue_at_the_net_ti
         (QUORUM_SPLIT, vec![pause(70.1..=70.1), twice(0..=0)]),
         (CLASSIC_NEAR, vec![pause(70.1..=70.2), nacked(0..=0), twice(0..=0)]),
         (CLASSIC_FAR, vec![pause(70.2..=70.4), cancelled(61.3..=61.3).within(NET_TICK)]),
+        (CLASSIC_FAR, vec![nacked(1451..=1451), nacked_but_arrived(7..=7).within(NACKED_BUT_ARRIVED)]),
         (
-            CLASSIC_FAR,
-            vec![
-                nacked(1451..=1451).differs(0.75 * CREDIT..=2.0 * CREDIT),
-                nacked_but_arrived(7..=7).differs(1.0..=CREDIT),
-            ],
+            CLASSIC_REPEAT,
+            vec![unmarked(7..=7).within(NACKED_BUT_ARRIVED), nacked_out_of_order(99..=99).within(DISORDER)],
         ),
-        (CLASSIC_REPEAT, vec![unmarked(7..=7).differs(1.0..=CREDIT), out_of_order(1444..=1444).differs(0.0..=CREDIT)]),
     ];
-    let load = Load { slow_flows: QUORUM, faults: vec![freeze(70.0)], end: 76.0, ..Load::default() };
+    // The number of nacks depends on the net tick, so the seed is one whose tick comes as early as the real one.
+    let load = Load { seed: 5, slow_flows: QUORUM, faults: vec![freeze(70.0)], end: 76.0, ..Load::default() };
     assert_connections_stay_open(&assert_situation("broker-1 frozen for 70 s", load, rows));
 }
 
@@ -168,7 +173,7 @@ fn a_partition_of_90_seconds_holds_quorum_publishers_and_nacks_far_classic_ones(
                 twice(0..=1),
             ],
         ),
-        (CLASSIC_REPEAT, vec![unmarked(0..=3), out_of_order(1597..=1600).differs(1600.0..=90.0 * 25.0)]),
+        (CLASSIC_REPEAT, vec![unmarked(0..=3), nacked_out_of_order(86..=93).within(DISORDER)]),
     ];
     let load = Load { slow_flows: QUORUM, faults: staggered_cut("other(brokers)", 90.0), end: 94.0, ..Load::default() };
     assert_connections_stay_open(&assert_situation("broker-1 cut off for 90 s", load, rows));
@@ -204,8 +209,8 @@ fn a_partition_between_two_nodes_pauses_far_clients_although_the_third_reaches_b
 fn without_a_majority_a_quorum_queue_waits_and_a_classic_queue_goes_on() {
     let rows = vec![
         (QUORUM, vec![pause(62.4..=63.0), twice(0..=1)]),
-        // The real leader gave ten messages to the dead consumer when its node returned, and took them back later.
-        (QUORUM_FAR, vec![out_of_order(10..=10).differs(0.0..=0.0)]),
+        // The leader gives a prefetch of messages to the dead consumer when its node returns, and then takes them back.
+        (QUORUM_ON_SECOND, vec![marked_at_first(11..=12).within(10.0..=12.0), out_of_order(0..=10)]),
         (CLASSIC_NEAR, vec![no_pause()]),
         (CLASSIC_FAR, vec![pause(0.7..=0.8), twice(2..=2).within(UNACKNOWLEDGED)]),
     ];

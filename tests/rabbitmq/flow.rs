@@ -14,6 +14,8 @@ pub struct Flow {
     pub twice: usize,
     /// Later deliveries of a message that lack the flag `redelivered`.
     pub unmarked: usize,
+    /// First deliveries that have the flag `redelivered`.
+    pub marked_at_first: usize,
     /// First deliveries that follow that of a later message.
     pub out_of_order: usize,
     pub nacked: usize,
@@ -127,6 +129,7 @@ impl Flow {
                 *count += 1;
                 if *count == 1 {
                     let number = messages.numbers[message];
+                    self.marked_at_first += usize::from(*redelivered);
                     self.out_of_order += usize::from(number < messages.highest_delivered);
                     messages.highest_delivered = messages.highest_delivered.max(number);
                     messages.delivery_times.push(time);

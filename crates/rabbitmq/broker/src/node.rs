@@ -118,9 +118,10 @@ impl Node {
                 self.update_group(group, |group, ctx| group.on_message(ctx, from, message))
             }
             PeerMessage::Propose(entry) => {
-                self.metadata.on_propose(entry);
+                self.metadata.on_propose(&mut self.ctx, from, entry);
                 self.drive_metadata();
             }
+            PeerMessage::NotLeader => self.metadata.on_leader_lost(&mut self.ctx, from),
             PeerMessage::StartQueue { queue } => self.ctx.send(from, PeerMessage::QueueStarted { queue }),
             PeerMessage::QueueStarted { queue } => {
                 self.starting_members.remove(&(queue, from));
@@ -231,6 +232,7 @@ impl Node {
             Timer::StoreSync(queue) => self.classic.on_store_sync(&mut self.ctx, queue),
             Timer::DeadLetterRetry(queue) => self.on_dead_letter_retry(queue),
             Timer::Connection(connection) => self.on_connection_timer(connection),
+            Timer::QuorumCall(channel, queue) => self.clients.on_timeout(&mut self.ctx, channel, queue),
             Timer::ChannelTick(channel) => drop(self.with_channel(channel, |channel| channel.on_tick())),
         }
     }

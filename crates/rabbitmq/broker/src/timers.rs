@@ -38,6 +38,8 @@ pub enum Timer {
     Connection(ConnectionKey),
     /// A channel's check of the consumer timeout.
     ChannelTick(ChannelKey),
+    /// Ends a channel's wait for a quorum queue's deposed leader.
+    QuorumCall(ChannelKey, QueueId),
 }
 
 /// The pending timers, each with the event that caused it.

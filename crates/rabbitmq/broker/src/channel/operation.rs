@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 use trace::EventId;
 
 use super::{Activity, ChannelContext};
+use crate::client::MEMBER_TIMEOUT_MARGIN;
 use crate::cluster::Request;
 use crate::context::{ConnectionKey, QueueId};
 use crate::handle::Handle;
@@ -17,8 +18,6 @@ use crate::metadata::QueueInfo;
 
 /// The time that a quorum queue's leader has to report its counts.
 const COUNTS_TIMEOUT: Duration = Duration::from_millis(250);
-/// The time that a quorum queue's member has to respond, in addition to `net_ticktime`.
-const MEMBER_TIMEOUT_MARGIN: Duration = Duration::from_secs(5);
 /// RabbitMQ tries a classic queue that is down 2,000 times, with pauses of 30 ms. That was measured to take this long.
 const RETRY_TIME: Duration = Duration::from_millis(66_700);
 const RETRY_PAUSE: Duration = Duration::from_millis(30);

@@ -71,6 +71,7 @@ impl ClassicClient {
                     self.key.notify(ctx, Notice::Blocked(false));
                 }
             }
+            Response::Redirect => {}
             Response::Gone { is_deleted } => {
                 // The queue may have started in time for a later command.
                 self.close(ctx);

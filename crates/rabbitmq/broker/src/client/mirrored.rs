@@ -112,7 +112,7 @@ impl MirroredClient {
             }
             Response::Gone { is_deleted: true } => true,
             // The master is shutting down, and its removal follows.
-            Response::Gone { is_deleted: false } | Response::Applied(_) => return false,
+            Response::Gone { is_deleted: false } | Response::Applied(_) | Response::Redirect => return false,
         };
         self.close(ctx);
         self.end(ctx, is_deleted);

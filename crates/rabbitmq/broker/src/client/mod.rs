@@ -13,6 +13,7 @@ use rabbitmq_queue::{Command, Kind, Message, Reply};
 use self::classic::ClassicClient;
 use self::mirrored::MirroredClient;
 use self::quorum::{Leader, QuorumClient};
+pub use self::quorum::{MEMBER_TIMEOUT_MARGIN, synchronous_sender};
 use crate::cluster::{PeerMessage, Request, Response};
 use crate::context::{ChannelKey, Context, Internal, NodeId, QueueId};
 use crate::metadata::QueueInfo;
@@ -176,6 +177,13 @@ impl Clients {
         }
     }
 
+    /// Handles the timeout of a synchronous command to a quorum queue.
+    pub fn on_timeout(&mut self, ctx: &mut Context, channel: ChannelKey, queue: QueueId) {
+        if let Some(Client::Quorum(client)) = self.clients.get_mut(&Key { channel, queue }) {
+            client.on_timeout(ctx);
+        }
+    }
+
     /// Handles the announcement of a quorum queue's leader.
     pub fn on_leader(&mut self, ctx: &mut Context, queue: QueueId, node: NodeId, term: u64) {
         if self.leaders.get(&queue).is_some_and(|known| known.term > term) {
@@ -200,7 +208,7 @@ impl Clients {
             }
             Client::Classic(_) | Client::Mirrored(_) => true,
             Client::Quorum(client) => {
-                client.on_node_down(node);
+                client.on_node_down(ctx, node);
                 true
             }
         });

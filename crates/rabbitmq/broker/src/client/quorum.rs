@@ -2,24 +2,43 @@
 //!
 //! The client keeps each command until the queue has applied it, and resends it to each leader that announces itself.
 //! Responses of any other node are ignored, so a command that is applied twice has only one response.
+//!
+//! RabbitMQ sends some commands synchronously. The client then ignores a new leader for as long as it waits for the old one.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use flaws::rabbitmq::Flaw;
-use rabbitmq_queue::{Command, ConsumerId, Message, Publisher, Reply};
+use host::Time;
+use rabbitmq_queue::{ChannelId, Command, ConsumerId, Message, Publisher, Reply};
 use trace::Name;
 
 use super::{Key, Notice};
 use crate::cluster::{Request, Response};
 use crate::context::{Context, NodeId};
+use crate::timers::Timer;
 
 /// The number of outstanding commands at which a publisher is blocked: `quorum_commands_soft_limit`.
 const SOFT_LIMIT: usize = 32;
+/// The messages that a blocked channel still takes from its connection. In RabbitMQ processor time decides the number, which
+/// was 4 and 148 in two bursts.
+const IN_TRANSIT: usize = 64;
+/// The time that a member has to respond to a synchronous command, in addition to `net_ticktime`.
+pub const MEMBER_TIMEOUT_MARGIN: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy)]
 pub struct Leader {
     pub node: NodeId,
     pub term: u64,
+}
+
+/// A synchronous command that a leader may still respond to.
+#[derive(Clone, Copy)]
+struct Awaited {
+    /// The command's number in `pending`.
+    number: u64,
+    node: NodeId,
+    deadline: Time,
 }
 
 pub struct QuorumClient {
@@ -34,6 +53,7 @@ pub struct QuorumClient {
     last_sequence: u64,
     /// The number in `pending` of the command whose reply the channel waits for.
     call: Option<u64>,
+    awaited: Option<Awaited>,
     /// The sequence number of each consumer's latest delivery.
     delivered: sorted::Map<ConsumerId, u64>,
     /// Whether any command was sent to a leader.
@@ -60,6 +80,7 @@ impl QuorumClient {
             unconfirmed: BTreeMap::new(),
             last_sequence: 0,
             call: None,
+            awaited: None,
             delivered: sorted::Map::new(),
             has_sent: false,
             is_full: false,
@@ -80,7 +101,8 @@ impl QuorumClient {
         let publisher = Publisher { channel: ctx.channel_id(self.key.channel), sequence: self.last_sequence };
         self.track(ctx, Command::Enqueue { publisher: Some(publisher), message }, tag);
         self.unconfirmed.insert(self.last_sequence, self.last_number);
-        if self.pending.len() >= SOFT_LIMIT && !std::mem::replace(&mut self.is_blocked, true) {
+        self.is_blocked |= self.pending.len() >= SOFT_LIMIT;
+        if self.pending.len() >= SOFT_LIMIT + IN_TRANSIT {
             self.key.notify(ctx, Notice::Blocked(true));
         }
     }
@@ -104,10 +126,39 @@ impl QuorumClient {
         self.pending.insert(self.last_number, (command, tag));
     }
 
-    fn transmit(&self, ctx: &mut Context, number: Option<u64>, command: Command) {
-        if let Some(Leader { node, term }) = self.leader.filter(|_| !self.is_stuck || self.is_closed) {
-            let receipt = number.filter(|_| !is_call(&command) && !matches!(command, Command::Enqueue { .. }));
-            ctx.send(node, self.key.message(Request::Command { term, receipt, command }));
+    fn transmit(&mut self, ctx: &mut Context, number: Option<u64>, command: Command) {
+        let may_send = (!self.is_stuck || self.is_closed) && !self.waits_for_old_leader();
+        let Some(Leader { node, term }) = self.leader.filter(|_| may_send) else { return };
+        if let Some(number) = number.filter(|_| synchronous_sender(&command).is_some()) {
+            let deadline = ctx.now + ctx.settings().net_ticktime + MEMBER_TIMEOUT_MARGIN;
+            self.awaited = Some(Awaited { number, node, deadline });
+        }
+        let receipt = number.filter(|_| !is_call(&command) && !matches!(command, Command::Enqueue { .. }));
+        ctx.send(node, self.key.message(Request::Command { term, receipt, command }));
+    }
+
+    fn resend(&mut self, ctx: &mut Context) {
+        for (number, (command, _)) in self.pending.clone() {
+            self.transmit(ctx, Some(number), command);
+        }
+    }
+
+    fn waits_for_old_leader(&self) -> bool {
+        let awaited = self.awaited.zip(self.leader);
+        awaited.is_some_and(|(it, leader)| it.node != leader.node && self.pending.contains_key(&it.number))
+    }
+
+    fn stop_waiting(&mut self, ctx: &mut Context) {
+        let has_waited = self.waits_for_old_leader();
+        self.awaited = None;
+        if has_waited {
+            self.resend(ctx);
+        }
+    }
+
+    pub fn on_timeout(&mut self, ctx: &mut Context) {
+        if self.awaited.is_some_and(|awaited| awaited.deadline <= ctx.now) {
+            self.stop_waiting(ctx);
         }
     }
 
@@ -122,24 +173,34 @@ impl QuorumClient {
             return;
         }
         self.has_sent |= !self.pending.is_empty();
-        for (number, (command, _)) in &self.pending {
-            self.transmit(ctx, Some(*number), command.clone());
+        match self.awaited.filter(|_| self.waits_for_old_leader()) {
+            Some(Awaited { deadline, .. }) => {
+                ctx.timers.set(Timer::QuorumCall(self.key.channel, self.key.queue), deadline.max(ctx.now), ctx.cause);
+            }
+            None => self.resend(ctx),
         }
     }
 
-    pub fn on_node_down(&mut self, node: NodeId) {
+    pub fn on_node_down(&mut self, ctx: &mut Context, node: NodeId) {
         self.lost_nodes.insert(node);
         self.leader.take_if(|leader| leader.node == node);
+        if self.awaited.is_some_and(|awaited| awaited.node == node) {
+            self.stop_waiting(ctx);
+        }
     }
 
     pub fn on_response(&mut self, ctx: &mut Context, from: NodeId, response: Response) {
+        let is_from_old_leader = self.waits_for_old_leader() && self.awaited.is_some_and(|it| it.node == from);
+        if is_from_old_leader || response == Response::Redirect {
+            return self.stop_waiting(ctx);
+        }
         if self.leader.is_none_or(|leader| leader.node != from) || (self.is_stuck && !self.is_closed) {
             return;
         }
         match response {
             Response::Reply(reply) => self.on_reply(ctx, reply),
             Response::Applied(number) => drop(self.pending.remove(&number)),
-            Response::Gone { .. } => {}
+            Response::Gone { .. } | Response::Redirect => {}
         }
         self.has_response = true;
         if self.is_blocked && self.pending.len() < SOFT_LIMIT {
@@ -192,6 +253,18 @@ impl QuorumClient {
     pub fn on_queue_deleted(self, ctx: &mut Context) {
         self.pending.into_values().for_each(|(_, tag)| self.key.resolve(ctx, tag, true));
         self.key.notify(ctx, Notice::Down);
+    }
+}
+
+/// Returns the channel of a command that RabbitMQ sends synchronously: a call, or the first message of a publisher.
+pub fn synchronous_sender(command: &Command) -> Option<ChannelId> {
+    match command {
+        Command::Enqueue { publisher: Some(Publisher { channel, sequence: 1 }), .. }
+        | Command::Cancel { channel, .. }
+        | Command::Get { channel, .. }
+        | Command::Purge { channel } => Some(*channel),
+        Command::Consume { subscription } => Some(subscription.channel),
+        _ => None,
     }
 }
 

@@ -6,12 +6,17 @@
 use std::rc::Rc;
 
 use host::{Address, ConnectFailure, Connection, Listener};
+use rabbitmq_raft::HEARTBEAT_INTERVAL;
 
 use super::message::{PeerMessage, distribution_framing};
 use super::peers::{SETUP_TIME, Session};
 use crate::context::NodeId;
 use crate::handle::Handle;
 use crate::outbox::Outbox;
+
+/// A node that wakes from a long freeze finds a backlog on connections that its peers have closed. A real one reads about
+/// this many frames before a write fails. A simulated one reads in no time, so it pauses here for its next writes.
+const FRAMES_BEFORE_RESET: u32 = 16;
 
 /// A connection that the node has adopted.
 struct Established {
@@ -81,8 +86,15 @@ async fn receive(handle: &Handle, connection: &mut Connection) -> Option<PeerMes
 async fn exchange_frames(handle: &Handle, Established { mut connection, peer, outbox }: Established) {
     let sender = connection.sender.clone();
     let reading = async {
+        let ticktime = handle.with(|node| node.ctx.settings().net_ticktime);
+        let (mut last_read, mut frames_after_silence) = (handle.host.now(), u32::MAX);
         while let Some(message) = receive(handle, &mut connection).await {
             handle.with(|node| node.on_link_message(peer, &outbox, message));
+            let silence = handle.host.now().since(std::mem::replace(&mut last_read, handle.host.now()));
+            frames_after_silence = if silence >= ticktime { 1 } else { frames_after_silence.saturating_add(1) };
+            if frames_after_silence == FRAMES_BEFORE_RESET {
+                handle.host.sleep(2 * HEARTBEAT_INTERVAL).await;
+            }
         }
     };
     tokio::select! {

@@ -91,6 +91,7 @@ impl Node {
         self.on_mnesia_disconnected(id);
         self.early.retain(|early| early.from != id);
         self.on_peer_status(id, PeerStatus::Down);
+        self.metadata.on_leader_lost(&mut self.ctx, id);
         self.on_alarms(id, Default::default());
         self.classic.on_node_down(&mut self.ctx, id);
         self.quorum.on_connection_changed(&mut self.ctx, id);

@@ -42,6 +42,8 @@ pub enum PeerMessage {
     },
     /// An entry for the metadata store's leader to append.
     Propose(Bytes),
+    /// The sender has refused a [`PeerMessage::Propose`].
+    NotLeader,
     /// Requests a [`PeerMessage::QueueStarted`] for a new queue.
     StartQueue {
         queue: QueueId,
@@ -100,6 +102,8 @@ pub enum Response {
     Gone {
         is_deleted: bool,
     },
+    /// The quorum queue's member that got a synchronous command will not respond, so the channel must resend it.
+    Redirect,
 }
 
 macro_rules! labels {
@@ -143,7 +147,7 @@ impl PeerMessage {
             PeerMessage::Alarms(_) => Api::Alarms,
             PeerMessage::Stopping => Api::Stopping,
             PeerMessage::Raft { message, .. } => raft_api(&message.body),
-            PeerMessage::Propose(_) => Api::MetadataCommand,
+            PeerMessage::Propose(_) | PeerMessage::NotLeader => Api::MetadataCommand,
             PeerMessage::StartQueue { .. } => Api::StartQueue,
             PeerMessage::QueueStarted { .. } => Api::QueueStarted,
             PeerMessage::Leader { .. } => Api::LeaderChange,
@@ -180,6 +184,7 @@ impl PeerMessage {
             PeerMessage::DirectReply { channel, name, message } => {
                 writer.u8(13).u64(*channel).string(name).bytes(&message.encode())
             }
+            PeerMessage::NotLeader => writer.u8(14),
             PeerMessage::Mnesia(message) => message.encode(writer.u8(30)),
             PeerMessage::Mirror { queue, message } => message.encode(writer.u8(31).u64(*queue)),
         };
@@ -201,6 +206,7 @@ impl PeerMessage {
             5 => PeerMessage::Stopping,
             6 => PeerMessage::Raft { group: reader.u64()?, message: rabbitmq_raft::Message::decode(reader)? },
             7 => PeerMessage::Propose(reader.bytes()?),
+            14 => PeerMessage::NotLeader,
             8 => PeerMessage::StartQueue { queue: reader.u64()? },
             9 => PeerMessage::QueueStarted { queue: reader.u64()? },
             10 => PeerMessage::Leader { queue: reader.u64()?, term: reader.u64()? },
@@ -299,6 +305,7 @@ impl Response {
             Response::Reply(_) => Api::QueueReply,
             Response::Applied(_) => Api::Applied,
             Response::Gone { .. } => Api::QueueDown,
+            Response::Redirect => Api::LeaderChange,
         }
     }
 
@@ -307,6 +314,7 @@ impl Response {
             Response::Reply(reply) => writer.u8(0).bytes(&reply.encode()),
             Response::Applied(receipt) => writer.u8(1).u64(*receipt),
             Response::Gone { is_deleted } => writer.u8(2).bool(*is_deleted),
+            Response::Redirect => writer.u8(3),
         }
     }
 
@@ -315,6 +323,7 @@ impl Response {
             0 => Reply::decode(reader.bytes()?).map(Response::Reply).map_err(invalid),
             1 => reader.u64().map(Response::Applied),
             2 => reader.bool().map(|is_deleted| Response::Gone { is_deleted }),
+            3 => Ok(Response::Redirect),
             _ => Err(DecodeError::Invalid("type of a response")),
         }
     }

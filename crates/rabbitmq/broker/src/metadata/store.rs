@@ -27,7 +27,20 @@ const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// A change that this node has requested and not applied yet.
 struct Proposal {
     entry: Bytes,
+    /// The leader that has the entry. As in Ra, no other gets it unless this one refuses it or disconnects.
+    sent_to: Option<NodeId>,
     result: oneshot::Sender<Applied>,
+}
+
+impl Proposal {
+    fn send(&mut self, ctx: &mut Context, leader: Option<NodeId>) {
+        self.sent_to = leader.filter(|leader| ctx.is_connected(*leader));
+        if let Some(leader) = self.sent_to {
+            ctx.send(leader, PeerMessage::Propose(self.entry.clone()));
+        } else if let Some(oldest) = ctx.running.oldest() {
+            ctx.send(oldest, PeerMessage::Mnesia(MnesiaMessage::propose(self.entry.clone())));
+        }
+    }
 }
 
 /// The event at which a proposal was applied, and its result.
@@ -84,33 +97,40 @@ impl MetadataStore {
         self.group.as_ref().map_or_else(|| ctx.running.oldest() == Some(ctx.id), Group::is_leader)
     }
 
-    fn forward(&self, ctx: &mut Context, entry: &Bytes) {
-        if let Some(leader) = self.group.as_ref().and_then(|group| group.member.leader()) {
-            ctx.send(leader.cast_signed(), PeerMessage::Propose(entry.clone()));
-        } else if let Some(oldest) = ctx.running.oldest() {
-            ctx.send(oldest, PeerMessage::Mnesia(MnesiaMessage::propose(entry.clone())));
-        }
+    fn leader(&self) -> Option<NodeId> {
+        self.group.as_ref()?.member.leader().map(u32::cast_signed)
     }
 
     /// Requests a change, and returns the proposal's id with the receiver of its result.
     pub fn propose(&mut self, ctx: &mut Context, command: &Command) -> (u64, oneshot::Receiver<Applied>) {
         let (id, (result, applied)) = (ctx.next_id(), oneshot::channel());
         let entry = command.encode(Writer::new().u64(id)).finish();
-        self.forward(ctx, &entry);
-        self.proposals.insert(id, Proposal { entry, result });
+        let mut proposal = Proposal { entry, sent_to: None, result };
+        proposal.send(ctx, self.leader());
+        self.proposals.insert(id, proposal);
         (id, applied)
     }
 
-    /// Sends all open proposals to the leader again. Applying a command twice has no further effect.
-    pub fn resend(&self, ctx: &mut Context) {
-        self.proposals.values().for_each(|proposal| self.forward(ctx, &proposal.entry));
+    /// Sends the open proposals that no other leader has. Applying a command twice has no further effect.
+    pub fn resend(&mut self, ctx: &mut Context) {
+        let leader = self.leader();
+        let is_free = |proposal: &&mut Proposal| proposal.sent_to.is_none() || proposal.sent_to == leader;
+        self.proposals.values_mut().filter(is_free).for_each(|proposal| proposal.send(ctx, leader));
     }
 
-    /// Appends an entry if this node leads. Otherwise the sender resends it when it learns of the leader.
-    pub fn on_propose(&mut self, entry: Bytes) {
-        if let Some(group) = self.group.as_mut().filter(|_| decode_entry(entry.clone()).is_ok()) {
-            let _ = group.member.propose(entry);
+    /// Appends an entry if this node leads.
+    pub fn on_propose(&mut self, ctx: &mut Context, from: NodeId, entry: Bytes) {
+        let group = self.group.as_mut().filter(|_| decode_entry(entry.clone()).is_ok());
+        if group.is_some_and(|group| group.member.propose(entry).is_err()) {
+            ctx.send(from, PeerMessage::NotLeader);
         }
+    }
+
+    /// Takes the proposals back from a node that has refused them or has disconnected.
+    pub fn on_leader_lost(&mut self, ctx: &mut Context, node: NodeId) {
+        let leader = self.leader().filter(|leader| *leader != node);
+        let proposals = self.proposals.values_mut().filter(|proposal| proposal.sent_to == Some(node));
+        proposals.for_each(|proposal| proposal.send(ctx, leader));
     }
 
     pub fn on_node_up(&mut self, ctx: &mut Context, node: NodeId) {

@@ -13,8 +13,9 @@ use trace::EventKind;
 
 use super::entry::{Change, QueueEntry};
 use super::respond;
+use crate::client::synchronous_sender;
 use crate::cluster::{Group, GroupEvent, PeerMessage, Request, Response};
-use crate::context::{Context, Incarnation, Internal, NodeId, incarnation_of};
+use crate::context::{Context, Internal, NodeId, incarnation_of};
 use crate::fatal::FatalError;
 use crate::metadata::{QueueInfo, delete_in_background, deletion_reason};
 use crate::timers::Timer;
@@ -48,7 +49,11 @@ impl QuorumMember {
 
     pub fn on_request(&mut self, ctx: &mut Context, channel: ChannelId, request: Request) {
         match request {
-            Request::Command { term, .. } if self.group.leader_term != Some(term) => {}
+            Request::Command { term, command, .. }
+                if self.group.leader_term != Some(term) || self.group.is_transferring() =>
+            {
+                self.redirect(ctx, &command);
+            }
             // As in RabbitMQ, the counts come from the leader's state without an entry in the log.
             Request::Command { command: Command::Declare { .. }, .. } => {
                 let counts = self.queue.as_ref().map(Queue::counts).unwrap_or_default();
@@ -58,6 +63,13 @@ impl QuorumMember {
                 self.propose(ctx, Change::Command { receipt: receipt.map(|receipt| (channel, receipt)), command });
             }
             Request::Delete { .. } => {}
+        }
+    }
+
+    /// Ends the wait of a channel whose synchronous command gets no response from this member.
+    fn redirect(&self, ctx: &mut Context, command: &Command) {
+        if let Some(channel) = synchronous_sender(command) {
+            respond(ctx, self.info.id, channel, Response::Redirect);
         }
     }
 
@@ -130,7 +142,10 @@ impl QuorumMember {
         };
         let decoded = QueueEntry::decode(command).map_err(|error| FatalError::undecodable(self.info.name, error));
         let QueueEntry { time, change } = decoded?;
-        let info = &self.info;
+        if let (Change::Command { command, .. }, true) = (&change, self.group.is_leader() && !is_own) {
+            self.redirect(ctx, command);
+        }
+        let (info, mut dead_channels) = (&self.info, Vec::new());
         let queue = self.queue.get_or_insert_with(|| {
             let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), time);
             // A command reports only changes of the timer, and `x-expires` runs from the start.
@@ -140,8 +155,11 @@ impl QuorumMember {
         let (effects, receipt) = match change {
             Change::Command { receipt, command } => (queue.apply(time, command), receipt),
             Change::NodeUp { node, incarnation } => {
-                let effects = apply_node_up(queue, time, node, incarnation);
+                // As in RabbitMQ, the consumers of a restarted node get messages until the leader has removed them.
+                let effects = queue.apply(time, Command::NodeUp { node });
                 if is_own && self.node_up_indexes.get(&node) == Some(&index) {
+                    dead_channels = queue.channels().into_iter().collect();
+                    dead_channels.retain(|it| it.node == node && incarnation_of(it.id) != incarnation);
                     announce(ctx, info, queue, node, entry.term);
                 }
                 (effects, None)
@@ -154,6 +172,9 @@ impl QuorumMember {
         }
         if let Some((channel, receipt)) = receipt.filter(|_| is_own) {
             respond(ctx, self.info.id, channel, Response::Applied(receipt));
+        }
+        for channel in dead_channels {
+            self.propose(ctx, Command::ChannelDown { channel }.into());
         }
         Ok(())
     }
@@ -171,19 +192,6 @@ impl QuorumMember {
             Effect::Write(_) | Effect::ConfirmAfterSync { .. } => unreachable!("a quorum queue has no store"),
         }
     }
-}
-
-/// Removes the channels of a node's earlier incarnations, and lets its other consumers get messages again.
-fn apply_node_up(queue: &mut Queue, time: u64, node: NodeId, incarnation: Incarnation) -> Vec<Effect> {
-    let is_stale = |channel: &ChannelId| channel.node == node && incarnation_of(channel.id) != incarnation;
-    let mut commands: Vec<_> =
-        queue.channels().into_iter().filter(is_stale).map(|channel| Command::ChannelDown { channel }).collect();
-    if !commands.is_empty() {
-        // Otherwise the messages of one dead channel would go to the next.
-        commands.insert(0, Command::NodeDown { node });
-    }
-    commands.push(Command::NodeUp { node });
-    commands.into_iter().flat_map(|command| queue.apply(time, command)).collect()
 }
 
 fn announce(ctx: &mut Context, info: &QueueInfo, queue: &Queue, node: NodeId, term: u64) {

@@ -101,8 +101,17 @@ fn each_call_before_the_net_tick_gets_the_real_response() {
 
 #[test]
 fn each_call_after_the_net_tick_gets_the_real_response() {
-    // A difference: on the real cluster, healing did not end the minority's calls before their timeouts. See docs/rabbitmq.md.
-    assert_during_partition(120.0, 78.0, || [on_the_minority(43.0..=43.0), on_the_majority(6.6..=6.9, 42.0)]);
+    assert_during_partition(90.0, 78.0, || [on_the_minority(65.2..=65.3), on_the_majority(6.6..=6.9, 12.0)]);
+}
+
+#[test]
+fn a_first_call_through_the_majority_waits_for_the_silent_leader_until_its_timeout_or_the_net_tick() {
+    on_three_nodes(async |cluster| {
+        declare_known_queues(cluster).await;
+        cluster.isolate(1);
+        let probes = [publish_to("quorum"), consume("quorum")].map(|call| probe(2, call, 60.0..=65.1, "ok"));
+        assert_probes(cluster, 1.0, probes.into()).await;
+    });
 }
 
 #[test]

@@ -22,9 +22,10 @@ fn the_majority_elects_a_leader_after_the_failure_detector_suspects_a_frozen_one
     on_three_nodes(async |cluster| {
         cluster.declare(1, "q", quorum()).await;
         let mut publisher = cluster.publisher(2).await;
+        assert_confirmed(&mut publisher, "q", 1..=1).await;
         cluster.sleep(5.0).await;
         cluster.world.pause(broker_name(1), ROOT);
-        cluster.assert_takes(5.0..=11.5, assert_confirmed(&mut publisher, "q", 1..=100)).await;
+        cluster.assert_takes(5.0..=11.5, assert_confirmed(&mut publisher, "q", 2..=100)).await;
         cluster.sleep(70.0).await;
         cluster.world.resume(broker_name(1), ROOT);
         assert_eq!(cluster.assert_takes(0.0..=5.0, cluster.drain(1, "q")).await, numbers(1..=100));
@@ -159,6 +160,7 @@ fn a_message_for_a_deleted_classic_queue_is_confirmed_only_if_the_channel_had_re
                 assert_confirmed(&mut publisher, "q", 1..=1).await;
             }
             isolate_for(cluster, 20);
+            cluster.sleep(12.0).await;
             call(&mut cluster.channel(2).await, delete("q", false, false)).await;
             assert_eq!(publish(&mut publisher, "q", 2..=2).await, nacked);
         });

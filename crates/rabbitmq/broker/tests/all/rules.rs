@@ -77,15 +77,16 @@ fn x_expires_deletes_a_classic_queue_in_time_and_a_quorum_queue_at_its_tick() {
 
 #[test]
 fn a_burst_without_confirms_overshoots_only_the_limit_of_a_quorum_queue() {
-    // A difference: the real quorum queue held 36 and 180. See docs/rabbitmq.md.
-    for (arguments, held) in [(classic(), 5), (quorum(), 32)] {
+    for (arguments, real) in [(classic(), 5..=5), (quorum(), 36..=180)] {
         on_one_node(async move |cluster| {
             let limit = [("x-max-length", AMQPValue::LongInt(5)), ("x-overflow", text("reject-publish"))];
             cluster.declare(1, "q", with(arguments, limit)).await;
             let mut channel = cluster.channel(1).await;
             (1..=500).for_each(|number| _ = channel.publish(ROOT, "", "q", false, &message(number)));
             cluster.sleep(1.0).await;
-            assert_eq!(cluster.drain(1, "q").await, numbers(1..=held));
+            let held = cluster.drain(1, "q").await;
+            assert!(real.contains(&held.len()), "{}", held.len());
+            assert_eq!(held, numbers(1..=held.len() as _));
         });
     }
 }
