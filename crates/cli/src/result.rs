@@ -72,9 +72,8 @@ fn story(screen: &mut Screen, report: &Report) {
 }
 
 fn services(rows: &[ServiceRow], has_queues: bool) -> String {
-    let (Terms { topic, acked, .. }, missed) =
-        (Terms::new(has_queues), if has_queues { "not processed" } else { "missed" });
-    let header = ["service", topic, acked, "failed", "lost", "processed", missed, "duplicates", "longest wait"];
+    let Terms { topic, acked, .. } = Terms::new(has_queues);
+    let header = ["service", topic, acked, "failed", "lost", "processed", "missed", "duplicates", "longest wait"];
     let mut table = Columns::new(&header, 2);
     for row in rows {
         let counts = match row.activity {

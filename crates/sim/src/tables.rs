@@ -65,7 +65,9 @@ fn send_to(end: &str) -> String {
 }
 
 fn consumers(summary: &Summary, terms: Terms) -> String {
-    let mut table = Columns::new(&["consumer", terms.polled, "redelivered", "processed", &send_to(terms.poll)], 1);
+    // On a queue broker `redelivered` is a flag, which a repeated or dead-lettered message does not have.
+    let again = if summary.queues.is_empty() { "redelivered" } else { "received again" };
+    let mut table = Columns::new(&["consumer", terms.polled, again, "processed", &send_to(terms.poll)], 1);
     for it in &summary.readers {
         let [polled, redelivered, processed] = [it.polled, it.redelivered, it.processed].map(|count| count.to_string());
         table.add([it.client.to_string(), polled, redelivered, processed, percentiles(&it.end_to_end)]);

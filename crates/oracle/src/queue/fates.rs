@@ -6,6 +6,7 @@ use sorted::Map;
 use trace::{EventId, Name, RemovalReason};
 
 use super::accounting::{Account, Disposition, copies, is_acknowledgement};
+use super::rules::is_delay_queue;
 use super::{QueueTally, StepKind};
 use crate::{Fate, FateCause, FateRow};
 
@@ -39,7 +40,8 @@ impl QueueTally {
             *row.counts.entry(fate).or_default() += 1;
             match row.causes.iter_mut().find(|cause| cause.fate == fate && cause.why == why) {
                 Some(cause) => cause.count += 1,
-                None if why.is_empty() => {}
+                // The loss of a dead letter is explained in the queue that it was published to.
+                None if why.is_empty() || (fate == Fate::Lost && account.is_dead_letter) => {}
                 None => {
                     let first = self.ledger.messages[account.message].steps[0].event;
                     row.causes.push(FateCause { fate, count: 1, why, detail: String::new(), first, event });
@@ -80,7 +82,10 @@ impl QueueTally {
                 (Fate::AckedOnly, unprocessed_reason(ledger.context.ack_mode(step.node)).into())
             }
             (Disposition::Left, _) if ledger.context.consumers_of(queue).is_empty() => {
-                (Fate::Unread, format!("{queue} has no consumer"))
+                match ledger.context.queue(queue).is_some_and(is_delay_queue) {
+                    true => (Fate::Unread, "they wait for their time to live to pass".into()),
+                    false => (Fate::Unread, format!("{queue} has no consumer")),
+                }
             }
             (Disposition::Left, _) => (Fate::Unread, format!("they are still in {queue}")),
             (Disposition::Held, _) => {

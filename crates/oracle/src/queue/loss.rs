@@ -111,6 +111,10 @@ pub(super) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> 
             why: format!("it was dead-lettered to {}, whose broker stopped and came back without it", arrival.queue),
             ..loss
         },
+        Some(loss) if accepted.kind == StepKind::SentUnconfirmed && !arrival.is_dead_letter() && enqueued.is_some() => {
+            let why = format!("{}; without confirms, the publisher did not learn of that", loss.why);
+            Loss { kind: "unconfirmed", why, ..loss }
+        }
         _ if accepted.kind == StepKind::SentUnconfirmed && !arrival.is_dead_letter() => {
             let why =
                 "the publisher does not use confirms, so it did not learn that the queue had not stored the message";
@@ -171,7 +175,8 @@ fn dropped_dead_letter(life: &MessageLife, arrival: Arrival) -> Loss {
         Some("cycle") => ("dead-letter-dropped/cycle", "which closes a cycle without a rejection"),
         _ => ("dead-letter-dropped/in-transit", "where it never arrived"),
     };
-    Loss::at_step(kind, format!("it was dead-lettered to {}, {problem}", arrival.queue), &arrival.from)
+    let source = arrival.from.queue.map(|source| format!(" from {source}")).unwrap_or_default();
+    Loss::at_step(kind, format!("it was dead-lettered{source} to {}, {problem}", arrival.queue), &arrival.from)
 }
 
 /// The failure that explains why a queue no longer has a message that it stored at the step `stored`.

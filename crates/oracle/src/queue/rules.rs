@@ -113,6 +113,11 @@ pub(super) fn dead_letter_route(queue: &Queue) -> Option<(Name, Option<Name>)> {
     Some((Name::new(queue.text("x-dead-letter-exchange")?), queue.text("x-dead-letter-routing-key").map(Name::new)))
 }
 
+/// Whether the queue dead-letters its messages after a time to live, as the waiting queue of a retry loop does.
+pub(super) fn is_delay_queue(queue: &Queue) -> bool {
+    dead_letter_route(queue).is_some() && queue.arguments.contains_key("x-message-ttl")
+}
+
 /// Whether the queue nacks publishes while it is full. A quorum queue treats `reject-publish-dlx` as `drop-head`.
 pub(super) fn rejects_when_full(queue: &Queue) -> bool {
     match queue.text("x-overflow") {

@@ -19,6 +19,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
                 .add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, add_producer_help(plan)));
         }
     }
+    check_allowances(plan, warnings);
     for (index, condition) in plan.expect.never.iter().enumerate() {
         let path = [format!("expect.never.{index}")];
         let parts = condition.comparisons().into_iter();
@@ -28,6 +29,20 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         let path = [format!("expect.eventually.{index}")];
         let parts = eventually.that.comparisons().into_iter().filter(|comparison| !bounds.needs_leader(comparison));
         parts.filter_map(|comparison| fixed_result_warning(comparison, &bounds)).for_each(|it| warnings.add(&path, it));
+    }
+}
+
+/// Warns about a misspelt anomaly. The reader accepts it, because `allow` takes the beginning of any signature.
+fn check_allowances(plan: &Plan, warnings: &mut Warnings<'_>) {
+    let known = || plan.system.catalogue().allowances.iter().map(|allowance| allowance.slug);
+    for slug in plan.expect.allow.iter().filter(|slug| !known().any(|it| it.starts_with(slug.as_str()))) {
+        if let Some(meant) = known().find(|known| strsim::damerau_levenshtein(known, slug) <= 2) {
+            let problem = Problem::with_help(
+                format!("no violation has the signature `{slug}`"),
+                format!("did you mean `{meant}`?"),
+            );
+            warnings.add(&["expect.allow".into(), "expect".into()], problem);
+        }
     }
 }
 

@@ -225,6 +225,23 @@ impl Control {
         let mut draw = |bound: usize| (RandomState::new().hash_one(0) % bound as u64) as usize;
         let names = selector.resolve(&roles, &mut draw, &[]);
         if names.is_empty() {
+            let mut unknown = None;
+            selector.walk(&mut |part| match part {
+                Selector::QueueLeader(queue) | Selector::QueueFollower(queue) if self.state.queue(queue).is_none() => {
+                    unknown = Some(format!("there is no queue `{queue}`"));
+                }
+                Selector::Group(group) if !NODE_GROUPS.contains(&group.as_str()) => {
+                    let forms = self.system.catalogue().selectors.iter().map(|form| form.form);
+                    unknown = Some(format!(
+                        "`{group}` is not a selector; there are {}",
+                        forms.collect::<Vec<_>>().join(", ")
+                    ));
+                }
+                _ => {}
+            });
+            if let Some(problem) = unknown {
+                return Err(format!("{field}: {problem}"));
+            }
             let groups = NODE_GROUPS.into_iter().filter(|group| !nodes_of(group).is_empty());
             let groups = groups.collect::<Vec<_>>().join(" and ");
             return Err(format!("{field}: no node is `{text}` now; name one, such as {}, or {groups}", self.nodes[0]));

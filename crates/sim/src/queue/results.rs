@@ -81,6 +81,7 @@ pub fn closing_lines(summary: &Summary) -> Vec<String> {
 
 /// Renders the table of the ways in which messages left each queue. Empty without queues.
 pub fn table(rows: &[QueueRow]) -> String {
+    const NOTE: &str = "The last four columns count each confirmed message at most once, by its final state.";
     let mut table =
         Columns::new(&["queue", "deliveries", "redelivered", "acknowledged", "dead-lettered", "dropped", "left"], 1);
     for it in rows {
@@ -94,5 +95,5 @@ pub fn table(rows: &[QueueRow]) -> String {
         ];
         table.add([it.queue.to_string()].into_iter().chain(counts.map(|count| count.to_string())));
     }
-    if rows.is_empty() { String::new() } else { format!("\n{}", table.render_to_fit()) }
+    if rows.is_empty() { String::new() } else { format!("\n{}{NOTE}\n", table.render_to_fit()) }
 }

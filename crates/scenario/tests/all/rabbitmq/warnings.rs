@@ -21,6 +21,12 @@ fn a_routing_key_without_a_binding_is_named() {
 }
 
 #[test]
+fn a_misspelt_anomaly_is_reported_and_another_signature_is_not() {
+    assert_warns("", &["expect.allow=['lost-write/unconfirmd']"], "the signature `lost-write/unconfirmd`");
+    assert_eq!(plan("", &["expect.allow=['lost-write/removed', 'lost-write/unconfirmed']"]).warnings(), []);
+}
+
+#[test]
 fn dead_letter_arguments_that_do_not_work_are_reported() {
     let at_least_once = "queue.mail.arguments.x-dead-letter-strategy=at-least-once";
     assert_warns("", &[TO_RETRY, at_least_once], "`mail` falls back to at-most-once");
