@@ -2,6 +2,7 @@
 
 #[macro_use]
 mod declare;
+pub mod activemq;
 pub mod kafka;
 pub mod rabbitmq;
 

@@ -136,6 +136,15 @@ impl FrameSender {
             SenderKind::Real(sender) => sender.close(),
         }
     }
+
+    /// Sets the time for which sent data may stay unacknowledged before the connection breaks, like `TCP_USER_TIMEOUT`. The
+    /// peer's kernel acknowledges even while its process is frozen. On real sockets only injected link faults count.
+    pub fn set_user_timeout(&self, timeout: std::time::Duration) {
+        match &self.0 {
+            SenderKind::Simulated(end) => end.set_user_timeout(timeout),
+            SenderKind::Real(sender) => sender.set_user_timeout(timeout),
+        }
+    }
 }
 
 /// The receiving half of a connection.

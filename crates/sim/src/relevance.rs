@@ -157,7 +157,12 @@ impl Change {
             | K::RaftRoleChanged { .. }
             | K::PeerStatusChanged { .. }
             | K::AlarmChanged { .. }
-            | K::MinorityPauseChanged { .. } => Change::Anything,
+            | K::MinorityPauseChanged { .. }
+            | K::AmqpError { .. }
+            | K::StoreLockChanged { .. }
+            | K::StoreWritten { .. }
+            | K::PrimaryChanged { .. }
+            | K::DuplicateSuppressed { .. } => Change::Anything,
         }
     }
 

@@ -53,6 +53,8 @@ pub enum Protocol {
     Amqp,
     /// The protocol between RabbitMQ's nodes, in place of Erlang's distribution protocol.
     Distribution,
+    /// The protocol between ActiveMQ's brokers and their shared store, in place of a network file system.
+    Store,
 }
 
 /// The metadata of a frame (one request or response) that is known without decoding its body.
@@ -1482,6 +1484,47 @@ pub enum EventKind {
     MinorityPauseChanged {
         /// Whether the broker has stopped serving.
         paused: bool,
+    },
+    /// A broker ended an AMQP 1.0 link, session or connection with an error.
+    AmqpError {
+        /// The node at the other end of the connection.
+        peer: Name,
+        /// The error condition, such as `amqp:not-found`.
+        condition: Name,
+        /// False if only a link or a session is ended.
+        closes_connection: bool,
+        /// The error's description.
+        text: Box<str>,
+    },
+    /// A shared store gave its lock to a broker, or took it back.
+    StoreLockChanged {
+        /// The broker.
+        holder: Name,
+        /// Whether the broker now holds the lock.
+        held: bool,
+        /// The reason: `acquired`, `reclaimed`, `released` or `lease-expired`.
+        reason: Name,
+    },
+    /// A shared store changed its files at a broker's request.
+    StoreWritten {
+        /// The broker.
+        writer: Name,
+        /// The number of bytes written; 0 for a deletion or truncation.
+        bytes: u64,
+    },
+    /// A broker with a shared store began or ceased to act as the primary.
+    PrimaryChanged {
+        /// False if the broker is a standby again.
+        is_primary: bool,
+    },
+    /// A broker or client recognised a message as a duplicate, and did not pass it on.
+    DuplicateSuppressed {
+        /// The queue, or the topic to which the message was sent.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The check that found it: `producer-audit`, `store` or `consumer-audit`.
+        by: Name,
     },
 }
 

@@ -158,6 +158,7 @@ impl Value for Protocol {
             "other" => Protocol::Other,
             "amqp" => Protocol::Amqp,
             "distribution" => Protocol::Distribution,
+            "store" => Protocol::Store,
             _ => return None,
         })
     }

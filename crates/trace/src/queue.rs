@@ -54,6 +54,8 @@ pub enum QueueType {
     Quorum,
     /// On one broker, with mirrors on others (RabbitMQ 3).
     Mirrored,
+    /// On the primary, with its persistent messages in a store that the standbys share (ActiveMQ).
+    Shared,
 }
 
 /// The reason why a message left a queue.
@@ -153,6 +155,11 @@ macro_rules! queue_broker_events {
             | $crate::EventKind::PeerStatusChanged { .. }
             | $crate::EventKind::AlarmChanged { .. }
             | $crate::EventKind::MinorityPauseChanged { .. }
+            | $crate::EventKind::AmqpError { .. }
+            | $crate::EventKind::StoreLockChanged { .. }
+            | $crate::EventKind::StoreWritten { .. }
+            | $crate::EventKind::PrimaryChanged { .. }
+            | $crate::EventKind::DuplicateSuppressed { .. }
     };
 }
 

@@ -19,7 +19,7 @@ use crate::sim::{Latency, LatencyTable, WorldOptions};
 /// RabbitMQ's connections have the default of Linux, so that a partition is noticed by heartbeats and the net tick.
 pub(super) fn user_timeout(protocol: Protocol) -> Duration {
     let options = match protocol {
-        Protocol::Amqp | Protocol::Distribution => WorldOptions::default().with_linux_tcp_timeouts(),
+        Protocol::Amqp | Protocol::Distribution | Protocol::Store => WorldOptions::default().with_linux_tcp_timeouts(),
         Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Other => WorldOptions::default(),
     };
     Duration::from_nanos(options.user_timeout_ns)

@@ -81,8 +81,10 @@ impl Listener {
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
         // Nodes keep their connections to each other. AMQP has heartbeats, and a consumer without them may be silent for ever.
-        let closes_when_idle =
-            !matches!(self.framing.protocol, Protocol::Quorum | Protocol::Distribution | Protocol::Amqp);
+        let closes_when_idle = !matches!(
+            self.framing.protocol,
+            Protocol::Quorum | Protocol::Distribution | Protocol::Store | Protocol::Amqp
+        );
         let accepted = AcceptedLimits { idle: closes_when_idle.then_some(process.options.limits.idle), _slot: slot };
         open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
     }
@@ -190,7 +192,7 @@ async fn connect_to(process: &Process, address: SocketAddr, cause: EventId) -> i
 pub(super) struct ConnectionShared {
     process: Rc<Process>,
     framing: Framing,
-    user_timeout: Duration,
+    user_timeout: Cell<Duration>,
     id: u32,
     peer: Name,
     end: Endpoint,
@@ -240,7 +242,7 @@ fn open(
     let shared = Rc::new(ConnectionShared {
         process: process.clone(),
         framing,
-        user_timeout: super::links::user_timeout(framing.protocol),
+        user_timeout: Cell::new(super::links::user_timeout(framing.protocol)),
         id,
         peer,
         end,
@@ -406,13 +408,13 @@ impl ConnectionShared {
     /// Waits until a frame may be sent. Returns false if the connection broke in the meantime.
     async fn admit(&self, due: Option<Instant>) -> bool {
         let links = &self.process.links;
-        let admitted = links.admit(self.link(), due, self.user_timeout).await;
+        let admitted = links.admit(self.link(), due, self.user_timeout.get()).await;
         links.on_frame_sent(self.link(), &self.unacknowledged_since);
         admitted && self.state.borrow().broken.is_none()
     }
 
     async fn wait_for_ack_timeout(&self) {
-        self.process.links.wait_for_ack_timeout(self.link(), &self.unacknowledged_since, self.user_timeout).await;
+        self.process.links.wait_for_ack_timeout(self.link(), &self.unacknowledged_since, self.user_timeout.get()).await;
     }
 
     /// Holds back a frame from an external process while its link is cut. Our own nodes wait before sending instead.
@@ -503,6 +505,10 @@ impl Sender {
 
     pub fn close(&self) {
         self.0.0.close();
+    }
+
+    pub fn set_user_timeout(&self, timeout: Duration) {
+        self.0.0.user_timeout.set(timeout);
     }
 }
 

@@ -143,6 +143,18 @@ fn describe_broker(kind: &EventKind) -> String {
         }
         K::MinorityPauseChanged { paused: true } => "pauses, because it is in a minority".into(),
         K::MinorityPauseChanged { paused: false } => "resumes, because it is in a majority".into(),
+        K::AmqpError { peer, condition, closes_connection, text } => {
+            let ended = if *closes_connection { "connection" } else { "link or session" };
+            format!("the {ended} with {peer} ends with {condition}: {text}")
+        }
+        K::StoreLockChanged { holder, held: true, reason } => format!("{holder} holds the lock ({reason})"),
+        K::StoreLockChanged { holder, held: false, reason } => format!("{holder} no longer holds the lock ({reason})"),
+        K::StoreWritten { writer, bytes } => format!("{writer} writes {bytes} bytes"),
+        K::PrimaryChanged { is_primary: true } => "becomes the primary".into(),
+        K::PrimaryChanged { is_primary: false } => "is no longer the primary".into(),
+        K::DuplicateSuppressed { queue, message, by } => {
+            format!("{queue}: suppresses a duplicate of message {message} ({by})")
+        }
         _ => unreachable!("{} is not an event of a queue broker", kind.name()),
     }
 }

@@ -83,6 +83,11 @@ impl End {
         Poll::Ready(Ok(connection.enqueue(world, state, side, cause, frame.clone())))
     }
 
+    pub fn set_user_timeout(&self, timeout: std::time::Duration) {
+        let Handle { connection, side } = &*self.0;
+        connection.state.borrow_mut().ends[*side].user_timeout_ns = u64::try_from(timeout.as_nanos()).ok();
+    }
+
     pub fn close(&self) {
         let Handle { connection, side } = &*self.0;
         let process = &connection.sides[*side].process;

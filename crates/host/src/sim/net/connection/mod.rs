@@ -60,6 +60,8 @@ struct EndState {
     discarded: Option<EventId>,
     /// Whether `ConnectionClosed` was recorded.
     reported: bool,
+    /// Replaces the world's user timeout for the data that this end sends.
+    user_timeout_ns: Option<u64>,
     queue: VecDeque<ReceivedFrame>,
     queued_bytes: usize,
     receiver: Option<Waker>,
@@ -78,6 +80,7 @@ impl EndState {
             last_event: opened,
             closed: None,
             fin_sent: false,
+            user_timeout_ns: None,
             fin_received: None,
             broken: None,
             discarded: None,

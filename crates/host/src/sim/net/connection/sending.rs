@@ -150,7 +150,8 @@ impl Connection {
             return;
         }
         let since = pipe.unacknowledged_since.unwrap_or(u64::MAX);
-        if world.heap.now().saturating_sub(since) >= world.options.user_timeout_ns {
+        let user_timeout_ns = state.ends[sender].user_timeout_ns.unwrap_or(world.options.user_timeout_ns);
+        if world.heap.now().saturating_sub(since) >= user_timeout_ns {
             let cause = pipe.lost_by.map_or(state.ends[sender].last_event, |(by, _)| by);
             self.break_end(world, state, sender, CloseReason::TimedOut, cause);
             return self.remove_if_done(world, state);

@@ -32,6 +32,8 @@ fn severity(kind: &EventKind) -> Severity {
         | K::MessageProcessed { succeeded: false, .. }
         | K::MessageSettled { outcome: Settlement::Requeue | Settlement::Reject, .. }
         | K::AmqpException { .. }
+        | K::AmqpError { .. }
+        | K::DuplicateSuppressed { .. }
         | K::MessageRequeued { .. }
         | K::MessageRemoved { .. }
         | K::MessageRefused { .. }
