@@ -27,6 +27,7 @@ impl QueueLog {
             EventKind::QueueLeaderStarted { queue, .. } => !queue.as_str().contains(SERVER_NAMED),
             EventKind::RaftRoleChanged { group: 0, role: QuorumRole::Leader, .. }
             | EventKind::AmqpException { .. }
+            | EventKind::AmqpError { .. }
             | EventKind::PeerStatusChanged { .. }
             | EventKind::AlarmChanged { .. }
             | EventKind::MinorityPauseChanged { .. } => true,
