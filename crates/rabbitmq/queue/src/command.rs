@@ -1,5 +1,6 @@
 //! The inputs of a queue. A quorum queue's commands are the entries of its Raft log.
 
+use amqp::v091::{FieldTable, Properties};
 use trace::Settlement;
 
 use crate::{Config, Message};
@@ -44,6 +45,28 @@ pub struct Subscription {
     pub exclusive: bool,
     /// The result of [`crate::consumer_priority`].
     pub priority: i64,
+}
+
+/// The credit of an AMQP 1.0 link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkCredit {
+    /// The link's number for this request, from 1, which the reply repeats.
+    pub request: u64,
+    /// The highest [`crate::Delivery::sequence`] that the queue may give the link. A repetition grants nothing more.
+    pub limit: u64,
+    /// Whether credit that cannot be used at once is dropped.
+    pub drain: bool,
+}
+
+/// The fields of AMQP 1.0's outcome `modified`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Modification {
+    /// Whether the delivery counts in [`Message::failed_deliveries`].
+    pub delivery_failed: bool,
+    /// Whether the message is dead-lettered or dropped, instead of requeued.
+    pub undeliverable_here: bool,
+    /// The headers to add to the message.
+    pub annotations: FieldTable,
 }
 
 /// A request to a queue. A quorum queue tolerates the repetition of `Enqueue`, `Consume`, `Cancel` and `Settle`.
@@ -148,6 +171,39 @@ pub enum Command {
         /// The message.
         message: Message,
     },
+    /// Adds a consumer that is an AMQP 1.0 link, without credit and with no prefetch. The reply is that of `Consume`.
+    Attach {
+        /// The consumer and its options.
+        subscription: Subscription,
+    },
+    /// Replaces a link's credit. The reply `LinkState` follows the deliveries that this allows at once.
+    Flow {
+        /// The link's consumer.
+        consumer: ConsumerId,
+        /// The new credit.
+        credit: LinkCredit,
+    },
+    /// Settles a delivery with AMQP 1.0's outcome `modified`. Ignored if the consumer no longer holds the delivery.
+    Modify {
+        /// The consumer's channel.
+        channel: ChannelId,
+        /// The consumer.
+        consumer: ConsumerId,
+        /// The [`crate::Delivery::sequence`].
+        sequence: u64,
+        /// The outcome's fields.
+        modification: Modification,
+    },
+}
+
+impl crate::codec::Codec for FieldTable {
+    fn write(&self, out: &mut Vec<u8>) {
+        Properties { headers: Some(self.clone()), ..Properties::default() }.encode().write(out);
+    }
+
+    fn read(input: &mut bytes::Bytes) -> Option<Self> {
+        Properties::decode(&bytes::Bytes::read(input)?)?.headers
+    }
 }
 
 impl crate::codec::Codec for Box<Config> {
@@ -163,6 +219,8 @@ impl crate::codec::Codec for Box<Config> {
 struct_codec!(ChannelId { node, id });
 struct_codec!(Publisher { channel, sequence });
 struct_codec!(Subscription { channel, consumer, prefetch, auto_ack, exclusive, priority });
+struct_codec!(LinkCredit { request, limit, drain });
+struct_codec!(Modification { delivery_failed, undeliverable_here, annotations });
 enum_codec!(Command {
     0 Enqueue { publisher, message },
     1 Consume { subscription },
@@ -180,5 +238,8 @@ enum_codec!(Command {
     13 Configure { config },
     14 ReleaseDeadLetters { entries },
     15 Republish { publisher, message },
+    16 Attach { subscription },
+    17 Flow { consumer, credit },
+    18 Modify { channel, consumer, sequence, modification },
 });
 public_codec!(Command, "command");

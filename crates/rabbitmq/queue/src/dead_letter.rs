@@ -46,7 +46,7 @@ impl Message {
         }
         (properties.headers, properties.expiration) = (Some(headers.into()), None);
         let content = Content { properties: properties.encode(), body: self.content().body.clone() };
-        Message::from_parts(route, content, &properties, None)
+        Message::from_parts(route, content, &properties, None, self.extension().cloned().map(Box::new))
     }
 
     fn record_death(&self, headers: &mut BTreeMap<ShortString, AMQPValue>, death: &Death<'_>, version: Version) {

@@ -138,6 +138,15 @@ pub enum Reply {
         /// The number of deliveries that were made.
         used: u32,
     },
+    /// The result of `Flow`. A quorum queue also sends this to the links of a node that is connected again.
+    LinkState {
+        /// The [`crate::LinkCredit::request`], or 0 without a request.
+        request: u64,
+        /// The sequence number of the link's latest delivery. Earlier ones that have not arrived were requeued.
+        last_sequence: u64,
+        /// The number of ready messages.
+        available: u32,
+    },
 }
 
 /// A message on its way to a consumer.
@@ -233,5 +242,6 @@ enum_codec!(Reply {
     12 DeclareOk { counts },
     13 CreditWanted,
     14 CreditUsed { granted, used },
+    15 LinkState { request, last_sequence, available },
 });
 public_codec!(Reply, "reply");

@@ -17,7 +17,7 @@ mod store;
 
 pub use self::arguments::{Declaration, QueueName, consumer_priority, policy_applies};
 pub use self::codec::DecodeError;
-pub use self::command::{ChannelId, Command, ConsumerId, NodeId, Publisher, Subscription};
+pub use self::command::{ChannelId, Command, ConsumerId, LinkCredit, Modification, NodeId, Publisher, Subscription};
 pub use self::config::{Config, DeadLetterConfig, Kind, Overflow, Version};
 pub use self::effect::{Counts, DeleteReason, Delivery, Effect, Refusal, Reply};
 pub use self::message::Message;

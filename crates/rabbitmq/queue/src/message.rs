@@ -18,7 +18,7 @@ const MAX_NAME_BYTES: usize = 255;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Message(Rc<Inner>);
 
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 struct Inner {
     route: Route,
     content: Content,
@@ -26,7 +26,19 @@ struct Inner {
     persistent: bool,
     priority: u8,
     expiration: Option<u64>,
+    extension: Option<Box<Extension>>,
 }
+
+/// The additional state of a message that an AMQP 1.0 client has published or received.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Extension {
+    sections: Option<Bytes>,
+    failed_deliveries: u32,
+}
+
+/// The bits of an encoded message's flags.
+const DEAD_LETTER: u8 = 1;
+const EXTENDED: u8 = 2;
 
 /// The way by which a message reaches its queues.
 #[derive(Clone, Debug, PartialEq)]
@@ -39,7 +51,7 @@ pub(crate) struct Route {
     pub is_dead_letter: bool,
 }
 
-struct_codec!(Route { exchange, keys, visible_keys, is_dead_letter });
+struct_codec!(Extension { sections, failed_deliveries });
 
 impl Message {
     /// Checks a published message's `expiration`, `CC` and `BCC`, and removes `BCC`.
@@ -62,13 +74,60 @@ impl Message {
             content.properties = Properties { headers: Some(headers.into()), ..properties.clone() }.encode();
         }
         let route = Route { exchange: exchange.to_owned(), keys, visible_keys, is_dead_letter: false };
-        Ok(Message::from_parts(route, content, properties, expiration))
+        Ok(Message::from_parts(route, content, properties, expiration, None))
     }
 
-    pub(crate) fn from_parts(route: Route, content: Content, properties: &Properties, expiration: Option<u64>) -> Self {
+    pub(crate) fn from_parts(
+        route: Route,
+        content: Content,
+        properties: &Properties,
+        expiration: Option<u64>,
+        extension: Option<Box<Extension>>,
+    ) -> Self {
         let id = trace::message_id(properties.message_id.as_ref().map_or(&content.body, |id| id.as_str().as_bytes()));
         let (persistent, priority) = (properties.delivery_mode == Some(2), properties.priority.unwrap_or(0));
-        Message(Rc::new(Inner { route, content, id, persistent, priority, expiration }))
+        Message(Rc::new(Inner { route, content, id, persistent, priority, expiration, extension }))
+    }
+
+    /// Adds the AMQP 1.0 sections that this message was converted from.
+    pub fn with_sections(self, sections: Bytes) -> Message {
+        self.extended(|extension| extension.sections = Some(sections))
+    }
+
+    /// The encoded sections, if an AMQP 1.0 client has published the message.
+    pub fn sections(&self) -> Option<&Bytes> {
+        self.0.extension.as_ref()?.sections.as_ref()
+    }
+
+    /// AMQP 1.0's `delivery-count`. Counted from the time that an AMQP 1.0 client publishes or receives the message.
+    pub fn failed_deliveries(&self) -> u32 {
+        self.0.extension.as_ref().map_or(0, |extension| extension.failed_deliveries)
+    }
+
+    pub(crate) fn extension(&self) -> Option<&Extension> {
+        self.0.extension.as_deref()
+    }
+
+    /// Raises [`Message::failed_deliveries`], and starts to count them.
+    pub(crate) fn with_more_failures(self, count: u32) -> Message {
+        self.extended(|extension| extension.failed_deliveries = extension.failed_deliveries.saturating_add(count))
+    }
+
+    fn extended(mut self, change: impl FnOnce(&mut Extension)) -> Message {
+        change(Rc::make_mut(&mut self.0).extension.get_or_insert_default());
+        self
+    }
+
+    /// Adds or replaces headers.
+    pub(crate) fn with_headers(mut self, headers: &FieldTable) -> Message {
+        if !headers.inner().is_empty() {
+            let mut properties = self.properties();
+            for (name, value) in headers {
+                properties.headers.get_or_insert_default().insert(name.clone(), value.clone());
+            }
+            Rc::make_mut(&mut self.0).content.properties = properties.encode();
+        }
+        self
     }
 
     pub(crate) fn route(&self) -> &Route {
@@ -139,19 +198,27 @@ impl Message {
 
 impl Codec for Message {
     fn write(&self, out: &mut Vec<u8>) {
-        self.0.route.write(out);
-        self.0.content.properties.write(out);
-        self.0.content.body.write(out);
+        let Inner { route, content, extension, .. } = &*self.0;
+        route.exchange.write(out);
+        route.keys.write(out);
+        route.visible_keys.write(out);
+        out.push((u8::from(route.is_dead_letter) * DEAD_LETTER) | (u8::from(extension.is_some()) * EXTENDED));
+        content.properties.write(out);
+        content.body.write(out);
+        extension.iter().for_each(|extension| extension.write(out));
     }
 
     fn read(input: &mut Bytes) -> Option<Message> {
-        let route = Route::read(input)?;
+        let (exchange, keys, visible_keys) = (Codec::read(input)?, Codec::read(input)?, Codec::read(input)?);
+        let flags = u8::read(input).filter(|flags| *flags <= DEAD_LETTER | EXTENDED)?;
+        let route = Route { exchange, keys, visible_keys, is_dead_letter: flags & DEAD_LETTER != 0 };
         let is_valid = (1..=route.keys.len()).contains(&(route.visible_keys as usize))
             && route.exchange.len().max(route.keys[0].len()) <= MAX_NAME_BYTES;
         let content = Content { properties: Bytes::read(input)?, body: Bytes::read(input)? };
         let properties = Properties::decode(&content.properties)?;
         let expiration = parse_expiration(&properties).ok()?;
-        is_valid.then(|| Message::from_parts(route, content, &properties, expiration))
+        let extension = if flags & EXTENDED != 0 { Some(Box::new(Extension::read(input)?)) } else { None };
+        is_valid.then(|| Message::from_parts(route, content, &properties, expiration, extension))
     }
 }
 

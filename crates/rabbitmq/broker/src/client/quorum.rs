@@ -110,7 +110,7 @@ impl QuorumClient {
     pub fn send(&mut self, ctx: &mut Context, command: Command) {
         match &command {
             Command::Declare { .. } => return self.transmit(ctx, None, command),
-            Command::Consume { subscription } => drop(self.delivered.insert(subscription.consumer, 0)),
+            Command::Consume { subscription } | Command::Attach { subscription } => drop(self.delivered.insert(subscription.consumer, 0)),
             _ => {}
         }
         self.track(ctx, command, None);
@@ -223,7 +223,7 @@ impl QuorumClient {
             Reply::CancelOk { consumer } => drop(self.delivered.remove(consumer)),
             _ => {}
         }
-        if !matches!(reply, Reply::Deliver { .. } | Reply::DeclareOk { .. }) {
+        if !matches!(reply, Reply::Deliver { .. } | Reply::DeclareOk { .. } | Reply::LinkState { .. }) {
             self.call.take().and_then(|number| self.pending.remove(&number));
         }
         self.key.notify(ctx, Notice::Reply(reply));
@@ -263,12 +263,12 @@ pub fn synchronous_sender(command: &Command) -> Option<ChannelId> {
         | Command::Cancel { channel, .. }
         | Command::Get { channel, .. }
         | Command::Purge { channel } => Some(*channel),
-        Command::Consume { subscription } => Some(subscription.channel),
+        Command::Consume { subscription } | Command::Attach { subscription } => Some(subscription.channel),
         _ => None,
     }
 }
 
 /// Whether a channel waits for the command's reply. A channel has at most one such command outstanding.
 fn is_call(command: &Command) -> bool {
-    matches!(command, Command::Consume { .. } | Command::Cancel { .. } | Command::Get { .. } | Command::Purge { .. })
+    matches!(command, Command::Consume { .. } | Command::Attach { .. } | Command::Cancel { .. } | Command::Get { .. } | Command::Purge { .. })
 }

@@ -265,10 +265,10 @@ impl Request {
         let Request::Command { command, .. } = self else { return Api::QueueCommand };
         match command {
             Command::Enqueue { .. } | Command::Republish { .. } => Api::Enqueue,
-            Command::Consume { .. } => Api::Consume,
+            Command::Consume { .. } | Command::Attach { .. } => Api::Consume,
             Command::Cancel { .. } => Api::Cancel,
             Command::Get { .. } => Api::Get,
-            Command::Settle { .. } => Api::Settle,
+            Command::Settle { .. } | Command::Modify { .. } => Api::Settle,
             Command::ChannelDown { .. } => Api::ChannelDown,
             _ => Api::QueueCommand,
         }

@@ -3,8 +3,11 @@
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
+use bytes::Bytes;
+
 use super::settle::DeliveryKey;
 use super::{Queue, Step};
+use crate::codec::Codec;
 use crate::{ChannelId, ConsumerId, NodeId, Refusal, Reply, Subscription, Version};
 
 /// The prefetch of a quorum queue's consumer that has set none.
@@ -21,13 +24,51 @@ pub(super) struct Consumer {
     pub turn: u64,
     /// Whether the consumer's node is unreachable. Only in quorum queues.
     pub suspected: bool,
+    /// The highest sequence number that an AMQP 1.0 link has credit for; `u64::MAX` for other consumers.
+    pub limit: u64,
 }
 
-struct_codec!(Consumer { subscription, prefetch, unacked, last_sequence, turn, suspected });
+/// The bits of an encoded consumer's flags.
+const SUSPECTED: u8 = 1;
+const LINK: u8 = 2;
+
+impl Codec for Consumer {
+    fn write(&self, out: &mut Vec<u8>) {
+        self.subscription.write(out);
+        self.prefetch.write(out);
+        self.unacked.write(out);
+        self.last_sequence.write(out);
+        self.turn.write(out);
+        out.push((u8::from(self.suspected) * SUSPECTED) | (u8::from(self.is_link()) * LINK));
+        if self.is_link() {
+            self.limit.write(out);
+        }
+    }
+
+    fn read(input: &mut Bytes) -> Option<Consumer> {
+        let (subscription, prefetch, unacked) = (Codec::read(input)?, Codec::read(input)?, Codec::read(input)?);
+        let (last_sequence, turn) = (Codec::read(input)?, Codec::read(input)?);
+        let flags = u8::read(input).filter(|flags| *flags <= SUSPECTED | LINK)?;
+        let limit = if flags & LINK != 0 { u64::read(input).filter(|limit| *limit != u64::MAX)? } else { u64::MAX };
+        Some(Consumer {
+            subscription,
+            prefetch,
+            unacked,
+            last_sequence,
+            turn,
+            suspected: flags & SUSPECTED != 0,
+            limit,
+        })
+    }
+}
 
 impl Consumer {
     pub fn has_capacity(&self) -> bool {
-        self.unacked < self.prefetch
+        self.unacked < self.prefetch && self.last_sequence < self.limit
+    }
+
+    pub fn is_link(&self) -> bool {
+        self.limit != u64::MAX
     }
 }
 
@@ -60,8 +101,15 @@ impl Queue {
         let held = self.unacked.range(DeliveryKey::of_consumer(subscription.channel, subscription.consumer));
         let (unacked, last_sequence) = held.fold((0, 0), |(count, _), (key, _)| (count + 1, key.sequence));
         self.last_turn += 1;
-        let consumer =
-            Consumer { subscription, prefetch, unacked, last_sequence, turn: self.last_turn, suspected: false };
+        let consumer = Consumer {
+            subscription,
+            prefetch,
+            unacked,
+            last_sequence,
+            turn: self.last_turn,
+            suspected: false,
+            limit: u64::MAX,
+        };
         self.consumers.insert(subscription.consumer, consumer);
     }
 
@@ -100,6 +148,7 @@ impl Queue {
             for channel in self.channels().into_iter().filter(|channel| channel.node == node) {
                 self.request_resend(&mut step.effects, channel);
             }
+            self.report_links_on(step, node);
         }
     }
 

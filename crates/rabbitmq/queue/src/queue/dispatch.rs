@@ -63,11 +63,14 @@ impl Queue {
     }
 
     fn deliver_head(&mut self, step: &mut Step, id: ConsumerId) {
-        let entry = self.ready.pop(self.config.kind).expect("a consumer is chosen only for a ready message");
+        let mut entry = self.ready.pop(self.config.kind).expect("a consumer is chosen only for a ready message");
         let is_quorum = self.is_quorum();
         let consumer = self.consumers.get_mut(&id).expect("the chosen consumer exists");
         let (channel, auto_ack) = (consumer.subscription.channel, consumer.subscription.auto_ack);
         let settled = auto_ack && !is_quorum;
+        if consumer.is_link() && is_quorum && entry.message.extension().is_none() {
+            entry.message = entry.message.with_more_failures(0);
+        }
         self.last_turn += 1;
         consumer.turn = self.last_turn;
         consumer.last_sequence += 1;

@@ -2,6 +2,7 @@
 
 mod consumers;
 mod dispatch;
+mod links;
 mod persistence;
 mod publish;
 mod ready;
@@ -147,6 +148,11 @@ impl Queue {
                 self.last_used_at = step.now;
             }
             Command::ReleaseDeadLetters { entries } => self.release_dead_letters(step, &entries),
+            Command::Attach { subscription } => self.attach(step, subscription),
+            Command::Flow { consumer, credit } => self.set_link_credit(step, consumer, credit),
+            Command::Modify { channel, consumer, sequence, modification } => {
+                self.modify(step, DeliveryKey { channel, consumer, sequence }, &modification);
+            }
         }
     }
 

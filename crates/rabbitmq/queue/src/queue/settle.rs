@@ -38,7 +38,22 @@ struct_codec!(Unacked { entry, is_get });
 
 impl Queue {
     pub(super) fn settle(&mut self, step: &mut Step, key: DeliveryKey, outcome: Settlement) {
-        let Some(entry) = self.take_unacked(key) else { return };
+        let Some(mut entry) = self.take_unacked(key) else { return };
+        if outcome == Settlement::Reject {
+            self.count_failure(&mut entry);
+        }
+        self.dispose(step, entry, outcome);
+    }
+
+    /// Raises AMQP 1.0's `delivery-count`, in a message that has one.
+    pub(super) fn count_failure(&self, entry: &mut Entry) {
+        if self.is_quorum() && entry.message.extension().is_some() {
+            entry.message = entry.message.clone().with_more_failures(1);
+        }
+    }
+
+    #[inline]
+    pub(super) fn dispose(&mut self, step: &mut Step, entry: Entry, outcome: Settlement) {
         match outcome {
             Settlement::Ack => self.remove(step, entry, RemovalReason::Acked),
             Settlement::Reject => self.remove(step, entry, RemovalReason::Rejected),
@@ -48,12 +63,13 @@ impl Queue {
 
     /// Requeues a message whose channel or node is gone.
     pub(super) fn take_back(&mut self, step: &mut Step, key: DeliveryKey) {
-        if let Some(entry) = self.take_unacked(key) {
+        if let Some(mut entry) = self.take_unacked(key) {
+            self.count_failure(&mut entry);
             self.requeue(step, entry, false);
         }
     }
 
-    fn take_unacked(&mut self, key: DeliveryKey) -> Option<Entry> {
+    pub(super) fn take_unacked(&mut self, key: DeliveryKey) -> Option<Entry> {
         let unacked = self.unacked.remove(&key)?;
         if let Some(consumer) = self.consumers.get_mut(&key.consumer) {
             // A consumer that was at its limit joins the round robin at the end.

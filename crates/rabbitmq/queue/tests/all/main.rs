@@ -4,6 +4,7 @@ mod arguments;
 mod consumers;
 mod dead_letters;
 mod limits;
+mod links;
 mod properties;
 mod replication;
 mod requeue;
