@@ -1,3 +1,5 @@
-//! The AMQP wire protocol without I/O: bytes and the time go in, and frames and commands come out.
+//! The AMQP wire protocols without I/O: bytes and the time go in, and frames and commands come out.
 
+pub mod framing;
 pub mod v091;
+pub mod v10;
