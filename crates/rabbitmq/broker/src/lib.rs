@@ -1,4 +1,4 @@
-//! A RabbitMQ node that runs on a `Host`: AMQP 0-9-1, classic and quorum queues, and a replicated metadata store.
+//! A RabbitMQ node that runs on a `Host`: AMQP 0-9-1 and 1.0, classic and quorum queues, and a replicated metadata store.
 //!
 //! One synchronous `Node` makes all decisions. Tasks move frames, write files and wait. README.md lists the modules.
 
@@ -17,6 +17,7 @@ mod outbox;
 mod queues;
 mod run;
 mod timers;
+mod v10;
 
 pub use cluster::distribution_framing;
 pub use config::{

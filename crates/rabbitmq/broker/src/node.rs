@@ -37,6 +37,7 @@ pub struct Node {
     pub dead_letters: DeadLetterWorkers,
     pub clients: Clients,
     pub connections: Connections,
+    pub v10: crate::v10::Connections,
     pub alarms: Alarms,
     pub detector: FailureDetector,
     /// The nodes that the detector suspected when their connection ended, and that it has not heard since.
@@ -59,6 +60,7 @@ impl Node {
             dead_letters: DeadLetterWorkers::default(),
             clients: Clients::default(),
             connections: Connections::new(&ctx),
+            v10: crate::v10::Connections::default(),
             alarms: Alarms::default(),
             detector: FailureDetector::with_poll_interval(
                 ctx.raft_now(),
@@ -88,6 +90,9 @@ impl Node {
             self.ctx.cause = cause;
             match internal {
                 Internal::Message(message) => self.on_message(self.ctx.id, message),
+                Internal::Notice { channel, queue, notice } if self.v10.has_link(channel) => {
+                    self.on_link_notice(channel, queue, notice)
+                }
                 Internal::Notice { channel, queue, notice } => {
                     self.on_worker_notice(channel, queue, &notice);
                     self.with_channel(channel, |channel| channel.on_notice(queue, notice));
@@ -167,7 +172,7 @@ impl Node {
         self.ctx.cause = current;
     }
 
-    fn is_deleted(&self, queue: QueueId) -> bool {
+    pub fn is_deleted(&self, queue: QueueId) -> bool {
         (queue <= self.metadata.applied && self.metadata.queue(queue).is_none()) || self.classic.is_deleting(queue)
     }
 
@@ -231,6 +236,7 @@ impl Node {
             Timer::StoreIdle(queue) => self.classic.on_store_idle(&mut self.ctx, queue),
             Timer::StoreSync(queue) => self.classic.on_store_sync(&mut self.ctx, queue),
             Timer::DeadLetterRetry(queue) => self.on_dead_letter_retry(queue),
+            Timer::Connection(connection) if self.v10.contains(connection) => self.on_v10_timer(connection),
             Timer::Connection(connection) => self.on_connection_timer(connection),
             Timer::QuorumCall(channel, queue) => self.clients.on_timeout(&mut self.ctx, channel, queue),
             Timer::ChannelTick(channel) => drop(self.with_channel(channel, |channel| channel.on_tick())),

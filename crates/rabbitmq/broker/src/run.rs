@@ -185,8 +185,11 @@ async fn shut_down(handle: &Handle) -> Result<(), FatalError> {
     handle.with(|node| {
         node.ctx.is_stopping = true;
         node.force_connections_closed();
+        node.force_v10_connections_closed();
     });
-    let _ = host.timeout(SHUTDOWN_STEP_TIMEOUT, handle.wait_until(|node| node.connections.is_empty())).await;
+    let _ = host
+        .timeout(SHUTDOWN_STEP_TIMEOUT, handle.wait_until(|node| node.connections.is_empty() && node.v10.is_empty()))
+        .await;
     close_stores(handle).await?;
     handle.with(|node| {
         node.quorum.transfer_leaderships(&mut node.ctx);

@@ -33,6 +33,8 @@ struct Inner {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Extension {
     sections: Option<Bytes>,
+    /// The id in the trace that the sections have.
+    id: Option<u64>,
     failed_deliveries: u32,
 }
 
@@ -51,7 +53,7 @@ pub(crate) struct Route {
     pub is_dead_letter: bool,
 }
 
-struct_codec!(Extension { sections, failed_deliveries });
+struct_codec!(Extension { sections, id, failed_deliveries });
 
 impl Message {
     /// Checks a published message's `expiration`, `CC` and `BCC`, and removes `BCC`.
@@ -84,14 +86,17 @@ impl Message {
         expiration: Option<u64>,
         extension: Option<Box<Extension>>,
     ) -> Self {
-        let id = trace::message_id(properties.message_id.as_ref().map_or(&content.body, |id| id.as_str().as_bytes()));
+        let id = extension.as_ref().and_then(|extension| extension.id).unwrap_or_else(|| {
+            trace::message_id(properties.message_id.as_ref().map_or(&content.body, |id| id.as_str().as_bytes()))
+        });
         let (persistent, priority) = (properties.delivery_mode == Some(2), properties.priority.unwrap_or(0));
         Message(Rc::new(Inner { route, content, id, persistent, priority, expiration, extension }))
     }
 
-    /// Adds the AMQP 1.0 sections that this message was converted from.
-    pub fn with_sections(self, sections: Bytes) -> Message {
-        self.extended(|extension| extension.sections = Some(sections))
+    /// Adds the AMQP 1.0 sections that this message was converted from, and their id in the trace.
+    pub fn with_sections(mut self, sections: Bytes, id: u64) -> Message {
+        Rc::make_mut(&mut self.0).id = id;
+        self.extended(|extension| (extension.sections, extension.id) = (Some(sections), Some(id)))
     }
 
     /// The encoded sections, if an AMQP 1.0 client has published the message.

@@ -1,6 +1,6 @@
 //! The methods that declare, delete and purge queues.
 
-use amqp::v091::{AMQPValue, Exception, Method};
+use amqp::v091::{AMQPValue, Exception, FieldTable, Method};
 use rabbitmq_metadata::{Command, QueueKind};
 use rabbitmq_queue::{Counts, Declaration, Kind, QueueName, Reply};
 use trace::{BrokerList, QueueType};
@@ -96,6 +96,16 @@ impl Operation {
                 return Ok(counts);
             }
         }
+    }
+
+    /// Adds a classic queue without arguments, unless there is any queue with this name.
+    pub async fn declare_if_missing(&self, name: &str, durable: bool) -> Result<(), Exception> {
+        if self.lookup(name).is_none() {
+            let (name, arguments) = (QueueName::new(&self.vhost, name), FieldTable::default());
+            let declaration = Declaration { name, durable, exclusive: false, auto_delete: false, arguments };
+            self.create(&declaration, Kind::Classic).await?;
+        }
+        Ok(())
     }
 
     /// Adds a queue to the metadata. Returns false if another client was first.

@@ -110,7 +110,9 @@ impl QuorumClient {
     pub fn send(&mut self, ctx: &mut Context, command: Command) {
         match &command {
             Command::Declare { .. } => return self.transmit(ctx, None, command),
-            Command::Consume { subscription } | Command::Attach { subscription } => drop(self.delivered.insert(subscription.consumer, 0)),
+            Command::Consume { subscription } | Command::Attach { subscription } => {
+                drop(self.delivered.insert(subscription.consumer, 0))
+            }
             _ => {}
         }
         self.track(ctx, command, None);
@@ -270,5 +272,12 @@ pub fn synchronous_sender(command: &Command) -> Option<ChannelId> {
 
 /// Whether a channel waits for the command's reply. A channel has at most one such command outstanding.
 fn is_call(command: &Command) -> bool {
-    matches!(command, Command::Consume { .. } | Command::Attach { .. } | Command::Cancel { .. } | Command::Get { .. } | Command::Purge { .. })
+    matches!(
+        command,
+        Command::Consume { .. }
+            | Command::Attach { .. }
+            | Command::Cancel { .. }
+            | Command::Get { .. }
+            | Command::Purge { .. }
+    )
 }

@@ -51,7 +51,7 @@ impl Node {
     /// Raises or clears this node's alarms. Memory is that of queued messages and unsent frames.
     pub fn check_resources(&mut self) {
         self.ctx.set_timer(Timer::Resources, CHECK_INTERVAL);
-        let unsent = self.connections.unsent_bytes() + self.ctx.peers.unsent_bytes();
+        let unsent = (self.connections.unsent_bytes() + self.v10.unsent_bytes()) + self.ctx.peers.unsent_bytes();
         let memory = self.classic.memory_bytes() + self.quorum.memory_bytes() + unsent as u64;
         let current = Resources {
             memory: memory >= self.ctx.settings().vm_memory_high_watermark,
@@ -77,5 +77,6 @@ impl Node {
         if had_alarm && self.alarms.reason().is_none() {
             self.unblock_connections();
         }
+        self.apply_alarms_to_v10();
     }
 }

@@ -1,4 +1,4 @@
-//! The connections of AMQP clients: their frames, their channels, flow control and closing.
+//! The connections of AMQP 0-9-1 clients: their frames, their channels, flow control and closing.
 
 mod socket;
 
@@ -11,10 +11,9 @@ use bytes::{Bytes, BytesMut};
 use host::Time;
 use trace::{EventKind, Name};
 
-use self::socket::{Socket, server_config};
-pub use self::socket::{accept_clients, amqp_framing};
+pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
 use crate::channel::{Channel, ChannelContext};
-use crate::config::PartitionHandling;
+use crate::config::{PartitionHandling, Version};
 use crate::context::{ChannelKey, ConnectionKey, Context, QueueId};
 use crate::handle::Handle;
 use crate::metadata::DeletionReason;
@@ -146,6 +145,18 @@ impl Node {
         self.connections.connections.insert(key, connection);
         self.handle_outputs(key);
         key
+    }
+
+    /// Hands over a connection whose protocol header asks for AMQP 1.0. Returns false if the node does not serve that.
+    fn switch_to_v10(&mut self, key: ConnectionKey) -> bool {
+        if self.ctx.config.version == Version::V3_10 || self.ctx.is_stopping {
+            return false;
+        }
+        let Some(ClientConnection { peer, socket, .. }) = self.connections.connections.remove(&key) else {
+            return false;
+        };
+        self.open_v10_connection(key, peer, socket);
+        true
     }
 
     /// Gives a connection's core an input.

@@ -7,12 +7,13 @@ use std::rc::Rc;
 use std::task::{self, Poll, Waker};
 use std::time::Duration;
 
-use amqp::v091::{AMQPValue, FieldTable, MAX_FRAME_LENGTH, ServerConfig, frame_label, frame_length};
+use amqp::framing::{MAX_FRAME_LENGTH, frame_label, frame_length, is_v10_header};
+use amqp::v091::{AMQPValue, FieldTable, ServerConfig};
 use host::{Connection, Frame, FrameReceiver, Framing, Label, Listener, Notify};
 use trace::{Name, Protocol};
 
 use crate::config::Version;
-use crate::context::Context;
+use crate::context::{ConnectionKey, Context};
 use crate::handle::Handle;
 use crate::outbox::Outbox;
 
@@ -35,7 +36,7 @@ const CAPABILITIES: [&str; 9] = [
     "publisher_confirms",
 ];
 
-/// The framing of connections that speak AMQP 0-9-1.
+/// The framing of connections that speak AMQP 0-9-1 or 1.0.
 pub fn amqp_framing() -> Framing {
     Framing {
         protocol: Protocol::Amqp,
@@ -45,7 +46,7 @@ pub fn amqp_framing() -> Framing {
     }
 }
 
-pub(super) fn server_config(ctx: &Context) -> ServerConfig {
+pub fn server_config(ctx: &Context) -> ServerConfig {
     let settings = ctx.settings();
     ServerConfig {
         properties: server_properties(ctx),
@@ -86,7 +87,7 @@ fn server_properties(ctx: &Context) -> FieldTable {
 
 /// The node's controls of a client's socket.
 #[derive(Default)]
-pub(super) struct Socket {
+pub struct Socket {
     pub outbox: Outbox,
     is_paused: Cell<bool>,
     resumed: Notify,
@@ -119,7 +120,14 @@ async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Co
     let socket = Rc::new(Socket::default());
     let key = handle.with(|node| node.open_connection(peer, socket.clone()));
     let reading = async {
+        let mut is_header = true;
         while let Ok(first) = receiver.next().await {
+            if std::mem::take(&mut is_header)
+                && is_v10_header(&first.bytes)
+                && handle.with(|node| node.switch_to_v10(key))
+            {
+                return read_v10(&handle, key, first, &mut receiver).await;
+            }
             // As in RabbitMQ, the messages that arrive together are confirmed together.
             handle.with(|node| {
                 let arrived = std::iter::from_fn(|| next_arrived(&mut receiver));
@@ -147,7 +155,19 @@ async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Co
         () = reading => {}
         () = lingering => {}
     }
-    handle.on(receiver.last_event(), |node| node.remove_connection(key));
+    handle.on(receiver.last_event(), |node| {
+        node.remove_connection(key);
+        node.on_v10_socket_closed(key);
+    });
+}
+
+/// Never pauses, since AMQP 1.0 limits a client with windows and credit.
+async fn read_v10(handle: &Handle, key: ConnectionKey, header: Frame, receiver: &mut FrameReceiver) {
+    let mut next = Ok(header);
+    while let Ok(frame) = next {
+        handle.on(frame.cause, |node| node.on_v10_bytes(key, &frame.bytes));
+        next = receiver.next().await;
+    }
 }
 
 /// Returns the next frame if it needs no wait. The next `FrameReceiver::next` repeats an error.

@@ -41,7 +41,7 @@ fn a_node_that_is_back_learns_which_credit_its_lost_deliveries_have_used() {
 #[test]
 fn a_snapshot_keeps_credit_sections_annotations_and_failed_deliveries() {
     let mut driver = attached(Kind::Quorum);
-    driver.send(message(1).with_sections("sections".into()));
+    driver.send(message(1).with_sections("sections".into(), 7));
     driver.apply(flow(1, false));
     let annotations = table(&[("x-note", text("later"))]);
     let modification = Modification { delivery_failed: true, undeliverable_here: false, annotations };

@@ -1,0 +1,207 @@
+//! The connections of AMQP 1.0 clients, like RabbitMQ's `rabbit_amqp_reader` and `rabbit_amqp_session`.
+//!
+//! Towards the queues each link is a channel of its own, so a link that ends gives its messages back as a channel does.
+
+mod address;
+mod attach;
+mod confirms;
+mod consumer;
+mod convert;
+mod credit;
+mod handshake;
+mod link;
+mod publisher;
+mod value;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use amqp::v10::{self, AmqpError, Config, LinkId, Output, condition_name, error};
+use host::Time;
+use trace::{EventKind, Name};
+
+use self::link::{Link, LinkContext, LinkState};
+use crate::client::Notice;
+use crate::connection::{Socket, core_time};
+use crate::context::{ChannelKey, ConnectionKey, QueueId};
+use crate::node::Node;
+use crate::timers::Timer;
+
+struct Connection {
+    key: ConnectionKey,
+    core: v10::Connection,
+    socket: Rc<Socket>,
+    peer: Name,
+    vhost: Rc<str>,
+    links: BTreeMap<LinkId, ChannelKey>,
+    /// The consumers that get no more messages from their queues until the client opens its session's window.
+    stalled: sorted::Set<ChannelKey>,
+}
+
+#[derive(Default)]
+pub struct Connections {
+    /// Made for the first connection.
+    config: Option<Rc<Config>>,
+    connections: BTreeMap<ConnectionKey, Connection>,
+    links: BTreeMap<ChannelKey, Link>,
+}
+
+impl Connections {
+    pub fn is_empty(&self) -> bool {
+        self.connections.is_empty()
+    }
+
+    pub fn contains(&self, key: ConnectionKey) -> bool {
+        self.connections.contains_key(&key)
+    }
+
+    pub fn has_link(&self, key: ChannelKey) -> bool {
+        self.links.contains_key(&key)
+    }
+
+    /// The size of the frames that the sockets have not taken yet.
+    pub fn unsent_bytes(&self) -> usize {
+        self.connections.values().map(|connection| connection.socket.outbox.bytes()).sum()
+    }
+}
+
+impl Node {
+    pub fn open_v10_connection(&mut self, key: ConnectionKey, peer: Name, socket: Rc<Socket>) {
+        let config = self.v10.config.get_or_insert_with(|| Rc::new(handshake::config(&self.ctx))).clone();
+        let mut core = v10::Connection::server(config, core_time(&self.ctx));
+        core.set_paused(self.alarms.reason().is_some());
+        let (vhost, links, stalled) = ("".into(), BTreeMap::new(), sorted::Set::new());
+        self.v10.connections.insert(key, Connection { key, core, socket, peer, vhost, links, stalled });
+    }
+
+    pub fn on_v10_bytes(&mut self, key: ConnectionKey, bytes: &[u8]) {
+        let Some(connection) = self.v10.connections.get_mut(&key) else { return };
+        connection.core.on_bytes(bytes, core_time(&self.ctx));
+        let stalled = std::mem::take(&mut connection.stalled);
+        self.handle_v10_outputs(key);
+        stalled.into_iter().for_each(|link| _ = self.with_link(link, |link, state| link.on_credit(state)));
+    }
+
+    pub fn on_v10_timer(&mut self, key: ConnectionKey) {
+        let now = core_time(&self.ctx);
+        self.with_v10_core(key, |core| core.on_timer(now));
+    }
+
+    pub fn on_v10_socket_closed(&mut self, key: ConnectionKey) {
+        self.with_v10_core(key, v10::Connection::on_socket_closed);
+    }
+
+    pub fn on_link_notice(&mut self, key: ChannelKey, queue: QueueId, notice: Notice) {
+        let is_deleted = self.is_deleted(queue);
+        self.with_link(key, |link, state| link.on_notice(state, queue, is_deleted, notice));
+    }
+
+    /// Closes the incoming window of all sessions during an alarm, and opens it afterwards.
+    pub fn apply_alarms_to_v10(&mut self) {
+        let is_paused = self.alarms.reason().is_some();
+        self.with_each_v10_core(&|core| core.set_paused(is_paused));
+    }
+
+    /// Closes all connections because of a shutdown.
+    pub fn force_v10_connections_closed(&mut self) {
+        let text = "Connection forced: \"broker forced connection closure with reason 'shutdown'\"";
+        let now = core_time(&self.ctx);
+        self.with_each_v10_core(&|core| core.close(Some(error(AmqpError::InternalError, text)), now));
+    }
+
+    fn with_each_v10_core(&mut self, input: &dyn Fn(&mut v10::Connection)) {
+        self.v10
+            .connections
+            .keys()
+            .copied()
+            .collect::<Vec<_>>()
+            .into_iter()
+            .for_each(|it| self.with_v10_core(it, input));
+    }
+
+    fn with_v10_core(&mut self, key: ConnectionKey, input: impl FnOnce(&mut v10::Connection)) {
+        if let Some(connection) = self.v10.connections.get_mut(&key) {
+            input(&mut connection.core);
+            self.handle_v10_outputs(key);
+        }
+    }
+
+    /// Gives a link an input, and handles the outputs of its connection. Returns `None` if the link has ended.
+    fn with_link<T>(
+        &mut self,
+        key: ChannelKey,
+        input: impl FnOnce(&mut LinkContext, &mut LinkState) -> T,
+    ) -> Option<T> {
+        let (mut link, state) = self.link_context(key)?;
+        let (result, connection) = (input(&mut link, state), link.connection.key);
+        self.handle_v10_outputs(connection);
+        Some(result)
+    }
+
+    fn link_context(&mut self, key: ChannelKey) -> Option<(LinkContext<'_>, &mut LinkState)> {
+        let Link { connection, id, state } = self.v10.links.get_mut(&key)?;
+        let connection = self.v10.connections.get_mut(connection).expect("a link's connection exists");
+        let (ctx, clients, metadata) = (&mut self.ctx, &mut self.clients, &self.metadata);
+        Some((LinkContext { ctx, clients, metadata, connection, key, id: *id }, state))
+    }
+
+    fn handle_v10_outputs(&mut self, key: ConnectionKey) {
+        while let Some(connection) = self.v10.connections.get_mut(&key) {
+            let outputs = connection.core.take_outputs();
+            if outputs.is_empty() {
+                return match connection.core.next_timer() {
+                    Some(at) => self.ctx.timers.set(Timer::Connection(key), Time::ZERO + at, self.ctx.cause),
+                    None => self.ctx.timers.cancel(Timer::Connection(key)),
+                };
+            }
+            outputs.into_iter().for_each(|output| self.handle_v10_output(key, output));
+        }
+    }
+
+    fn handle_v10_output(&mut self, key: ConnectionKey, output: Output) {
+        let Some(connection) = self.v10.connections.get_mut(&key) else { return };
+        match output {
+            Output::Send(frame) => connection.socket.outbox.push(self.ctx.cause, frame),
+            Output::Login(login) => connection.on_login(&self.ctx, &login),
+            Output::Open(open) => connection.on_open(&self.ctx, &open),
+            Output::AttachRequested(id, attach) => {
+                let channel = self.ctx.next_id();
+                connection.links.insert(id, channel);
+                self.v10.links.insert(channel, Link { connection: key, id, state: LinkState::Attaching });
+                self.link_context(channel).expect("the link was added").0.start_attach(attach);
+            }
+            Output::Credit { link, .. } | Output::Delivery(link, _) | Output::Settled { link, .. } => {
+                let channel = connection.links.get(&link).copied();
+                if let Some((mut link, state)) = channel.and_then(|channel| self.link_context(channel)) {
+                    link.on_output(state, output);
+                }
+            }
+            Output::Detached(id, _) => connection.links.remove(&id).into_iter().for_each(|it| self.remove_link(it)),
+            Output::ErrorSent { error, closes_connection } => {
+                let condition = Name::new(&condition_name(&error.condition));
+                let text = error.description.unwrap_or_default().into();
+                self.ctx.emit(EventKind::AmqpError { peer: connection.peer, condition, closes_connection, text });
+            }
+            Output::Disconnect(_) => self.remove_v10_connection(key),
+            Output::Attached(..) | Output::Drained(_) | Output::DetachConfirmed(..) | Output::CloseRequested => {}
+        }
+    }
+
+    fn remove_link(&mut self, key: ChannelKey) {
+        if let Some((mut link, state)) = self.link_context(key) {
+            link.reset(state);
+        }
+        self.v10.links.remove(&key);
+    }
+
+    fn remove_v10_connection(&mut self, key: ConnectionKey) {
+        let connection = self.v10.connections.get_mut(&key).expect("the connection has an output");
+        connection.socket.outbox.close();
+        std::mem::take(&mut connection.links).into_values().for_each(|link| self.remove_link(link));
+        self.v10.connections.remove(&key);
+        self.ctx.timers.cancel(Timer::Connection(key));
+        if self.ctx.is_stopping {
+            self.ctx.notify_changed();
+        }
+    }
+}
