@@ -111,7 +111,7 @@ impl QuorumClient {
         match &command {
             Command::Declare { .. } => return self.transmit(ctx, None, command),
             Command::Consume { subscription } | Command::Attach { subscription } => {
-                drop(self.delivered.insert(subscription.consumer, 0))
+                self.delivered.insert(subscription.consumer, 0);
             }
             _ => {}
         }

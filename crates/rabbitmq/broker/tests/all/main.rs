@@ -13,4 +13,5 @@ mod queues;
 mod restarts;
 mod rules;
 mod support;
+mod v10;
 mod version_3;
