@@ -1,12 +1,24 @@
 """Starts and stops `odradek serve --system rabbitmq`, and runs a client's own test suite against it."""
 
+import contextlib
 import json
 import os
 import subprocess
 import tempfile
 
+import pika
+from amqp10 import Broker
 from checks import check, equal, finish
 from cluster import ODRADEK
+
+GO_AMQP_EXCLUSIONS = {
+    "TestIntegrationReceiverModeSecond": "needs receiver-settle-mode second",
+    "TestSenderExactlyOnce": "needs receiver-settle-mode second",
+    "TestDrainingLink": "needs receiver-settle-mode second",
+    "TestSenderNullValue": "needs receiver-settle-mode second",
+    "TestConcurrentSessionsOpenClose": "opens 100 sessions at once, and hangs at the limit of 64",
+    "TestMultipleSendersSharedSession": "was still sending after 50 s",
+}
 
 
 class RabbitMq:
@@ -50,6 +62,27 @@ class RabbitMq:
             self.process.kill()
         if self.process.returncode != 0:
             raise RuntimeError(f"serve ended with status {self.process.returncode}: {verdict}\n{self.log()}")
+
+
+def describe_for_amqp10(url):
+    """Describes a node to the AMQP 1.0 checks. Their queues are quorum queues, which pika declares."""
+
+    def make_queue(name):
+        with pika.BlockingConnection(pika.URLParameters(url)) as connection:
+            channel, dead = connection.channel(), f"{name}-dead"
+            arguments = {"x-queue-type": "quorum", "x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead}
+            channel.queue_declare(dead, durable=True)
+            channel.queue_declare(name, durable=True, arguments=arguments)
+        return f"/queues/{name}", f"/queues/{dead}"
+
+    return Broker(url.removesuffix("/%2F"), make_queue, GO_AMQP_EXCLUSIONS)
+
+
+@contextlib.contextmanager
+def amqp10_broker():
+    """Runs one node for the AMQP 1.0 checks."""
+    with RabbitMq("--brokers", "1") as cluster:
+        yield describe_for_amqp10(cluster.ready["url"])
 
 
 def run_suite(name, command, environment, count, expected):
