@@ -9,18 +9,20 @@
 extern crate wire as odradek_wire;
 
 mod amqp;
+mod amqp10;
 mod compat;
 mod kafka;
 pub mod mutation;
 
 pub use self::amqp::amqp_frames;
+pub use self::amqp10::amqp10_frames;
 #[allow(deprecated)]
 pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, seeds};
 
 /// The names of all targets, as accepted by [`Target::named`].
 pub const TARGETS: &[&str] =
-    &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core", "amqp-frames"];
+    &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core", "amqp-frames", "amqp10-frames"];
 
 /// A fuzz target, with any state that it keeps between inputs.
 pub enum Target {
@@ -36,6 +38,8 @@ pub enum Target {
     BrokerCore(BrokerCore),
     /// Decoders of AMQP 0-9-1's frames.
     AmqpFrames,
+    /// AMQP 1.0's codec and connection.
+    Amqp10Frames,
 }
 
 impl Target {
@@ -48,6 +52,7 @@ impl Target {
             "log-segment" => Target::LogSegment(LogSegment::default()),
             "broker-core" => Target::BrokerCore(BrokerCore::default()),
             "amqp-frames" => Target::AmqpFrames,
+            "amqp10-frames" => Target::Amqp10Frames,
             _ => return None,
         })
     }
@@ -64,6 +69,7 @@ impl Target {
             Target::LogSegment(segment) => segment.feed(input),
             Target::BrokerCore(core) => core.feed(input),
             Target::AmqpFrames => amqp_frames(input),
+            Target::Amqp10Frames => amqp10_frames(input),
         }
     }
 }

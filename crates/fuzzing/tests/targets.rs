@@ -55,6 +55,11 @@ fn mutated_amqp_frames_cause_no_panic() {
 }
 
 #[test]
+fn mutated_amqp10_frames_cause_no_panic() {
+    feed("amqp10-frames", 5_000);
+}
+
+#[test]
 fn a_log_recovers_from_any_segment() {
     feed("log-segment", 3_000);
 }

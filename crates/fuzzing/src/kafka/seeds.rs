@@ -67,6 +67,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
         "broker-core" => requests(),
         "jute-frames" => jute(),
         "amqp-frames" => crate::amqp::seeds(),
+        "amqp10-frames" => crate::amqp10::seeds(),
         _ => batches(),
     }
 }
