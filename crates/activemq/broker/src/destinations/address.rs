@@ -1,0 +1,49 @@
+//! The names of queues and topics.
+
+use super::Refusal;
+
+/// The queue for rejected and expired persistent messages.
+pub const DEAD_LETTER_QUEUE: &str = "ActiveMQ.DLQ";
+const MAX_LENGTH: usize = 1024;
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Destination {
+    Queue(String),
+    Topic(String),
+    /// Has the prefix `temp-queue://`, which keeps its name in events apart from those of queues.
+    Temporary(String),
+}
+
+impl Destination {
+    pub fn parse(address: &str) -> Result<Destination, Refusal> {
+        let (scheme, name) = address.split_once("://").unwrap_or(("queue", address));
+        if !(1..=MAX_LENGTH).contains(&name.len()) {
+            return Err(Refusal::new(
+                "amqp:invalid-field",
+                format!("a destination's name has 1 to {MAX_LENGTH} bytes"),
+            ));
+        }
+        if name.contains([',', '?']) || name.split('.').any(|part| part == "*" || part == ">") {
+            return Err(Refusal::not_modelled("wildcards, composite destinations and destination options"));
+        }
+        match scheme {
+            "topic" if name.starts_with("ActiveMQ.Advisory.") => Err(Refusal::not_modelled("advisory topics")),
+            "topic" => Ok(Destination::Topic(name.into())),
+            "temp-queue" => Ok(Destination::Temporary(address.into())),
+            "temp-topic" => Err(Refusal::not_modelled("temporary topics")),
+            "queue" => Ok(Destination::Queue(name.into())),
+            _ => Ok(Destination::Queue(address.into())),
+        }
+    }
+
+    pub fn name(&self) -> &str {
+        let (Destination::Queue(name) | Destination::Topic(name) | Destination::Temporary(name)) = self;
+        name
+    }
+}
+
+/// Returns `VirtualTopic.V` for the queue `Consumer.NAME.VirtualTopic.V`.
+pub fn virtual_topic_of(queue: &str) -> Option<&str> {
+    let (_, topic) = queue.strip_prefix("Consumer.")?.split_once('.')?;
+    topic.starts_with("VirtualTopic.").then_some(topic)
+}

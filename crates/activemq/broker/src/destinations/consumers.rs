@@ -1,0 +1,242 @@
+//! Adds and removes consumers, dispatches messages to them, and applies their outcomes.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use activemq_selector::Selector;
+use trace::{EventKind, Name, RemovalReason};
+
+use super::{ConnectionId, ConsumerId, Declaration, Destination, Destinations, Entry, Output, QueueId, Refusal};
+
+pub struct ConsumerOptions {
+    pub connection: ConnectionId,
+    pub peer: Name,
+    pub client_id: String,
+    pub link_name: String,
+    /// Empty for none.
+    pub selector: String,
+    pub is_durable: bool,
+    pub is_presettled: bool,
+}
+
+pub enum Outcome {
+    Accepted,
+    /// The same consumer gets the message again.
+    Returned {
+        has_failed: bool,
+    },
+    /// OpenWire's poison ack, with its cause.
+    Poisoned(String),
+}
+
+/// The way in which a consumer ends, which decides whose delivery counts rise.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Departure {
+    /// The session or the connection ended: all counts rise.
+    Lost,
+    /// The link was detached. Closing it also ends a durable subscription.
+    Detached { is_closed: bool, is_openwire: bool },
+}
+
+pub(super) struct Consumer {
+    pub queue: QueueId,
+    pub connection: ConnectionId,
+    selector: Option<Selector>,
+    is_presettled: bool,
+    credit: u32,
+    /// Each entry with its failed deliveries to this consumer, of which the queue knows nothing.
+    held: BTreeMap<u64, (Entry, u32)>,
+    /// The held entries that wait for credit.
+    unsent: VecDeque<u64>,
+    last_acknowledged: Option<u64>,
+}
+
+pub(super) fn parse_selector(text: &str) -> Result<Option<Selector>, Refusal> {
+    let parsed = (!text.trim().is_empty()).then(|| Selector::parse(text));
+    parsed.transpose().map_err(|error| Refusal::new("amqp:invalid-field", error.to_string()))
+}
+
+impl Destinations {
+    pub fn add_consumer(&mut self, source: &Destination, options: ConsumerOptions) -> Result<ConsumerId, Refusal> {
+        let mut selector = parse_selector(&options.selector)?;
+        let queue = match source {
+            Destination::Topic(topic) => self.subscribe(topic, &options, selector.take())?,
+            _ => self.resolve(source)?[0],
+        };
+        let (id, ConsumerOptions { connection, peer, is_presettled, .. }) = (self.next_id(), options);
+        let (held, unsent) = Default::default();
+        let consumer =
+            Consumer { queue, connection, selector, is_presettled, credit: 0, held, unsent, last_acknowledged: None };
+        self.consumers.insert(id, consumer);
+        self.queue(queue).consumers.push_back(id);
+        let queue = self.queues[&queue].name;
+        self.emit(EventKind::ConsumerAdded { queue, consumer: id, client: peer, prefetch: 0, auto_ack: is_presettled });
+        Ok(id)
+    }
+
+    /// Returns the topic and the selector of a durable subscription.
+    pub fn find_subscription(&self, client: &str, name: &str) -> Option<(String, String)> {
+        match &self.queues[self.durable.get(&(client.into(), name.into()))?].declaration {
+            Declaration::Subscription { topic, selector, .. } => Some((topic.clone(), selector.clone())),
+            Declaration::Queue(_) => None,
+        }
+    }
+
+    fn subscribe(
+        &mut self,
+        topic: &str,
+        options: &ConsumerOptions,
+        filter: Option<Selector>,
+    ) -> Result<QueueId, Refusal> {
+        let (client, name) = (options.client_id.clone(), options.link_name.clone());
+        let existing = self.durable.get(&(client.clone(), name.clone())).copied().filter(|_| options.is_durable);
+        if existing.is_some_and(|id| !self.queues[&id].consumers.is_empty()) {
+            let text = format!("Durable consumer is in use for client: {client} and subscriptionName: {name}");
+            return Err(Refusal::new("amqp:internal-error", text));
+        }
+        let declaration =
+            Declaration::Subscription { client, name, topic: topic.into(), selector: options.selector.clone() };
+        match existing {
+            Some(id) if self.queues[&id].declaration == declaration => return Ok(id),
+            Some(id) => self.delete_queue(id, "client"),
+            None => {}
+        }
+        let id = self.create_queue(declaration, options.is_durable, filter);
+        if options.is_durable {
+            self.store_queue(id);
+        }
+        Ok(id)
+    }
+
+    pub fn remove_consumer(&mut self, id: ConsumerId, departure: Departure) {
+        let Some(queue_id) = self.detach_consumer(id, departure) else { return };
+        let queue = &self.queues[&queue_id];
+        match (&queue.declaration, departure) {
+            (Declaration::Subscription { .. }, _) if !queue.is_durable => self.delete_queue(queue_id, "auto-delete"),
+            (Declaration::Subscription { .. }, Departure::Detached { is_closed: true, .. }) => {
+                self.delete_queue(queue_id, "client")
+            }
+            _ => self.dispatch(queue_id),
+        }
+    }
+
+    /// Makes the consumer's messages ready again, and returns its queue.
+    pub(super) fn detach_consumer(&mut self, id: ConsumerId, departure: Departure) -> Option<QueueId> {
+        let consumer = self.consumers.remove(&id)?;
+        let queue = self.queue(consumer.queue);
+        queue.consumers.retain(|other| *other != id);
+        let (name, is_subscription) = (queue.name, matches!(queue.declaration, Declaration::Subscription { .. }));
+        for (entry, (mut held, failures)) in consumer.held {
+            let is_counted = match departure {
+                Departure::Lost => true,
+                Departure::Detached { is_openwire: true, .. } => failures > 0,
+                Departure::Detached { .. } => {
+                    is_subscription && consumer.last_acknowledged.is_none_or(|last| entry <= last)
+                }
+            };
+            held.delivery_count = held.delivery_count.saturating_add(is_counted.into());
+            self.usage.dispatched -= held.message.size();
+            self.emit(EventKind::MessageRequeued {
+                queue: name,
+                entry,
+                message: held.message.id,
+                by_consumer: false,
+                change: 0,
+            });
+            self.queue(consumer.queue).ready.insert(entry, held);
+        }
+        self.emit(EventKind::ConsumerRemoved { queue: name, consumer: id });
+        Some(consumer.queue)
+    }
+
+    /// Replaces the consumer's credit, and uses as much of it as possible.
+    pub fn set_credit(&mut self, id: ConsumerId, credit: u32) {
+        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        consumer.credit = credit;
+        let queue = consumer.queue;
+        self.deliver(id);
+        self.dispatch(queue);
+    }
+
+    pub fn settle(&mut self, id: ConsumerId, entry: u64, outcome: Outcome) {
+        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let Some((held, failures)) = consumer.held.get_mut(&entry) else { return };
+        let (queue, message) = (&self.queues[&consumer.queue], held.message.clone());
+        let (reason, cause) = match outcome {
+            Outcome::Accepted => (RemovalReason::Acked, None),
+            Outcome::Poisoned(cause) => {
+                let has_dead_letters = queue.is_durable || matches!(queue.declaration, Declaration::Queue(_));
+                (RemovalReason::Rejected, has_dead_letters.then_some(cause))
+            }
+            Outcome::Returned { has_failed } => {
+                *failures = failures.saturating_add(has_failed.into());
+                consumer.unsent.push_back(entry);
+                let (queue, message) = (queue.name, message.id);
+                self.emit(EventKind::MessageRequeued { queue, entry, message, by_consumer: true, change: 0 });
+                self.emit(EventKind::MessageAssigned { queue, entry, message, consumer: id, change: 0 });
+                return self.deliver(id);
+            }
+        };
+        consumer.held.remove(&entry);
+        consumer.last_acknowledged = Some(entry);
+        self.usage.dispatched -= message.size();
+        let queue = consumer.queue;
+        self.remove(queue, entry, &message, reason, cause);
+    }
+
+    /// Gives ready messages to the consumers in turn. A page of messages that no selector matches hides the rest.
+    pub(super) fn dispatch(&mut self, id: QueueId) {
+        let (mut next, mut skipped) = (0, 0);
+        while skipped < self.config.settings.max_page_size {
+            let queue = &self.queues[&id];
+            let mut willing =
+                queue.consumers.iter().map(|id| &self.consumers[id]).enumerate().filter(|it| it.1.credit > 0);
+            let (Some((&entry, ready)), Some(_)) = (queue.ready.range(next..).next(), willing.clone().next()) else {
+                return;
+            };
+            next = entry + 1;
+            if ready.message.is_expired(self.wall) {
+                self.expire(id, entry);
+                continue;
+            }
+            match willing.find(|(_, consumer)| consumer.selector.as_ref().is_none_or(|it| ready.message.matches(it))) {
+                Some((index, _)) => self.assign(id, entry, index),
+                None => skipped += 1,
+            }
+        }
+    }
+
+    fn assign(&mut self, id: QueueId, entry: u64, consumer_index: usize) {
+        let queue = self.queue(id);
+        let held = queue.ready.remove(&entry).expect("the entry is ready");
+        let consumer = queue.consumers.remove(consumer_index).expect("the consumer is the queue's");
+        queue.consumers.push_back(consumer);
+        let queue = queue.name;
+        self.emit(EventKind::MessageAssigned { queue, entry, message: held.message.id, consumer, change: 0 });
+        self.usage.dispatched += held.message.size();
+        let state = self.consumers.get_mut(&consumer).expect("the consumer exists");
+        state.held.insert(entry, (held, 0));
+        state.unsent.push_back(entry);
+        self.deliver(consumer);
+    }
+
+    /// Sends the consumer's unsent messages as far as its credit goes.
+    fn deliver(&mut self, id: ConsumerId) {
+        while let Some(consumer) = self.consumers.get_mut(&id).filter(|it| it.credit > 0)
+            && let Some(entry) = consumer.unsent.pop_front()
+        {
+            consumer.credit -= 1;
+            let (held, failures) = &consumer.held[&entry];
+            let (message, delivery_count) = (held.message.clone(), held.delivery_count.saturating_add(*failures));
+            self.outputs.push_back(Output::Deliver {
+                connection: consumer.connection,
+                consumer: id,
+                entry,
+                message,
+                delivery_count,
+            });
+            if consumer.is_presettled {
+                self.settle(id, entry, Outcome::Accepted);
+            }
+        }
+    }
+}

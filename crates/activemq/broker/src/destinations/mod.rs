@@ -1,0 +1,196 @@
+//! The primary's queues, topics and consumers, as a pure core. Each subscription to a topic is a queue of its own.
+
+mod address;
+mod consumers;
+mod removal;
+mod send;
+mod topology;
+mod usage;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+use activemq_selector::Selector;
+use trace::{EventKind, Name};
+
+pub use self::address::{DEAD_LETTER_QUEUE, Destination};
+pub use self::consumers::{ConsumerOptions, Departure, Outcome};
+use self::usage::Usage;
+use crate::audit::{ProducerAudit, ProducerSequence};
+use crate::config::Config;
+use crate::journal::{Record, StoredQueue};
+use crate::message::Message;
+
+pub type QueueId = u64;
+pub type ConsumerId = u64;
+pub type ConnectionId = u32;
+
+/// The bits of an id that count within one primary. The bits above them are the lock's epoch.
+const COUNTER_BITS: u32 = 36;
+
+/// The identity of a queue or a subscription.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Declaration {
+    Queue(String),
+    /// An empty selector admits every message.
+    Subscription {
+        client: String,
+        name: String,
+        topic: String,
+        selector: String,
+    },
+}
+
+/// An AMQP error condition with its description.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Refusal {
+    pub condition: &'static str,
+    pub text: String,
+}
+
+impl Refusal {
+    pub fn new(condition: &'static str, text: impl Into<String>) -> Refusal {
+        Refusal { condition, text: text.into() }
+    }
+
+    pub fn not_modelled(features: &str) -> Refusal {
+        Refusal::new("amqp:not-implemented", format!("Odradek does not model ActiveMQ's {features}"))
+    }
+}
+
+pub enum Output {
+    Event(EventKind),
+    Deliver {
+        connection: ConnectionId,
+        consumer: ConsumerId,
+        entry: u64,
+        message: Rc<Message>,
+        delivery_count: u32,
+    },
+    /// The connection's send, or its wait for the journal, has ended.
+    Completed(ConnectionId, Result<(), Refusal>),
+    /// The consumer's temporary queue was deleted.
+    Cancelled(ConnectionId, ConsumerId),
+}
+
+/// Records for the journal, and the connections that wait for them.
+#[derive(Default)]
+pub struct Batch {
+    pub records: Vec<Record>,
+    waiters: Vec<(ConnectionId, Option<u64>)>,
+}
+
+impl Batch {
+    pub fn is_empty(&self) -> bool {
+        self.records.is_empty() && self.waiters.is_empty()
+    }
+}
+
+struct Entry {
+    message: Rc<Message>,
+    delivery_count: u32,
+}
+
+struct Queue {
+    /// The name in events.
+    name: Name,
+    declaration: Declaration,
+    is_durable: bool,
+    /// Whether the journal has the declaration. As in KahaDB, a queue is stored with its first persistent message.
+    is_stored: bool,
+    /// The selector of a subscription.
+    filter: Option<Selector>,
+    ready: BTreeMap<u64, Entry>,
+    /// The consumer that has waited longest comes first.
+    consumers: VecDeque<ConsumerId>,
+}
+
+pub struct Destinations {
+    config: Rc<Config>,
+    /// The wall clock in milliseconds, which the caller keeps current.
+    pub wall: i64,
+    last_id: u64,
+    queues: BTreeMap<QueueId, Queue>,
+    named: BTreeMap<Destination, QueueId>,
+    /// By client id and subscription name.
+    durable: BTreeMap<(String, String), QueueId>,
+    /// The subscriptions of each topic, and the consumer queues of a virtual one.
+    topics: BTreeMap<String, Vec<QueueId>>,
+    consumers: BTreeMap<ConsumerId, consumers::Consumer>,
+    /// The sends that wait for the journal, by entry.
+    storing: BTreeMap<u64, (Rc<Message>, Vec<QueueId>)>,
+    /// The sends that wait for space.
+    blocked: Vec<(ConnectionId, Destination, Rc<Message>)>,
+    audit: ProducerAudit,
+    /// The number of queued copies of each persistent OpenWire message.
+    stored_copies: BTreeMap<ProducerSequence, usize>,
+    usage: Usage,
+    pub outputs: VecDeque<Output>,
+    pub batch: Batch,
+}
+
+impl Destinations {
+    /// Starts with the queues of the journal.
+    ///
+    /// # Errors
+    /// If a stored selector is invalid.
+    pub fn new(
+        config: Rc<Config>,
+        epoch: u64,
+        stored: Vec<StoredQueue>,
+        audit: ProducerAudit,
+    ) -> Result<Self, Refusal> {
+        let ids = stored.iter().flat_map(|(id, _, entries)| entries.iter().map(|(entry, _)| *entry).chain([*id]));
+        let mut this = Destinations {
+            config,
+            wall: 0,
+            last_id: ids.fold(epoch << COUNTER_BITS, u64::max),
+            queues: BTreeMap::new(),
+            named: BTreeMap::new(),
+            durable: BTreeMap::new(),
+            topics: BTreeMap::new(),
+            consumers: BTreeMap::new(),
+            storing: BTreeMap::new(),
+            blocked: Vec::new(),
+            audit,
+            stored_copies: BTreeMap::new(),
+            usage: Usage::default(),
+            outputs: VecDeque::from([Output::Event(EventKind::PrimaryChanged { is_primary: true })]),
+            batch: Batch::default(),
+        };
+        for (id, declaration, entries) in stored {
+            let filter = match &declaration {
+                Declaration::Subscription { selector, .. } => consumers::parse_selector(selector)?,
+                Declaration::Queue(_) => None,
+            };
+            this.open_queue(id, declaration, true, filter, entries).is_stored = true;
+        }
+        Ok(this)
+    }
+
+    /// Records the end of this primary's service.
+    pub fn stop(&mut self) {
+        for (id, consumer) in std::mem::take(&mut self.consumers) {
+            self.emit(EventKind::ConsumerRemoved { queue: self.queues[&consumer.queue].name, consumer: id });
+        }
+        for queue in std::mem::take(&mut self.queues).into_values() {
+            self.emit(EventKind::QueueLeaderStopped { queue: queue.name });
+        }
+        (self.usage, self.blocked) = (self.usage.cleared(), Vec::new());
+        self.set_alarms([false; 2]);
+        self.emit(EventKind::PrimaryChanged { is_primary: false });
+    }
+
+    fn next_id(&mut self) -> u64 {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    fn emit(&mut self, kind: EventKind) {
+        self.outputs.push_back(Output::Event(kind));
+    }
+
+    fn queue(&mut self, id: QueueId) -> &mut Queue {
+        self.queues.get_mut(&id).expect("a queue outlives its consumers and bindings")
+    }
+}

@@ -1,0 +1,140 @@
+//! Creates and deletes queues, topics and subscriptions.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use activemq_selector::Selector;
+use trace::{EventKind, Name, QueueType};
+
+use super::address::virtual_topic_of;
+use super::{Declaration, Destination, Destinations, Entry, Output, Queue, QueueId, Refusal};
+use crate::journal::Record;
+use crate::message::Message;
+
+impl Declaration {
+    fn topic(&self) -> Option<&str> {
+        match self {
+            Declaration::Queue(name) => virtual_topic_of(name),
+            Declaration::Subscription { topic, .. } => Some(topic),
+        }
+    }
+}
+
+impl Destinations {
+    /// Creates a queue or a topic at its first use, and returns the queues that receive its messages.
+    pub fn resolve(&mut self, destination: &Destination) -> Result<Vec<QueueId>, Refusal> {
+        match (destination, self.named.get(destination)) {
+            (_, Some(id)) => Ok(vec![*id]),
+            (Destination::Topic(name), _) => Ok(self.topic(name).clone()),
+            (Destination::Queue(name), _) => Ok(vec![self.create_queue(Declaration::Queue(name.clone()), true, None)]),
+            (Destination::Temporary(name), _) => {
+                Err(Refusal::new("amqp:not-found", format!("The destination {name} does not exist.")))
+            }
+        }
+    }
+
+    /// Creates a temporary queue, and returns its address.
+    pub fn create_temporary(&mut self) -> Destination {
+        let address =
+            format!("temp-queue://ID:{}:{}", self.config.settings.broker_name.replace(['?', ','], "-"), self.last_id);
+        self.create_queue(Declaration::Queue(address.clone()), false, None);
+        Destination::Temporary(address)
+    }
+
+    pub fn delete_temporary(&mut self, destination: &Destination) {
+        if let Some(id) = self.named.remove(destination) {
+            self.delete_queue(id, "owner-closed");
+        }
+    }
+
+    fn topic(&mut self, name: &str) -> &mut Vec<QueueId> {
+        if !self.topics.contains_key(name) {
+            let (exchange, exchange_type) = (Name::bounded(name), Name::new("fanout"));
+            self.emit(EventKind::ExchangeChanged { exchange, exchange_type, exists: true, index: 0 });
+        }
+        self.topics.entry(name.into()).or_default()
+    }
+
+    pub(super) fn create_queue(
+        &mut self,
+        declaration: Declaration,
+        is_durable: bool,
+        filter: Option<Selector>,
+    ) -> QueueId {
+        let id = self.next_id();
+        self.open_queue(id, declaration, is_durable, filter, Vec::new());
+        id
+    }
+
+    pub(super) fn open_queue(
+        &mut self,
+        id: QueueId,
+        declaration: Declaration,
+        is_durable: bool,
+        filter: Option<Selector>,
+        entries: Vec<(u64, Rc<Message>)>,
+    ) -> &mut Queue {
+        let name = match &declaration {
+            Declaration::Queue(name) => {
+                let kind = if is_durable { Destination::Queue } else { Destination::Temporary };
+                self.named.insert(kind(name.clone()), id);
+                Name::bounded(name)
+            }
+            Declaration::Subscription { client, name, .. } => {
+                self.durable.extend(is_durable.then(|| ((client.clone(), name.clone()), id)));
+                Name::bounded(&format!("{client}:{name}"))
+            }
+        };
+        let (queue_type, members) = (QueueType::Shared, self.config.brokers);
+        self.emit(EventKind::QueueDeclared { queue: name, queue_type, durable: is_durable, members, index: 0 });
+        if let Some(topic) = declaration.topic() {
+            self.topic(topic).push(id);
+            let (exchange, routing_key) = (Name::bounded(topic), Name::new(""));
+            self.emit(EventKind::BindingChanged {
+                exchange,
+                destination: name,
+                to_exchange: false,
+                routing_key,
+                exists: true,
+                index: 0,
+            });
+        }
+        // Also for a new queue, which may have had non-persistent messages on an earlier primary.
+        self.emit(EventKind::QueueRecovered {
+            queue: name,
+            entries: entries.iter().map(|it| (it.0, it.1.id)).collect(),
+        });
+        self.emit(EventKind::QueueLeaderStarted { queue: name, term: 0 });
+        entries.iter().for_each(|(_, message)| self.count_copy(message));
+        let ready = entries.into_iter().map(|(entry, message)| (entry, Entry { message, delivery_count: 0 })).collect();
+        let queue =
+            Queue { name, declaration, is_durable, is_stored: false, filter, ready, consumers: VecDeque::new() };
+        self.queues.entry(id).or_insert(queue)
+    }
+
+    /// Adds a queue's declaration to the journal, unless it is there.
+    pub(super) fn store_queue(&mut self, id: QueueId) {
+        let queue = self.queue(id);
+        if !std::mem::replace(&mut queue.is_stored, true) {
+            let record = Record::Declare(id, queue.declaration.clone());
+            self.batch.records.push(record);
+        }
+    }
+
+    pub(super) fn delete_queue(&mut self, id: QueueId, reason: &str) {
+        while let Some(&consumer) = self.queue(id).consumers.front() {
+            self.outputs.push_back(Output::Cancelled(self.consumers[&consumer].connection, consumer));
+            self.detach_consumer(consumer, super::Departure::Lost);
+        }
+        let queue = self.queues.remove(&id).expect("the queue exists");
+        queue.ready.values().for_each(|entry| self.uncount_copy(&entry.message));
+        if let Some(topic) = queue.declaration.topic() {
+            self.topic(topic).retain(|other| *other != id);
+        }
+        if let (Declaration::Subscription { client, name, .. }, true) = (queue.declaration, queue.is_durable) {
+            self.durable.remove(&(client, name));
+            self.batch.records.push(Record::Delete(id));
+        }
+        self.emit(EventKind::QueueDeleted { queue: queue.name, reason: Name::new(reason), index: 0 });
+    }
+}

@@ -1,0 +1,92 @@
+//! Counts the use of memory, the store and the temp store, for producer flow control.
+
+use trace::{EventKind, Name};
+
+use super::Destinations;
+use crate::message::Message;
+
+/// The share of the memory limit above which non-persistent messages move to the temp store, in percent.
+const CURSOR_HIGH_WATER_MARK: u64 = 70;
+
+/// In bytes.
+#[derive(Default)]
+pub struct Usage {
+    /// The messages that consumers hold. All others can leave the memory.
+    pub dispatched: u64,
+    non_persistent: u64,
+    /// Falls only at a cleanup.
+    temp: u64,
+    pub store: u64,
+    /// For `memory` and `disk`.
+    alarms: [bool; 2],
+}
+
+impl Usage {
+    /// No use, with the alarms as they were last reported.
+    pub fn cleared(&self) -> Usage {
+        Usage { alarms: self.alarms, ..Usage::default() }
+    }
+}
+
+impl Destinations {
+    pub(super) fn count_copy(&mut self, message: &Message) {
+        if !message.is_persistent {
+            self.usage.non_persistent += message.size();
+            self.usage.temp = self.usage.temp.max(self.spilled_bytes());
+        } else if let Some(id) = &message.producer {
+            *self.stored_copies.entry(id.clone()).or_default() += 1;
+        }
+    }
+
+    pub(super) fn uncount_copy(&mut self, message: &Message) {
+        if !message.is_persistent {
+            self.usage.non_persistent -= message.size();
+        } else if let Some(id) = &message.producer
+            && let Some(copies @ 2..) = self.stored_copies.remove(id)
+        {
+            self.stored_copies.insert(id.clone(), copies - 1);
+        }
+    }
+
+    fn spilled_bytes(&self) -> u64 {
+        let is_spilled = self.usage.non_persistent > self.config.settings.memory_limit / 100 * CURSOR_HIGH_WATER_MARK;
+        if is_spilled { self.usage.non_persistent } else { 0 }
+    }
+
+    /// Takes the length of the journal after a recovery or a cleanup.
+    pub fn on_cleanup(&mut self, store_usage: u64) {
+        (self.usage.store, self.usage.temp) = (store_usage, self.spilled_bytes());
+    }
+
+    /// Describes the limit that stops a message, if one does.
+    pub(super) fn exceeded_limit(&self, is_persistent: bool, is_stored: bool) -> Option<String> {
+        let (usage, settings) = (&self.usage, &self.config.settings);
+        if usage.dispatched >= settings.memory_limit {
+            Some(format!("Usage Manager Memory Limit ({}) reached", settings.memory_limit))
+        } else if is_stored && usage.store >= settings.store_limit {
+            Some(format!("Persistent store is Full, 100% of {}", settings.store_limit))
+        } else {
+            (!is_persistent && usage.temp >= settings.temp_limit)
+                .then(|| format!("Temp Store is Full (100% of {})", settings.temp_limit))
+        }
+    }
+
+    /// Retries the blocked sends and updates the alarms. The caller does this after every input.
+    pub fn check_limits(&mut self) {
+        for (connection, destination, message) in std::mem::take(&mut self.blocked) {
+            self.send(connection, destination, message);
+        }
+        let (usage, settings) = (&self.usage, &self.config.settings);
+        let is_disk_full = usage.store >= settings.store_limit || usage.temp >= settings.temp_limit;
+        self.set_alarms([usage.dispatched >= settings.memory_limit, is_disk_full]);
+    }
+
+    pub(super) fn set_alarms(&mut self, alarms: [bool; 2]) {
+        let earlier = std::mem::replace(&mut self.usage.alarms, alarms);
+        for (index, resource) in ["memory", "disk"].into_iter().enumerate() {
+            if alarms[index] != earlier[index] {
+                self.emit(EventKind::AlarmChanged { resource: Name::new(resource), active: alarms[index] });
+            }
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! A message in the broker, and its mapping from and to AMQP.
+
+use std::cell::{Cell, OnceCell};
+
+use activemq_selector::{Selector, Value as SelectorValue};
+use amqp::v10::{self, Header, MessageId, OwnedKey, Properties, Sections, Value};
+use bytes::Bytes;
+
+use crate::audit::ProducerSequence;
+use crate::destinations::Refusal;
+
+/// The annotation with the id of an OpenWire producer, a string. Only a connection with
+/// [`OPENWIRE_PROPERTY`](crate::OPENWIRE_PROPERTY) gets duplicates suppressed.
+pub const PRODUCER_ID_ANNOTATION: &str = "x-opt-producer-id";
+/// The annotation with a message's increasing number at its OpenWire producer, a whole number.
+pub const PRODUCER_SEQUENCE_ANNOTATION: &str = "x-opt-producer-sequence";
+/// The application property with the reason why a message is in `ActiveMQ.DLQ`.
+pub const FAILURE_CAUSE_PROPERTY: &str = "dlqDeliveryFailureCause";
+/// The annotation with the address from which a message went to `ActiveMQ.DLQ`, such as `queue://mail`.
+pub const ORIGINAL_DESTINATION_ANNOTATION: &str = "x-opt-original-destination";
+
+const SCHEDULING_ANNOTATIONS: [&str; 4] =
+    ["x-opt-delivery-delay", "x-opt-delivery-period", "x-opt-delivery-repeat", "x-opt-delivery-cron"];
+
+pub struct DeadLetterCause {
+    pub destination: String,
+    pub text: String,
+}
+
+#[derive(Default)]
+pub struct Message {
+    /// The id in events.
+    pub id: u64,
+    /// As the producer sent them.
+    pub bytes: Bytes,
+    pub is_persistent: bool,
+    /// In milliseconds since the Unix epoch; 0 for never.
+    pub expiration: i64,
+    pub producer: Option<ProducerSequence>,
+    pub dead_letter: Option<DeadLetterCause>,
+    /// Whether one of the copies has gone to `ActiveMQ.DLQ`.
+    pub was_dead_lettered: Cell<bool>,
+    pub decoded: OnceCell<Option<v10::Message>>,
+}
+
+impl Message {
+    pub fn from_amqp(amqp: v10::Message, is_openwire: bool, wall: i64) -> Result<Message, Refusal> {
+        let (header, properties) = (amqp.header(), amqp.properties());
+        if is_scheduled(&amqp, wall) {
+            return Err(Refusal::not_modelled("scheduled delivery"));
+        }
+        if properties.group_id.is_some() || amqp.application_properties().get("JMSXGroupID").is_some() {
+            return Err(Refusal::not_modelled("message groups"));
+        }
+        let absolute = properties.absolute_expiry_time.as_ref().map(|time| time.milliseconds()).filter(|it| *it > 0);
+        let relative = header.ttl.filter(|ttl| *ttl > 0).map(|ttl| wall + i64::from(ttl));
+        Ok(Message {
+            id: trace::message_id(&amqp.id_bytes()),
+            bytes: amqp.bytes().clone(),
+            is_persistent: header.durable,
+            expiration: absolute.or(relative).unwrap_or(0),
+            producer: if is_openwire { Some(producer_of(&amqp)?) } else { None },
+            decoded: Some(amqp).into(),
+            ..Message::default()
+        })
+    }
+
+    pub fn size(&self) -> u64 {
+        self.bytes.len() as u64
+    }
+
+    pub fn is_expired(&self, wall: i64) -> bool {
+        self.expiration != 0 && wall > self.expiration
+    }
+
+    /// The message as consumers get it the first time.
+    fn amqp(&self) -> Option<&v10::Message> {
+        let decode = || {
+            let amqp = v10::Message::decode(self.bytes.clone()).ok()?;
+            Some(self.dead_letter.as_ref().and_then(|cause| as_dead_letter(&amqp, cause)).unwrap_or(amqp))
+        };
+        self.decoded.get_or_init(decode).as_ref()
+    }
+
+    pub fn to_amqp(&self, delivery_count: u32) -> Bytes {
+        match self.amqp() {
+            Some(amqp) if delivery_count > 0 => {
+                let delivery_count = amqp.header().delivery_count.saturating_add(delivery_count);
+                amqp.with_header(Header { delivery_count, ..amqp.header().clone() }).bytes().clone()
+            }
+            amqp => amqp.map_or(&self.bytes, v10::Message::bytes).clone(),
+        }
+    }
+
+    pub fn matches(&self, selector: &Selector) -> bool {
+        selector.matches(&|name| self.property(name).unwrap_or_default())
+    }
+
+    fn property(&self, name: &str) -> Option<SelectorValue> {
+        use SelectorValue::{Integer, Text};
+        let amqp = self.amqp()?;
+        let properties = amqp.properties();
+        Some(match name {
+            "JMSDeliveryMode" => Text(if self.is_persistent { "PERSISTENT" } else { "NON_PERSISTENT" }.into()),
+            "JMSPriority" => Integer(amqp.header().priority.0.min(9).into()),
+            "JMSType" => Text(properties.subject.clone()?),
+            "JMSMessageID" => Text(id_text(properties.message_id.as_ref()?)?),
+            "JMSCorrelationID" => Text(id_text(properties.correlation_id.as_ref()?)?),
+            "JMSTimestamp" => Integer(properties.creation_time.as_ref().map_or(0, |time| time.milliseconds())),
+            "JMSExpiration" => Integer(self.expiration),
+            _ => match amqp.application_properties().get(name)? {
+                Value::Bool(value) => SelectorValue::Bool(*value),
+                Value::Float(value) => SelectorValue::Float(value.0.into()),
+                Value::Double(value) => SelectorValue::Float(value.0),
+                Value::String(text) => Text(text.clone()),
+                Value::Symbol(text) => Text(text.0.clone()),
+                other => Integer(integer(other)?),
+            },
+        })
+    }
+}
+
+fn id_text(id: &MessageId) -> Option<String> {
+    match id {
+        MessageId::String(text) => Some(text.clone()),
+        MessageId::Ulong(number) => Some(format!("ID:AMQP_ULONG:{number}")),
+        _ => None,
+    }
+}
+
+fn integer(value: &Value) -> Option<i64> {
+    Some(match *value {
+        Value::Byte(number) => number.into(),
+        Value::Short(number) => number.into(),
+        Value::Int(number) => number.into(),
+        Value::Long(number) => number,
+        Value::Ubyte(number) => number.into(),
+        Value::Ushort(number) => number.into(),
+        Value::Uint(number) => number.into(),
+        Value::Ulong(number) => number.try_into().ok()?,
+        Value::Timestamp(ref time) => time.milliseconds(),
+        _ => return None,
+    })
+}
+
+fn annotation<'a>(amqp: &'a v10::Message, name: &str) -> Option<&'a Value> {
+    let mut annotations = amqp.annotations().iter();
+    annotations.find(|(key, _)| matches!(key, OwnedKey::Symbol(key) if key.0 == name)).map(|(_, value)| value)
+}
+
+fn is_scheduled(amqp: &v10::Message, wall: i64) -> bool {
+    annotation(amqp, "x-opt-delivery-time").and_then(integer).is_some_and(|time| time > wall)
+        || SCHEDULING_ANNOTATIONS.iter().filter_map(|name| annotation(amqp, name)).any(|it| integer(it) != Some(0))
+        || amqp.application_properties().keys().any(|name| name.starts_with("AMQ_SCHEDULED_"))
+}
+
+fn producer_of(amqp: &v10::Message) -> Result<ProducerSequence, Refusal> {
+    let sequence = annotation(amqp, PRODUCER_SEQUENCE_ANNOTATION).and_then(integer).and_then(|it| it.try_into().ok());
+    match (annotation(amqp, PRODUCER_ID_ANNOTATION), sequence) {
+        (Some(Value::String(producer)), Some(sequence)) => {
+            Ok(ProducerSequence { producer: producer.clone(), sequence })
+        }
+        _ => {
+            let text = format!(
+                "the message needs the annotations {PRODUCER_ID_ANNOTATION} and {PRODUCER_SEQUENCE_ANNOTATION}"
+            );
+            Err(Refusal::new("amqp:invalid-field", text))
+        }
+    }
+}
+
+fn as_dead_letter(amqp: &v10::Message, cause: &DeadLetterCause) -> Option<v10::Message> {
+    let (mut annotations, mut application_properties) =
+        (amqp.annotations().clone(), amqp.application_properties().clone());
+    annotations
+        .insert(OwnedKey::Symbol(ORIGINAL_DESTINATION_ANNOTATION.into()), Value::String(cause.destination.clone()));
+    application_properties
+        .insert(FAILURE_CAUSE_PROPERTY.into(), Value::String(format!("java.lang.Throwable: {}", cause.text)));
+    Some(v10::Message::new(Sections {
+        header: Header { ttl: None, delivery_count: 0, ..amqp.header().clone() },
+        annotations,
+        properties: Properties { absolute_expiry_time: None, ..amqp.properties().clone() },
+        application_properties,
+        body: amqp.body().ok()?,
+    }))
+}

@@ -1,0 +1,10 @@
+//! Tests of two brokers and their store in a simulated world.
+
+mod chaos;
+mod failover;
+mod limits;
+mod load;
+mod queues;
+mod store;
+mod support;
+mod topics;

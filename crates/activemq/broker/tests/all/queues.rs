@@ -1,0 +1,167 @@
+//! Queues: outcomes, delivery counts, dispatch, expiry and mistakes.
+
+use amqp_client::v10::{self, AmqpError, DistributionMode, Header, OwnedKey, Properties, Value};
+use amqp_client::{Message, Sections, Source, Target};
+use odradek_activemq_broker::{Config, ConfigError, DEAD_LETTER_QUEUE, FAILURE_CAUSE_PROPERTY};
+
+use crate::support::*;
+
+fn counts(messages: Vec<Message>) -> Vec<u32> {
+    messages.iter().map(|it| it.header().delivery_count).collect()
+}
+
+fn failure_cause(message: &Message) -> String {
+    format!("{:?}", message.application_properties().get(FAILURE_CAUSE_PROPERTY))
+}
+
+#[test]
+fn a_message_that_is_given_back_returns_without_end_and_the_next_consumer_sees_the_count_1() {
+    for has_failed in [false, true] {
+        on_pair(async move |cluster| {
+            cluster.put("q", [1, 2]).await;
+            let connection = cluster.connect().await;
+            let receiver = connection.receiver("in", "q".into(), ROOT).await.unwrap();
+            for attempt in 0..30 {
+                let delivery = receive(&receiver).await;
+                let count = delivery.message.header().delivery_count;
+                assert_eq!((number(&delivery.message), count), (1, if has_failed { attempt } else { 0 }));
+                if has_failed {
+                    receiver.modify(ROOT, delivery.id, true, false)
+                } else {
+                    receiver.release(ROOT, delivery.id)
+                }
+            }
+            connection.close(ROOT).await;
+            assert_eq!(counts(cluster.take("q").await), [1, 0]);
+        });
+    }
+}
+
+#[test]
+fn each_closed_connection_raises_the_delivery_count_but_a_detached_link_does_not() {
+    on_pair(async |cluster| {
+        cluster.put("q", [1]).await;
+        for attempt in 0..30 {
+            let connection = cluster.connect().await;
+            let receiver = connection.receiver("in", "q".into(), ROOT).await.unwrap();
+            assert_eq!(receive(&receiver).await.message.header().delivery_count, attempt);
+            connection.close(ROOT).await;
+        }
+        cluster.receiver("q", 1).await.close(ROOT).await.unwrap();
+        assert_eq!(counts(cluster.take("q").await), [30]);
+    });
+}
+
+#[test]
+fn rejected_and_undeliverable_messages_go_to_the_dead_letter_queue_if_they_are_persistent() {
+    on_pair(async |cluster| {
+        cluster.put_all("q", [persistent(1), persistent(2), transient(3)]).await;
+        let receiver = cluster.connect_with(openwire()).await.receiver("in", "q".into(), ROOT).await.unwrap();
+        receiver.reject(
+            ROOT,
+            receive(&receiver).await.id,
+            Some(v10::error(AmqpError::InternalError, "Delivery[7] exceeds")),
+        );
+        receiver.modify(ROOT, receive(&receiver).await.id, true, true);
+        receiver.reject(ROOT, receive(&receiver).await.id, None);
+        cluster.fail_over().await;
+        let dead = cluster.take(DEAD_LETTER_QUEUE).await;
+        assert!(failure_cause(&dead[0]).contains("Delivery[7] exceeds"));
+        assert_eq!((numbers(dead), cluster.take("q").await.len()), (vec![1, 2], 0));
+    });
+}
+
+#[test]
+fn expired_messages_leave_at_the_scan_or_when_a_consumer_comes() {
+    on_pair(async |cluster| {
+        let brief = |it: Sections| Sections { header: Header { ttl: Some(1000), ..it.header.clone() }, ..it };
+        cluster.put_all("scanned", [brief(persistent(1)), brief(transient(2))]).await;
+        cluster.put_all("read", [brief(persistent(3)), persistent(4)]).await;
+        cluster.sleep(20.0).await;
+        assert_eq!(numbers(cluster.take("read").await), [4]);
+        assert_eq!(numbers(cluster.take(DEAD_LETTER_QUEUE).await), [3]);
+        cluster.sleep(11.0).await;
+        let dead = cluster.take(DEAD_LETTER_QUEUE).await;
+        assert!(failure_cause(&dead[0]).contains("Message Expired") && numbers(dead) == [1]);
+    });
+}
+
+#[test]
+fn waiting_messages_go_to_the_first_consumer_up_to_its_credit_and_later_ones_alternate() {
+    on_pair(async |cluster| {
+        cluster.put("q", 1..=4).await;
+        let (first, second) = (cluster.receiver("q", 7).await, cluster.receiver("q", 1000).await);
+        cluster.put("q", 5..=12).await;
+        assert_eq!(numbers(drain(&first).await), [1, 2, 3, 4, 5, 7, 9]);
+        assert_eq!(numbers(drain(&second).await), [6, 8, 10, 11, 12]);
+    });
+}
+
+#[test]
+fn a_selector_picks_messages_from_the_first_page_only() {
+    with_settings(&[("maxPageSize", "3")], async |cluster| {
+        cluster.put("q", 1..=6).await;
+        assert_eq!(numbers(cluster.take(selecting("q", "n % 2 = 0 AND JMSPriority = 4")).await), [2, 4]);
+        assert_eq!(numbers(cluster.take("queue://q").await), [1, 3, 5, 6]);
+    });
+}
+
+#[test]
+fn a_second_connection_with_the_same_container_id_is_refused() {
+    on_pair(async |cluster| {
+        let first = cluster.open(1, named("twice")).await.unwrap();
+        let error = cluster.open(1, named("twice")).await.err().unwrap().to_string();
+        assert!(
+            error.contains("amqp:invalid-field: Broker: localhost - Client: twice already connected from tcp://"),
+            "{error}"
+        );
+        assert_eq!(first.peer_open().idle_time_out, Some(15_000));
+        first.close(ROOT).await;
+        cluster.open(1, named("twice")).await.unwrap();
+    });
+}
+
+#[test]
+fn a_temporary_queue_takes_messages_by_their_address_until_its_link_is_closed() {
+    on_pair(async |cluster| {
+        let receiver = cluster.receiver(Source { dynamic: true, ..Source::default() }, 0).await;
+        let to = receiver.peer_attach().source.unwrap().address;
+        assert!(to.as_ref().unwrap().starts_with("temp-queue://ID:"));
+        let reply = Sections { properties: Properties { to, ..Properties::default() }, ..persistent(1) };
+        let sender = cluster.connect().await.sender("out", Target::default(), ROOT).await.unwrap();
+        assert_eq!(rejection(&sender, reply.clone()).await, None);
+        assert_eq!(receive(&receiver).await.message.bytes(), Message::new(reply.clone()).bytes());
+        receiver.close(ROOT).await.unwrap();
+        assert!(rejection(&sender, reply).await.unwrap().contains("does not exist"));
+        assert!(rejection(&sender, persistent(2)).await.unwrap().contains("Missing to field"));
+    });
+}
+
+#[test]
+fn invalid_selectors_and_features_that_are_not_modelled_are_refused() {
+    on_pair(async |cluster| {
+        let connection = cluster.connect().await;
+        let browser = Source { distribution_mode: Some(DistributionMode::Copy), ..Source::from("q") };
+        for (source, condition) in [
+            (selecting("q", "n ="), "amqp:invalid-field"),
+            (browser, "amqp:not-implemented"),
+            ("topic://prices.>".into(), "amqp:not-implemented"),
+            ("a,b".into(), "amqp:not-implemented"),
+        ] {
+            assert_eq!(connection.receiver("in", source, ROOT).await.err().unwrap().condition().unwrap(), condition);
+        }
+        let annotations = [(OwnedKey::Symbol("x-opt-delivery-delay".into()), Value::Long(1000))].into_iter().collect();
+        let error = rejection(&cluster.sender("q").await, Sections { annotations, ..persistent(1) }).await;
+        assert!(error.unwrap().contains("scheduled delivery"));
+    });
+}
+
+#[test]
+fn every_listed_setting_can_be_set_and_no_other() {
+    let mut config = Config::new(trace::BrokerList::new([1]), host::Address::new("store-1", 1));
+    for key in Config::KEYS {
+        assert!(config.set(key, "2000").is_ok() || config.set(key, "true").is_ok(), "{key}");
+        assert!(matches!(config.set(key, ""), Err(ConfigError::InvalidValue { .. })), "{key}");
+    }
+    assert_eq!(config.set("storeLimit", "1"), Err(ConfigError::UnknownKey("storeLimit".into())));
+}

@@ -1,0 +1,119 @@
+//! Faults of the shared store, and the journal on it.
+
+use activemq_store::STORE_NODE;
+use host::sim::{DiskFault, Keep};
+use odradek_activemq_broker::{Flaw, Flaws};
+use trace::EventKind;
+
+use crate::load::Load;
+use crate::support::*;
+
+#[test]
+fn a_partition_shorter_than_the_lease_only_delays_the_primary() {
+    on_pair(async |cluster| {
+        let load = Load::start(cluster, 0.5, None).await;
+        let fault = cluster.cut("broker-1", STORE_NODE);
+        cluster.sleep(70.0).await;
+        cluster.world.heal(fault);
+        assert!(load.assert_nothing_lost(cluster, 8.0).await.is_empty());
+        load.assert_pause(70.0..=76.0);
+        assert!(cluster.primaries() == ["broker-1"] && load.errors.borrow().is_empty());
+    });
+}
+
+#[test]
+fn a_primary_that_lost_the_lock_becomes_a_standby_unless_it_has_the_flaw() {
+    for flaws in [Flaws::NONE, Flaws::NONE.with(Flaw::LostLockNotChecked)] {
+        Setup { flaws, ..Setup::default() }.run(async move |cluster| {
+            let load = Load::start(cluster, 0.5, None).await;
+            let fault = cluster.cut("broker-1", STORE_NODE);
+            cluster.sleep(89.0).await;
+            assert_eq!(cluster.primaries(), ["broker-1"]);
+            cluster.sleep(21.0).await;
+            assert_eq!(cluster.primaries(), ["broker-1", "broker-2"]);
+            cluster.world.heal(fault);
+            load.assert_nothing_lost(cluster, 10.0).await;
+            let is_flawed = flaws != Flaws::NONE;
+            assert_eq!(cluster.writes_without_lock() > 0, is_flawed);
+            assert_eq!(cluster.open(1, named("")).await.is_ok(), is_flawed);
+            if !is_flawed {
+                cluster.world.kill("broker-2", ROOT);
+                cluster.put("other", [1]).await;
+                assert_eq!(cluster.primaries(), ["broker-1", "broker-2", "broker-1"]);
+            }
+        });
+    }
+}
+
+#[test]
+fn the_primary_waits_for_a_store_that_crashed_or_lost_power_and_keeps_the_lock() {
+    for loses_power in [false, true] {
+        on_pair(async move |cluster| {
+            let load = Load::start(cluster, 0.1, None).await;
+            match loses_power {
+                true => cluster.world.power_loss(STORE_NODE, ROOT, Keep::Random),
+                false => cluster.world.kill(STORE_NODE, ROOT),
+            };
+            cluster.sleep(20.0).await;
+            cluster.world.start(STORE_NODE, ROOT);
+            load.assert_nothing_lost(cluster, 8.0).await;
+            load.assert_pause(19.9..=25.0);
+            assert!(cluster.primaries() == ["broker-1"] && load.errors.borrow().is_empty());
+        });
+    }
+}
+
+#[test]
+fn a_full_disk_rejects_persistent_messages_and_delays_acknowledgements() {
+    on_pair(async |cluster| {
+        cluster.put("q", [1]).await;
+        let (fault, sender) = (cluster.fault(), cluster.sender("q").await);
+        cluster.world.disk_fault(fault, STORE_NODE, DiskFault::Full);
+        assert_eq!(rejection(&sender, persistent(2)).await.unwrap(), "failed: No space left on device");
+        assert_eq!(rejection(&sender, transient(3)).await, None);
+        assert_eq!(numbers(cluster.take("q").await), [1, 3]);
+        cluster.sleep(2.0).await;
+        cluster.world.heal(fault);
+        cluster.put("q", [4]).await;
+        cluster.fail_over().await;
+        assert_eq!(numbers(cluster.take("q").await), [4]);
+    });
+}
+
+#[test]
+fn damage_in_the_last_batch_is_cut_off_and_damage_before_it_is_fatal() {
+    for (position, is_fatal) in [(0, true), (20, true), (100, true), (-3, false)] {
+        on_pair(async move |cluster| {
+            cluster.put("q", 1..=3).await;
+            let path = "kahadb/db-1.log".to_owned();
+            let length = cluster.world.disk(STORE_NODE).read(&path).unwrap().len() as i64;
+            let position = i64::rem_euclid(position, length) as u64;
+            cluster.world.disk_fault(
+                cluster.fault(),
+                STORE_NODE,
+                DiskFault::BitRot { path, position, length: 1, flips: 1 },
+            );
+            cluster.fail_over().await;
+            let errors = cluster
+                .events(|it| matches!(it, EventKind::FatalError { message, .. } if message.contains("db-1.log")));
+            assert_eq!((errors.len(), cluster.world.is_up("broker-2")), (usize::from(is_fatal), !is_fatal));
+            if !is_fatal {
+                assert_eq!(numbers(cluster.take("q").await), [1, 2]);
+            }
+        });
+    }
+}
+
+#[test]
+fn cleanup_keeps_only_the_last_file_and_those_with_queued_messages() {
+    with_settings(&[("journalMaxFileLength", "1024")], async |cluster| {
+        let files = || cluster.world.disk(STORE_NODE).list("kahadb").unwrap().len();
+        cluster.put("old", [1]).await;
+        cluster.put("q", 1..=100).await;
+        assert!(cluster.take("q").await.len() == 100 && files() > 5);
+        cluster.sleep(31.0).await;
+        assert_eq!(files(), 2);
+        cluster.fail_over().await;
+        assert_eq!((numbers(cluster.take("old").await), cluster.take("q").await.len()), (vec![1], 0));
+    });
+}

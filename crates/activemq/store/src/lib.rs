@@ -1,0 +1,16 @@
+//! The store that ActiveMQ's brokers share, as a node of its own: a file server with one lock and the rules of NFSv4.
+
+mod client;
+pub mod codec;
+mod files;
+mod lock;
+mod lock_file;
+mod protocol;
+mod server;
+#[cfg(test)]
+mod tests;
+
+pub use client::{StoreClient, StoreError};
+pub use files::DIRECTORY;
+pub use protocol::store_framing;
+pub use server::{STORE_NODE, STORE_PORT, StoreConfig, run_store};
