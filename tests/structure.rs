@@ -49,6 +49,11 @@ fn no_file_outside_a_rabbitmq_folder_uses_a_rabbitmq_crate() {
 }
 
 #[test]
+fn no_file_outside_an_activemq_folder_uses_an_activemq_crate() {
+    assert_only_own_folders_use_crates("activemq", "activemq_", &["activemq"]);
+}
+
+#[test]
 fn imports_and_inline_paths_count_as_uses_but_comments_and_inner_modules_do_not() {
     assert!(uses_crate("use wire::{batch, kafka};", "wire"));
     assert!(uses_crate("let scanned = (log::scan(files));", "log"));
