@@ -10,7 +10,7 @@ mod server;
 #[cfg(test)]
 mod tests;
 
-pub use client::{StoreClient, StoreError};
-pub use files::DIRECTORY;
-pub use protocol::store_framing;
-pub use server::{STORE_NODE, STORE_PORT, StoreConfig, run_store};
+pub use self::client::{StoreClient, StoreError};
+pub use self::files::DIRECTORY;
+pub use self::protocol::store_framing;
+pub use self::server::{STORE_NODE, STORE_PORT, StoreConfig, run_store};

@@ -11,7 +11,9 @@ use amqp_client::{
 };
 use host::sim::{Latency, World, WorldOptions};
 use host::{Address, Host, Notify};
-use odradek_activemq_broker::{self as broker, AMQP_PORT, Config, Flaws, run_broker_until};
+use odradek_activemq_broker::{
+    AMQP_PORT, Config, Flaws, OPENWIRE_PROPERTY, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION, run_broker_until,
+};
 use trace::{BrokerList, EventId, EventKind, Name, broker_name};
 
 pub const ROOT: EventId = EventId::ROOT;
@@ -210,10 +212,7 @@ pub fn named(container_id: &str) -> v10::Config {
 }
 
 pub fn openwire() -> v10::Config {
-    v10::Config {
-        properties: [(broker::OPENWIRE_PROPERTY.into(), Value::Bool(true))].into_iter().collect(),
-        ..named("")
-    }
+    v10::Config { properties: [(OPENWIRE_PROPERTY.into(), Value::Bool(true))].into_iter().collect(), ..named("") }
 }
 
 pub fn transient(number: u32) -> Sections {
@@ -226,8 +225,8 @@ pub fn persistent(number: u32) -> Sections {
 }
 
 pub fn with_sequence(number: u32) -> Sections {
-    let id = (broker::PRODUCER_ID_ANNOTATION, Value::String("producer".into()));
-    let annotations = [id, (broker::PRODUCER_SEQUENCE_ANNOTATION, Value::Ulong(number.into()))];
+    let id = (PRODUCER_ID_ANNOTATION, Value::String("producer".into()));
+    let annotations = [id, (PRODUCER_SEQUENCE_ANNOTATION, Value::Ulong(number.into()))];
     let annotations = annotations.into_iter().map(|(key, value)| (OwnedKey::Symbol(key.into()), value)).collect();
     Sections { annotations, ..persistent(number) }
 }
