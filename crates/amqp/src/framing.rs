@@ -6,7 +6,7 @@
 pub use crate::v091::MAX_FRAME_LENGTH;
 use crate::{v10, v091};
 
-/// Whether a connection that begins with these bytes asks for AMQP 1.0, with or without SASL or TLS.
+/// Whether a connection that begins with these bytes requests AMQP 1.0, with or without SASL or TLS.
 pub fn is_v10_header(header: &[u8]) -> bool {
     matches!(header, [b'A', b'M', b'Q', b'P', 0 | 2 | 3, 1, 0, 0, ..])
 }

@@ -1,6 +1,6 @@
 //! Formats events as log lines while a cluster runs: node starts and stops, and leader changes.
 
-use state::describe;
+use state::{describe, one_line};
 use trace::{Event, EventKind};
 
 use crate::kafka::event_formatter::{LeaderLog, log_message};
@@ -35,5 +35,5 @@ impl EventFormatter {
 }
 
 pub(crate) fn line(event: &Event, message: &str) -> String {
-    format!("{:>9.3}s {:<10} {message}", event.at as f64 / 1e9, event.node)
+    format!("{:>9.3}s {:<10} {}", event.at as f64 / 1e9, event.node, one_line(message))
 }

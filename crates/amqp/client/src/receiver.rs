@@ -51,7 +51,7 @@ impl Receiver {
         self.0.shared().with_core(cause, |core| core.set_credit(self.0.id, credit, false));
     }
 
-    /// Replaces the credit, and asks the broker to give back the part that it cannot use at once. [`Event::Drained`] follows the messages.
+    /// Replaces the credit, and makes the broker give back the part that it cannot use at once. [`Event::Drained`] follows the messages.
     pub fn drain(&self, cause: EventId, credit: u32) {
         self.0.shared().with_core(cause, |core| core.set_credit(self.0.id, credit, true));
     }

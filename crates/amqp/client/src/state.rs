@@ -224,7 +224,7 @@ impl Shared {
 }
 
 impl State {
-    /// Asks for a link, on a new session if the last one has ended or is full.
+    /// Requests a link, on a new session if the last one has ended or is full.
     pub fn attach(&mut self, attach: Attach, cause: EventId) -> Result<(LinkId, Rc<RefCell<Inbox>>), Error> {
         self.error.clone().map_or(Ok(()), Err)?;
         let link = self.session.and_then(|channel| self.core.attach(channel, attach.clone())).or_else(|| {

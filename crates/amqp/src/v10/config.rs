@@ -18,7 +18,7 @@ pub enum DeliveryTags {
 pub struct Config {
     /// The name of this end.
     pub container_id: String,
-    /// Client: the host to ask for. RabbitMQ reads `vhost:NAME` as a virtual host.
+    /// Client: the host to request. RabbitMQ reads `vhost:NAME` as a virtual host.
     pub hostname: Option<String>,
     /// The largest frame that the peer may send, in bytes. At most [`MAX_FRAME_LENGTH`] is used.
     pub max_frame_size: u32,
@@ -30,7 +30,7 @@ pub struct Config {
     pub min_peer_idle_timeout: Duration,
     /// The capabilities that open offers.
     pub offered_capabilities: Vec<String>,
-    /// The capabilities that open asks for.
+    /// The capabilities that open requests.
     pub desired_capabilities: Vec<String>,
     /// The properties in open, such as `product`.
     pub properties: Fields,

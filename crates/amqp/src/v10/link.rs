@@ -1,4 +1,4 @@
-//! The state of one link (section 2.6), and the attach frames that ask for it and grant it.
+//! The state of one link (section 2.6), and the attach frames that request it and grant it.
 
 use std::collections::VecDeque;
 

@@ -8,7 +8,7 @@ use super::session::Session;
 use super::{Attach, Connection, Error, LinkId, Outcome, Role, SendError};
 
 impl Connection {
-    /// Asks the peer for a link. Returns `None` if the session has ended or has no free handle.
+    /// Requests a link from the peer. Returns `None` if the session has ended or has no free handle.
     pub fn attach(&mut self, channel: u16, attach: Attach) -> Option<LinkId> {
         let session = self.sessions.get_mut(&channel).filter(|it| !it.is_ending)?;
         let link = session.add_link(&attach.name, attach.role.clone(), &mut self.ctx)?;
@@ -49,7 +49,7 @@ impl Connection {
         self.usable_link(link).map_or(0, |it| it.credit)
     }
 
-    /// Whether the receiver has asked to drain the link, and the sender has not finished.
+    /// Whether the receiver has requested a drain of the link, and the sender has not finished.
     pub fn is_draining(&self, link: LinkId) -> bool {
         self.usable_link(link).is_some_and(|it| it.is_draining)
     }
@@ -72,7 +72,7 @@ impl Connection {
         session.send(link.handle, message, settled, ctx)
     }
 
-    /// Sender: gives back the remaining credit if the receiver has asked to drain the link, and otherwise does nothing.
+    /// Sender: gives back the remaining credit if the receiver has requested a drain of the link, and otherwise does nothing.
     ///
     /// # Panics
     /// If this end is the link's receiver.

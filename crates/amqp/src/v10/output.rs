@@ -93,7 +93,7 @@ pub struct Detachment {
 pub enum DetachCause {
     /// The peer sent detach.
     Peer,
-    /// This end sent detach, because the caller asked for it or the peer broke a rule.
+    /// This end sent detach, because the caller requested it or the peer broke a rule.
     Local,
     /// Either end ended the session.
     SessionEnded,
@@ -106,7 +106,7 @@ pub enum DetachCause {
 pub enum Disconnect {
     /// The peer sent close first.
     ByPeer(Option<Error>),
-    /// This end closed the connection, because the caller asked for it, or the peer broke a rule or was silent.
+    /// This end closed the connection, because the caller requested it, or the peer broke a rule or was silent.
     Local(Option<Error>),
     /// The login failed, or the two ends have no SASL mechanism in common.
     LoginRefused,

@@ -163,7 +163,7 @@ impl Pair {
         }
     }
 
-    /// Asks for a link, and returns the server's id and the client's. The server has not responded.
+    /// Requests a link, and returns the server's id and the client's. The server has not responded.
     pub fn request(&mut self, attach: Attach) -> (LinkId, LinkId) {
         let client = self.client.core.attach(0, attach).unwrap();
         self.exchange();

@@ -147,7 +147,7 @@ impl Node {
         key
     }
 
-    /// Hands over a connection whose protocol header asks for AMQP 1.0. Returns false if the node does not serve that.
+    /// Hands over a connection whose protocol header requests AMQP 1.0. Returns false if the node does not serve that.
     fn switch_to_v10(&mut self, key: ConnectionKey) -> bool {
         if self.ctx.config.version == Version::V3_10 || self.ctx.is_stopping {
             return false;

@@ -35,7 +35,7 @@ impl LinkContext<'_> {
     }
 }
 
-/// The reason, if RabbitMQ or this model of it lacks something that the attach asks for.
+/// The reason, if RabbitMQ or this model of it lacks something that the attach requests.
 fn unsupported(request: &Attach) -> Option<&'static str> {
     let (source, target) = (request.source.as_deref(), target_of(request));
     let (address, is_dynamic) = match request.role {

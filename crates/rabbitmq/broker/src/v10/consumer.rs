@@ -37,7 +37,7 @@ pub(super) struct Consumer {
 }
 
 impl Consumer {
-    /// Asks the queue for a consumer. The receiver gets a value if the queue is down, and fails once the attach is decided.
+    /// Adds a consumer to the queue. The receiver gets a value if the queue is down, and fails once the attach is decided.
     pub fn subscribe(
         link: &mut LinkContext,
         queue: Rc<QueueInfo>,

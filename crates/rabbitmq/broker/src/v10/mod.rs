@@ -16,7 +16,7 @@ mod value;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use amqp::v10::{self, AmqpError, Config, LinkId, Output, condition_name, error};
+use amqp::v10::{self, AmqpError, Config, Disconnect, LinkId, Output, condition_name, error};
 use host::Time;
 use trace::{EventKind, Name};
 
@@ -182,7 +182,19 @@ impl Node {
                 let text = error.description.unwrap_or_default().into();
                 self.ctx.emit(EventKind::AmqpError { peer: connection.peer, condition, closes_connection, text });
             }
-            Output::Disconnect(_) => self.remove_v10_connection(key),
+            Output::Disconnect(reason) => {
+                // A failed handshake sends no error, so the event has the nearest condition of the standard.
+                let condition = match reason {
+                    Disconnect::LoginRefused => Some("amqp:unauthorized-access"),
+                    Disconnect::UnsupportedHeader => Some("amqp:connection:framing-error"),
+                    _ => None,
+                };
+                if let Some(condition) = condition.map(Name::new) {
+                    let (peer, text) = (connection.peer, reason.to_string().into());
+                    self.ctx.emit(EventKind::AmqpError { peer, condition, closes_connection: true, text });
+                }
+                self.remove_v10_connection(key);
+            }
             Output::Attached(..) | Output::Drained(_) | Output::DetachConfirmed(..) | Output::CloseRequested => {}
         }
     }

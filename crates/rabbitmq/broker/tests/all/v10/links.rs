@@ -16,6 +16,8 @@ fn the_handshake_has_rabbitmqs_limits_and_checks_the_password_and_the_virtual_ho
             |password: &str| Config { credentials: Some(("guest".into(), password.into())), ..Config::default() };
         assert!(try_open(cluster, 1, Config { hostname: Some("vhost:/".into()), ..login("guest") }).await.is_ok());
         assert_eq!(try_open(cluster, 1, login("wrong")).await.err().unwrap().to_string(), "the login was refused");
+        cluster.sleep(5.0).await;
+        assert_eq!(cluster.events(|kind| kind.name() == "AmqpError").len(), 1);
         let error =
             match try_open(cluster, 1, Config { hostname: Some("vhost:missing".into()), ..Config::default() }).await {
                 Ok(connection) => connection.closed().await,
