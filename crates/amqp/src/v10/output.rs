@@ -45,7 +45,7 @@ pub enum Output {
         /// `None` if the receiver settled without an outcome, so that the source's default outcome applies.
         outcome: Option<Outcome>,
     },
-    /// The link has ended, and its unsettled deliveries get no outcome. Every link gets this output exactly once, whoever ends it.
+    /// The link has ended, and its unsettled deliveries get no outcome. Every link gets this output exactly once, whichever end detaches it.
     Detached(LinkId, Detachment),
     /// The peer has responded to this end's detach, possibly with an error.
     DetachConfirmed(LinkId, Option<Error>),
