@@ -16,6 +16,9 @@ def count(output):
 
 # With this variable, one test would run `rabbitmqctl`. Without it, that test is skipped.
 os.environ.pop("RABBITMQ_RABBITMQCTL_PATH", None)
+# TestDeclareArgsRejectToDeadLetterQueue gives one goroutine the time of another's ten round trips. On a busy machine, a second thread
+# can be off the processor for longer. With one thread, three round trips suffice.
+os.environ["GOMAXPROCS"] = "1"
 tests = "|".join(Path(f"{INSTALLED}.txt").read_text().split())
 command = [f"{INSTALLED}.test", "-test.v", "-test.timeout=5m", f"-test.run=^({tests})$"]
 run_suite("amqp091-go", command, lambda url: {"AMQP_URL": url}, count, (76, 0, 1))
