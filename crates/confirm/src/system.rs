@@ -34,6 +34,7 @@ pub fn system_of(plan: &Plan) -> &'static dyn System {
     match plan.system {
         scenario::System::Kafka => &kafka::KafkaSystem,
         scenario::System::RabbitMq => &rabbitmq::RabbitMqSystem,
+        scenario::System::ActiveMq => todo!(),
     }
 }
 

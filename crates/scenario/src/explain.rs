@@ -249,7 +249,7 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
 fn syntax_rows(system: System) -> [(String, String); 2] {
     let (mark, example) = match system {
         System::Kafka => ("send-failed", "isr(orders/0) < 3 and not done(cut)"),
-        System::RabbitMq => ("dead-lettered", "depth(mail) > 0 and not done(cut)"),
+        System::RabbitMq | System::ActiveMq => ("dead-lettered", "depth(mail) > 0 and not done(cut)"),
     };
     [
         (mark.into(), "Any mark: true once the run has reached it.".into()),

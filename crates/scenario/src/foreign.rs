@@ -2,7 +2,7 @@
 
 use crate::document::Entry;
 use crate::table::child_path;
-use crate::{Catalogue, Problem, System, rabbitmq};
+use crate::{Catalogue, Problem, System, activemq, rabbitmq};
 
 /// The catalogue table in which a name is looked up.
 #[derive(Clone, Copy)]
@@ -46,9 +46,14 @@ fn owner(system: System, has: impl Fn(System) -> bool) -> Option<System> {
 /// Help for a name of the system `owner` in a scenario of `system`.
 fn name_help(system: System, owner: System, name: &str) -> String {
     match system {
-        System::Kafka => format!("`{name}` is for {}: write system = \"{owner}\" in [cluster]", owner.title()),
-        System::RabbitMq => rabbitmq::equivalents::name_help(name),
+        System::RabbitMq if owner == System::Kafka => rabbitmq::equivalents::name_help(name),
+        System::Kafka | System::RabbitMq => advise(owner, name, &format!("write system = \"{owner}\" in [cluster]")),
+        System::ActiveMq => advise(owner, name, activemq::equivalents::name_advice(name)),
     }
+}
+
+fn advise(owner: System, name: &str, advice: &str) -> String {
+    format!("`{name}` is for {}: {advice}", owner.title())
 }
 
 /// Help for a key of `table` that only another system has.
@@ -59,5 +64,7 @@ pub(crate) fn key_help(system: System, table: &str, entry: &Entry) -> Option<Str
         System::Kafka => owner(system, has_key).map(|owner| name_help(system, owner, &entry.key)),
         System::RabbitMq => rabbitmq::equivalents::key_help(table, entry)
             .or_else(|| owner(system, has_key).map(|owner| name_help(system, owner, &entry.key))),
+        System::ActiveMq => owner(system, has_key)
+            .map(|owner| advise(owner, &entry.key, activemq::equivalents::key_advice(table, &entry.key))),
     }
 }

@@ -1,7 +1,7 @@
 //! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and docs/scenario.md.
 
 use crate::services::SERVICE_KEYS;
-use crate::{System, rabbitmq};
+use crate::{System, activemq, rabbitmq};
 
 /// A table of a scenario.
 #[derive(Debug)]
@@ -68,7 +68,7 @@ static KEYS: &[Key] = &[
     key("", "buggify", "[\"client/fetches-little\"]", "Rare but legal paths that this run takes often."),
     key("", "seed", "1", "In a plan: the seed of all randomness. A file with a seed is a plan, in which all faults and settings are already drawn."),
     key("", "schedule_seed", "1", "In a plan: the seed for the order in which ready tasks run."),
-    key("cluster", "system", "\"kafka\"", "The kind of broker: \"kafka\", the default, or \"rabbitmq\", which has other tables and keys."),
+    key("cluster", "system", "\"kafka\"", "The kind of broker: \"kafka\", the default, \"rabbitmq\" or \"activemq\", which have other tables and keys."),
     key("cluster", "brokers", "3", "The number of brokers: broker-1, broker-2 and so on."),
     key("cluster", "zookeepers", "3", "The number of members of the ZooKeeper ensemble: zk-1, zk-2 and so on."),
     key("cluster", "controllers", "3", "The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer."),
@@ -176,6 +176,7 @@ impl System {
         match self {
             System::Kafka => (&[], &[]),
             System::RabbitMq => (rabbitmq::grammar::TABLES, rabbitmq::grammar::KEYS),
+            System::ActiveMq => (activemq::grammar::TABLES, activemq::grammar::KEYS),
         }
     }
 

@@ -6,6 +6,7 @@
 //! The statics [`SELECTORS`], [`FUNCTIONS`], [`MARKS`], [`BUGGIFY`], [`FLAWS`], [`APIS`] and [`TABLES`] are Kafka's, and so
 //! are [`keys`] and [`settings()`]. Code that serves any kind of broker uses the methods of [`System`].
 
+mod activemq;
 mod bounds;
 mod buggify;
 mod chaos;
@@ -50,6 +51,9 @@ mod table;
 mod warnings;
 mod write;
 
+pub use activemq::{
+    ClientKind, DEAD_LETTER_QUEUE, MessageSelector, Receiver, RedeliveryPolicy, STORE_NODE, Source, Subscription,
+};
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
 pub use comparison::{Comparison, Metrics, Operator, Target};

@@ -55,6 +55,8 @@ pub(crate) const PHASE: Duration = Duration::from_secs(PHASE_DAYS * 24 * 3600);
 
 /// The time to live of a message or a queue: ten years, as in RabbitMQ.
 pub(crate) const TIME_TO_LIVE: Duration = Duration::from_secs(3_650 * 24 * 3600);
+/// The longest time to live in AMQP 1.0, which sends it as 32 bits of milliseconds.
+pub(crate) const AMQP_1_TIME_TO_LIVE: Duration = Duration::from_secs(49 * 24 * 3600);
 
 /// Every limit as a description and a formatted value.
 pub fn table() -> Vec<(String, String)> {
@@ -100,6 +102,8 @@ pub(crate) fn setting_max(setting: &Setting) -> i64 {
         "buffer.memory" => u32::MAX.into(),
         "min.insync.replicas" | "transaction.state.log.min.isr" => i32::MAX.into(),
         name if setting.scope == Scope::ZooKeeper || (is_client && !name.ends_with(".ms")) => i32::MAX.into(),
-        name => crate::rabbitmq::settings::max(name).unwrap_or(i64::MAX),
+        name => {
+            crate::rabbitmq::settings::max(name).or_else(|| crate::activemq::settings::max(name)).unwrap_or(i64::MAX)
+        }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use sorted::{Map, Set};
 
+use crate::activemq::STORE;
 use crate::diagnostic::unknown;
 use crate::foreign::Section;
 use crate::report::{Report, Span};
@@ -33,6 +34,8 @@ pub(crate) struct Names {
     /// Consumers that producers call directly, with the span of the `direct` value.
     pub(crate) direct_targets: Map<String, Span>,
     pub(crate) queues: Set<String>,
+    /// The queues of ActiveMQ's subscriptions.
+    pub(crate) subscriptions: Set<String>,
     /// The declared and the standard exchanges.
     pub(crate) exchanges: Map<String, ExchangeType>,
     /// The span of `owner`, by queue.
@@ -111,6 +114,7 @@ impl Names {
         let (first, count) = match stem {
             "broker" => (1, self.brokers),
             "zk" if self.system == System::Kafka => (1, self.zookeepers),
+            STORE if self.system == System::ActiveMq => (1, 1),
             "controller" if self.combined => {
                 let help = "write `quorum-leader`, `controllers`, or a broker's name";
                 return Err(Problem::with_help(format!("unknown node `{name}`: brokers are the controllers"), help));
@@ -134,7 +138,8 @@ impl Names {
     fn node_group_names(&self) -> Vec<&str> {
         let controllers = (self.controllers > 0).then_some("controllers");
         let zookeepers = (self.system == System::Kafka).then_some("zookeepers");
-        let groups = ["brokers"].into_iter().chain(zookeepers).chain(controllers).chain(["clients"]);
+        let store = (self.system == System::ActiveMq).then_some(STORE);
+        let groups = ["brokers"].into_iter().chain(store).chain(zookeepers).chain(controllers).chain(["clients"]);
         groups.chain(self.clients.keys().map(String::as_str)).collect()
     }
 
@@ -153,8 +158,14 @@ impl Names {
         let stem = lower.trim_end_matches(|c: char| c.is_ascii_digit());
         let (number, stem) = (lower[stem.len()..].parse::<u32>(), stem.trim_end_matches(['-', '_', '.']));
         if self.system != System::Kafka && matches!(stem, "zk" | "zookeeper" | "controller" | "controllers") {
-            let help = "the brokers store the metadata themselves: write `metadata-leader` or a broker's name";
+            let help = match self.system {
+                System::ActiveMq => "the brokers share one store: write `store`, `primary` or a broker's name",
+                _ => "the brokers store the metadata themselves: write `metadata-leader` or a broker's name",
+            };
             return Problem::with_help(format!("unknown {kind} `{name}`"), help);
+        }
+        if self.system == System::ActiveMq && matches!(stem, "master" | "slave" | "backup" | "kahadb" | "nfs") {
+            return Problem::with_help(format!("unknown {kind} `{name}`"), "write `primary`, `standby` or `store`");
         }
         if self.controllers == 0 && (stem == "controllers" || (stem == "controller" && number.is_ok())) {
             let help = "write `zookeepers` for the ensemble or `controller` for the active controller; \
@@ -162,7 +173,7 @@ impl Names {
             return Problem::with_help(format!("`{name}` needs a KRaft cluster, and this one has ZooKeeper"), help);
         }
         let stem = match stem {
-            "broker" | "kafka" | "rabbit" | "rabbitmq" => Some("broker"),
+            "broker" | "kafka" | "rabbit" | "rabbitmq" | "activemq" => Some("broker"),
             "zk" | "zookeeper" => Some("zk"),
             "controller" => Some("controller"),
             _ => self.clients.keys().map(String::as_str).find(|client| client.eq_ignore_ascii_case(stem)),

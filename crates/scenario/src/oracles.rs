@@ -3,7 +3,7 @@
 /// An oracle, or a check of the client history.
 #[derive(Debug)]
 pub struct Oracle {
-    /// `O1` to `O22` for Kafka and `Q1` to `Q5` for queues; empty for checks of the client history.
+    /// `O1` to `O22` for Kafka and `Q0` to `Q5` for queues; empty for checks of the client history.
     pub number: &'static str,
     /// The stable name in scenarios and reports.
     pub slug: &'static str,
@@ -90,8 +90,10 @@ declare_oracles! {
 }
 
 // A slug that Kafka has too names the same anomaly, so that one `[expect]` serves several kinds of broker.
+// RabbitMQ has all rows but the first. ActiveMQ's rows are in `activemq/oracles.rs`.
 declare_oracles! {
     "queue brokers", QUEUE_ORACLES, QueueOracleId;
+    ("Q0", "one-primary", "Only the broker that holds the store's lock writes to the store.") => OnePrimary,
     ("Q1", "one-holder", "A queue gives a message to one consumer at a time, and never again after it has removed the message.") => OneHolder,
     ("Q2", "single-active-consumer", "A queue with a single active consumer delivers to no other consumer while that one is subscribed and reachable.") => SingleActiveConsumer,
     ("Q3", "prefetch", "A consumer never holds more unacknowledged messages than its prefetch count.") => Prefetch,

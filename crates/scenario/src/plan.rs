@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::activemq::{STORE, STORE_NODE};
 use crate::diagnostic::{Diagnostic, ScenarioError};
 use crate::location::Location;
 use crate::{
@@ -124,17 +125,19 @@ impl Plan {
         partition_counts.fold(topic.partitions, u32::max)
     }
 
-    /// The names of all nodes: brokers, metadata nodes, then clients in the scenario's order.
+    /// The names of all nodes: brokers, metadata nodes or the store, then clients in the scenario's order.
     pub fn nodes(&self) -> Vec<String> {
         let metadata_nodes = self.group(self.cluster.metadata_nodes().group).filter(|_| !self.cluster.combined);
-        [self.group("brokers"), metadata_nodes, self.group("clients")].into_iter().flatten().flatten().collect()
+        let store = (self.system == System::ActiveMq).then(|| vec![STORE_NODE.into()]);
+        [self.group("brokers"), metadata_nodes, store, self.group("clients")].into_iter().flatten().flatten().collect()
     }
 
-    /// The nodes of `brokers`, `zookeepers`, `controllers`, `clients` or a client's name; `None` if there is no such group.
+    /// The nodes of `brokers`, `zookeepers`, `controllers`, `store`, `clients` or a client's name; `None` if there is no such group.
     pub fn group(&self, name: &str) -> Option<Vec<String>> {
         let numbered_nodes = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
         match name {
             "brokers" => Some(numbered_nodes("broker", self.cluster.brokers)),
+            STORE if self.system == System::ActiveMq => Some(vec![STORE_NODE.into()]),
             "controllers" if self.cluster.controllers == 0 => None,
             // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
             "zookeepers" | "controllers" => {

@@ -45,6 +45,10 @@ pub enum Selector {
     QueueFollower(String),
     /// The leader of a queue broker's metadata store.
     MetadataLeader,
+    /// The ActiveMQ broker that has the store's lock.
+    Primary,
+    /// One random ActiveMQ broker that is not the primary; `all(standby)` selects every one.
+    Standby,
 }
 
 /// The view of the running cluster on which selectors are resolved. Node names are those of `Plan::nodes`.
@@ -77,6 +81,10 @@ pub trait ClusterView {
     }
     /// The leader of a queue broker's metadata store.
     fn metadata_leader(&self) -> Option<String> {
+        None
+    }
+    /// ActiveMQ's primary. While an old one that is cut off still runs, the one that became the primary last.
+    fn primary(&self) -> Option<String> {
         None
     }
 }
@@ -117,7 +125,9 @@ impl Selector {
                 "controller" if is_kafka => Selector::Controller,
                 "zk-leader" if is_kafka => Selector::ZkLeader,
                 "quorum-leader" if is_kafka => Selector::QuorumLeader,
-                "metadata-leader" if !is_kafka => Selector::MetadataLeader,
+                "metadata-leader" if system == System::RabbitMq => Selector::MetadataLeader,
+                "primary" if system == System::ActiveMq => Selector::Primary,
+                "standby" if system == System::ActiveMq => Selector::Standby,
                 name if is_node_name(name) => Selector::Node(name.into()),
                 name => Selector::Group(name.into()),
             });
@@ -128,6 +138,7 @@ impl Selector {
         let inner = || Self::from_call(system, argument).map(Box::new);
         Ok(match call.name.as_str() {
             "leader" if !is_kafka => Selector::QueueLeader(argument.word()?),
+            "follower" if system == System::ActiveMq => return Err(unknown(system, "follower")),
             "follower" if !is_kafka => Selector::QueueFollower(argument.word()?),
             "leader" => argument.partition().map(|(topic, partition)| Selector::Leader(topic, partition))?,
             "follower" => argument.partition().map(|(topic, partition)| Selector::Follower(topic, partition))?,
@@ -147,7 +158,9 @@ impl Selector {
     /// `from` are the nodes that the fault's `from` (or, for `isolate`, `node`) resolved to, which `other` leaves out.
     pub fn resolve(&self, view: &dyn ClusterView, draw: &mut dyn Draw, from: &[String]) -> Vec<String> {
         match self {
-            Selector::Follower(..) | Selector::QueueFollower(_) => sample(self.candidates(view, draw, from), 1, draw),
+            Selector::Follower(..) | Selector::QueueFollower(_) | Selector::Standby => {
+                sample(self.candidates(view, draw, from), 1, draw)
+            }
             _ => self.candidates(view, draw, from),
         }
     }
@@ -167,6 +180,11 @@ impl Selector {
             Selector::QueueLeader(queue) => view.queue_leader(queue).into_iter().collect(),
             Selector::QueueFollower(queue) => view.queue_followers(queue),
             Selector::MetadataLeader => view.metadata_leader().into_iter().collect(),
+            Selector::Primary => view.primary().into_iter().collect(),
+            Selector::Standby => {
+                let primary = view.primary();
+                view.nodes("brokers").into_iter().filter(|name| Some(name) != primary.as_ref()).collect()
+            }
             Selector::Any(inner) => sample(inner.candidates(view, draw, from), 1, draw),
             Selector::All(inner) => inner.candidates(view, draw, from),
             Selector::Other(inner) => {
@@ -191,6 +209,16 @@ impl Selector {
                 }
                 all
             }
+        }
+    }
+
+    /// Whether this selector itself, and not one inside it, names queue brokers.
+    pub(crate) fn names_brokers(&self) -> bool {
+        match self {
+            Selector::Node(name) => name.rsplit_once('-').is_some_and(|(stem, _)| stem == "broker"),
+            Selector::Group(name) => name == "brokers",
+            Selector::QueueLeader(_) | Selector::QueueFollower(_) | Selector::MetadataLeader => true,
+            _ => matches!(self, Selector::Primary | Selector::Standby),
         }
     }
 
@@ -242,6 +270,8 @@ impl fmt::Display for Selector {
             Selector::QueueLeader(queue) => write!(f, "leader({queue})"),
             Selector::QueueFollower(queue) => write!(f, "follower({queue})"),
             Selector::MetadataLeader => f.write_str("metadata-leader"),
+            Selector::Primary => f.write_str("primary"),
+            Selector::Standby => f.write_str("standby"),
             Selector::Any(inner) => write!(f, "any({inner})"),
             Selector::All(inner) => write!(f, "all({inner})"),
             Selector::Other(inner) => write!(f, "other({inner})"),

@@ -12,6 +12,8 @@ pub enum System {
     Kafka,
     /// RabbitMQ, with AMQP 0-9-1.
     RabbitMq,
+    /// ActiveMQ Classic, with AMQP 1.0: a primary and its standbys over one store.
+    ActiveMq,
 }
 
 /// The names that a scenario can use with one [`System`]. The reader, `odradek explain` and `[chaos]` take them from here.
@@ -46,13 +48,14 @@ pub struct Catalogue {
 
 impl System {
     /// Every system.
-    pub const ALL: &[System] = &[System::Kafka, System::RabbitMq];
+    pub const ALL: &[System] = &[System::Kafka, System::RabbitMq, System::ActiveMq];
 
     /// The value of `[cluster] system`.
     pub const fn name(self) -> &'static str {
         match self {
             System::Kafka => "kafka",
             System::RabbitMq => "rabbitmq",
+            System::ActiveMq => "activemq",
         }
     }
 
@@ -61,6 +64,7 @@ impl System {
         match self {
             System::Kafka => "Kafka",
             System::RabbitMq => "RabbitMQ",
+            System::ActiveMq => "ActiveMQ",
         }
     }
 
@@ -74,6 +78,7 @@ impl System {
         match self {
             System::Kafka => crate::kafka::template(name),
             System::RabbitMq => crate::rabbitmq::template(name),
+            System::ActiveMq => crate::activemq::template(name),
         }
     }
 
@@ -82,6 +87,7 @@ impl System {
         match self {
             System::Kafka => &crate::kafka::CATALOGUE,
             System::RabbitMq => &crate::rabbitmq::CATALOGUE,
+            System::ActiveMq => &crate::activemq::CATALOGUE,
         }
     }
 }

@@ -27,6 +27,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
             out.clients(plan);
         }
         System::RabbitMq => crate::queue::write::deployment(&mut out, plan),
+        System::ActiveMq => crate::activemq::write::deployment(&mut out, plan),
     }
     out.header("[network]");
     out.key("latency", latency(&plan.network.latency));
@@ -134,6 +135,7 @@ impl Writer {
             System::Kafka if cluster.combined => self.key(metadata_nodes.group, text(Cluster::COMBINED)),
             System::Kafka => self.key(metadata_nodes.group, metadata_nodes.count),
             System::RabbitMq => self.key("version", text(&plan.queueing.version)),
+            System::ActiveMq => {}
         }
         // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {

@@ -84,11 +84,11 @@ fn listen_error(system: System, node: Node, address: SocketAddr, source: io::Err
         (io::ErrorKind::AddrInUse, System::Kafka) => {
             "another program uses this port: stop it, or change --port or --zookeeper-port"
         }
-        (io::ErrorKind::AddrInUse, System::RabbitMq) => "another program uses this port: stop it, or change --port",
+        (io::ErrorKind::AddrInUse, System::RabbitMq | System::ActiveMq) => "another program uses this port: stop it, or change --port",
         (io::ErrorKind::AddrNotAvailable, _) => "give --bind an address of this machine, such as 127.0.0.1",
         (io::ErrorKind::PermissionDenied, _) => "choose ports above 1023",
         (_, System::Kafka) => "see --bind, --port and --zookeeper-port",
-        (_, System::RabbitMq) => "see --bind and --port",
+        (_, System::RabbitMq | System::ActiveMq) => "see --bind and --port",
     };
     ServeError::Listen { node: node.to_string(), address, source, help }
 }

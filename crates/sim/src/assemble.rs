@@ -13,5 +13,6 @@ pub(crate) fn system_of(plan: &Plan) -> Rc<dyn System> {
     match plan.system {
         scenario::System::Kafka => Rc::new(Kafka::default()),
         scenario::System::RabbitMq => Rc::new(RabbitMq),
+        scenario::System::ActiveMq => todo!(),
     }
 }

@@ -86,6 +86,7 @@ fn installation(arguments: &Confirm, plan: &Plan) -> Result<Installation, Box<dy
         (System::Kafka, None) => {
             Err(format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR"))?
         }
+        (System::ActiveMq, _) => todo!(),
         (System::RabbitMq, Some(_)) => Err(format!("{name} is for RabbitMQ: replace --kafka with --rabbitmq DIR"))?,
         (System::RabbitMq, None) => {
             let default = || std::env::var_os(RABBITMQ_ENV).filter(|folder| !folder.is_empty()).map(PathBuf::from);

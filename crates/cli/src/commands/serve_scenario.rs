@@ -186,7 +186,7 @@ fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, 
     if let Some(trace) = &arguments.trace {
         let leader_changes = match plan.system {
             System::Kafka => "--kind LeadershipDecided",
-            System::RabbitMq => "--kind QueueLeaderStarted",
+            System::RabbitMq | System::ActiveMq => "--kind QueueLeaderStarted",
         };
         let why = main_violation(&outcome.record)
             .map_or(leader_changes.to_owned(), |(number, _)| format!("--why violation:{number}"));

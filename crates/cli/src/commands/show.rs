@@ -221,6 +221,7 @@ fn print_state(out: &mut impl Write, state: &ClusterState, at: u64, system: Syst
             writeln!(out, "controller {controller}; ZooKeeper leader {leader}; {} sessions", state.sessions.len())?
         }
         System::RabbitMq => writeln!(out, "metadata leader {}", state.metadata_leader().map_or("none", Name::as_str))?,
+        System::ActiveMq => {}
     }
     for (name, node) in state.nodes.iter().filter(|(_, node)| !node.up || node.paused) {
         writeln!(out, "{name} is {}", if node.up { "paused" } else { "down" })?;

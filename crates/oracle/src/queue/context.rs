@@ -42,7 +42,7 @@ impl Visibility {
     pub fn can_judge(self, oracle: QueueOracleId) -> bool {
         use QueueOracleId as O;
         let needed = match oracle {
-            O::OneHolder | O::SingleActiveConsumer | O::Prefetch | O::Raft => Visibility::Brokers,
+            O::OnePrimary | O::OneHolder | O::SingleActiveConsumer | O::Prefetch | O::Raft => Visibility::Brokers,
             O::Liveness
             | O::LostWrite
             | O::Delivery

@@ -11,7 +11,9 @@ use std::collections::BTreeMap;
 
 use self::generator::Generator;
 use crate::random::Stream;
-use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, Trigger, kafka, rabbitmq};
+use crate::{
+    Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, Trigger, activemq, kafka, rabbitmq,
+};
 
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
@@ -25,6 +27,7 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
             Box::new(kafka::chaos::FaultGenerator::new(chaos, plan, &weights))
         }
         System::RabbitMq => Box::new(rabbitmq::chaos::FaultGenerator::new(chaos, plan.seed)),
+        System::ActiveMq => Box::new(activemq::chaos::FaultGenerator::new(chaos, plan.seed)),
     };
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());
@@ -55,6 +58,7 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
             plan.faults.push(fault);
         }
     }
+    plan.derive_routes();
 }
 
 /// Draws a random live core: a bare majority of the metadata nodes and of the brokers.
@@ -63,6 +67,10 @@ pub(crate) fn draw_core(plan: &mut Plan) {
         return;
     }
     let mut stream = Stream::new(plan.seed, "chaos/core");
+    if plan.system == System::ActiveMq {
+        plan.core = Core::Nodes(activemq::chaos::draw_core(plan, &mut stream));
+        return;
+    }
     let mut names = Vec::new();
     for group in ["brokers", plan.cluster.metadata_nodes().group] {
         let mut candidates = plan.group(group).unwrap_or_default();

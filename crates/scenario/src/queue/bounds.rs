@@ -12,7 +12,11 @@ pub(crate) fn zero_bound(plan: &Plan, function: &Function, target: &Target) -> O
         || matches!(function.name, "depth" | "ready" | "unacked" | "dead-letters");
     let queues = match plan.queueing.queue(name) {
         _ if !counts_messages => return None,
-        Some(queue) if function.name == "dead-letters" && queue.text(DEAD_LETTER_EXCHANGE).is_none() => {
+        Some(queue)
+            if function.name == "dead-letters"
+                && !plan.queueing.is_activemq()
+                && queue.text(DEAD_LETTER_EXCHANGE).is_none() =>
+        {
             return Some(Bound::NoDeadLetterExchange(name.clone()));
         }
         Some(_) => std::slice::from_ref(name),

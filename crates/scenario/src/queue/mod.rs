@@ -6,11 +6,14 @@ mod names;
 pub(crate) mod read;
 mod routing;
 mod topology;
+pub(crate) mod warnings;
 pub(crate) mod write;
+
+use std::collections::BTreeMap;
 
 pub use self::clients::{Ack, Failures, OnFailure, Publisher, Subscriber};
 pub use self::topology::{Binding, Exchange, ExchangeType, Queue, QueueType};
-use crate::Plan;
+use crate::{ClientKind, Plan, Receiver, Subscription};
 
 pub(crate) const DEAD_LETTER_EXCHANGE: &str = "x-dead-letter-exchange";
 pub(crate) const DEAD_LETTER_ROUTING_KEY: &str = "x-dead-letter-routing-key";
@@ -20,9 +23,9 @@ pub(crate) const DEAD_LETTER_ROUTING_KEY: &str = "x-dead-letter-routing-key";
 pub struct Queueing {
     /// The version of the broker that the cluster behaves like, such as `4.2`.
     pub version: String,
-    /// The queues, in file order.
+    /// The queues, in file order. On ActiveMQ they are followed by the subscriptions and `ActiveMQ.DLQ`.
     pub queues: Vec<Queue>,
-    /// The declared exchanges, in file order. The broker's own are not listed.
+    /// The declared exchanges, in file order. The broker's own are not listed. ActiveMQ's topics are fanout exchanges.
     pub exchanges: Vec<Exchange>,
     /// The bindings, in file order.
     pub bindings: Vec<Binding>,
@@ -30,6 +33,12 @@ pub struct Queueing {
     pub publishers: Vec<Publisher>,
     /// One entry for each of [`Plan::consumers`].
     pub subscribers: Vec<Subscriber>,
+    /// On ActiveMQ: the client library of each producer and consumer, by its name.
+    pub client_kinds: BTreeMap<String, ClientKind>,
+    /// On ActiveMQ: one entry for each of [`Plan::consumers`].
+    pub receivers: Vec<Receiver>,
+    /// On ActiveMQ: the subscriptions, by the name of their queue. [`Plan::derive_routes`] computes them.
+    pub subscriptions: BTreeMap<String, Subscription>,
 }
 
 impl Queueing {

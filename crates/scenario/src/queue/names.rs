@@ -2,7 +2,7 @@
 
 use crate::diagnostic::unknown;
 use crate::names::Names;
-use crate::{ExchangeType, Problem};
+use crate::{ExchangeType, Problem, System};
 
 impl Names {
     pub(crate) fn check_queue(&self, name: &str) -> Result<(), Problem> {
@@ -17,17 +17,41 @@ impl Names {
     }
 
     fn check_queue_or(&self, kind: &str, name: &str, others: &[&str]) -> Result<(), Problem> {
-        if self.queues.contains(name) || others.contains(&name) {
+        if self.queues.contains(name) || self.subscriptions.contains(name) || others.contains(&name) {
             return Ok(());
         }
-        let problem = unknown(kind, name, self.queues.iter().map(String::as_str).chain(others.iter().copied()));
+        let queues = self.queues.iter().chain(&self.subscriptions).map(String::as_str);
+        let problem = unknown(kind, name, queues.chain(others.iter().copied()));
         Err(match name.split_once('/') {
+            Some((queue, _)) if self.system == System::ActiveMq => {
+                Problem::with_help(problem.message, format!("write `{queue}`"))
+            }
+            None if self.topics.contains_key(name) => {
+                Problem::with_help(problem.message, format!("that is a topic; its subscriptions are named NODE:{name}"))
+            }
             Some((queue, _)) => {
                 Problem::with_help(problem.message, format!("a queue has no partitions: write `{queue}`"))
             }
             None if self.exchanges.contains_key(name) => Problem::with_help(problem.message, "that is an exchange"),
             None => problem,
         })
+    }
+
+    /// Checks a queue that a client names, which cannot be a subscription. `if_topic` is the help for a topic's name.
+    pub(crate) fn check_declared_queue(&self, name: &str, if_topic: &str) -> Result<(), Problem> {
+        if self.topics.contains_key(name) || self.subscriptions.contains(name) {
+            let kind = if self.subscriptions.contains(name) { "a subscription to a topic" } else { "a topic" };
+            return Err(Problem::with_help(format!("`{name}` is {kind}, not a queue"), if_topic));
+        }
+        self.check_queue(name)
+    }
+
+    /// Checks a topic of ActiveMQ. `if_queue` is the help for a queue's name.
+    pub(crate) fn check_declared_topic(&self, name: &str, if_queue: &str) -> Result<(), Problem> {
+        match self.queues.contains(name) && !self.topics.contains_key(name) {
+            true => Err(Problem::with_help(format!("`{name}` is a queue, not a topic"), if_queue)),
+            false => self.check_topic(name),
+        }
     }
 
     /// Returns the type of a declared or standard exchange.

@@ -25,6 +25,10 @@ impl Queueing {
     }
 
     /// The queues that a message reaches through `exchange`, which is empty for the default exchange.
+    ///
+    /// On ActiveMQ, `exchange` is a topic, or empty with a queue as `routing_key`. The result has each
+    /// [`Subscription`](crate::Subscription) whose selector matches, even if it does not exist yet. The selector of a
+    /// queue's consumer does not change the route: see [`Receiver::selects`](crate::Receiver::selects).
     pub fn route(&self, exchange: &str, routing_key: &str, headers: &BTreeMap<String, String>) -> BTreeSet<&str> {
         if exchange.is_empty() {
             return self.queue(routing_key).map(|queue| queue.name.as_str()).into_iter().collect();
@@ -34,7 +38,7 @@ impl Queueing {
             let Some(exchange_type) = self.exchange_type(name).filter(|_| visited.insert(name)) else { continue };
             let mut is_routed = false;
             for binding in self.bindings.iter().filter(|it| it.exchange == name) {
-                if binding.matches(exchange_type, routing_key, headers) {
+                if binding.matches(exchange_type, routing_key, headers) && self.admits(&binding.destination, headers) {
                     is_routed = true;
                     if binding.to_exchange {
                         pending.push(&binding.destination);
@@ -66,6 +70,7 @@ impl Queueing {
             for queue in self.queues.iter().filter(|queue| names.contains(queue.name.as_str())) {
                 let next_key = queue.text(DEAD_LETTER_ROUTING_KEY).unwrap_or(key);
                 pending.extend(queue.text(DEAD_LETTER_EXCHANGE).map(|next| (next, next_key)));
+                pending.extend(self.dead_letter_queue_of(&queue.name).map(|next| ("", next)));
             }
             reached.extend(names);
         }

@@ -48,16 +48,18 @@ pub enum QueueType {
     Classic,
     /// On one broker, with mirrors on all others.
     Mirrored,
+    /// In the store that ActiveMQ's brokers share.
+    Shared,
 }
 
 impl QueueType {
-    /// Every type with its name.
+    /// Every type of RabbitMQ with its name.
     pub const NAMES: [(&'static str, QueueType); 3] =
         [("quorum", QueueType::Quorum), ("classic", QueueType::Classic), ("mirrored", QueueType::Mirrored)];
 
     /// The value of `type` in `[[queue]]`.
     pub fn name(self) -> &'static str {
-        Self::NAMES[self as usize].0
+        Self::NAMES.get(self as usize).map_or("shared", |(name, _)| name)
     }
 }
 

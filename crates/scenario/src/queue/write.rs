@@ -76,6 +76,13 @@ fn consumer(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber) {
     out.key("name", text(&consumer.name));
     out.key("count", consumer.count);
     out.key("queues", string_array(&consumer.topics));
+    processing(out, consumer, subscriber);
+    out.optional("priority", subscriber.priority);
+    connection(out, &subscriber.brokers, subscriber.heartbeat);
+}
+
+/// Writes the way in which a consumer handles its deliveries.
+pub(crate) fn processing(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber) {
     out.key("prefetch", subscriber.prefetch);
     out.key("ack", text(subscriber.ack.name()));
     out.key("process", quoted(consumer.process));
@@ -86,16 +93,14 @@ fn consumer(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber) {
     }
     out.key("on_failure", text(subscriber.on_failure.name()));
     out.key("restart", consumer.restart.map_or_else(|| text("never"), quoted));
-    out.optional("priority", subscriber.priority);
-    connection(out, &subscriber.brokers, subscriber.heartbeat);
 }
 
-fn connection(out: &mut Writer, brokers: &[u32], heartbeat: Option<Duration>) {
+pub(crate) fn connection(out: &mut Writer, brokers: &[u32], heartbeat: Option<Duration>) {
     out.optional("brokers", (!brokers.is_empty()).then(|| format!("{brokers:?}")));
     out.optional("heartbeat", heartbeat.map(quoted));
 }
 
-fn headers(out: &mut Writer, headers: &BTreeMap<String, String>) {
+pub(crate) fn headers(out: &mut Writer, headers: &BTreeMap<String, String>) {
     let parts = headers.iter().map(|(name, value)| format!("{} = {}", key(name), text(value)));
     table(out, "headers", &parts.collect::<Vec<_>>());
 }

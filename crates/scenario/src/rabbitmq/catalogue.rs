@@ -20,7 +20,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     ],
     apis: super::methods::NAMES,
     flaws: flaws::rabbitmq::CATALOGUE,
-    oracles: crate::QUEUE_ORACLES,
+    // All but `one-primary`.
+    oracles: crate::QUEUE_ORACLES.split_at(1).1,
     allowances: crate::QUEUE_ALLOWANCES,
     marks: MARKS,
     buggify: &[],

@@ -3,13 +3,10 @@
 use super::{VERSIONS, arguments};
 
 use crate::document::Node;
-use crate::queue::read::{clients, topology};
-use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
-use crate::read::config::config;
+use crate::queue::read::{clients, cluster, topology};
 use crate::read::{Deployment, Reader};
-use crate::settings::Scope;
-use crate::table::{Read, Spanned, Table};
-use crate::{BrokerOverride, Cluster, Problem, Queue, QueueType, Queueing};
+use crate::table::{Read, Table};
+use crate::{Problem, Queue, QueueType, Queueing};
 
 /// Reads `[cluster]`, the queues with their routes, and the services, in the order in which they refer to each other.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {
@@ -49,35 +46,6 @@ fn version(reader: &mut Reader, cluster: &mut Table<'_>) -> &'static str {
         reader.report.check(entry.item.span, known.ok_or_else(problem))
     });
     given.unwrap_or(VERSIONS[0])
-}
-
-fn cluster(reader: &mut Reader, mut table: Table<'_>) -> Cluster {
-    table.entry("system"); // already read by `read::cluster::system`
-    let brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(3);
-    reader.names.brokers = brokers;
-    let mut cluster = Cluster {
-        brokers,
-        zookeepers: 0,
-        controllers: 0,
-        combined: false,
-        flaws: flaws(reader, &mut table, false),
-        config: config(&mut table, "config", Scope::Cluster, &mut reader.report),
-        restart: restart(reader, &mut table, Cluster::RESTART),
-        overrides: Vec::new(),
-    };
-    reader.record_config_locations("cluster", &table, "config", &cluster.config);
-    for mut broker in table.tables("broker", &mut reader.report) {
-        let id = broker.required::<Spanned<u32>>("id", &mut reader.report);
-        let config = config(&mut broker, "config", Scope::Broker, &mut reader.report);
-        broker.finish(&mut reader.report);
-        if let Some(id) =
-            id.filter(|id| reader.report.check(id.span, check_broker_override(&cluster, id.value)).is_some())
-        {
-            cluster.overrides.push(BrokerOverride { id: id.value, rack: None, config });
-        }
-    }
-    table.finish(&mut reader.report);
-    cluster
 }
 
 /// Reports the properties that RabbitMQ does not have for this type of queue.

@@ -20,8 +20,11 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
     let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
     let is_kafka = reader.names.system == System::Kafka;
-    let groups: &[&str] =
-        if is_kafka { &["brokers", "zookeepers", "controllers", "clients"] } else { &["brokers", "clients"] };
+    let groups: &[&str] = match reader.names.system {
+        System::Kafka => &["brokers", "zookeepers", "controllers", "clients"],
+        System::RabbitMq => &["brokers", "clients"],
+        System::ActiveMq => &["brokers", "store", "clients"],
+    };
     let max_down = counts(&mut table, "max_down", groups, &mut reader.report);
     let catalogue = reader.names.system.catalogue();
     let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();

@@ -52,7 +52,12 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     reader.report.check(span, check_name(&value));
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
     let numbered = value.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
-    if reserved.contains(&value.as_str()) || (value == "metadata-leader" && reader.names.system != System::Kafka) {
+    let of_system: &[&str] = match reader.names.system {
+        System::Kafka => &[],
+        System::RabbitMq => &["metadata-leader"],
+        System::ActiveMq => &["primary", "standby", "store"],
+    };
+    if reserved.iter().chain(of_system).any(|word| *word == value) {
         reader.report.error(span, Problem::new(format!("`{value}` is a reserved word in selectors")));
     } else if numbered {
         let help = "a client's nodes are numbered anyway: NAME-0, NAME-1, ...";

@@ -138,6 +138,10 @@ fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> 
         return Core::Random;
     }
     let names = settle.optional::<Vec<String>>("core", &mut reader.report).unwrap_or_default();
+    if reader.names.system == System::ActiveMq {
+        crate::activemq::read::check_core(reader, span, &names);
+        return Core::Nodes(names);
+    }
     let machines = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
     let metadata_nodes = match cluster.metadata_nodes() {
         // The brokers store the metadata themselves.

@@ -21,7 +21,11 @@ pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, rep
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
     let mut config = Config::new(scope);
     let Some(entries) = item.entries() else {
-        let example = if report.system == System::Kafka { "min.insync.replicas = 2" } else { "heartbeat = 10" };
+        let example = match report.system {
+            System::Kafka => "min.insync.replicas = 2",
+            System::RabbitMq => "heartbeat = 10",
+            System::ActiveMq => "maxPageSize = 400",
+        };
         report_wrong_type(item, &format!("settings must be a table such as {{ {example} }}"), report);
         return config;
     };

@@ -87,10 +87,24 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let api_span = table.value_span("api");
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
-    if let (System::RabbitMq, FaultKind::Hold { api, from, response, .. }) = (reader.names.system, &kind) {
-        reader.report.check(api_span, crate::rabbitmq::methods::check_hold(api, from, *response));
+    if let FaultKind::Hold { api, from, response, .. } = &kind {
+        reader.report.check(api_span, check_hold(reader.names.system, api, from, *response));
     }
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
+}
+
+/// Checks that a `hold` fault on a queue broker names frames that exist.
+fn check_hold(system: System, api: &str, from: &Selector, response: bool) -> Result<(), Problem> {
+    let mut from_broker = false;
+    from.walk(&mut |part| from_broker |= part.names_brokers());
+    match system {
+        System::RabbitMq | System::ActiveMq if from_broker => Err(Problem::with_help(
+            "`from` of a `hold` must be clients",
+            "write the clients in `from` and the brokers in `to`; response = true selects the frames that brokers send",
+        )),
+        System::RabbitMq => crate::rabbitmq::methods::check_hold(api, response),
+        System::Kafka | System::ActiveMq => Ok(()),
+    }
 }
 
 /// Common synonyms for kinds of fault, with the help for each.

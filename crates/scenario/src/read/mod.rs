@@ -20,7 +20,7 @@ use crate::scenario::Source;
 use crate::table::{Spanned, Table};
 use crate::{
     Cluster, Config, Consumer, Options, Plan, Problem, Producer, Queueing, SCHEMA, Scenario, ScenarioError, System,
-    Topic, kafka, overrides, rabbitmq,
+    Topic, activemq, kafka, overrides, rabbitmq,
 };
 
 /// The state that the readers of all sections share.
@@ -234,6 +234,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let Deployment { cluster, topics, queueing, producers, consumers } = match system {
         System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
         System::RabbitMq => rabbitmq::read::deployment(reader, &mut table),
+        System::ActiveMq => activemq::read::deployment(reader, &mut table),
     };
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
@@ -249,7 +250,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     if !reader.report.is_empty() {
         return None;
     }
-    let draft = Plan {
+    let mut draft = Plan {
         name: name?.value,
         intent: intent?.value,
         seed: 0,
@@ -272,6 +273,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         control,
         origin: Origin::default(),
     };
+    draft.derive_routes();
     size::check_volume(document, &draft, &mut reader.report)?;
     Some(Scenario { seed, schedule_seed, chaos, variants, draft, source: Source::default() })
 }

@@ -10,7 +10,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let reachable = plan.reachable_queues();
     let has_writer = |topic: &String| match plan.system {
         System::Kafka => topic.starts_with("__") || plan.has_writer(topic),
-        System::RabbitMq => reachable.contains(topic.as_str()),
+        System::RabbitMq | System::ActiveMq => reachable.contains(topic.as_str()),
     };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
         if !consumer.topics.iter().any(has_writer) {
@@ -50,6 +50,7 @@ fn add_producer_help(plan: &Plan) -> &'static str {
     match plan.system {
         System::Kafka => "add a [[producer]] for the topic, or name another one",
         System::RabbitMq => "add a [[producer]] or a [[binding]] for the queue, or name another one",
+        System::ActiveMq => "add a [[producer]] for the queue or topic, or name another one",
     }
 }
 
@@ -57,7 +58,9 @@ fn describe_unwritten(plan: &Plan, topics: &[impl AsRef<str>]) -> String {
     let names: Vec<String> = topics.iter().map(|topic| format!("`{}`", topic.as_ref())).collect();
     match plan.system {
         System::Kafka => format!("{}, which no producer or processor of the scenario writes", names.join(", ")),
-        System::RabbitMq => format!("{}, which no message of the scenario reaches", names.join(", ")),
+        System::RabbitMq | System::ActiveMq => {
+            format!("{}, which no message of the scenario reaches", names.join(", "))
+        }
     }
 }
 

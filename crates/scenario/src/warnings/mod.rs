@@ -6,7 +6,7 @@ mod expectations;
 pub(crate) mod faults;
 
 use crate::location::{Location, locate};
-use crate::{Diagnostic, Plan, Problem, System, kafka, rabbitmq};
+use crate::{Diagnostic, Plan, Problem, System, activemq, kafka, rabbitmq};
 
 type Check = fn(&Plan, &mut Warnings<'_>);
 
@@ -16,6 +16,7 @@ pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
     let (check_settings, check_faults): (Check, Check) = match plan.system {
         System::Kafka => (kafka::warnings::check_settings, kafka::warnings::check_faults),
         System::RabbitMq => (rabbitmq::warnings::check_settings, rabbitmq::warnings::check_faults),
+        System::ActiveMq => (activemq::warnings::check_settings, activemq::warnings::check_faults),
     };
     check_settings(plan, &mut found);
     expectations::check(plan, &mut found);

@@ -74,7 +74,7 @@ impl Control {
         let (address, requests) = http::listen(address, token)?;
         let judge = match system {
             System::Kafka => kafka::control::new_judge(&nodes),
-            System::RabbitMq => queue::control::new_judge(),
+            System::RabbitMq | System::ActiveMq => queue::control::new_judge(),
         };
         Ok(Control {
             system,
@@ -260,7 +260,7 @@ impl Control {
         };
         let (is_in_sync, queueing) = match self.system {
             System::Kafka => (partitions.iter().all(|it| it.isr.len() == it.replicas.len()), None),
-            System::RabbitMq => {
+            System::RabbitMq | System::ActiveMq => {
                 (queue::control::is_in_sync(&self.state, &self.nodes), Some(queue::control::queue_states(&self.state)))
             }
         };

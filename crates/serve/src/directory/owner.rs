@@ -28,6 +28,7 @@ fn product(system: System) -> &'static str {
     match system {
         System::Kafka => "Kafka",
         System::RabbitMq => "RabbitMQ",
+        System::ActiveMq => "ActiveMQ",
     }
 }
 

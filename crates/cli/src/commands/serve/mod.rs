@@ -70,6 +70,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let served = match arguments.system {
         System::Kafka => kafka::configure(arguments)?,
         System::RabbitMq => rabbitmq::configure(arguments)?,
+        System::ActiveMq => todo!(),
     };
     let setup = &served.setup;
     let nodes = match &arguments.node {

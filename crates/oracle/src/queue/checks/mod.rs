@@ -22,6 +22,7 @@ use crate::Context;
 /// Constructs an oracle in its initial state.
 pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
     match id {
+        Id::OnePrimary => todo!(),
         Id::OneHolder => Box::<one_holder::OneHolder>::default(),
         Id::SingleActiveConsumer => Box::<single_active_consumer::SingleActiveConsumer>::default(),
         Id::Prefetch => Box::new(prefetch::Prefetch),
@@ -54,6 +55,7 @@ pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool 
                 !topology.is_rabbitmq_3()
                     || topology.queues.iter().any(|it| it.queue_type == scenario::QueueType::Quorum)
             }
+            Id::OnePrimary => topology.is_activemq(),
             Id::Redelivery => context.is_requested(id.slug()),
             Id::Unseen | Id::Unprocessed | Id::OutOfOrder => !queues.consumers.is_empty(),
             Id::OneHolder | Id::Liveness | Id::LostWrite | Id::Delivery | Id::Duplicate => true,

@@ -14,10 +14,10 @@ use crate::{
 };
 
 const DEFAULT_PREFETCH: u16 = 10;
-const SECOND: Duration = Duration::from_secs(1);
-const MILLISECOND: Duration = Duration::from_millis(1);
+pub(crate) const SECOND: Duration = Duration::from_secs(1);
+pub(crate) const MILLISECOND: Duration = Duration::from_millis(1);
 /// AMQP sends the heartbeat timeout as 16 bits of seconds.
-const MAX_HEARTBEAT: Duration = Duration::from_secs(u16::MAX as u64);
+pub(crate) const MAX_HEARTBEAT: Duration = Duration::from_secs(u16::MAX as u64);
 
 /// Reads `[[producer]]` and `[[consumer]]`, and adds their options to `queueing`.
 pub(crate) fn services(
@@ -68,12 +68,14 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<(Producer, Publ
         heartbeat: time(reader, &mut table, "heartbeat", SECOND, MAX_HEARTBEAT),
     };
     table.finish(&mut reader.report);
-    let Workload { rate, keys, key, payload } = workload?;
+    Some((finish_producer(&publisher, count, workload?, resends), publisher))
+}
+
+pub(crate) fn finish_producer(publisher: &Publisher, count: u32, workload: Workload, resends: bool) -> Producer {
+    let Workload { rate, keys, key, payload } = workload;
     let topic = if publisher.exchange.is_empty() { &publisher.routing_key } else { &publisher.exchange }.clone();
-    let config = Config::new(Scope::Producer);
-    let producer =
-        Producer { name, count, topic, direct: None, rate, keys, key, payload, transactions: None, resends, config };
-    Some((producer, publisher))
+    let (name, config) = (publisher.name.clone(), Config::new(Scope::Producer));
+    Producer { name, count, topic, direct: None, rate, keys, key, payload, transactions: None, resends, config }
 }
 
 /// Reads a producer's exchange and routing key.
@@ -104,13 +106,19 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
     (exchange.value, routing_key)
 }
 
-fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber) {
-    let (name, count) = client(reader, &mut table);
+/// Reads a consumer's name and node count, and declares the consumer.
+pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
+    let (name, count) = client(reader, table);
     reader.names.members.insert(name.clone());
     reader.record_location(format!("consumer.{name}"), table.span);
     for key in ["fails", "on_failure"].into_iter().filter(|key| table.has(key)) {
         reader.record_location(format!("consumer.{name}.{key}"), table.value_span(key));
     }
+    (name, count)
+}
+
+fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber) {
+    let (name, count) = start_consumer(reader, &mut table);
     let topics = queues(reader, &mut table);
     let subscriber = Subscriber {
         name: name.clone(),
@@ -123,6 +131,17 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber)
         brokers: brokers(reader, &mut table),
         heartbeat: time(reader, &mut table, "heartbeat", SECOND, MAX_HEARTBEAT),
     };
+    (finish_consumer(reader, table, name, count, topics), subscriber)
+}
+
+/// Reads `process` and `restart`, and finishes the table.
+pub(crate) fn finish_consumer(
+    reader: &mut Reader,
+    mut table: Table<'_>,
+    name: String,
+    count: u32,
+    topics: Vec<String>,
+) -> Consumer {
     let consumer = Consumer {
         name,
         count,
@@ -136,10 +155,10 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber)
         config: Config::new(Scope::Consumer),
     };
     table.finish(&mut reader.report);
-    (consumer, subscriber)
+    consumer
 }
 
-fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
+pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
     // Kafka's key gets an error of its own, which names this one.
     let given: Option<Vec<Spanned<String>>> = match table.has("topics") {
         true => table.optional("queues", &mut reader.report),
@@ -152,7 +171,11 @@ fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
     for Spanned { value: queue, span } in given.unwrap_or_default() {
         if queues.contains(&queue) {
             reader.report.error(span, Problem::new(format!("duplicate queue `{queue}`")));
-        } else if reader.report.check(span, reader.names.check_queue(&queue)).is_some() {
+        } else if reader
+            .report
+            .check(span, reader.names.check_declared_queue(&queue, "write `topics` instead of `queues`"))
+            .is_some()
+        {
             queues.push(queue);
         }
     }
@@ -176,7 +199,7 @@ fn check_owner(reader: &Reader, queue: &Queue, owner: &str, consumers: &[Consume
     Ok(())
 }
 
-fn brokers(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u32> {
+pub(crate) fn brokers(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u32> {
     let Some(given) = table.optional::<Vec<Spanned<u32>>>("brokers", &mut reader.report) else { return Vec::new() };
     if given.is_empty() {
         let problem = Problem::with_help("the list of brokers is empty", "list broker ids, such as [2, 3, 1]");
@@ -193,7 +216,12 @@ fn brokers(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u32> {
     ids
 }
 
-fn integer(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, (min, max): (i64, i64)) -> Option<i64> {
+pub(crate) fn integer(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    key: &'static str,
+    (min, max): (i64, i64),
+) -> Option<i64> {
     let item = &table.entry(key)?.item;
     let result = match item.node {
         Node::Integer(number) if (min..=max).contains(&number) => Ok(number),
@@ -203,7 +231,7 @@ fn integer(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, (min, 
 }
 
 /// Reads a duration that is a multiple of `unit`, or a number of such units.
-fn time(
+pub(crate) fn time(
     reader: &mut Reader,
     table: &mut Table<'_>,
     key: &'static str,

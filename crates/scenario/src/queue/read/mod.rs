@@ -6,9 +6,42 @@ pub(crate) mod topology;
 use std::collections::BTreeMap;
 
 use crate::read::Reader;
+use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
+use crate::read::config::config;
 use crate::read::faults::one_of;
-use crate::table::Table;
-use crate::{Problem, limits};
+use crate::settings::Scope;
+use crate::table::{Spanned, Table};
+use crate::{BrokerOverride, Cluster, Problem, limits};
+
+/// Reads the keys of `[cluster]` that every queue broker has, and finishes the table.
+pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>) -> Cluster {
+    table.entry("system"); // already read by `read::cluster::system`
+    let brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(3);
+    reader.names.brokers = brokers;
+    let mut cluster = Cluster {
+        brokers,
+        zookeepers: 0,
+        controllers: 0,
+        combined: false,
+        flaws: flaws(reader, &mut table, false),
+        config: config(&mut table, "config", Scope::Cluster, &mut reader.report),
+        restart: restart(reader, &mut table, Cluster::RESTART),
+        overrides: Vec::new(),
+    };
+    reader.record_config_locations("cluster", &table, "config", &cluster.config);
+    for mut broker in table.tables("broker", &mut reader.report) {
+        let id = broker.required::<Spanned<u32>>("id", &mut reader.report);
+        let config = config(&mut broker, "config", Scope::Broker, &mut reader.report);
+        broker.finish(&mut reader.report);
+        if let Some(id) =
+            id.filter(|id| reader.report.check(id.span, check_broker_override(&cluster, id.value)).is_some())
+        {
+            cluster.overrides.push(BrokerOverride { id: id.value, rack: None, config });
+        }
+    }
+    table.finish(&mut reader.report);
+    cluster
+}
 
 /// Checks that a text fits AMQP's short string.
 pub(crate) fn check_short_string(key: &str, text: &str) -> Result<(), Problem> {
@@ -19,13 +52,18 @@ pub(crate) fn check_short_string(key: &str, text: &str) -> Result<(), Problem> {
 }
 
 /// Reads one of `names`. Returns the default if the key is missing or invalid.
-fn choice<T: Copy + Default>(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, names: &[(&str, T)]) -> T {
+pub(crate) fn choice<T: Copy + Default>(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    key: &'static str,
+    names: &[(&str, T)],
+) -> T {
     let kind = format!("value for `{key}`");
     table.entry(key).and_then(|entry| one_of(&entry.item, &kind, names, &mut reader.report)).unwrap_or_default()
 }
 
 /// Reads `headers`, which must fit the smallest frame together with the other properties of a message.
-fn headers(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
+pub(crate) fn headers(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
     /// A header's two lengths and its type.
     const OVERHEAD_BYTES: usize = 6;
     let headers: BTreeMap<String, String> = table.optional("headers", &mut reader.report).unwrap_or_default();
@@ -47,7 +85,7 @@ fn with_largest_key(template: &str) -> String {
 }
 
 /// Reports an error unless the table has exactly one of two keys.
-fn require_one_of(reader: &mut Reader, table: &Table<'_>, [first, second]: [&str; 2], header: &str) {
+pub(crate) fn require_one_of(reader: &mut Reader, table: &Table<'_>, [first, second]: [&str; 2], header: &str) {
     match (table.has(first), table.has(second)) {
         (true, true) => {
             let problem = Problem::new(format!("`{first}` and `{second}` are mutually exclusive"));

@@ -13,7 +13,7 @@ use crate::{Binding, Exchange, ExchangeType, Problem, Queue, QueueType, limits};
 pub(crate) type QueueReader<'a> = dyn Fn(&mut Reader, &mut Table<'_>, &mut Queue) + 'a;
 
 /// The tables under `key`, up to the limit on their number.
-fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'static str) -> Vec<Table<'d>> {
+pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'static str) -> Vec<Table<'d>> {
     let mut tables = root.tables(key, &mut reader.report);
     if let Some(first) = tables.get(limits::QUEUES) {
         let message = format!("there are {} {key}s, and the limit is {}", tables.len(), limits::QUEUES);

@@ -1,7 +1,8 @@
 //! Warns about messages that reach no queue, and about failures of consumers that cannot have their effect.
 
+use crate::queue::warnings::ineffective_failures;
 use crate::warnings::Warnings;
-use crate::{Ack, Failures, OnFailure, Payload, Plan, Problem, Producer, Publisher, Size, Subscriber};
+use crate::{Payload, Plan, Problem, Producer, Publisher, Size};
 
 /// The default of `max_message_size` in version 3.10.
 const MAX_MESSAGE_BYTES_3: i64 = 128 << 20;
@@ -53,24 +54,4 @@ fn too_large(plan: &Plan, producer: &Producer) -> Option<Problem> {
             format!("messages of `{}` have {size}, and {SETTING} is {limit}: the broker refuses them", producer.name);
         Problem::with_help(message, format!("lower `value`, or raise `{SETTING}` in the `config` of [cluster]"))
     })
-}
-
-fn ineffective_failures(plan: &Plan, subscriber: &Subscriber) -> Option<Problem> {
-    let (name, reaction) = (&subscriber.name, subscriber.on_failure.name());
-    let time = u128::from(plan.phases.producers_stop().nanos());
-    let sent =
-        plan.producers.iter().map(|it| time * u128::from(it.rate.count) / u128::from(it.rate.per.nanos())).max()?;
-    match &subscriber.fails {
-        Failures::Never => None,
-        _ if subscriber.ack != Ack::AfterProcessing && subscriber.on_failure != OnFailure::Crash => {
-            let message = format!("`{name}` cannot {reaction} a message that fails, since it is acknowledged by then");
-            Some(Problem::with_help(message, "write ack = \"after-processing\""))
-        }
-        Failures::Messages(numbers) => numbers.iter().find(|number| u128::from(**number) > sent).map(|number| {
-            let message =
-                format!("`{name}` fails on message {number}, and no producer node publishes more than {sent}");
-            Problem::with_help(message, "choose a lower number, or raise `rate`")
-        }),
-        Failures::Share(_) => None,
-    }
 }

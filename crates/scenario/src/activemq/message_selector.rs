@@ -1,0 +1,55 @@
+//! Evaluates a consumer's JMS selector on the headers that a scenario's producers set.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use activemq_selector::{Selector, Value};
+
+use crate::Problem;
+
+const KEYWORDS: [&str; 11] = ["AND", "OR", "NOT", "BETWEEN", "LIKE", "IN", "IS", "NULL", "ESCAPE", "TRUE", "FALSE"];
+
+/// A condition on the headers of a message, such as `region = 'eu'`.
+#[derive(Clone, Debug)]
+pub struct MessageSelector(Selector);
+
+impl MessageSelector {
+    pub(crate) fn parse(text: &str) -> Result<MessageSelector, Problem> {
+        let invalid = |error: activemq_selector::ParseError| {
+            Problem::with_help(error.to_string(), "write a condition on `headers`, such as \"region = 'eu'\"")
+        };
+        let selector = MessageSelector(Selector::parse(text).map_err(invalid)?);
+        // The oracles compute each message's route from its headers alone.
+        if let Some(name) = selector.names().into_iter().find(|name| name.starts_with("JMS")) {
+            let help = "set a header of your own with `headers` in [[producer]], and select by it";
+            return Err(Problem::with_help(format!("a selector in a scenario cannot use `{name}`"), help));
+        }
+        Ok(selector)
+    }
+
+    /// The selector as written.
+    pub fn text(&self) -> &str {
+        self.0.text()
+    }
+
+    /// Whether a message with these headers, which are all strings, matches.
+    pub fn matches(&self, headers: &BTreeMap<String, String>) -> bool {
+        self.0.matches(&|name| headers.get(name).cloned().map_or(Value::Null, Value::Text))
+    }
+
+    /// The names of the headers that the selector reads.
+    pub(crate) fn names(&self) -> BTreeSet<&str> {
+        let outside_strings = self.text().split('\'').step_by(2);
+        let is_separator = |it: char| !(it.is_alphanumeric() || matches!(it, '_' | '$' | '.'));
+        let is_name = |word: &&str| {
+            word.starts_with(|it: char| !it.is_ascii_digit() && it != '.')
+                && !KEYWORDS.iter().any(|keyword| keyword.eq_ignore_ascii_case(word))
+        };
+        outside_strings.flat_map(|part| part.split(is_separator)).filter(is_name).collect()
+    }
+}
+
+impl PartialEq for MessageSelector {
+    fn eq(&self, other: &Self) -> bool {
+        self.text() == other.text()
+    }
+}

@@ -1,0 +1,204 @@
+//! Reads the producers and consumers of an ActiveMQ scenario.
+
+use std::collections::BTreeMap;
+
+use crate::activemq::subscriptions::subscription_name;
+use crate::queue::read::clients::{
+    MAX_HEARTBEAT, MILLISECOND, SECOND, brokers, finish_consumer, finish_producer, integer, queues, start_consumer,
+    time,
+};
+use crate::queue::read::{choice, headers, require_one_of};
+use crate::read::Reader;
+use crate::read::clients::{check_placeholders, client, workload};
+use crate::table::{Spanned, Table};
+use crate::{
+    Ack, ClientKind, Consumer, MessageSelector, OnFailure, Problem, Producer, Publisher, Queueing, Receiver,
+    RedeliveryPolicy, Subscriber, limits,
+};
+
+/// Reads `[[producer]]` and `[[consumer]]`, and adds their options to `queueing`.
+pub(super) fn services(
+    reader: &mut Reader,
+    root: &mut Table<'_>,
+    queueing: &mut Queueing,
+) -> (Vec<Producer>, Vec<Consumer>) {
+    let tables = root.tables("producer", &mut reader.report);
+    let producers = tables.into_iter().filter_map(|table| producer(reader, table, queueing)).collect();
+    let tables = root.tables("consumer", &mut reader.report);
+    (producers, tables.into_iter().map(|table| consumer(reader, table, queueing)).collect())
+}
+
+fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) -> Option<Producer> {
+    let (name, count) = client(reader, &mut table);
+    let kind = client_kind(reader, &mut table);
+    let (exchange, routing_key) = destination(reader, &mut table, &name);
+    let workload = workload(reader, &mut table, &name);
+    let [persistent, resends] =
+        ["persistent", "resends"].map(|key| table.optional(key, &mut reader.report).unwrap_or(true));
+    let publisher = Publisher {
+        name: name.clone(),
+        exchange,
+        routing_key,
+        // The Java client sends non-persistent messages asynchronously.
+        confirms: persistent || kind == ClientKind::Amqp,
+        persistent,
+        mandatory: false,
+        headers: properties(reader, &mut table),
+        priority: None,
+        expiration: time(reader, &mut table, "expiration", MILLISECOND, limits::AMQP_1_TIME_TO_LIVE),
+        brokers: brokers(reader, &mut table),
+        heartbeat: time(reader, &mut table, "heartbeat", SECOND, MAX_HEARTBEAT),
+    };
+    if publisher.expiration.is_some_and(|time| time.nanos() == 0) {
+        let problem = Problem::with_help("a time to live of 0 means no expiry", "leave `expiration` out");
+        reader.report.error(table.value_span("expiration"), problem);
+    }
+    table.finish(&mut reader.report);
+    let producer = finish_producer(&publisher, count, workload?, resends);
+    queueing.client_kinds.insert(name, kind);
+    queueing.publishers.push(publisher);
+    Some(producer)
+}
+
+fn client_kind(reader: &mut Reader, table: &mut Table<'_>) -> ClientKind {
+    let Some(item) = table.entry("client").map(|entry| &entry.item) else { return ClientKind::default() };
+    if item.text().is_some_and(|name| name.eq_ignore_ascii_case("openwire")) {
+        let help = "write client = \"jms\", which behaves like the Java client with `failover:`";
+        reader.report.error(item.span, Problem::with_help("OpenWire is not served", help));
+        return ClientKind::Jms;
+    }
+    choice(reader, table, "client", &ClientKind::NAMES)
+}
+
+/// Reads a producer's queue or topic, as the exchange and the routing key of its [`Publisher`].
+fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (String, String) {
+    // RabbitMQ's key gets an error of its own, which names these two.
+    if !table.has("exchange") {
+        require_one_of(reader, table, ["queue", "topic"], "[[producer]]");
+    }
+    let key = if table.has("topic") { "topic" } else { "queue" };
+    reader.record_location(format!("producer.{producer}"), table.value_span(key));
+    let (names, report) = (&reader.names, &mut reader.report);
+    let [queue, topic] = ["queue", "topic"].map(|key| table.optional::<Spanned<String>>(key, report));
+    match (queue, topic) {
+        (Some(queue), _) => {
+            report.check(queue.span, names.check_declared_queue(&queue.value, "write `topic` instead of `queue`"));
+            (String::new(), queue.value)
+        }
+        (None, Some(topic)) => {
+            report.check(topic.span, names.check_declared_topic(&topic.value, "write `queue` instead of `topic`"));
+            (topic.value, String::new())
+        }
+        (None, None) => Default::default(),
+    }
+}
+
+/// Reads `headers`, which become the application properties of each message.
+fn properties(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
+    let (headers, span) = (headers(reader, table), table.value_span("headers"));
+    for (name, value) in &headers {
+        check_placeholders(value, span, &["k"], &mut reader.report);
+        if name.starts_with("JMS") || name.starts_with("AMQ_") {
+            let help = "choose a name that does not begin with `JMS` or `AMQ_`; \
+                        message groups and scheduled delivery are not simulated";
+            reader.report.error(span, Problem::with_help(format!("the header `{name}` is reserved"), help));
+        }
+    }
+    headers
+}
+
+fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) -> Consumer {
+    let (name, count) = start_consumer(reader, &mut table);
+    let kind = client_kind(reader, &mut table);
+    require_one_of(reader, &table, ["queues", "topics"], "[[consumer]]");
+    let queues = table.entry("queues").map(|_| queues(reader, &mut table)).unwrap_or_default();
+    let receiver = Receiver {
+        name: name.clone(),
+        topics: topics(reader, &mut table, &name),
+        durable: table.optional("durable", &mut reader.report).unwrap_or(true),
+        selector: selector(reader, &mut table, &name),
+        redelivery: redelivery_policy(reader, &mut table),
+    };
+    let prefetch = integer(reader, &mut table, "prefetch", (1, u16::MAX.into()));
+    let subscriber = Subscriber {
+        name: name.clone(),
+        prefetch: prefetch.map_or(receiver.default_prefetch(kind), |it| it as u16),
+        ack: choice(reader, &mut table, "ack", &Ack::NAMES),
+        fails: table.optional("fails", &mut reader.report).unwrap_or_default(),
+        on_failure: choice(reader, &mut table, "on_failure", &OnFailure::NAMES),
+        priority: None,
+        brokers: brokers(reader, &mut table),
+        heartbeat: time(reader, &mut table, "heartbeat", SECOND, MAX_HEARTBEAT),
+    };
+    report_conflicts(reader, &table, kind, &subscriber);
+    queueing.client_kinds.insert(name.clone(), kind);
+    queueing.receivers.push(receiver);
+    queueing.subscribers.push(subscriber);
+    finish_consumer(reader, table, name, count, queues)
+}
+
+/// Reads a consumer's topics, and declares the subscriptions of its nodes.
+fn topics(reader: &mut Reader, table: &mut Table<'_>, consumer: &str) -> Vec<String> {
+    let Some(given) = table.optional::<Vec<Spanned<String>>>("topics", &mut reader.report) else { return Vec::new() };
+    if given.is_empty() {
+        reader.report.error(table.value_span("topics"), Problem::new("`topics` must name at least one topic"));
+    }
+    let mut topics = Vec::new();
+    for Spanned { value: topic, span } in given {
+        let result = match topics.contains(&topic) {
+            true => Err(Problem::new(format!("duplicate topic `{topic}`"))),
+            false => reader.names.check_declared_topic(&topic, "write `queues` instead of `topics`"),
+        };
+        topics.extend(reader.report.check(span, result).map(|()| topic));
+    }
+    let nodes = reader.names.clients.get(consumer).copied().unwrap_or(0);
+    if reader.names.subscriptions.len() + nodes as usize * topics.len() > limits::QUEUES {
+        let message = format!("there are more than {} subscriptions, one for each node and topic", limits::QUEUES);
+        reader.report.error(table.value_span("topics"), Problem::with_help(message, "lower `count`"));
+        return Vec::new();
+    }
+    for node in (0..nodes).map(|index| format!("{consumer}-{index}")) {
+        reader.names.subscriptions.extend(topics.iter().map(|topic| subscription_name(&node, topic)));
+    }
+    topics
+}
+
+fn selector(reader: &mut Reader, table: &mut Table<'_>, consumer: &str) -> Option<MessageSelector> {
+    let Spanned { value: text, span } = table.optional::<Spanned<String>>("selector", &mut reader.report)?;
+    reader.record_location(format!("consumer.{consumer}.selector"), span);
+    // In JMS, the empty selector admits every message.
+    (!text.trim().is_empty()).then(|| reader.report.check(span, MessageSelector::parse(&text)))?
+}
+
+fn redelivery_policy(reader: &mut Reader, table: &mut Table<'_>) -> RedeliveryPolicy {
+    let default = RedeliveryPolicy::default();
+    let limit = integer(reader, table, "max_redeliveries", (-1, i32::MAX.into()));
+    RedeliveryPolicy {
+        max_redeliveries: limit.map_or(default.max_redeliveries, |limit| u32::try_from(limit).ok()),
+        delay: time(reader, table, "redelivery_delay", MILLISECOND, limits::PHASE).unwrap_or(default.delay),
+    }
+}
+
+/// Reports the keys that the consumer's client or source does not have.
+fn report_conflicts(reader: &mut Reader, table: &Table<'_>, kind: ClientKind, subscriber: &Subscriber) {
+    let mut report = |span, message: &str, help| reader.report.error(span, Problem::with_help(message, help));
+    if table.has("durable") && table.has("queues") {
+        let help = "leave it out: a queue always keeps its messages while its consumers are away";
+        report(table.key_span("durable"), "`durable` requires `topics`", help);
+    }
+    if kind == ClientKind::Amqp {
+        for key in ["max_redeliveries", "redelivery_delay"].into_iter().filter(|key| table.has(key)) {
+            let help = "the redelivery policy is a part of the Java client; an AMQP client has no limit and no delay";
+            report(table.key_span(key), &format!("`{key}` requires client = \"jms\""), help);
+        }
+        return;
+    }
+    if subscriber.ack == Ack::Auto {
+        let help = "write \"after-processing\", which is what AUTO_ACKNOWLEDGE does with a listener";
+        report(table.value_span("ack"), "a JMS client acknowledges every message itself", help);
+    }
+    if subscriber.on_failure == OnFailure::Reject {
+        let help = "write on_failure = \"requeue\" and max_redeliveries = 0, which sends it to ActiveMQ.DLQ at once";
+        report(table.value_span("on_failure"), "a JMS client cannot reject a message", help);
+    }
+}

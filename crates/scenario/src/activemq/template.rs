@@ -1,0 +1,80 @@
+//! The commented scenario that `odradek new --system activemq` writes.
+
+/// Returns a commented example scenario with this name.
+pub(crate) fn template(name: &str) -> String {
+    TEMPLATE.replacen("NAME", &toml::Value::String(name.to_string()).to_string(), 1)
+}
+
+const TEMPLATE: &str = r#"# A scenario: a cluster, its clients, what happens to them, and what must hold.
+# Run it:        odradek run THIS-FILE --seed 1
+# See the plan:  odradek plan THIS-FILE
+# Any word:      odradek explain WORD        (activemq, selector, faults, conditions, ...)
+
+schema = 1
+name   = NAME
+intent = "No accepted message is lost when the primary crashes or cannot reach the store."
+
+[cluster]
+system  = "activemq"
+brokers = 2                         # broker-1 and broker-2, which share the store on store-1
+# config = { lockAcquireSleepInterval = "2s" }   # ActiveMQ's own names and defaults
+
+[[queue]]
+name = "mail"                       # ActiveMQ.DLQ exists too
+
+# [[topic]]                         # copies each message to every subscription
+# name = "orders"
+
+[[producer]]                        # sends until half of settle
+name       = "shop"                 # its node is shop-0
+queue      = "mail"                 # or topic = "orders"
+client     = "amqp"                 # or "jms", which behaves like the Java client with failover:
+rate       = "20/s"
+template   = "order {n} of {key}"   # or value = "100B", or fields = { to = "{key}@example.org" }
+persistent = true
+# headers  = { region = "eu" }
+
+[[consumer]]
+name     = "mailer"
+queues   = ["mail"]                 # or topics = ["orders"], with durable = true or false
+client   = "amqp"
+prefetch = 10
+ack      = "after-processing"       # or before-processing, or auto
+process  = "5ms"                    # the work for each message
+# selector   = "region = 'eu'"
+# fails      = "5%"                 # or message numbers: [17, 40]
+# on_failure = "reject"             # or requeue, or crash
+
+[phases]
+warmup = "10s"                      # no faults yet
+chaos  = "60s"                      # fault times count from its start
+settle = "60s"                      # all is healed at its start
+
+[[fault]]
+at   = "5s"
+kind = "crash"
+node = "primary"                    # resolved when the fault fires
+down = "20s"
+
+[[fault]]
+id    = "cut"
+when  = "done(crash-1)"             # once, when it turns true
+after = "5s"
+kind  = "partition"
+from  = "primary"
+to    = "store"
+for   = "10s"
+
+[[note]]                            # explains what is going on, in the digest and the visualizer
+when = "leader-changed"
+text = { en = "The standby has got the store's lock, and is the primary now." }
+
+[expect]
+always     = ["default"]            # every oracle
+sometimes  = ["leader-changed"]
+eventually = [{ that = "in-sync() and depth(mail) == 0", within = "50s" }]
+
+# [[variant]]                       # the same with other settings; `run` compares all variants in one table
+# name = "jms"
+# set  = { "producer.shop.client" = "jms", "consumer.mailer.client" = "jms" }
+"#;

@@ -1,0 +1,58 @@
+//! Serializes the queues, topics and services of a plan for ActiveMQ as TOML.
+
+use crate::queue::write::{connection, headers, processing};
+use crate::write::{Writer, quoted, string_array, text};
+use crate::{ClientKind, Consumer, Plan, Producer, Queueing};
+
+/// Writes everything that follows `[cluster]` and precedes `[network]`.
+pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
+    let queueing = &plan.queueing;
+    for queue in queueing.declared_queues() {
+        out.header("[[queue]]");
+        out.key("name", text(&queue.name));
+    }
+    for topic in &queueing.exchanges {
+        out.header("[[topic]]");
+        out.key("name", text(&topic.name));
+    }
+    plan.producers.iter().for_each(|it| producer(out, it, queueing));
+    plan.consumers.iter().for_each(|it| consumer(out, it, queueing));
+}
+
+fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing) {
+    let publisher = queueing.publisher(&producer.name).expect("every producer has a publisher");
+    out.header("[[producer]]");
+    out.key("name", text(&producer.name));
+    out.key("count", producer.count);
+    out.key(if publisher.exchange.is_empty() { "queue" } else { "topic" }, text(&producer.topic));
+    out.key("client", text(queueing.client_kind(&producer.name).name()));
+    out.workload(producer);
+    out.key("persistent", publisher.persistent);
+    out.key("resends", producer.resends);
+    headers(out, &publisher.headers);
+    out.optional("expiration", publisher.expiration.map(quoted));
+    connection(out, &publisher.brokers, publisher.heartbeat);
+}
+
+fn consumer(out: &mut Writer, consumer: &Consumer, queueing: &Queueing) {
+    let subscriber = queueing.subscriber(&consumer.name).expect("every consumer has a subscriber");
+    let receiver = queueing.receiver(&consumer.name).expect("every consumer has a receiver");
+    let client = queueing.client_kind(&consumer.name);
+    out.header("[[consumer]]");
+    out.key("name", text(&consumer.name));
+    out.key("count", consumer.count);
+    if receiver.topics.is_empty() {
+        out.key("queues", string_array(&consumer.topics));
+    } else {
+        out.key("topics", string_array(&receiver.topics));
+        out.key("durable", receiver.durable);
+    }
+    out.key("client", text(client.name()));
+    out.optional("selector", receiver.selector.as_ref().map(|it| text(it.text())));
+    processing(out, consumer, subscriber);
+    if client == ClientKind::Jms {
+        out.key("max_redeliveries", receiver.redelivery.max_redeliveries.map_or(-1, i64::from));
+        out.key("redelivery_delay", quoted(receiver.redelivery.delay));
+    }
+    connection(out, &subscriber.brokers, subscriber.heartbeat);
+}
