@@ -23,12 +23,14 @@ pub struct StoreConfig {
     pub port: u16,
     /// The time for which an unreachable holder keeps the lock, and the grace period after a restart of the store.
     pub lease: Duration,
+    /// Whether the lock is reserved for its stored holder at the start. False only if that broker is known to have ended.
+    pub has_grace_period: bool,
 }
 
 impl Default for StoreConfig {
     /// The lease is that of Linux's NFS server, 90 s.
     fn default() -> StoreConfig {
-        StoreConfig { port: STORE_PORT, lease: Duration::from_secs(90) }
+        StoreConfig { port: STORE_PORT, lease: Duration::from_secs(90), has_grace_period: true }
     }
 }
 
@@ -52,7 +54,8 @@ pub fn run_store(host: Host, config: StoreConfig) -> LocalBoxFuture<()> {
             Ok(listener) => listener,
             Err(error) => return exit("bind-failed", format!("could not listen on port {}: {error}", config.port)),
         };
-        let lock = Lock::new(config.lease, file.epoch, file.holder.clone(), host.now());
+        let holder = file.holder.clone().filter(|_| config.has_grace_period);
+        let lock = Lock::new(config.lease, file.epoch, holder, host.now());
         Server { host: host.clone(), lock, file, cause: host.started() }.run(listener).await;
     })
 }

@@ -72,11 +72,13 @@ impl Primary {
         let (selector, link_name) = (keep_selector(&mut source)?, response.name.clone());
         let options =
             ConsumerOptions { connection: id, peer, client_id, link_name, selector, is_durable, is_presettled };
-        let consumer = self.destinations.add_consumer(&destination, options)?;
+        let consumers = self.destinations.add_consumers(&destination, &options)?;
         response.source = Some(Box::new(source));
         let client = self.client(id);
-        client.consumers.insert(link, consumer);
-        client.links.insert(consumer, ConsumerLink { link, is_presettled, unsettled: BTreeMap::new() });
+        for consumer in &consumers {
+            client.links.insert(*consumer, ConsumerLink { link, is_presettled, unsettled: BTreeMap::new() });
+        }
+        client.consumers.insert(link, consumers);
         if is_durable {
             client.wait = Some(Wait::Attach(link, Box::new(response)));
             self.destinations.await_journal(id);
@@ -117,19 +119,19 @@ impl Primary {
     pub(super) fn on_detached(&mut self, id: ConnectionId, link: LinkId, detachment: &Detachment) {
         let client = self.client(id);
         client.producers.remove(&link);
-        let (consumer, temporary) = (client.consumers.remove(&link), client.temporaries.remove(&link));
+        let (consumers, temporary) = (client.consumers.remove(&link), client.temporaries.remove(&link));
         let departure = match detachment.cause {
             DetachCause::Peer => Departure::Detached { is_closed: detachment.closed, is_openwire: client.is_openwire },
             _ => Departure::Lost,
         };
-        if let Some(consumer) = consumer {
-            client.links.remove(&consumer);
+        if let Some(consumers) = consumers {
+            consumers.iter().for_each(|consumer| _ = client.links.remove(consumer));
             // The links that end together with this one must not get its messages.
             let ended = client.consumers.iter().filter(|(link, _)| client.core.peer_attach(**link).is_none());
-            for other in ended.map(|(_, other)| *other).collect::<Vec<_>>() {
-                self.destinations.set_credit(other, 0);
+            for others in ended.map(|(_, others)| others.clone()).collect::<Vec<_>>() {
+                self.destinations.set_credit(&others, 0);
             }
-            self.destinations.remove_consumer(consumer, departure);
+            consumers.into_iter().for_each(|consumer| self.destinations.remove_consumer(consumer, departure));
         }
         temporary.iter().for_each(|it| self.destinations.delete_temporary(it));
     }

@@ -1,5 +1,6 @@
 //! AMQP connections: the handshake, client ids, idle timeouts and closing.
 
+mod greeting;
 mod idle;
 mod links;
 mod socket;
@@ -9,11 +10,14 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use amqp::v10::{self, AmqpError, Attach, DeliveryTags, ErrorCondition, Fields, LinkId, Open, Output, Symbol, Value};
+use amqp::v10::{
+    self, AmqpError, Attach, DeliveryTags, Disconnect, ErrorCondition, Fields, LinkId, Open, Output, Symbol, Value,
+};
 use bytes::Bytes;
 use tokio::sync::mpsc;
 use trace::{EventId, EventKind, Name};
 
+use self::greeting::Greeting;
 use self::idle::IdleMonitor;
 use self::socket::Socket;
 pub use self::socket::{accept_clients, amqp_framing};
@@ -31,13 +35,16 @@ pub struct Client {
     peer: Name,
     frames: mpsc::UnboundedSender<(EventId, Bytes)>,
     socket: Rc<Socket>,
+    /// Set by the first frame.
+    greeting: Option<Greeting>,
     /// The container id, once the connection is accepted.
     client_id: Option<String>,
     is_openwire: bool,
     idle: IdleMonitor,
     /// The target of each link on which the client sends; `None` if each message names its own.
     producers: BTreeMap<LinkId, Option<Destination>>,
-    consumers: BTreeMap<LinkId, ConsumerId>,
+    /// A link has one consumer for each queue of its source.
+    consumers: BTreeMap<LinkId, Vec<ConsumerId>>,
     links: BTreeMap<ConsumerId, ConsumerLink>,
     /// The temporary queues, by the link that made them.
     temporaries: BTreeMap<LinkId, Destination>,
@@ -101,6 +108,7 @@ impl Client {
             peer,
             frames,
             socket,
+            greeting: None,
             client_id: None,
             is_openwire: false,
             idle: IdleMonitor::amqp(primary.config.settings.idle_timeout, primary.now()),
@@ -131,6 +139,7 @@ impl Primary {
         let (now, is_stopping) = (self.now(), self.is_stopping);
         self.with_client(id, |client| {
             client.idle.on_activity();
+            client.greeting.get_or_insert_with(|| Greeting::of(frame));
             if is_stopping {
                 client.core.close(Some(v10::error(AmqpError::DecodeError, "Could not process AMQP commands")), now);
             }
@@ -180,7 +189,8 @@ impl Primary {
                     let text = error.description.unwrap_or_default().into();
                     self.emit(EventKind::AmqpError { peer, condition, closes_connection, text });
                 }
-                Output::Disconnect(_) => {
+                Output::Disconnect(reason) => {
+                    self.report_failed_handshake(id, &reason);
                     self.destinations.abandon_send(id);
                     self.clients.remove(&id).into_iter().for_each(|client| client.socket.resumed.notify_one());
                     return;
@@ -189,6 +199,20 @@ impl Primary {
             }
             self.apply_destination_outputs();
         }
+    }
+
+    /// Records why a client is refused before a close could carry the error.
+    fn report_failed_handshake(&mut self, id: ConnectionId, reason: &Disconnect) {
+        let Client { peer, greeting, .. } = self.clients[&id];
+        let Refusal { condition, text } = match (reason, greeting) {
+            (Disconnect::UnsupportedHeader, Some(greeting)) => greeting.refusal(),
+            (Disconnect::LoginRefused, _) => {
+                Refusal::new("amqp:unauthorized-access", "the SASL mechanism is neither PLAIN nor ANONYMOUS")
+            }
+            _ => return,
+        };
+        let condition = Name::new(condition);
+        self.emit(EventKind::AmqpError { peer, condition, closes_connection: true, text: text.into() });
     }
 
     fn on_open(&mut self, id: ConnectionId, open: Open) {

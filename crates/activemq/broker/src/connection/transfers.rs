@@ -80,10 +80,12 @@ impl Primary {
 
     pub(super) fn on_credit(&mut self, id: ConnectionId, link: LinkId, drain: bool) {
         let client = self.client(id);
-        let (Some(&consumer), credit) = (client.consumers.get(&link), client.core.credit(link)) else { return };
-        self.destinations.set_credit(consumer, credit);
+        let (Some(consumers), credit) = (client.consumers.get(&link).cloned(), client.core.credit(link)) else {
+            return;
+        };
+        self.destinations.set_credit(&consumers, credit);
         if drain {
-            self.destinations.set_credit(consumer, 0);
+            self.destinations.set_credit(&consumers, 0);
             self.apply_destination_outputs();
             self.client(id).core.finish_drain(link);
         }
@@ -91,8 +93,9 @@ impl Primary {
 
     pub(super) fn on_settled(&mut self, id: ConnectionId, link: LinkId, number: u64, outcome: Option<v10::Outcome>) {
         let client = self.client(id);
-        let Some(&consumer) = client.consumers.get(&link) else { return };
-        let Some(entry) = client.links.get_mut(&consumer).and_then(|it| it.unsettled.remove(&number)) else { return };
+        let take =
+            |consumer: &ConsumerId| Some((*consumer, client.links.get_mut(consumer)?.unsettled.remove(&number)?));
+        let Some((consumer, entry)) = client.consumers.get(&link).into_iter().flatten().find_map(take) else { return };
         let poisoned =
             |cause: Option<String>| Outcome::Poisoned(cause.unwrap_or_else(|| "Rejected by the consumer".into()));
         let outcome = match outcome {

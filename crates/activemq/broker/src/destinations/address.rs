@@ -1,5 +1,7 @@
 //! The names of queues and topics.
 
+use std::collections::BTreeSet;
+
 use super::Refusal;
 
 /// The queue for rejected and expired persistent messages.
@@ -12,6 +14,8 @@ pub enum Destination {
     Topic(String),
     /// Has the prefix `temp-queue://`, which keeps its name in events apart from those of queues.
     Temporary(String),
+    /// Queues whose names are separated by commas. Each gets a copy of a message, and a consumer takes from all.
+    Composite(String),
 }
 
 impl Destination {
@@ -23,8 +27,15 @@ impl Destination {
                 format!("a destination's name has 1 to {MAX_LENGTH} bytes"),
             ));
         }
-        if name.contains([',', '?']) || name.split('.').any(|part| part == "*" || part == ">") {
-            return Err(Refusal::not_modelled("wildcards, composite destinations and destination options"));
+        if name.contains('?') || name.split(['.', ',']).any(|part| matches!(part.trim(), "*" | ">")) {
+            return Err(Refusal::not_modelled("wildcards and destination options"));
+        }
+        if address.contains(',') {
+            return match (scheme, name.contains("://"), composite_members(name).is_empty()) {
+                ("queue", false, false) => Ok(Destination::Composite(name.into())),
+                (_, _, true) => Err(Refusal::new("amqp:invalid-field", "the composite destination names no queue")),
+                _ => Err(Refusal::not_modelled("composite destinations, except lists of queue names")),
+            };
         }
         match scheme {
             "topic" if name.starts_with("ActiveMQ.Advisory.") => Err(Refusal::not_modelled("advisory topics")),
@@ -37,9 +48,17 @@ impl Destination {
     }
 
     pub fn name(&self) -> &str {
-        let (Destination::Queue(name) | Destination::Topic(name) | Destination::Temporary(name)) = self;
+        let (Destination::Queue(name)
+        | Destination::Topic(name)
+        | Destination::Temporary(name)
+        | Destination::Composite(name)) = self;
         name
     }
+}
+
+/// The names of a composite destination's queues, each once.
+pub fn composite_members(names: &str) -> BTreeSet<&str> {
+    names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect()
 }
 
 /// Returns `VirtualTopic.V` for the queue `Consumer.NAME.VirtualTopic.V`.

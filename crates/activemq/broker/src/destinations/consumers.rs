@@ -1,6 +1,8 @@
 //! Adds and removes consumers, dispatches messages to them, and applies their outcomes.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
 
 use activemq_selector::Selector;
 use trace::{EventKind, Name, RemovalReason};
@@ -37,12 +39,17 @@ pub enum Departure {
     Detached { is_closed: bool, is_openwire: bool },
 }
 
+/// The state that the consumers of one link share.
+struct Flow {
+    selector: Option<Selector>,
+    credit: Cell<u32>,
+}
+
 pub(super) struct Consumer {
     pub queue: QueueId,
     pub connection: ConnectionId,
-    selector: Option<Selector>,
+    flow: Rc<Flow>,
     is_presettled: bool,
-    credit: u32,
     /// Each entry with its failed deliveries to this consumer, of which the queue knows nothing.
     held: BTreeMap<u64, (Entry, u32)>,
     /// The held entries that wait for credit.
@@ -56,21 +63,30 @@ pub(super) fn parse_selector(text: &str) -> Result<Option<Selector>, Refusal> {
 }
 
 impl Destinations {
-    pub fn add_consumer(&mut self, source: &Destination, options: ConsumerOptions) -> Result<ConsumerId, Refusal> {
+    /// Adds a link's consumer to each queue of its source.
+    pub fn add_consumers(
+        &mut self,
+        source: &Destination,
+        options: &ConsumerOptions,
+    ) -> Result<Vec<ConsumerId>, Refusal> {
         let mut selector = parse_selector(&options.selector)?;
-        let queue = match source {
-            Destination::Topic(topic) => self.subscribe(topic, &options, selector.take())?,
-            _ => self.resolve(source)?[0],
+        let queues = match source {
+            Destination::Topic(topic) => vec![self.subscribe(topic, options, selector.take())?],
+            _ => self.resolve(source)?,
         };
-        let (id, ConsumerOptions { connection, peer, is_presettled, .. }) = (self.next_id(), options);
+        let flow = Rc::new(Flow { selector, credit: Cell::new(0) });
+        Ok(queues.into_iter().map(|queue| self.add_consumer(queue, flow.clone(), options)).collect())
+    }
+
+    fn add_consumer(&mut self, queue: QueueId, flow: Rc<Flow>, options: &ConsumerOptions) -> ConsumerId {
+        let (id, &ConsumerOptions { connection, peer, is_presettled, .. }) = (self.next_id(), options);
         let (held, unsent) = Default::default();
-        let consumer =
-            Consumer { queue, connection, selector, is_presettled, credit: 0, held, unsent, last_acknowledged: None };
+        let consumer = Consumer { queue, connection, flow, is_presettled, held, unsent, last_acknowledged: None };
         self.consumers.insert(id, consumer);
         self.queue(queue).consumers.push_back(id);
         let queue = self.queues[&queue].name;
         self.emit(EventKind::ConsumerAdded { queue, consumer: id, client: peer, prefetch: 0, auto_ack: is_presettled });
-        Ok(id)
+        id
     }
 
     /// Returns the topic and the selector of a durable subscription.
@@ -148,13 +164,14 @@ impl Destinations {
         Some(consumer.queue)
     }
 
-    /// Replaces the consumer's credit, and uses as much of it as possible.
-    pub fn set_credit(&mut self, id: ConsumerId, credit: u32) {
-        let Some(consumer) = self.consumers.get_mut(&id) else { return };
-        consumer.credit = credit;
-        let queue = consumer.queue;
-        self.deliver(id);
-        self.dispatch(queue);
+    /// Replaces the credit that the consumers of one link share, and uses as much of it as possible.
+    pub fn set_credit(&mut self, consumers: &[ConsumerId], credit: u32) {
+        consumers.iter().filter_map(|id| self.consumers.get(id)).for_each(|it| it.flow.credit.set(credit));
+        for id in consumers {
+            let Some(queue) = self.consumers.get(id).map(|it| it.queue) else { continue };
+            self.deliver(*id);
+            self.dispatch(queue);
+        }
     }
 
     pub fn settle(&mut self, id: ConsumerId, entry: u64, outcome: Outcome) {
@@ -188,8 +205,12 @@ impl Destinations {
         let (mut next, mut skipped) = (0, 0);
         while skipped < self.config.settings.max_page_size {
             let queue = &self.queues[&id];
-            let mut willing =
-                queue.consumers.iter().map(|id| &self.consumers[id]).enumerate().filter(|it| it.1.credit > 0);
+            let mut willing = queue
+                .consumers
+                .iter()
+                .map(|id| &self.consumers[id])
+                .enumerate()
+                .filter(|it| it.1.flow.credit.get() > 0);
             let (Some((&entry, ready)), Some(_)) = (queue.ready.range(next..).next(), willing.clone().next()) else {
                 return;
             };
@@ -198,7 +219,9 @@ impl Destinations {
                 self.expire(id, entry);
                 continue;
             }
-            match willing.find(|(_, consumer)| consumer.selector.as_ref().is_none_or(|it| ready.message.matches(it))) {
+            match willing
+                .find(|(_, consumer)| consumer.flow.selector.as_ref().is_none_or(|it| ready.message.matches(it)))
+            {
                 Some((index, _)) => self.assign(id, entry, index),
                 None => skipped += 1,
             }
@@ -221,10 +244,10 @@ impl Destinations {
 
     /// Sends the consumer's unsent messages as far as its credit goes.
     fn deliver(&mut self, id: ConsumerId) {
-        while let Some(consumer) = self.consumers.get_mut(&id).filter(|it| it.credit > 0)
+        while let Some(consumer) = self.consumers.get_mut(&id).filter(|it| it.flow.credit.get() > 0)
             && let Some(entry) = consumer.unsent.pop_front()
         {
-            consumer.credit -= 1;
+            consumer.flow.credit.set(consumer.flow.credit.get() - 1);
             let (held, failures) = &consumer.held[&entry];
             let (message, delivery_count) = (held.message.clone(), held.delivery_count.saturating_add(*failures));
             self.outputs.push_back(Output::Deliver {

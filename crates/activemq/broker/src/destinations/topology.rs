@@ -6,7 +6,7 @@ use std::rc::Rc;
 use activemq_selector::Selector;
 use trace::{EventKind, Name, QueueType};
 
-use super::address::virtual_topic_of;
+use super::address::{composite_members, virtual_topic_of};
 use super::{Declaration, Destination, Destinations, Entry, Output, Queue, QueueId, Refusal};
 use crate::journal::Record;
 use crate::message::Message;
@@ -27,6 +27,10 @@ impl Destinations {
             (_, Some(id)) => Ok(vec![*id]),
             (Destination::Topic(name), _) => Ok(self.topic(name).clone()),
             (Destination::Queue(name), _) => Ok(vec![self.create_queue(Declaration::Queue(name.clone()), true, None)]),
+            (Destination::Composite(names), _) => {
+                let members = composite_members(names).into_iter().map(|name| Destination::Queue(name.into()));
+                members.map(|queue| Ok(self.resolve(&queue)?[0])).collect()
+            }
             (Destination::Temporary(name), _) => {
                 Err(Refusal::new("amqp:not-found", format!("The destination {name} does not exist.")))
             }

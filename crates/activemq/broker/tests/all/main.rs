@@ -3,6 +3,7 @@
 mod chaos;
 mod failover;
 mod limits;
+mod links;
 mod load;
 mod queues;
 mod store;

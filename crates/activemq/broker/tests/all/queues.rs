@@ -146,7 +146,10 @@ fn invalid_selectors_and_features_that_are_not_modelled_are_refused() {
             (selecting("q", "n ="), "amqp:invalid-field"),
             (browser, "amqp:not-implemented"),
             ("topic://prices.>".into(), "amqp:not-implemented"),
-            ("a,b".into(), "amqp:not-implemented"),
+            ("a,topic://b".into(), "amqp:not-implemented"),
+            ("topic://a,b".into(), "amqp:not-implemented"),
+            ("a, b.*".into(), "amqp:not-implemented"),
+            (" , ".into(), "amqp:invalid-field"),
         ] {
             assert_eq!(connection.receiver("in", source, ROOT).await.err().unwrap().condition().unwrap(), condition);
         }
