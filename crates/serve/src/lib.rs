@@ -4,6 +4,7 @@
 // This crate sets up the real cluster, so it uses ports, files and the clock before a `Host` exists.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+mod activemq;
 mod cluster;
 mod compat;
 pub mod control;
@@ -19,6 +20,7 @@ mod rabbitmq;
 mod setup;
 mod trace_file;
 
+pub use activemq::{ActiveMqOptions, ActiveMqSetup};
 pub use cluster::{Cluster, ExitedNode, Options};
 #[allow(deprecated)]
 pub use compat::{Ended, Journal, Wishes};

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use scenario::System;
 use trace::Name;
 
 use crate::ServeError;
@@ -15,6 +16,8 @@ pub enum Node {
     Controller(u32),
     /// A broker, by its id.
     Broker(i32),
+    /// The store that ActiveMQ's brokers share.
+    Store,
 }
 
 impl Node {
@@ -24,6 +27,7 @@ impl Node {
             Node::Member(id) => Name::new(&format!("zk-{id}")),
             Node::Controller(id) => Name::new(&format!("controller-{id}")),
             Node::Broker(id) => trace::broker_name(id),
+            Node::Store => Name::new(crate::activemq::STORE_NODE),
         }
     }
 }
@@ -32,6 +36,25 @@ impl fmt::Display for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.name().fmt(f)
     }
+}
+
+/// The groups of nodes that a selector can name in a cluster of `system`.
+pub(crate) fn groups(system: System) -> &'static [&'static str] {
+    match system {
+        System::Kafka | System::RabbitMq => &["brokers", "zookeepers", "controllers"],
+        System::ActiveMq => &["brokers", "store"],
+    }
+}
+
+/// The names of the nodes in `group`, running or not.
+pub(crate) fn nodes_in_group(nodes: &[Node], group: &str) -> Vec<String> {
+    let is_in_group = |node: &&Node| match node {
+        Node::Broker(_) => group == "brokers",
+        Node::Member(_) => group == "zookeepers",
+        Node::Controller(_) => group == "controllers",
+        Node::Store => group == "store",
+    };
+    nodes.iter().filter(is_in_group).map(Node::to_string).collect()
 }
 
 /// Looks up a node by its name.

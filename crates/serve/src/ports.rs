@@ -84,7 +84,9 @@ fn listen_error(system: System, node: Node, address: SocketAddr, source: io::Err
         (io::ErrorKind::AddrInUse, System::Kafka) => {
             "another program uses this port: stop it, or change --port or --zookeeper-port"
         }
-        (io::ErrorKind::AddrInUse, System::RabbitMq | System::ActiveMq) => "another program uses this port: stop it, or change --port",
+        (io::ErrorKind::AddrInUse, System::RabbitMq | System::ActiveMq) => {
+            "another program uses this port: stop it, or change --port"
+        }
         (io::ErrorKind::AddrNotAvailable, _) => "give --bind an address of this machine, such as 127.0.0.1",
         (io::ErrorKind::PermissionDenied, _) => "choose ports above 1023",
         (_, System::Kafka) => "see --bind, --port and --zookeeper-port",

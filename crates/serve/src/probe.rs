@@ -1,6 +1,6 @@
 //! Polls nodes from outside, as a client would, until they are ready.
 
-use std::io;
+use std::io::{self, Read};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -96,4 +96,15 @@ pub(crate) fn connect(socket: SocketAddr) -> io::Result<TcpStream> {
     stream.set_read_timeout(Some(TIMEOUT))?;
     stream.set_write_timeout(Some(TIMEOUT))?;
     Ok(stream)
+}
+
+/// Waits for the next bytes of a stream from [`connect`]. The end of the stream is an error.
+pub(crate) fn read_some(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+    let mut bytes = [0; 1024];
+    match stream.read(&mut bytes) {
+        Ok(0) => Err(io::Error::other("the connection was closed")),
+        Ok(count) => Ok(bytes[..count].to_vec()),
+        Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(io::ErrorKind::TimedOut.into()),
+        Err(error) => Err(error),
+    }
 }

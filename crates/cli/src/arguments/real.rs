@@ -38,9 +38,9 @@ pub struct Serve {
     /// The kind of broker.
     #[arg(long, value_parser = system(), default_value = "kafka")]
     pub system: System,
-    /// The number of brokers.
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    pub brokers: u32,
+    /// The number of brokers; default: 3, or 2 for ActiveMQ.
+    #[arg(long, value_name = "N")]
+    pub brokers: Option<u32>,
     /// The number of ZooKeeper nodes; default: 3.
     #[arg(long, value_name = "N")]
     pub zookeepers: Option<u32>,
@@ -53,7 +53,7 @@ pub struct Serve {
     /// Keep data below DIR/NODE, and begin with what is there (a scenario: with nothing); default: a temporary folder, removed at the end.
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
-    /// The first broker's port; 0 picks free ones; default: 9092, or 5672 for RabbitMQ.
+    /// The first broker's port; 0 picks free ones; default: 9092, or 5672 for RabbitMQ and ActiveMQ.
     #[arg(long)]
     pub port: Option<u16>,
     /// The first member's client port; 0 picks free ones; default: 2181.
@@ -74,7 +74,7 @@ pub struct Serve {
     /// Accept commands at this address, such as 127.0.0.1:9190: see `odradek fault`, `state` and `verdict`.
     #[arg(long, value_name = "ADDRESS", conflicts_with = "scenario")]
     pub control: Option<std::net::SocketAddr>,
-    /// Set a broker's setting by its name in Kafka or in rabbitmq.conf, or the ensemble's tickTime, initLimit or syncLimit; with --scenario, a value of
+    /// Set a broker's setting by its name in Kafka, rabbitmq.conf or activemq.xml, or the ensemble's tickTime, initLimit or syncLimit; with --scenario, a value of
     /// the scenario by its path (repeatable).
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
@@ -90,6 +90,15 @@ pub struct Serve {
 }
 
 impl Serve {
+    /// The number of brokers.
+    pub fn brokers(&self) -> u32 {
+        self.brokers.unwrap_or(if self.system == System::ActiveMq {
+            serve::ActiveMqOptions::default().brokers
+        } else {
+            3
+        })
+    }
+
     /// The number of ZooKeeper nodes, unless there are controllers.
     pub fn zookeepers(&self) -> u32 {
         self.zookeepers.unwrap_or(3)
@@ -173,7 +182,8 @@ pub enum FaultKind {
 pub struct Fault {
     /// The kind of fault.
     pub kind: FaultKind,
-    /// The target: a selector as in scenarios, such as broker-1, controller, 'leader(orders/0)' or 'leader(QUEUE)'.
+    /// The target: a selector as in scenarios, such as broker-1, controller, 'leader(orders/0)' or 'leader(QUEUE)'; for ActiveMQ also primary,
+    /// standby and store.
     #[arg(required_if_eq_any = [("kind", "crash"), ("kind", "shutdown"), ("kind", "pause"), ("kind", "isolate"), ("kind", "partition"), ("kind", "slow-link")])]
     pub node: Option<String>,
     /// The other side of a partition or a slow link, a selector too.

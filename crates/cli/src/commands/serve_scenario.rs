@@ -53,7 +53,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     if let Some(trace) = &arguments.trace {
         write_trace(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;
     }
-    let record = directory::record_line(&outcome.record)?;
+    let record = directory::record_line(&outcome.record, None)?;
     if let Some(draft) = draft {
         let trace = draft.trace();
         write_trace(&trace, &plan, &outcome).map_err(|error| CliError::file(&trace, "write", &error))?;
@@ -69,14 +69,14 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     Ok(outcome.record.verdict.into())
 }
 
-/// Loads a scenario. If it has variants, one must be named, because each takes minutes in real time.
+/// Loads a scenario. If it has variants and no default, one must be named, because each takes minutes in real time.
 pub(super) fn load_one_variant(
     path: &Path,
     changes: &Changes,
     variant: Option<&str>,
 ) -> Result<scenario::Scenario, CliError> {
     let scenario = input::scenario(path, changes, variant)?;
-    if variant.is_none() && !scenario.variants.is_empty() {
+    if variant.or(scenario.default_variant()).is_none() && !scenario.variants.is_empty() {
         let names: Vec<&str> = scenario.variants.iter().map(|variant| variant.name.as_str()).collect();
         return Err(CliError::input(format!(
             "error: {} has several variants, and each takes minutes on real sockets: choose one with --variant ({})",
@@ -186,7 +186,8 @@ fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, 
     if let Some(trace) = &arguments.trace {
         let leader_changes = match plan.system {
             System::Kafka => "--kind LeadershipDecided",
-            System::RabbitMq | System::ActiveMq => "--kind QueueLeaderStarted",
+            System::RabbitMq => "--kind QueueLeaderStarted",
+            System::ActiveMq => "--kind PrimaryChanged",
         };
         let why = main_violation(&outcome.record)
             .map_or(leader_changes.to_owned(), |(number, _)| format!("--why violation:{number}"));

@@ -25,8 +25,7 @@ use trace::{Event, EventId, EventKind, Name};
 use self::api::{ActiveFault, FaultRequest, HealResponse, State, StateResponse, Verdict, Violation};
 use self::faults::{ActiveFaults, Fault};
 use self::http::{ControlRequest, ControlResponse, PendingRequest};
-use crate::kafka::control::{NODE_GROUPS, nodes_in_group};
-use crate::node::find;
+use crate::node::{find, groups, nodes_in_group};
 use crate::{Cluster, Node, ServeError, kafka, queue};
 
 /// The server of the control API, with the state needed to handle its requests.
@@ -187,6 +186,9 @@ impl Control {
         let nodes = self.select("node", &request.node)?;
         let to = request.to.as_ref().map(|to| self.select("to", to)).transpose()?;
         let fault_type = FaultType::from(request.kind);
+        if self.system == System::ActiveMq && fault_type == FaultType::Partition && to.is_none() {
+            return Err("to: the other side is missing, such as `store`; `isolate` cuts a node off from all".into());
+        }
         let link = links::link_fault(fault_type, request.latency.as_deref(), &nodes, to.as_deref())?;
         for node in &nodes {
             let hit = match fault_type {
@@ -230,7 +232,7 @@ impl Control {
                 Selector::QueueLeader(queue) | Selector::QueueFollower(queue) if self.state.queue(queue).is_none() => {
                     unknown = Some(format!("there is no queue `{queue}`"));
                 }
-                Selector::Group(group) if !NODE_GROUPS.contains(&group.as_str()) => {
+                Selector::Group(group) if !groups(self.system).contains(&group.as_str()) => {
                     let forms = self.system.catalogue().selectors.iter().map(|form| form.form);
                     unknown = Some(format!(
                         "`{group}` is not a selector; there are {}",
@@ -242,7 +244,7 @@ impl Control {
             if let Some(problem) = unknown {
                 return Err(format!("{field}: {problem}"));
             }
-            let groups = NODE_GROUPS.into_iter().filter(|group| !nodes_of(group).is_empty());
+            let groups = groups(self.system).iter().copied().filter(|group| !nodes_of(group).is_empty());
             let groups = groups.collect::<Vec<_>>().join(" and ");
             return Err(format!("{field}: no node is `{text}` now; name one, such as {}, or {groups}", self.nodes[0]));
         }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-pub(crate) use self::owner::check_system;
+pub(crate) use self::owner::{check_system, system_of_folder};
 use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
 
 /// The directory that holds the data of all nodes.

@@ -6,7 +6,7 @@ use scenario::System;
 
 use super::entries::{list, parse_node};
 use super::manifest::MANIFEST;
-use crate::{Node, ServeError, kafka, rabbitmq};
+use crate::{Node, ServeError, activemq, kafka, rabbitmq};
 
 /// Refuses a directory that belongs to another system than `wanted`.
 pub(crate) fn check_system(root: &Path, wanted: System) -> Result<(), ServeError> {
@@ -16,7 +16,7 @@ pub(crate) fn check_system(root: &Path, wanted: System) -> Result<(), ServeError
     };
     let Some(stored) = stored.filter(|stored| *stored != wanted) else { return Ok(()) };
     let problem = format!(
-        "contains a {} cluster, and these options start a {} cluster\n\
+        "contains {} cluster, and these options start {} cluster\n\
          help: open it with `--system {stored}`, or choose another --data",
         product(stored),
         product(wanted)
@@ -24,12 +24,9 @@ pub(crate) fn check_system(root: &Path, wanted: System) -> Result<(), ServeError
     Err(ServeError::Data { path: root.to_owned(), problem })
 }
 
-fn product(system: System) -> &'static str {
-    match system {
-        System::Kafka => "Kafka",
-        System::RabbitMq => "RabbitMQ",
-        System::ActiveMq => "ActiveMQ",
-    }
+fn product(system: System) -> String {
+    let article = if system == System::ActiveMq { "an" } else { "a" };
+    format!("{article} {}", system.title())
 }
 
 /// Returns `None` for a manifest that is missing or damaged. The system's own reader reports the damage.
@@ -38,13 +35,16 @@ fn system_of_manifest(root: &Path) -> Option<System> {
     match manifest["kind"].as_str()? {
         "zookeeper" | "kraft" => Some(System::Kafka),
         "rabbitmq" => Some(System::RabbitMq),
+        "activemq" => Some(System::ActiveMq),
         _ => None,
     }
 }
 
-fn system_of_folder(root: &Path, name: &str) -> Option<System> {
+/// The system whose node has written its data into the entry `name`.
+pub(crate) fn system_of_folder(root: &Path, name: &str) -> Option<System> {
     let has = |folder| root.join(name).join(folder).is_dir();
-    match parse_node(name)? {
+    match parse_node(name).or((name == activemq::STORE_NODE).then_some(Node::Store))? {
+        Node::Store => has(activemq::JOURNAL_DIR).then_some(System::ActiveMq),
         Node::Broker(_) if has(rabbitmq::DATA_DIR) => Some(System::RabbitMq),
         Node::Broker(_) => has(kafka::directory::LOG_DIR).then_some(System::Kafka),
         Node::Member(_) | Node::Controller(_) => Some(System::Kafka),

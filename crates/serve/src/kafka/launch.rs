@@ -35,6 +35,7 @@ pub(super) fn start(
             let config = controller_config(cluster, id);
             NodeThread::start(options, |host| Box::pin(run_controller(host, config, shutdown)))
         }
+        Node::Store => unreachable!("a Kafka cluster has no store"),
         Node::Broker(id) => {
             let config = broker_config(cluster, id);
             NodeThread::start(options, |host| {

@@ -179,6 +179,7 @@ impl Layout {
             Node::Broker(_) => KAFKA_PORT,
             Node::Controller(_) => CONTROLLER_PORT,
             Node::Member(_) => ZOOKEEPER_PORT,
+            Node::Store => unreachable!("a Kafka cluster has no store"),
         };
         self.sockets[&(node, logical_port)]
     }

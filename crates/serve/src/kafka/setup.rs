@@ -53,7 +53,7 @@ impl ClusterSetup for KafkaSetup {
     /// The settings apply to brokers only.
     fn limits(&self, node: Node) -> Limits {
         match node {
-            Node::Member(_) | Node::Controller(_) => Limits::default(),
+            Node::Member(_) | Node::Controller(_) | Node::Store => Limits::default(),
             Node::Broker(_) => self.settings.limits(),
         }
     }

@@ -1,89 +1,43 @@
 //! Assigns each node of a RabbitMQ cluster its port for clients and its port for the other nodes.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::Arc;
+use std::net::{IpAddr, Ipv4Addr};
 
-use host::real::ReservedPort;
 use rabbitmq_broker::{AMQP_PORT, DISTRIBUTION_PORT};
 use scenario::System;
 
 use super::RabbitMqOptions;
-use crate::ports::{Sockets, advertised_host, check_broker_count, fixed_port, host_and_port, pick_free_port};
-use crate::{Node, ServeError};
+use crate::ServeError;
+use crate::ports::{advertised_host, check_broker_count};
+use crate::queue::layout::{Layout, Listeners, brokers, check_first_port};
 
 /// As in RabbitMQ, a node's distribution port is this much higher than its AMQP port.
 const DISTRIBUTION_OFFSET: u16 = DISTRIBUTION_PORT - AMQP_PORT;
 /// All nodes run on one machine, and their protocol has no authentication.
 const DISTRIBUTION_BIND: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// The addresses of all nodes.
-#[derive(Clone, Debug)]
-pub(super) struct Layout {
-    pub brokers: u32,
-    pub sockets: Sockets,
-    advertise: String,
-    /// Keeps picked ports from other programs for as long as any clone of the layout exists.
-    _reserved: Arc<[ReservedPort]>,
-}
-
-impl Layout {
-    pub(super) fn new(options: &RabbitMqOptions) -> Result<Layout, ServeError> {
-        let RabbitMqOptions { brokers, port, bind, separate_processes, .. } = *options;
-        check_broker_count(brokers)?;
-        check_first_port(options)?;
-        let advertise = advertised_host(options.advertise.as_deref(), bind)?;
-        let distribution_port = if separate_processes { port + DISTRIBUTION_OFFSET } else { 0 };
-        let listeners = [(AMQP_PORT, bind, port), (DISTRIBUTION_PORT, DISTRIBUTION_BIND, distribution_port)];
-        let (mut sockets, mut reserved) = (Sockets::new(), Vec::new());
-        for (logical_port, bind, base) in listeners {
-            for offset in 0..brokers {
-                let node = Node::Broker(offset as i32 + 1);
-                let socket = match base {
-                    0 => pick_free_port(System::RabbitMq, node, bind, &mut reserved)?,
-                    _ => fixed_port(node, bind, base, offset)?,
-                };
-                sockets.insert((node, logical_port), socket);
-            }
-        }
-        let _reserved = reserved.into_iter().filter_map(ReservedPort::allow_listener).collect();
-        Ok(Layout { brokers, sockets, advertise, _reserved })
+pub(super) fn assign_ports(options: &RabbitMqOptions) -> Result<Layout, ServeError> {
+    let RabbitMqOptions { brokers: count, port, bind, separate_processes, .. } = *options;
+    check_broker_count(count)?;
+    if port == 0 && separate_processes {
+        let reason = "picks free ports that other processes cannot know; with --node, name a port".into();
+        return Err(ServeError::Option { given: "--port 0".into(), reason });
     }
-
-    pub(super) fn nodes(&self) -> Vec<Node> {
-        (1..=self.brokers as i32).map(Node::Broker).collect()
-    }
-
-    /// The socket that a node serves its clients on.
-    pub(super) fn client_socket(&self, node: Node) -> SocketAddr {
-        self.sockets[&(node, AMQP_PORT)]
-    }
-
-    /// The address of each node for clients, as `HOST:PORT`.
-    pub(super) fn advertised(&self) -> Vec<String> {
-        self.nodes().into_iter().map(|node| host_and_port(&self.advertise, self.client_socket(node).port())).collect()
-    }
-}
-
-fn check_first_port(options: &RabbitMqOptions) -> Result<(), ServeError> {
-    let offset = if options.separate_processes { DISTRIBUTION_OFFSET } else { 0 };
-    let highest = u32::from(u16::MAX - offset) + 1 - options.brokers;
-    let reason = match u32::from(options.port) {
-        0 if options.separate_processes => {
-            "picks free ports that other processes cannot know; with --node, name a port".into()
-        }
-        port if port > highest => format!("must be at most {highest}, so that all nodes have ports up to 65535"),
-        _ => return Ok(()),
-    };
-    Err(ServeError::Option { given: format!("--port {}", options.port), reason })
+    check_first_port(port, count, if separate_processes { DISTRIBUTION_OFFSET } else { 0 })?;
+    let advertise = advertised_host(options.advertise.as_deref(), bind)?;
+    let (nodes, first_port) = (&brokers(count), if separate_processes { port + DISTRIBUTION_OFFSET } else { 0 });
+    let clients = Listeners { nodes, logical_port: AMQP_PORT, bind, first_port: port };
+    let peers = Listeners { nodes, logical_port: DISTRIBUTION_PORT, bind: DISTRIBUTION_BIND, first_port };
+    Layout::new(System::RabbitMq, advertise, &clients, &peers)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Node;
 
     fn layout(port: u16, separate_processes: bool) -> Result<Layout, String> {
         let options = RabbitMqOptions { port, separate_processes, ..RabbitMqOptions::default() };
-        Layout::new(&options).map_err(|error| error.to_string())
+        assign_ports(&options).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -1,15 +1,15 @@
 //! Checks, with the requests of an ordinary client, whether RabbitMQ nodes are ready.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use amqp::v091::{AMQPValue, ClientConfig, ClientConnection, ClientOutput, Disconnect, FieldTable, Method};
 use rabbitmq_broker::Settings;
 
-use super::layout::Layout;
 use crate::Node;
-use crate::probe::connect;
+use crate::probe::{connect, read_some};
+use crate::queue::layout::Layout;
 
 /// One round of requests. Returns the reason why `nodes` are not ready.
 ///
@@ -97,14 +97,8 @@ impl Client {
                     ClientOutput::Disconnected(reason) => return Err(io::Error::other(reason)),
                 }
             }
-            let mut bytes = [0; 1024];
-            match self.stream.read(&mut bytes) {
-                Ok(0) => return Err(io::Error::other("the connection was closed")),
-                // The time matters only for heartbeats, which are off.
-                Ok(count) => self.connection.on_bytes(&bytes[..count], Duration::ZERO),
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(io::ErrorKind::TimedOut.into()),
-                Err(error) => return Err(error),
-            }
+            // The time matters only for heartbeats, which are off.
+            self.connection.on_bytes(&read_some(&mut self.stream)?, Duration::ZERO);
         }
     }
 }

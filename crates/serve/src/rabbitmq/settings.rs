@@ -5,6 +5,7 @@ use rabbitmq_broker::{Settings, Version};
 
 use crate::ServeError;
 use crate::ports::NO_IDLE_TIMEOUT;
+use crate::queue::settings::{apply, connection_limit};
 
 /// Returns the release that the last `version=` names, which decides the defaults of the other settings.
 pub(super) fn version(given: &[String]) -> Result<Version, ServeError> {
@@ -24,22 +25,14 @@ pub(super) fn parse(given: &[String]) -> Result<(Settings, Limits), ServeError> 
     let mut settings = Settings::new(version);
     // Only heartbeats end an idle AMQP connection.
     let mut limits = Limits { idle: NO_IDLE_TIMEOUT, ..Limits::default() };
-    for given in given {
-        let invalid = |reason: String| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason };
-        let malformed = || invalid("must be NAME=VALUE, such as consumer_timeout=60000".into());
-        let (name, value) = given.split_once('=').ok_or_else(malformed)?;
-        match (name.trim(), value.trim()) {
-            ("connection_max", value) => {
-                let not_a_count = || invalid(format!("`{value}` must be a whole number of at least 1"));
-                limits.connections = value.parse().ok().filter(|count| *count > 0).ok_or_else(not_a_count)?;
-            }
-            ("version", _) => {}
-            ("ha_policy.pattern", _) if version == Version::V4_2 => {
-                return Err(invalid("RabbitMQ 4 has no mirrored queues; add --set version=3.10".into()));
-            }
-            (name, value) => settings.set(name, value).map_err(|error| invalid(error.to_string()))?,
+    apply(given, "consumer_timeout=60000", &mut |name, value| match name {
+        "connection_max" => connection_limit(value).map(|count| limits.connections = count),
+        "version" => Ok(()),
+        "ha_policy.pattern" if version == Version::V4_2 => {
+            Err("RabbitMQ 4 has no mirrored queues; add --set version=3.10".into())
         }
-    }
+        _ => settings.set(name, value).map_err(|error| error.to_string()),
+    })?;
     Ok((settings, limits))
 }
 

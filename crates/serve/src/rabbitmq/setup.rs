@@ -9,9 +9,10 @@ use rabbitmq_broker::{AMQP_PORT, Config, DISTRIBUTION_PORT, Settings, Version};
 use scenario::System;
 use tokio::sync::oneshot;
 
-use super::layout::Layout;
+use super::layout::assign_ports;
 use super::{DATA_DIR, directory, probe, settings};
 use crate::node::find;
+use crate::queue::layout::Layout;
 use crate::setup::wait_for_shutdown;
 use crate::{ClusterSetup, DataDirectory, Node, Probe, ServeError, ports};
 
@@ -71,7 +72,7 @@ impl RabbitMqSetup {
             return Err(ServeError::Option { given: format!("--vhost `{name}`"), reason });
         }
         Ok(RabbitMqSetup {
-            layout: Layout::new(options)?,
+            layout: assign_ports(options)?,
             separate_processes: options.separate_processes,
             virtual_hosts: options.virtual_hosts.clone(),
             version: settings::version(&options.settings)?,
@@ -90,7 +91,7 @@ impl RabbitMqSetup {
 
     fn config(&self, id: i32) -> Config {
         let address = |id| (id, Address::new(Node::Broker(id).name(), DISTRIBUTION_PORT));
-        let peers = (1..=self.layout.brokers as i32).map(address).collect();
+        let peers = (1..=self.layout.brokers.len() as i32).map(address).collect();
         Config {
             virtual_hosts: self.virtual_hosts.clone(),
             reports_snapshots: true,
@@ -106,7 +107,7 @@ impl ClusterSetup for RabbitMqSetup {
     }
 
     fn nodes(&self) -> Vec<Node> {
-        self.layout.nodes()
+        self.layout.brokers.clone()
     }
 
     fn standalone_node(&self, name: &str) -> Result<Node, ServeError> {
@@ -119,7 +120,7 @@ impl ClusterSetup for RabbitMqSetup {
     }
 
     fn claim(&self, data: &DataDirectory, nodes: &[Node]) -> Result<Vec<Node>, ServeError> {
-        directory::claim(data.path(), self.layout.brokers, nodes).map(|()| Vec::new())
+        directory::claim(data.path(), self.layout.brokers.len() as u32, nodes).map(|()| Vec::new())
     }
 
     fn bootstrap(&self) -> String {

@@ -14,7 +14,7 @@ const DEFAULT_CONTROLLER_PORT: u16 = 9192;
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "add --system rabbitmq, or leave it out")?;
     let options = LayoutOptions {
-        brokers: arguments.brokers,
+        brokers: arguments.brokers(),
         zookeepers: arguments.zookeepers(),
         port: arguments.port.unwrap_or(serve::KAFKA_PORT),
         zookeeper_port: arguments.zookeeper_port.unwrap_or(serve::ZOOKEEPER_PORT),
@@ -26,13 +26,14 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         settings.extend(file.broker_settings(arguments)?);
     }
     settings.extend(arguments.set.iter().cloned());
-    let settings = ClusterSettings::parse(arguments.brokers, &settings)?;
+    let settings = ClusterSettings::parse(arguments.brokers(), &settings)?;
     let controller_port = arguments.controller_port.unwrap_or(DEFAULT_CONTROLLER_PORT);
     let (layout, settings) = match arguments.controllers() {
         0 => (Layout::new(&options)?, settings),
         controllers => (Layout::with_controllers(&options, controllers, controller_port)?, settings.with_controllers()),
     };
-    Ok(ServedCluster { ready: ready_block(&layout), setup: Arc::new(KafkaSetup { layout, settings }) })
+    let setup = Arc::new(KafkaSetup { layout, settings });
+    Ok(ServedCluster { setup: setup.clone(), ready: Box::new(move || ready_block(&setup.layout)) })
 }
 
 fn ready_block(layout: &Layout) -> ReadyBlock {

@@ -1,5 +1,6 @@
 //! `odradek serve`: runs the simulator's nodes on real sockets and files until it is interrupted.
 
+mod activemq;
 mod kafka;
 mod rabbitmq;
 
@@ -44,10 +45,12 @@ pub(super) const INTERRUPTED: i32 = 130;
 /// The cluster that the options describe.
 struct ServedCluster {
     setup: Arc<dyn ClusterSetup>,
-    ready: ReadyBlock,
+    /// Called when the cluster is ready.
+    ready: Box<dyn Fn() -> ReadyBlock>,
 }
 
 /// The parts of the ready block that depend on the kind of broker.
+#[derive(Clone)]
 struct ReadyBlock {
     /// The numbers of nodes, such as `3 brokers, 3 controllers`.
     summary: String,
@@ -70,7 +73,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let served = match arguments.system {
         System::Kafka => kafka::configure(arguments)?,
         System::RabbitMq => rabbitmq::configure(arguments)?,
-        System::ActiveMq => todo!(),
+        System::ActiveMq => activemq::configure(arguments)?,
     };
     let setup = &served.setup;
     let nodes = match &arguments.node {
@@ -86,7 +89,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let mut control = control.transpose()?;
     let data = DataDirectory::open(arguments.data.as_deref())?;
     for broker in setup.claim(&data, &nodes)? {
-        errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers);
+        errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers());
     }
     let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
     let mut logger =
@@ -142,6 +145,9 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         }
     }
     drop(probe);
+    // The verdict also covers the events since the last tick.
+    logger.drain();
+    control.iter_mut().for_each(|control| control.observe(&logger.events));
     errln!("stopping; press Ctrl-C again to end at once");
     let timeout = if ready { SHUTDOWN_TIMEOUT } else { EARLY_SHUTDOWN_TIMEOUT };
     for ended in cluster.shut_down(timeout, &mut || logger.drain()) {
@@ -162,6 +168,19 @@ fn refuse_options(options: &[(&str, bool)], product: &str, help: &str) -> Result
         Some((option, _)) => Err(CliError::input(format!("error: {option} applies only to {product}\nhelp: {help}"))),
         None => Ok(()),
     }
+}
+
+/// Fails for Kafka's options. `metadata` says why a queue broker has no such nodes, and `file` has its settings.
+fn refuse_kafka_options(arguments: &Serve, metadata: &str, file: &str) -> Result<(), CliError> {
+    let metadata_options = [
+        ("--zookeepers", arguments.zookeepers.is_some()),
+        ("--zookeeper-port", arguments.zookeeper_port.is_some()),
+        ("--controllers", arguments.controllers.is_some()),
+        ("--controller-port", arguments.controller_port.is_some()),
+    ];
+    refuse_options(&metadata_options, "Kafka", &format!("leave it out; {metadata}"))?;
+    let properties = [("--properties", !arguments.properties.is_empty())];
+    refuse_options(&properties, "Kafka", &format!("give each setting of {file} as --set NAME=VALUE"))
 }
 
 /// Prints the first lines to standard error, and the number of the others.
@@ -226,7 +245,7 @@ fn print_ready(
     nodes: &[Node],
     after: Duration,
 ) -> Result<(), CliError> {
-    let ready = &served.ready;
+    let ready = (served.ready)();
     let mut out = std::io::stdout().lock();
     if arguments.json {
         let nodes: Vec<String> = nodes.iter().map(Node::to_string).collect();

@@ -5,20 +5,12 @@ use std::sync::Arc;
 use serde_json::json;
 use serve::{ClusterSetup, RabbitMqOptions, RabbitMqSetup};
 
-use super::{ReadyBlock, ServedCluster, refuse_options};
+use super::{ReadyBlock, ServedCluster, refuse_kafka_options};
 use crate::arguments::Serve;
 use crate::error::CliError;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
-    let metadata_options = [
-        ("--zookeepers", arguments.zookeepers.is_some()),
-        ("--zookeeper-port", arguments.zookeeper_port.is_some()),
-        ("--controllers", arguments.controllers.is_some()),
-        ("--controller-port", arguments.controller_port.is_some()),
-    ];
-    refuse_options(&metadata_options, "Kafka", "leave it out; RabbitMQ's brokers store the metadata themselves")?;
-    let properties = [("--properties", !arguments.properties.is_empty())];
-    refuse_options(&properties, "Kafka", "give each setting of rabbitmq.conf as --set NAME=VALUE")?;
+    refuse_kafka_options(arguments, "RabbitMQ's brokers store the metadata themselves", "rabbitmq.conf")?;
     if arguments.node.is_some() && arguments.control.is_some() {
         return Err(CliError::input(
             "error: with RabbitMQ, --control needs the events of all brokers, and --node runs only one\n\
@@ -26,7 +18,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         ));
     }
     let setup = RabbitMqSetup::new(&RabbitMqOptions {
-        brokers: arguments.brokers,
+        brokers: arguments.brokers(),
         port: arguments.port.unwrap_or(RabbitMqOptions::default().port),
         bind: arguments.bind,
         advertise: arguments.advertise.clone(),
@@ -39,10 +31,10 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     let own = setup.nodes().iter().position(|node| arguments.node.as_deref() == Some(node.name().as_str()));
     let url = &urls[own.unwrap_or(0)];
     let ready = ReadyBlock {
-        summary: format!("{} RabbitMQ brokers", arguments.brokers),
+        summary: format!("{} RabbitMQ brokers", arguments.brokers()),
         addresses: vec![("bootstrap", setup.bootstrap()), ("url", url.clone())],
         look: None,
         fields: vec![("url", json!(url)), ("urls", json!(urls))],
     };
-    Ok(ServedCluster { setup: Arc::new(setup), ready })
+    Ok(ServedCluster { setup: Arc::new(setup), ready: Box::new(move || ready.clone()) })
 }

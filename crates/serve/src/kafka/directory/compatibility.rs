@@ -74,6 +74,7 @@ fn detect_cluster(
             Node::Member(id) => members = id,
             Node::Controller(id) => controllers = id,
             Node::Broker(id) => brokers = id.unsigned_abs(),
+            Node::Store => unreachable!("a Kafka cluster has no store"),
         }
     }
     let declared = |kind| manifest.is_some_and(|manifest| manifest.kind == kind);

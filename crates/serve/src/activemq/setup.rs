@@ -1,0 +1,162 @@
+//! Implements [`ClusterSetup`] for ActiveMQ.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use activemq_broker::{AMQP_PORT, Config};
+use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig, run_store};
+use host::real::{Addresses, Limits, NodeOptions, NodeThread};
+use host::{Address, Host};
+use scenario::System;
+use tokio::sync::oneshot;
+use trace::BrokerList;
+
+use super::{directory, probe, settings};
+use crate::queue::layout::{Layout, Listeners, brokers, check_first_port};
+use crate::setup::wait_for_shutdown;
+use crate::{ClusterSetup, DataDirectory, Node, Probe, ServeError, ports};
+
+/// The time by which the other brokers start after broker-1, so that the first primary has the first port.
+const STANDBY_DELAY: Duration = Duration::from_secs(2);
+/// The login in URLs. The brokers accept any, but some clients skip SASL without one, which ActiveMQ refuses.
+const LOGIN: &str = "admin:admin";
+
+/// The options from which an [`ActiveMqSetup`] is built. The default is two brokers on loopback, from port 5672.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ActiveMqOptions {
+    /// The number of brokers, from 1 to 8.
+    pub brokers: u32,
+    /// The first broker's AMQP port; the other brokers use the following ports. 0 picks free ports.
+    pub port: u16,
+    /// The address that the brokers accept clients on.
+    pub bind: IpAddr,
+    /// The host in the addresses for clients. Defaults to `bind`.
+    pub advertise: Option<String>,
+    /// The settings of `activemq.xml`, as `NAME=VALUE`.
+    pub settings: Vec<String>,
+}
+
+impl Default for ActiveMqOptions {
+    fn default() -> ActiveMqOptions {
+        let bind = Ipv4Addr::LOCALHOST.into();
+        ActiveMqOptions { brokers: 2, port: AMQP_PORT, bind, advertise: None, settings: Vec::new() }
+    }
+}
+
+/// ActiveMQ brokers and their shared store, all in one process.
+#[derive(Debug)]
+pub struct ActiveMqSetup {
+    layout: Layout,
+    config: Config,
+    limits: Limits,
+    /// The nodes that this process has started at least once.
+    started: Mutex<BTreeSet<Node>>,
+    first_primary: Arc<OnceLock<Node>>,
+}
+
+impl ActiveMqSetup {
+    /// Checks the options and assigns the ports.
+    ///
+    /// # Errors
+    /// If the number of brokers, a port or a setting is invalid, or there is no valid host to advertise.
+    pub fn new(options: &ActiveMqOptions) -> Result<ActiveMqSetup, ServeError> {
+        let ActiveMqOptions { brokers: count, port, bind, .. } = *options;
+        if !(1..=BrokerList::CAPACITY).contains(&(count as usize)) {
+            return Err(ServeError::Size { what: "brokers", wanted: count, allowed: "must be 1 to 8" });
+        }
+        check_first_port(port, count, 0)?;
+        let mut config = Config::new(BrokerList::new(1..=count as i32), Address::new(STORE_NODE, STORE_PORT));
+        let limits = settings::parse(&options.settings, &mut config)?;
+        let advertise = ports::advertised_host(options.advertise.as_deref(), bind)?;
+        let clients = Listeners { nodes: &brokers(count), logical_port: AMQP_PORT, bind, first_port: port };
+        // The store's protocol has no authentication.
+        let bind = Ipv4Addr::LOCALHOST.into();
+        let store = Listeners { nodes: &[Node::Store], logical_port: STORE_PORT, bind, first_port: 0 };
+        let layout = Layout::new(System::ActiveMq, advertise, &clients, &store)?;
+        Ok(ActiveMqSetup { layout, config, limits, started: Mutex::default(), first_primary: Arc::default() })
+    }
+
+    /// Each broker with its `amqp://` URL.
+    pub fn urls(&self) -> Vec<(Node, String)> {
+        let urls = self.layout.advertised().into_iter().map(|address| format!("amqp://{LOGIN}@{address}"));
+        self.layout.brokers.iter().copied().zip(urls).collect()
+    }
+
+    /// The primary that [`ClusterSetup::probe`] found; `None` before the cluster is ready.
+    pub fn first_primary(&self) -> Option<Node> {
+        self.first_primary.get().copied()
+    }
+}
+
+impl ClusterSetup for ActiveMqSetup {
+    fn system(&self) -> System {
+        System::ActiveMq
+    }
+
+    fn nodes(&self) -> Vec<Node> {
+        [&[Node::Store], &self.layout.brokers[..]].concat()
+    }
+
+    fn standalone_node(&self, name: &str) -> Result<Node, ServeError> {
+        let reason = "ActiveMQ's brokers and their store run in one process\n\
+                      help: leave it out; with --control, `odradek fault crash NODE` kills a single node";
+        Err(ServeError::Option { given: format!("--node {name}"), reason: reason.into() })
+    }
+
+    fn check_ports(&self, nodes: &[Node]) -> Result<(), ServeError> {
+        ports::check_free(System::ActiveMq, &self.layout.sockets, nodes)
+    }
+
+    fn claim(&self, data: &DataDirectory, nodes: &[Node]) -> Result<Vec<Node>, ServeError> {
+        directory::claim(data.path(), nodes).map(|()| Vec::new())
+    }
+
+    fn bootstrap(&self) -> String {
+        self.layout.advertised().join(",")
+    }
+
+    fn addresses(&self) -> Addresses {
+        ports::addresses(&self.layout.sockets)
+    }
+
+    fn limits(&self, node: Node) -> Limits {
+        if node == Node::Store { Limits::default() } else { self.limits }
+    }
+
+    fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
+        let is_first_start = self.started.lock().expect("no thread panics with this lock").insert(node);
+        if node == Node::Store {
+            // The brokers of an earlier run ended together with its store.
+            let config = StoreConfig { has_grace_period: !is_first_start, ..StoreConfig::default() };
+            return NodeThread::start(options, move |host| Box::pin(run_store_until(host, config, shutdown)));
+        }
+        let mut config = self.config.clone();
+        if is_first_start && node != Node::Broker(1) {
+            config.start_delay = STANDBY_DELAY;
+        }
+        NodeThread::start(options, |host| {
+            let stop = wait_for_shutdown(host.started(), shutdown);
+            activemq_broker::run_broker_until(host, config, stop)
+        })
+    }
+
+    fn probe(&self, _: &[Node]) -> Probe {
+        let (layout, first_primary) = (self.layout.clone(), self.first_primary.clone());
+        Probe::spawn(Box::new(move || {
+            let primary = probe::find_primary(&layout)?;
+            first_primary.get_or_init(|| primary);
+            Ok(Vec::new())
+        }))
+    }
+}
+
+async fn run_store_until(host: Host, config: StoreConfig, shutdown: oneshot::Receiver<()>) {
+    tokio::select! {
+        biased;
+        cause = wait_for_shutdown(host.started(), shutdown) => host.exit(cause),
+        () = run_store(host.clone(), config) => {}
+    }
+}
