@@ -26,7 +26,7 @@ pub use kafka::group_tally::GroupRow;
 pub use kafka::tally::{ClientRow, PartitionRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
 pub use latency::Latency;
 pub use queue::{
-    HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, QueueContext, QueueRow,
-    StepKind, Visibility, message_of,
+    ActiveMqSettings, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, QueueContext,
+    QueueRow, StepKind, Visibility, message_of,
 };
 pub use registry::{SLUGS, UnknownOracle, describe, select};

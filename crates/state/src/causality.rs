@@ -120,7 +120,10 @@ impl<'a> Causes<'a> {
         let mut reasons: Vec<&Event> = Vec::with_capacity(chain.len());
         let mut known = Set::new();
         for (index, event) in chain.iter().enumerate() {
-            let silence = chain.get(index + 1).map_or(Vec::new(), |cause| self.find_silence(cause, event));
+            let mut silence = self.find_takeover_fault(event);
+            if let Some(cause) = chain.get(index + 1).filter(|_| silence.is_empty()) {
+                silence = self.find_silence(cause, event);
+            }
             let fault = || self.find_expulsion_fault(event).or_else(|| self.find_unreachable_fault(event));
             let silence = if silence.is_empty() { fault().into_iter().collect() } else { silence };
             for reason in std::iter::once(*event).chain(silence) {

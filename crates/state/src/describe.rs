@@ -1,9 +1,37 @@
 //! Describes each event in one line of text.
 
-use trace::{EventKind, FrameInfo};
+use scenario::System;
+use trace::{Event, EventKind, FrameInfo, QueueType};
 
 use crate::event_kinds::kafka_events;
-use crate::{kafka, queue};
+use crate::{activemq, kafka, queue};
+
+/// The system whose brokers recorded these events. Without brokers' events, ActiveMQ looks like RabbitMQ; the plan knows better.
+pub fn system_of(events: &[Event]) -> System {
+    let mut system = System::Kafka;
+    for event in events {
+        match event.kind {
+            EventKind::StoreLockChanged { .. }
+            | EventKind::StoreWritten { .. }
+            | EventKind::PrimaryChanged { .. }
+            | EventKind::DuplicateSuppressed { .. }
+            | EventKind::QueueDeclared { queue_type: QueueType::Shared, .. } => return System::ActiveMq,
+            EventKind::QueueDeclared { .. } => return System::RabbitMq,
+            trace::queue_events!() => system = System::RabbitMq,
+            kafka_events!() => return System::Kafka,
+            _ => {}
+        }
+    }
+    system
+}
+
+/// Like [`describe`], in the words of this system. RabbitMQ and ActiveMQ share most kinds of event.
+pub fn describe_on(system: System, kind: &EventKind) -> String {
+    match system {
+        System::ActiveMq => activemq::describe(kind).unwrap_or_else(|| describe(kind)),
+        System::Kafka | System::RabbitMq => describe(kind),
+    }
+}
 
 /// Describes an event in one line, without its time or node.
 pub fn describe(kind: &EventKind) -> String {

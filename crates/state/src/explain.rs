@@ -2,19 +2,25 @@
 
 use std::fmt::Write;
 
+use scenario::System;
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Phase};
 
-use crate::{Causes, describe, kafka, one_line};
+use crate::{Causes, describe_on, kafka, one_line, system_of};
 
 /// Formats an event as one line with its id, time, node, description and cause.
 pub fn format_event(event: &Event) -> String {
+    format_event_on(System::default(), event)
+}
+
+/// Like [`format_event`], in the words of this system.
+pub fn format_event_on(system: System, event: &Event) -> String {
     let seconds = event.at as f64 / 1e9;
     let line = format!(
         "{:>8} {seconds:>12.6}s {:<18} {} (because of {})",
         event.id,
         event.node,
-        describe(&event.kind),
+        describe_on(system, &event.kind),
         event.cause
     );
     one_line(&line).into_owned()
@@ -23,12 +29,18 @@ pub fn format_event(event: &Event) -> String {
 /// Formats an event's causal chain, from the event back to the fault behind it. `None` if `events` does not contain the
 /// event.
 pub fn explain_event(events: &[Event], of: EventId) -> Option<String> {
+    explain_event_on(system_of(events), events, of)
+}
+
+/// Like [`explain_event`], in the words of this system.
+pub fn explain_event_on(system: System, events: &[Event], of: EventId) -> Option<String> {
+    let format_event = |event| format_event_on(system, event);
     let causes = Causes::new(events);
     let (chain, suspect) = causes.explain(of);
     if chain.is_empty() {
         return None;
     }
-    let mut out = format_chain(events, &chain);
+    let mut out = format_chain(system, events, &chain);
     if let Some(fault) = suspect {
         out += &format!("the last fault before it:\n{}\n", format_event(fault));
     }
@@ -40,7 +52,7 @@ pub fn explain_event(events: &[Event], of: EventId) -> Option<String> {
 
 /// Formats a chain. Collapses consecutive transport events into one line, and only counts the events before the chaos
 /// phase.
-fn format_chain(events: &[Event], chain: &[&Event]) -> String {
+fn format_chain(system: System, events: &[Event], chain: &[&Event]) -> String {
     let is_chaos_start = |event: &&Event| matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Chaos });
     let chaos = events.iter().find(is_chaos_start).map_or(0, |event| event.at);
     let (shown, before): (Vec<&Event>, Vec<&Event>) = chain.iter().partition(|event| event.at >= chaos);
@@ -51,10 +63,10 @@ fn format_chain(events: &[Event], chain: &[&Event]) -> String {
             transport.push(*event);
             continue;
         }
-        out += &flush_transport(&mut transport);
-        out += &format!("{}\n", format_event(event));
+        out += &flush_transport(system, &mut transport);
+        out += &format!("{}\n", format_event_on(system, event));
     }
-    out += &flush_transport(&mut transport);
+    out += &flush_transport(system, &mut transport);
     if !before.is_empty() && before.len() < chain.len() {
         let _ = writeln!(out, "{:>8} {} more steps, before the chaos began", "...", before.len());
     }
@@ -63,14 +75,15 @@ fn format_chain(events: &[Event], chain: &[&Event]) -> String {
 
 /// Whether an event only passes a message along.
 fn is_transport(kind: &EventKind) -> bool {
-    matches!(kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_) | EventKind::RaftApplied { .. })
+    use EventKind as K;
+    matches!(kind, K::FrameSent(_) | K::FrameDelivered(_) | K::RaftApplied { .. } | K::StoreWritten { .. })
         || kafka::is_transport(kind)
 }
 
-fn flush_transport(transport: &mut Vec<&Event>) -> String {
+fn flush_transport(system: System, transport: &mut Vec<&Event>) -> String {
     let text = match transport.as_slice() {
         [] => String::new(),
-        [one] => format!("{}\n", format_event(one)),
+        [one] => format!("{}\n", format_event_on(system, one)),
         [first, .., last] => {
             let nodes: Set<&str> = transport.iter().map(|event| event.node.as_str()).collect();
             let nodes = nodes.into_iter().collect::<Vec<_>>().join(", ");

@@ -2,6 +2,7 @@
 //!
 //! Fault triggers, oracles, `odradek show` and the visualizer share one fold, so they cannot disagree.
 
+mod activemq;
 mod blocked;
 mod causality;
 mod cluster;
@@ -21,17 +22,18 @@ mod silence;
 mod table;
 mod text;
 
+pub use activemq::{SharedStore, limit_name};
 pub use blocked::{Blocked, OUTAGE_THRESHOLD_NS};
 pub use causality::{Causes, chain};
 pub use cluster::{ClusterState, FaultState, NodeState};
 pub use columns::{Columns, SCREEN_WIDTH};
 #[allow(deprecated)]
 pub use compat::{LISTED, Mix, NAMED, NOTICED, explained, line};
-pub use describe::describe;
+pub use describe::{describe, describe_on, system_of};
 pub use difference::{Change, difference};
 pub use digest::{Chapter, Digest, DigestBuilder, Line};
 pub use divergence::{Divergence, Side, StoryDivergence, divergence, story_divergence};
-pub use explain::{explain_event, format_event};
+pub use explain::{explain_event, explain_event_on, format_event, format_event_on};
 pub use kafka::{
     BatchState, Batches, ClientPartition, ClientState, CommittedOffset, ConsumerGroup, GroupMember,
     LISTED_WHEN_TRUNCATED, MAX_LISTED, MemberState, Membership, PartitionState, QuorumMember, ReplicaRole,

@@ -9,7 +9,7 @@ use trace::{DeadLetter, DrainOutcome, EventId, Name, RemovalReason, Settlement};
 use super::ledger::Ledger;
 use super::loss::{self, Loss};
 use super::rules::Rules;
-use super::{MessageLife, MessageStep, StepKind};
+use super::{MessageLife, MessageStep, StepKind, activemq};
 
 /// The outcome of a confirmed message in one queue.
 #[derive(Clone, Debug)]
@@ -26,6 +26,10 @@ pub(super) enum Disposition {
     Dropped(RemovalReason),
     /// The queue was deleted as its declaration orders, for this reason of `QueueDeleted`.
     Deleted(Name),
+    /// No subscription of ActiveMQ's topic is to get the message.
+    Unselected,
+    /// The message was sent to ActiveMQ's topic before the subscription's consumer first attached.
+    BeforeSubscription,
     /// The final read of this queue failed, which proves nothing.
     Unreadable(Name),
     Lost(Box<Loss>),
@@ -73,6 +77,10 @@ impl Arrival {
 pub(super) fn compute(ledger: &Ledger) -> Vec<Account> {
     let mut accounts = Vec::with_capacity(ledger.messages.len());
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| life.publisher.is_some()) {
+        if ledger.context.is_activemq() {
+            activemq::accounting::add_accounts(ledger, message, &mut accounts);
+            continue;
+        }
         let (queues, is_accepted) = (expected_queues(ledger, life), life.acceptance().is_some());
         if queues.is_empty() {
             let queue = if life.exchange.as_str().is_empty() { life.routing_key } else { life.exchange };
@@ -132,7 +140,7 @@ impl Trace<'_> {
         if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
             return Disposition::Consumed;
         }
-        if self.is_left(queue) {
+        if is_left(ledger, life, queue) {
             return Disposition::Left;
         }
         let rules =
@@ -156,22 +164,6 @@ impl Trace<'_> {
         match is_inferred.then(|| rules.infer_removal()).flatten() {
             Some(removal) => self.follow_removal(&rules, arrival, removal),
             None => Disposition::Lost(Box::new(loss::missing(ledger, life, arrival))),
-        }
-    }
-
-    /// Whether the final read found the message, or could not have: the message came later, or a consumer holds it.
-    fn is_left(&self, queue: Name) -> bool {
-        let (ledger, life) = (self.ledger, self.life);
-        if life.count(queue, StepKind::Drained) > 0 {
-            return true;
-        }
-        let Some((DrainOutcome::Complete, read)) = ledger.final_read(queue) else { return false };
-        let is_move =
-            |step: &&MessageStep| matches!(step.kind, StepKind::Enqueued | StepKind::Requeued | StepKind::Removed(..));
-        match life.steps_in(queue).rfind(is_move) {
-            Some(MessageStep { kind: StepKind::Removed(..), .. }) => false,
-            Some(step) if step.event > read => true,
-            _ => !ledger.holders(life, queue, read).is_empty() || life.acceptance().is_some_and(|it| it.event > read),
         }
     }
 
@@ -242,9 +234,26 @@ impl Trace<'_> {
     }
 }
 
-/// Whether the final read proves which messages the queue holds.
+/// Whether the final read found the message, or could not have: the message came later, or a consumer holds it.
+pub(super) fn is_left(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
+    if life.count(queue, StepKind::Drained) > 0 {
+        return true;
+    }
+    let Some((DrainOutcome::Complete, read)) = ledger.final_read(queue) else { return false };
+    let is_move = |step: &&MessageStep| {
+        matches!(step.kind, StepKind::Enqueued | StepKind::Recovered | StepKind::Requeued | StepKind::Removed(..))
+    };
+    match life.steps_in(queue).rfind(is_move) {
+        Some(MessageStep { kind: StepKind::Removed(..), .. }) => false,
+        Some(step) if step.event > read => true,
+        _ => !ledger.holders(life, queue, read).is_empty() || life.acceptance().is_some_and(|it| it.event > read),
+    }
+}
+
+/// Whether the final read proves which messages the queue holds. A subscription that is not durable holds none by then.
 pub(super) fn is_readable(ledger: &Ledger, queue: Name) -> bool {
-    matches!(ledger.final_read(queue), Some((DrainOutcome::Complete | DrainOutcome::Missing, _)))
+    ledger.context.is_non_durable_subscription(queue)
+        || matches!(ledger.final_read(queue), Some((DrainOutcome::Complete | DrainOutcome::Missing, _)))
 }
 
 /// Whether a consumer took the responsibility for the message with this step.
@@ -255,6 +264,9 @@ pub(super) fn is_acknowledgement(ledger: &Ledger, step: &MessageStep) -> bool {
 
 /// The steps that prove a copy of the message in the queue, without those that it got as a dead letter.
 pub(super) fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) -> Vec<&'a MessageStep> {
+    if ledger.context.is_activemq() {
+        return activemq::accounting::copies(ledger, life, queue);
+    }
     if !ledger.context.sees_brokers() {
         return life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).collect();
     }

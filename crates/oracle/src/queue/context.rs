@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use scenario::{Ack, Core, Payload, Plan, Publisher, Queue, QueueOracleId, Subscriber};
+use scenario::{Ack, Core, Payload, Plan, Publisher, Queue, QueueOracleId, Subscriber, System};
 use sorted::Map;
 use state::Router;
 use trace::Name;
 
+use super::ActiveMqSettings;
 use crate::{Bounds, Context};
 
 /// The queues, routes and clients of a run on a queue broker. The default suits a cluster without a plan.
@@ -22,6 +23,8 @@ pub struct QueueContext {
     pub dead_letter_retry_ns: Option<u64>,
     /// The nodes whose events the judge gets.
     pub visibility: Visibility,
+    /// The settings of ActiveMQ's brokers; `None` on RabbitMQ.
+    pub activemq: Option<ActiveMqSettings>,
 }
 
 /// The nodes whose events the judge gets.
@@ -70,10 +73,12 @@ impl Context {
             Payload::Template(_) | Payload::Fields(_) => None,
         });
         let retry_ms = |id| plan.cluster.broker_config(id).integer("dead_letter_worker_publisher_confirm_timeout");
-        let dead_letter_retry_ns = (1..=plan.cluster.brokers).map(|id| retry_ms(id).unsigned_abs() * 1_000_000).max();
+        let activemq = (plan.system == System::ActiveMq).then(|| ActiveMqSettings::of(plan));
+        let rabbitmq_brokers = (1..=plan.cluster.brokers).filter(|_| activemq.is_none());
+        let dead_letter_retry_ns = rabbitmq_brokers.map(|id| retry_ms(id).unsigned_abs() * 1_000_000).max();
         let router = Arc::new(Router::of(plan));
         Context {
-            queues: Some(QueueContext { router, consumers, largest_body, dead_letter_retry_ns, visibility }),
+            queues: Some(QueueContext { router, consumers, largest_body, dead_letter_retry_ns, visibility, activemq }),
             allow: plan.expect.allow.iter().cloned().collect(),
             expected: plan.expect.violation.iter().cloned().collect(),
             named: plan.expect.named_oracles().map(str::to_owned).collect(),
@@ -84,6 +89,13 @@ impl Context {
             },
             ..Context::default()
         }
+    }
+
+    /// The context of a queue broker whose clients are other programs. There is no plan, and only the brokers record events.
+    pub fn for_outside_clients(system: System) -> Context {
+        let activemq = (system == System::ActiveMq).then(ActiveMqSettings::default);
+        let queues = QueueContext { visibility: Visibility::Brokers, activemq, ..QueueContext::default() };
+        Context { queues: Some(queues), ..Context::default() }
     }
 }
 
@@ -106,6 +118,15 @@ impl QueueContext {
 
     pub(super) fn consumers_of(&self, queue: Name) -> &[Name] {
         self.consumers.get(&queue).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn is_activemq(&self) -> bool {
+        self.activemq.is_some()
+    }
+
+    /// Chooses between RabbitMQ's words and ActiveMQ's.
+    pub(super) fn words<'a>(&self, rabbitmq: &'a str, activemq: &'a str) -> &'a str {
+        if self.is_activemq() { activemq } else { rabbitmq }
     }
 
     pub(super) fn sees_brokers(&self) -> bool {

@@ -7,7 +7,7 @@ use trace::{EventId, Name, RemovalReason};
 
 use super::accounting::{Account, Disposition, copies, is_acknowledgement};
 use super::rules::is_delay_queue;
-use super::{QueueTally, StepKind};
+use super::{QueueTally, StepKind, activemq};
 use crate::{Fate, FateCause, FateRow};
 
 /// The fate of one confirmed message in one queue.
@@ -62,6 +62,9 @@ impl QueueTally {
         let (ledger, queue) = (&self.ledger, account.queue);
         let life = &ledger.messages[account.message];
         let mut event = (EventId::ROOT, 0);
+        if let Some((fate, why)) = ledger.context.activemq.and_then(|_| activemq::fates::fate(ledger, account)) {
+            return Some(MessageFate { queue, fate, why, event });
+        }
         let (fate, why) = match (account.disposition.as_ref()?, life.count(queue, StepKind::Processed)) {
             (Disposition::Lost(loss), _) => {
                 event = loss.event;
@@ -94,6 +97,10 @@ impl QueueTally {
             (Disposition::DeadLettered(reason), _) => (Fate::DeadLettered, self.removal_reason(*reason)),
             (Disposition::Dropped(reason), _) => (Fate::Dropped, self.removal_reason(*reason)),
             (Disposition::Deleted(reason), _) => (Fate::Dropped, format!("{queue} was deleted ({reason})")),
+            (Disposition::Unselected, _) => (Fate::Dropped, format!("no subscription of {queue} selects them")),
+            (Disposition::BeforeSubscription, _) => {
+                (Fate::SentBeforeStart, "they were sent before the consumer first subscribed".into())
+            }
         };
         Some(MessageFate { queue, fate, why, event })
     }

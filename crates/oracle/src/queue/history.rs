@@ -1,9 +1,9 @@
 //! Describes one message of a stored trace, for the report and the visualizer. The fates are the judge's own.
 
-use scenario::{Plan, QueueOracleId};
+use scenario::{Plan, QueueOracleId, System};
 use trace::{DeadLetter, Event, EventId, EventKind, Name, PublishFailure, RemovalReason, Settlement};
 
-use super::{MessageFate, MessageLife, MessageStep, QueueContext, StepKind, Visibility};
+use super::{ActiveMqSettings, MessageFate, MessageLife, MessageStep, QueueContext, StepKind, Visibility, activemq};
 use crate::{Context, EndOfRun, Fate, Judge, Tally};
 
 /// The steps and the outcomes of one message, as text.
@@ -50,21 +50,23 @@ impl MessageHistory {
     pub fn of(plan: Option<&Plan>, events: &[Event], id: u64) -> MessageHistory {
         let is_whole = events.first().is_some_and(|first| first.id == EventId(1))
             && events.iter().rev().any(|event| event.kind == EventKind::RunEnded);
-        let tally = replay(plan, events, is_whole);
+        let system = plan.map_or_else(|| state::system_of(events), |plan| plan.system);
+        let tally = replay(system, plan, events, is_whole);
         let Some(life) = tally.message(id) else {
             return MessageHistory { id, name: id.to_string(), ..MessageHistory::default() };
         };
         let fates = tally.message_fates(id);
         let decisive = fates.iter().filter(|it| is_bad(it.fate)).find_map(|it| find_event(events, it.event.0));
-        let mut steps: Vec<HistoryStep> = life.steps.iter().map(|step| history_step(life, step)).collect();
+        let mut steps: Vec<HistoryStep> = life.steps.iter().map(|step| history_step(system, life, step)).collect();
         // A loss can be decided by an event that names no message, such as a broker's stop.
         if let Some(event) = decisive.filter(|event| steps.iter().all(|step| step.event != event.id)) {
-            let text = state::describe(&event.kind);
+            let text = state::describe_on(system, &event.kind);
             steps.push(HistoryStep { event: event.id, at: event.at, node: event.node, text, is_failure: true });
             steps.sort_by_key(|step| step.event);
         }
         let name = life.publisher.map_or(id.to_string(), |node| format!("{node}:{}", life.sequence));
-        let outcomes = if fates.is_empty() { vec![without_fate(life)] } else { fates.iter().map(outcome).collect() };
+        let outcomes =
+            if fates.is_empty() { vec![without_fate(system, life)] } else { fates.iter().map(outcome).collect() };
         MessageHistory { id, name, steps, outcomes, decisive: decisive.map(|event| event.id) }
     }
 }
@@ -80,11 +82,14 @@ fn find_event(events: &[Event], id: EventId) -> Option<&Event> {
     events.binary_search_by_key(&id, |event| event.id).ok().map(|index| &events[index])
 }
 
-fn replay(plan: Option<&Plan>, events: &[Event], is_whole: bool) -> Tally {
+fn replay(system: System, plan: Option<&Plan>, events: &[Event], is_whole: bool) -> Tally {
     let has_brokers = events.iter().any(|event| matches!(event.kind, EventKind::QueueDeclared { .. }));
     let context = match plan {
         Some(plan) => Context::for_queues(plan, if has_brokers { Visibility::All } else { Visibility::Clients }),
-        None => Context { queues: Some(QueueContext::default()), ..Context::default() },
+        None => {
+            let activemq = (system == System::ActiveMq).then(ActiveMqSettings::default);
+            Context { queues: Some(QueueContext { activemq, ..QueueContext::default() }), ..Context::default() }
+        }
     };
     // `liveness` decides whether the messages in an unreadable queue count as lost.
     let mut oracles = plan.map(Plan::oracles).unwrap_or_default();
@@ -98,7 +103,7 @@ fn replay(plan: Option<&Plan>, events: &[Event], is_whole: bool) -> Tally {
 }
 
 fn is_bad(fate: Fate) -> bool {
-    matches!(fate, Fate::Lost | Fate::AckedOnly | Fate::ProcessedAgain)
+    matches!(fate, Fate::Lost | Fate::AckedOnly | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered)
 }
 
 fn outcome(MessageFate { queue, fate, why, .. }: &MessageFate) -> MessageOutcome {
@@ -107,21 +112,25 @@ fn outcome(MessageFate { queue, fate, why, .. }: &MessageFate) -> MessageOutcome
     MessageOutcome { text: format!("in {queue}: {}{why}", fate.label()), is_bad: is_bad(*fate) }
 }
 
-fn without_fate(life: &MessageLife) -> MessageOutcome {
+fn without_fate(system: System, life: &MessageLife) -> MessageOutcome {
     let text = match (life.publisher, life.acceptance()) {
+        (Some(_), None) if system == System::ActiveMq => "its producer never learned that it is accepted",
         (Some(_), None) => "its publisher has no confirm",
         _ => "no fate: that needs the plan, and a trace of the whole run with its clients",
     };
     MessageOutcome { text: text.into(), is_bad: true }
 }
 
-fn history_step(life: &MessageLife, step: &MessageStep) -> HistoryStep {
+fn history_step(system: System, life: &MessageLife, step: &MessageStep) -> HistoryStep {
     let is_failure = match step.kind {
         StepKind::Failed(..) | StepKind::Refused(_) | StepKind::Requeued | StepKind::ProcessingFailed => true,
+        StepKind::Suppressed => true,
         StepKind::Removed(reason, _) => reason != RemovalReason::Acked,
         _ => false,
     };
-    HistoryStep { event: step.event, at: step.at, node: step.node, text: describe(life, step), is_failure }
+    let own_text = if system == System::ActiveMq { activemq::steps::describe(life, step) } else { None };
+    let text = own_text.unwrap_or_else(|| describe(life, step));
+    HistoryStep { event: step.event, at: step.at, node: step.node, text, is_failure }
 }
 
 fn describe(life: &MessageLife, step: &MessageStep) -> String {
@@ -153,5 +162,7 @@ fn describe(life: &MessageLife, step: &MessageStep) -> String {
         StepKind::Settled(Settlement::Requeue) => "gave it back".into(),
         StepKind::Settled(Settlement::Reject) => "rejected it".into(),
         StepKind::Drained => format!("found it in {queue} in the final read"),
+        StepKind::Recovered => format!("recovered it from the store into {queue}"),
+        StepKind::Suppressed => "took it for a duplicate".into(),
     }
 }

@@ -1,5 +1,7 @@
 //! Records the history that the accounting and the oracles of queues need.
 
+use std::collections::BTreeSet;
+
 use sorted::Map;
 use state::{ClusterState, Table, queue_change};
 use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
@@ -13,12 +15,18 @@ pub(super) struct Ledger {
     /// By id, in the order of their first events.
     pub messages: Table<u64, MessageLife>,
     queues: Map<Name, QueueHistory>,
-    /// Every `NodeStopped`, and every pause of a broker in a minority.
+    /// Every `NodeStopped`, every pause of a broker in a minority, and every end of a primary's service.
     pub stops: Vec<Occurrence>,
     /// Every power loss of a machine that had unsynced data.
     pub power_losses: Vec<Occurrence>,
     /// The broker to which each client last connected before the final read.
     pub connections: Map<Name, Name>,
+    /// Each broker that became ActiveMQ's primary.
+    pub takeovers: Vec<Occurrence>,
+    /// The first write to ActiveMQ's store by a broker without its lock.
+    pub overlapping_write: Option<Occurrence>,
+    /// The queue and entry of each copy that a primary of ActiveMQ has reported.
+    reported_entries: BTreeSet<(Name, u64)>,
     /// The state when the final read began.
     before_verify: Option<Box<ClusterState>>,
 }
@@ -39,6 +47,8 @@ pub(super) struct QueueHistory {
     pub deletions: Vec<Occurrence>,
     /// Each broker that began to serve the queue, and whether another one served it too.
     pub leaders: Vec<(Occurrence, bool)>,
+    /// On ActiveMQ, the first event that proves a persistent message in the durable queue, and so the queue in the store.
+    pub stored: Option<EventId>,
     /// The subscriptions of each client, in order.
     pub subscriptions: Map<Name, Vec<Subscription>>,
 }
@@ -69,6 +79,9 @@ impl Ledger {
             stops,
             power_losses,
             connections,
+            takeovers: Vec::new(),
+            overlapping_write: None,
+            reported_entries: BTreeSet::new(),
             before_verify: None,
         }
     }
@@ -111,6 +124,33 @@ impl Ledger {
             life.queues = router.route(exchange, routing_key, &router.headers(event.node, sequence));
         }
         life.steps.push(step);
+        if self.context.is_activemq() {
+            self.record_storage(id, step, event);
+        }
+    }
+
+    fn record_storage(&mut self, id: u64, step: MessageStep, event: &Event) {
+        if let EventKind::MessageEnqueued { queue, entry, .. } = event.kind {
+            self.reported_entries.insert((queue, entry));
+        }
+        let Some(queue) = step.queue.filter(|_| step.kind == StepKind::Enqueued || step.is_receipt()) else { return };
+        if self.history(queue).is_none_or(|history| history.stored.is_none())
+            && self.context.is_persistent(&self.messages[&id])
+            && !self.context.is_non_durable_subscription(queue)
+        {
+            self.queues.entry(queue).or_default().stored = Some(event.id);
+        }
+    }
+
+    /// A primary can end between storing a message and reporting it. Such a copy counts as enqueued by the next primary.
+    fn record_recovery(&mut self, queue: Name, entries: &[(u64, u64)], event: &Event) {
+        for &(entry, message) in entries {
+            let kind =
+                if self.reported_entries.insert((queue, entry)) { StepKind::Enqueued } else { StepKind::Recovered };
+            let step =
+                MessageStep { event: event.id, at: event.at, node: event.node, queue: Some(queue), kind, backlog: 0 };
+            self.record_step(message, step, event);
+        }
     }
 
     fn record_other(&mut self, event: &Event) {
@@ -135,9 +175,21 @@ impl Ledger {
                 self.power_losses.push(occurrence(event.node));
             }
             EventKind::ConnectionOpened { peer, .. } if self.before_verify.is_none() => {
-                self.connections.extend(trace::broker_id(event.node).is_none().then_some((event.node, peer)));
+                let is_client = trace::broker_id(event.node).is_none() && event.node.as_str() != scenario::STORE_NODE;
+                self.connections.extend(is_client.then_some((event.node, peer)));
             }
-            EventKind::MinorityPauseChanged { paused: true } => self.stops.push(occurrence(event.node)),
+            EventKind::MinorityPauseChanged { paused: true } | EventKind::PrimaryChanged { is_primary: false } => {
+                self.stops.push(occurrence(event.node));
+            }
+            EventKind::PrimaryChanged { is_primary: true } => self.takeovers.push(occurrence(event.node)),
+            EventKind::StoreWritten { writer, .. } if self.state.queueing.store.lock_holder != Some(writer) => {
+                self.overlapping_write.get_or_insert(occurrence(writer));
+            }
+            EventKind::QueueRecovered { queue, ref entries }
+                if self.context.is_activemq() && self.context.visibility == Visibility::All =>
+            {
+                self.record_recovery(queue, entries, event);
+            }
             EventKind::SubscriptionStarted { queue, .. } => {
                 let history = self.queues.entry(queue).or_default();
                 end_subscription(history);
@@ -198,7 +250,10 @@ impl Ledger {
     /// The nodes of the queue's consumers that run at the end of settle.
     pub fn running_consumers(&self, queue: Name) -> Vec<Name> {
         let services = self.context.consumers_of(queue);
-        let consumes = |node: Name| services.iter().any(|it| it.as_str() == super::context::service_of(node));
+        let consumes = |node: Name| match self.context.topic_subscription(queue) {
+            Some(subscription) => subscription.node == node.as_str(),
+            None => services.iter().any(|it| it.as_str() == super::context::service_of(node)),
+        };
         let running = self.settled().nodes.iter().filter(|(node, state)| state.up && !state.paused && consumes(**node));
         running.map(|(node, _)| *node).collect()
     }

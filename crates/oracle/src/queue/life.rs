@@ -78,6 +78,10 @@ pub enum StepKind {
     Settled(Settlement),
     /// The final read found the message.
     Drained,
+    /// A new primary of ActiveMQ found the message in the store.
+    Recovered,
+    /// A broker or client took a repeat of the message for a duplicate.
+    Suppressed,
 }
 
 impl MessageStep {
@@ -107,6 +111,10 @@ impl MessageStep {
             }
             K::MessageSettled { queue, message, outcome, .. } => (message, Some(queue), S::Settled(outcome)),
             K::MessageDrained { queue, message } => (message, Some(queue), S::Drained),
+            // A broker names the destination, which may be a topic.
+            K::DuplicateSuppressed { queue, message, .. } => {
+                (message, trace::broker_id(event.node).is_none().then_some(queue), S::Suppressed)
+            }
             _ => return None,
         };
         Some((message, MessageStep { event: event.id, at: event.at, node: event.node, queue, kind, backlog: 0 }))

@@ -20,16 +20,16 @@ pub(super) struct Loss {
 }
 
 impl Loss {
-    fn at_step(kind: &'static str, why: impl Into<String>, step: &MessageStep) -> Loss {
+    pub fn at_step(kind: &'static str, why: impl Into<String>, step: &MessageStep) -> Loss {
         Loss { kind, why: why.into(), event: (step.event, step.at) }
     }
 
-    fn at(kind: &'static str, why: impl Into<String>, cause: Occurrence) -> Loss {
+    pub fn at(kind: &'static str, why: impl Into<String>, cause: Occurrence) -> Loss {
         Loss { kind, why: why.into(), event: (cause.event, cause.at) }
     }
 }
 
-const AUTO_ACK: &str =
+pub(super) const AUTO_ACK: &str =
     "with ack = \"auto\" the broker removes a message when it sends it, and the consumer's connection ended first";
 
 /// The loss of an accepted message that reached no queue.
@@ -89,7 +89,7 @@ pub(super) fn removed_without_rule(rules: &Rules, removal: &MessageStep, reason:
     Loss::at_step(kind, why, removal)
 }
 
-fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
+pub(super) fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
     let subscriber = |name: &Name| ledger.context.router.topology.subscriber(name.as_str());
     ledger.context.consumers_of(queue).iter().filter_map(subscriber).any(|subscriber| subscriber.ack == Ack::Auto)
 }

@@ -2,6 +2,7 @@
 //! lost, the tally and the oracles.
 
 mod accounting;
+mod activemq;
 mod checks;
 mod context;
 mod fates;
@@ -16,6 +17,7 @@ mod tally;
 #[cfg(test)]
 mod tests;
 
+pub use activemq::ActiveMqSettings;
 pub use context::{QueueContext, Visibility};
 pub use fates::MessageFate;
 pub use history::{HistoryStep, MessageHistory, MessageOutcome, message_of};

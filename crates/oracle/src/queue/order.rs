@@ -7,7 +7,7 @@ use state::Table;
 use trace::{EventId, Name};
 
 use super::ledger::Ledger;
-use super::{MessageLife, MessageStep};
+use super::{MessageLife, MessageStep, StepKind};
 
 /// The first delivery of a message from a queue.
 pub(super) struct FirstDelivery {
@@ -25,6 +25,12 @@ pub(super) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLif
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| is_compared(life)) {
         for &queue in &life.queues {
             let first = life.steps_in(queue).find(|step| step.is_receipt()).filter(|step| step.is_unmarked_receipt());
+            // ActiveMQ does not mark a message that it takes back from a link that detaches.
+            let was_requeued = |first: &MessageStep| {
+                ledger.context.is_activemq()
+                    && life.steps_in(queue).any(|step| step.kind == StepKind::Requeued && step.event < first.event)
+            };
+            let first = first.filter(|step| !was_requeued(step));
             deliveries.extend(first.map(|step| FirstDelivery { message, queue, step: *step, overtaken_by: None }));
         }
     }

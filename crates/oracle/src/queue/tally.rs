@@ -92,6 +92,7 @@ impl QueueTally {
             deliveries.iter().filter(|it| it.overtaken_by.is_some()).map(|it| (it.message, it.queue)).collect();
         let mut summary = Summary { readers: self.reader_rows(), queues: self.queue_rows(), ..Summary::default() };
         let (mut clients, mut queues) = (Map::<(Name, Name), Totals>::new(), Map::<Name, Totals>::new());
+        let context = &self.ledger.context;
         for accounts in self.accounts.chunk_by(|a, b| a.message == b.message) {
             let mut of_message = RecordCounts::default();
             for account in accounts.iter().filter(|account| !account.is_dead_letter) {
@@ -99,8 +100,8 @@ impl QueueTally {
                 let out_of_order = u64::from(late.contains(&(account.message, queue)));
                 let counts = RecordCounts { out_of_order, ..self.counts(life, account) };
                 let publisher = life.publisher.expect("only published messages have accounts");
-                clients.entry((publisher, queue)).or_default().add(life, queue, &counts);
-                queues.entry(queue).or_default().add(life, queue, &counts);
+                clients.entry((publisher, queue)).or_default().add(context, life, queue, &counts);
+                queues.entry(queue).or_default().add(context, life, queue, &counts);
                 of_message = union(&of_message, &counts);
             }
             summary.total.add(&of_message);
@@ -203,6 +204,7 @@ impl QueueTally {
                 Some(Disposition::DeadLettered(reason)) => *row.dead_lettered.entry(reason).or_default() += 1,
                 Some(Disposition::Dropped(reason)) => *row.dropped.entry(reason).or_default() += 1,
                 Some(Disposition::Deleted(_) | Disposition::Unreadable(_) | Disposition::Lost(_)) | None => {}
+                Some(Disposition::Unselected | Disposition::BeforeSubscription) => {}
             }
         }
         row
@@ -210,7 +212,7 @@ impl QueueTally {
 }
 
 impl Totals {
-    fn add(&mut self, life: &MessageLife, queue: Name, counts: &RecordCounts) {
+    fn add(&mut self, context: &QueueContext, life: &MessageLife, queue: Name, counts: &RecordCounts) {
         self.records.add(counts);
         self.ack.extend(life.acceptance().map(|step| step.at.saturating_sub(life.steps[0].at)));
         self.end_to_end.extend(first_receipt(life, queue).map(|(_, delay)| delay));
@@ -222,13 +224,18 @@ impl Totals {
                 }
                 _ => continue,
             };
-            *errors.entry(Name::new(&reason.to_string())).or_default() += 1;
+            *errors.entry(Name::new(&failure_label(context, reason))).or_default() += 1;
         }
     }
 
     fn latencies(&self) -> (Latency, Latency) {
         (Latency::of(&[&self.ack]), Latency::of(&[&self.end_to_end]))
     }
+}
+
+/// The name of a failure in results.
+pub(super) fn failure_label(context: &QueueContext, reason: PublishFailure) -> String {
+    if context.is_activemq() && reason == PublishFailure::Nacked { "rejected".into() } else { reason.to_string() }
 }
 
 /// Whether every attempt ended in a way that leaves the message in no queue. A nacked message may be in one.

@@ -6,6 +6,7 @@ use trace::{Event, EventKind, Name};
 
 use super::timeline::{Step, Timeline, collapse, group_by_burst};
 use crate::ClusterState;
+use crate::activemq::ActiveMqChanges;
 use crate::kafka::KafkaChanges;
 use crate::queue::QueueChanges;
 
@@ -42,6 +43,7 @@ pub(super) struct ChapterChanges {
     fatal: Map<Name, FatalExits>,
     kafka: KafkaChanges,
     queues: QueueChanges,
+    activemq: ActiveMqChanges,
 }
 
 impl ChapterChanges {
@@ -63,14 +65,21 @@ impl ChapterChanges {
             EventKind::NodeStopped { .. } => {
                 self.on_process_event(event, ProcessState::Stopped, implied_by_heading);
                 self.kafka.observe(event, state);
-                self.queues.observe(event, state);
+                self.on_queue_event(event, state);
             }
             EventKind::FatalError { error, message } => {
                 let first = || FatalExits { nodes: Vec::new(), message: message.clone() };
                 self.fatal.entry(*error).or_insert_with(first).nodes.push((at, event.node));
             }
-            trace::queue_events!() => self.queues.observe(event, state),
+            trace::queue_events!() => self.on_queue_event(event, state),
             _ => self.kafka.observe(event, state),
+        }
+    }
+
+    fn on_queue_event(&mut self, event: &Event, state: &ClusterState) {
+        match state.queueing.store.is_in_use() {
+            true => self.activemq.observe(event, state),
+            false => self.queues.observe(event, state),
         }
     }
 
@@ -91,10 +100,14 @@ impl ChapterChanges {
         self.fatal.clear();
         self.kafka.start_chapter();
         self.queues.start_chapter();
+        self.activemq.start_chapter();
     }
 
     /// The roles of a fault's target for the heading, and those that only the story shows.
     pub fn roles(&self, target: Name, state: &ClusterState) -> (String, String) {
+        if state.queueing.store.is_in_use() {
+            return (ActiveMqChanges::role(target, state), String::new());
+        }
         if state.queueing.queues.is_empty() { self.kafka.roles(target, state) } else { self.queues.roles(target) }
     }
 
@@ -113,6 +126,7 @@ impl ChapterChanges {
         }
         lines.extend(self.kafka.render(granularity, state));
         lines.extend(self.queues.render(granularity));
+        lines.extend(self.activemq.render(granularity));
         lines
     }
 

@@ -163,7 +163,7 @@ fn target_label(name: Name) -> &'static str {
     if name.as_str().is_empty() { "the default exchange" } else { name.as_str() }
 }
 
-pub(super) fn removal_label(reason: RemovalReason) -> &'static str {
+pub(crate) fn removal_label(reason: RemovalReason) -> &'static str {
     match reason {
         RemovalReason::Acked => "acknowledged",
         RemovalReason::Rejected => "rejected",
@@ -186,6 +186,7 @@ pub(crate) fn story_entry(event: &Event) -> Option<(String, String)> {
         EventKind::RaftRoleChanged { group: 0, role: QuorumRole::Leader, .. } => {
             Some(("metadata leader".into(), event.node.to_string()))
         }
+        EventKind::PrimaryChanged { is_primary: true } => Some(("primary".into(), event.node.to_string())),
         EventKind::AlarmChanged { .. } | EventKind::MinorityPauseChanged { .. } => {
             Some((event.node.to_string(), describe(&event.kind)))
         }

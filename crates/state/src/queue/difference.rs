@@ -9,14 +9,22 @@ use crate::difference::Changes;
 
 /// Compares queues, routes, Raft groups and the brokers' views, in that order.
 pub(crate) fn compare_state(changes: &mut Changes, before: &ClusterState, after: &ClusterState) {
+    crate::activemq::compare_state(changes, before, after);
     let (before, after) = (&before.queueing, &after.queueing);
+    let choose = |activemq, rabbitmq| if after.store.is_in_use() { activemq } else { rabbitmq };
     let (no_queue, no_view) = (QueueState::default(), BrokerView::default());
     changes.for_each_key(&before.queues, &after.queues, |name, out, old, new| {
-        compare_queue(out, &format!("queue {name}"), old.unwrap_or(&no_queue), new.unwrap_or(&no_queue));
+        compare_queue(
+            out,
+            &format!("queue {name}"),
+            old.unwrap_or(&no_queue),
+            new.unwrap_or(&no_queue),
+            choose("accepted", "confirmed"),
+        );
     });
     let (old, new) = (&before.router.topology, &after.router.topology);
-    changes.compare_counts("cluster", "exchanges", old.exchanges.len(), new.exchanges.len());
-    changes.compare_counts("cluster", "bindings", old.bindings.len(), new.bindings.len());
+    changes.compare_counts("cluster", choose("topics", "exchanges"), old.exchanges.len(), new.exchanges.len());
+    changes.compare_counts("cluster", choose("subscriptions", "bindings"), old.bindings.len(), new.bindings.len());
     changes.for_each_key(&before.raft, &after.raft, |_, out, old, new| {
         let Some(name) = new.or(old).map(|group| group.name) else { return };
         let empty = RaftGroup::new(name);
@@ -32,13 +40,13 @@ pub(crate) fn compare_state(changes: &mut Changes, before: &ClusterState, after:
             out.compare(name, field, peers(old), peers(new));
         }
         let alarms = |view: &BrokerView| Some(view.alarms.iter().map(|it| it.as_str()).collect::<Vec<_>>().join(", "));
-        out.compare(name, "alarms", alarms(old), alarms(new));
+        out.compare(name, choose("limits reached", "alarms"), alarms(old), alarms(new));
         let paused = |view: &BrokerView| view.is_paused_as_minority.then_some("yes");
         out.compare(name, "paused as a minority", paused(old), paused(new));
     });
 }
 
-fn compare_queue(out: &mut Changes, subject: &str, old: &QueueState, new: &QueueState) {
+fn compare_queue(out: &mut Changes, subject: &str, old: &QueueState, new: &QueueState, confirmed: &'static str) {
     let queue_type = |queue: &QueueState| queue.queue_type.filter(|_| !queue.deleted);
     out.compare(subject, "type", queue_type(old), queue_type(new));
     out.compare(subject, "members", Some(old.members), Some(new.members));
@@ -51,7 +59,7 @@ fn compare_queue(out: &mut Changes, subject: &str, old: &QueueState, new: &Queue
             ("held dead letters", it.held()),
             ("dead letters", it.dead_letters),
             ("consumers", it.consumers.len() as u64),
-            ("confirmed", it.confirmed),
+            (confirmed, it.confirmed),
             ("delivered", it.delivered),
             ("redelivered", it.redelivered),
         ]

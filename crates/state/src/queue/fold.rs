@@ -7,7 +7,7 @@ use trace::{Detector, Event, EventKind, Name};
 
 use super::clients::PendingMessage;
 use super::{PublisherState, QueueConsumer, QueueState, RaftGroup, Router, queue_change};
-use crate::{ClusterState, NodeState, Table};
+use crate::{ClusterState, NodeState, SharedStore, Table};
 
 /// The state of a queue broker's cluster. Empty in a run on Kafka.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +20,8 @@ pub struct QueueCluster {
     pub raft: Map<u64, RaftGroup>,
     /// The views of the running brokers. A broker that never had a problem has no entry.
     pub brokers: Map<Name, BrokerView>,
+    /// ActiveMQ's primary and the lock of its store.
+    pub store: SharedStore,
     /// The publishers, by node. Their other counts are in [`ClusterState::clients`].
     pub publishers: Map<Name, PublisherState>,
     /// The published messages that have no outcome yet, by id.
@@ -41,6 +43,9 @@ pub struct BrokerView {
 impl QueueCluster {
     /// Whether the event reports a change again that the state already reflects, as a new leader may.
     pub fn is_repeated(&self, kind: &EventKind) -> bool {
+        if self.store.is_in_use() {
+            return false;
+        }
         if let Some((queue, change)) = queue_change(kind) {
             return self.queues.get(&queue).is_some_and(|queue| queue.has_applied(change));
         }
@@ -75,6 +80,10 @@ impl QueueCluster {
             EventKind::QueueDeclared { queue, queue_type, durable, members, index } => {
                 self.apply_metadata(&event.kind, index);
                 self.update(queue, event, nodes, |it| it.declare(queue_type, durable, members, index));
+            }
+            EventKind::QueueDeleted { queue, index, .. } if self.store.is_in_use() => {
+                self.apply_metadata(&event.kind, index);
+                self.update(queue, event, nodes, |it| it.delete_on(node));
             }
             EventKind::QueueDeleted { queue, index, .. } => {
                 self.apply_metadata(&event.kind, index);
@@ -130,7 +139,7 @@ impl QueueCluster {
         }
     }
 
-    fn update(
+    pub(crate) fn update(
         &mut self,
         name: Name,
         event: &Event,
@@ -161,6 +170,7 @@ impl ClusterState {
     /// Applies one of the events that only queue brokers and their clients have.
     #[inline(never)]
     pub(crate) fn apply_queue(&mut self, event: &Event) {
+        self.apply_activemq(event);
         if event.kind.is_client_event() {
             self.apply_queue_client(event);
         } else if !self.queueing.is_repeated(&event.kind) {
@@ -170,6 +180,7 @@ impl ClusterState {
 
     /// Updates the queues after a node started, stopped, paused or resumed. `self.nodes` already reflects the event.
     pub(crate) fn apply_queue_node(&mut self, event: &Event) {
+        self.apply_activemq(event);
         let (cluster, node) = (&mut self.queueing, event.node);
         let has_stopped = matches!(event.kind, EventKind::NodeStopped { .. });
         if has_stopped {

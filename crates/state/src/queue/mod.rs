@@ -23,6 +23,6 @@ pub use raft::{RaftGroup, RaftMember};
 pub use router::Router;
 pub use state::{QueueConsumer, QueueCopy, QueueState, queue_change};
 
-pub(crate) use describe::{describe, story_entry};
+pub(crate) use describe::{describe, removal_label, story_entry};
 pub(crate) use difference::compare_state;
 pub(crate) use digest::QueueChanges;

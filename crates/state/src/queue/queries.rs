@@ -21,6 +21,9 @@ impl ClusterState {
     ///
     /// Mirrors report no progress, so a mirror counts as in sync if it runs and does not serve the queue itself.
     pub fn is_queue_in_sync(&self, queue: &QueueState, now: u64) -> bool {
+        if self.queueing.store.is_in_use() {
+            return self.is_store_in_sync();
+        }
         let group = self.queueing.raft.get(&queue.index);
         let is_in_sync = |node: Name| {
             let has_caught_up = match queue.queue_type {
@@ -34,6 +37,9 @@ impl ClusterState {
 
     /// The most serious reason why a queue cannot confirm or deliver messages, or lacks a member.
     pub fn obstacle_of_queue(&self, name: Name) -> Option<Obstacle> {
+        if self.queueing.store.is_in_use() {
+            return self.obstacle_of_primary();
+        }
         let Some(queue) = self.queue(name.as_str()) else {
             let event = self.queueing.queues.get(&name).map_or(EventId::ROOT, |queue| queue.event);
             return Some(Obstacle::new(event, format!("queue {name} does not exist")));

@@ -151,21 +151,30 @@ impl QueueState {
         self.deleted = false;
     }
 
-    pub(super) fn delete(&mut self) {
+    /// Deletes the copy of one primary of ActiveMQ. A broker that has lost the lock cannot delete its successor's.
+    pub(crate) fn delete_on(&mut self, node: Name) {
+        self.stop_leader(node);
+        self.copies.remove(&Some(node));
+        if self.serving.is_empty() {
+            self.delete();
+        }
+    }
+
+    pub(crate) fn delete(&mut self) {
         (self.deleted, self.leader, self.term) = (true, None, 0);
         self.serving.clear();
         self.copies.clear();
         self.consumers.clear();
     }
 
-    pub(super) fn start_leader(&mut self, node: Name, term: u64) {
+    pub(crate) fn start_leader(&mut self, node: Name, term: u64) {
         self.serving.insert(node);
         if term >= self.term {
             (self.leader, self.term) = (Some(node), term);
         }
     }
 
-    pub(super) fn stop_leader(&mut self, node: Name) {
+    pub(crate) fn stop_leader(&mut self, node: Name) {
         self.serving.remove(&node);
         if self.leader == Some(node) {
             // Without Raft, the other side of a split brain goes on serving.
@@ -173,7 +182,7 @@ impl QueueState {
         }
     }
 
-    pub(super) fn recover(&mut self, node: Name, ready: u64) {
+    pub(crate) fn recover(&mut self, node: Name, ready: u64) {
         self.last_copy = Some(node);
         self.copies.insert(Some(node), QueueCopy { ready, ..QueueCopy::default() });
     }

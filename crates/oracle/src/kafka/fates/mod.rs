@@ -47,6 +47,8 @@ pub enum Fate {
     Dropped,
     /// A consumer acknowledged the message without processing it.
     AckedOnly,
+    /// A consumer processed the message once, and `ActiveMQ.DLQ` has it all the same.
+    ProcessedAndDeadLettered,
 }
 
 impl Fate {
@@ -66,6 +68,7 @@ impl Fate {
             Fate::DeadLettered => "dead-lettered",
             Fate::Dropped => "dropped",
             Fate::AckedOnly => "acknowledged and never processed",
+            Fate::ProcessedAndDeadLettered => "processed and also in ActiveMQ.DLQ",
         }
     }
 }

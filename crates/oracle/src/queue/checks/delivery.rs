@@ -2,7 +2,9 @@
 //!
 //! - `unsent`: no publisher sent the message, or every attempt was returned or never left the client.
 //! - `misrouted`: neither the bindings nor dead-lettering lead the message to the queue.
-//! - `unmarked`: the message came without the flag `redelivered` more often than it was published.
+//! - `unselected`: the message does not match the selector of the consumer that received it.
+//! - `unmarked`: the message came without the flag `redelivered` more often than it was published. Not on ActiveMQ, which
+//!   marks nothing after a change of primary, a release or a detach.
 //! - `unassigned`: clients received the message more often than the queue gave it out, as after its removal.
 //!
 //! Sources: AMQP 0-9-1, Basic.Deliver; RabbitMQ's guide on reliability.
@@ -13,14 +15,14 @@
 use scenario::Queueing;
 use sorted::Set;
 use state::Router;
-use trace::Name;
+use trace::{DeadLetter, Name};
 
 use crate::finding::Findings;
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::ledger::Ledger;
 use crate::queue::rules::dead_letter_route;
 use crate::queue::tally::is_certainly_failed;
-use crate::queue::{MessageLife, MessageStep, StepKind};
+use crate::queue::{MessageLife, MessageStep, StepKind, activemq};
 
 pub(super) struct Delivery;
 
@@ -55,14 +57,23 @@ fn check<'a>(
     life: &'a MessageLife,
     queue: Name,
 ) -> Option<(&'static str, &'static str, &'a MessageStep)> {
+    let context = &ledger.context;
     let first = life.steps_in(queue).find(|step| is_read(step))?;
     if life.publisher.is_none() || is_certainly_failed(life) {
-        return Some(("unsent", "which no publisher sent to a queue", first));
+        return Some(("unsent", context.words("which no publisher sent to a queue", "which no producer sent"), first));
+    }
+    if let Some(step) = life.steps_in(queue).find(|step| step.is_receipt() && !context.selects(step.node, life)) {
+        return Some(("unselected", "which does not match its selector", step));
     }
     if !life.queues.contains(&queue) && !can_reach(ledger, reduced, life, queue, !first.is_unmarked_receipt()) {
-        return Some(("misrouted", "which no binding routes to this queue", first));
+        return Some((
+            "misrouted",
+            context.words("which no binding routes to this queue", "which was not sent there"),
+            first,
+        ));
     }
-    if let Some(step) = life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).nth(life.attempts()) {
+    let unmarked = life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).nth(life.attempts());
+    if let Some(step) = unmarked.filter(|_| !context.is_activemq()) {
         return Some(("unmarked", "again without the flag redelivered, although it was not sent again", step));
     }
     let surplus = life.steps_in(queue).filter(|step| step.is_receipt()).nth(life.count(queue, StepKind::Assigned));
@@ -71,6 +82,10 @@ fn check<'a>(
 
 /// Whether the message can get to the queue, with or without the queues that may be absent.
 fn can_reach(ledger: &Ledger, reduced: &Router, life: &MessageLife, queue: Name, may_be_dead_letter: bool) -> bool {
+    if ledger.context.is_activemq() {
+        let was_moved = life.steps.iter().any(|step| matches!(step.kind, StepKind::Removed(_, DeadLetter::AtMostOnce)));
+        return queue == activemq::dead_letter_queue() && (was_moved || !ledger.context.sees_brokers());
+    }
     let router = &*ledger.state.queueing.router;
     let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
     let (mut pending, mut visited) = (vec![(life.exchange, life.routing_key)], Set::new());

@@ -3,6 +3,7 @@
 //! Sources: RabbitMQ's guide on reliability.
 //! Legal: one copy for each attempt, since the broker does not look at `message-id` (the tally counts them), unless the
 //! scenario names this oracle.
+//! On ActiveMQ, the persistent messages of a `jms` producer must be stored once (`not-suppressed`, AMQ-2800).
 //! Not checked: dead letters, which a queue may send again.
 
 use scenario::QueueOracleId;
@@ -16,6 +17,7 @@ pub(super) struct Duplicate;
 impl QueueOracle for Duplicate {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         let is_requested = ctx.context.is_requested(QueueOracleId::Duplicate.slug());
+        let (context, producer_nodes) = (&ctx.ledger.context, ctx.ledger.state.queueing.publishers.len());
         let mut violations = Grouped::default();
         for (account, life) in ctx.accounts().filter(|(account, _)| !account.is_dead_letter) {
             let copies = copies(ctx.ledger, life, account.queue);
@@ -25,9 +27,19 @@ impl QueueOracle for Duplicate {
             };
             findings.count_check();
             let (kind, why) = match copies.len() > life.attempts() {
-                true => ("not-resent", "its publisher sent it less often"),
+                _ if context.is_audited(life, producer_nodes) => (
+                    "not-suppressed",
+                    "the jms client sent it again, and the broker's producer audit did not recognise it",
+                ),
+                true => {
+                    ("not-resent", context.words("its publisher sent it less often", "its producer sent it less often"))
+                }
                 false if is_requested => {
-                    ("resent", "its publisher got no confirm and sent it again, and the broker does not compare ids")
+                    let why = context.words(
+                        "its publisher got no confirm and sent it again, and the broker does not compare ids",
+                        "its producer got no response and sent it again, and the broker does not recognise such a repeat",
+                    );
+                    ("resent", why)
                 }
                 false => continue,
             };

@@ -5,7 +5,8 @@
 //! - Every message of a running publisher has an outcome, and the last one that it sent during settle was not nacked.
 //! - Every at-least-once dead letter is released or published again, if half of settle is long enough for two retries.
 //!
-//! The signature is `partitioned` if nodes of RabbitMQ 3.10 have stayed in separate partitions.
+//! The signature is `partitioned` if nodes of RabbitMQ 3.10 have stayed in separate partitions. On ActiveMQ a primary must hold
+//! the lock of a running store, and the signature names the obstacle.
 //!
 //! Sources: the issues in the catalogue of flaws.
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
@@ -24,7 +25,8 @@ use crate::finding::{Findings, ViolationDraft};
 use crate::queue::accounting::{Disposition, is_readable};
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::rules::rejects_when_full;
-use crate::queue::{MessageLife, MessageStep, StepKind};
+use crate::queue::tally::failure_label;
+use crate::queue::{MessageLife, MessageStep, StepKind, activemq};
 
 /// The time for which a message may wait while the queue's consumers are idle and get nothing.
 const MAX_STALL_NS: u64 = 5_000_000_000;
@@ -87,6 +89,9 @@ fn lasting_partition(ctx: &FinalContext) -> Option<(Name, Name)> {
 type Problem = (&'static str, String, EventId);
 
 fn prove_unrecoverable(ctx: &FinalContext, name: Name) -> Option<String> {
+    if ctx.ledger.context.is_activemq() {
+        return activemq::liveness::prove_unrecoverable(ctx, name);
+    }
     let queue = ctx.ledger.settled().queue(name.as_str())?;
     let count = |has: &dyn Fn(Name) -> bool| queue.members.iter().map(broker_name).filter(|node| has(*node)).count();
     let is_in_core = |node: Name| ctx.context.core.as_ref().is_none_or(|core| core.contains(&node));
@@ -116,6 +121,9 @@ fn is_led(queue: &QueueState) -> bool {
 }
 
 fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
+    if let Some(problem) = ctx.ledger.context.activemq.and_then(|_| activemq::liveness::check_primary(ctx)) {
+        return Some(problem);
+    }
     if let Some(queue) = ctx.ledger.settled().queue(name.as_str()).filter(|queue| !is_led(queue)) {
         return Some(("leaderless", "no broker serves the queue at the end of settle".into(), queue.event));
     }
@@ -127,7 +135,7 @@ fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
 fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
     let (consumers, queue) = (ctx.served_consumers(name), state.queueing.queues.get(&name));
-    let is_deleted = queue.is_some_and(|queue| queue.deleted);
+    let is_deleted = queue.is_some_and(|queue| queue.deleted) && !ledger.context.is_activemq();
     for &client in &consumers {
         let subscription = ledger.subscription(name, client, state.last);
         let Some(open) = subscription.filter(|it| it.is_open_at(state.last)) else {
@@ -143,14 +151,11 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
         if ledger.context.sees_brokers() && !is_known {
             let reason = if is_deleted { "the broker has deleted the queue" } else { "the queue has no such consumer" };
             let evidence = queue.filter(|_| is_deleted).map_or(open.began, |queue| queue.event);
-            return Some((
-                "consumer-forgotten",
-                format!("{client} was never cancelled and gets nothing: {reason}"),
-                evidence,
-            ));
+            let belief = ledger.context.words("was never cancelled", "has not noticed the end of its connection,");
+            return Some(("consumer-forgotten", format!("{client} {belief} and gets nothing: {reason}"), evidence));
         }
     }
-    let waiting = find_stalled(ctx, name).filter(|_| consumers.iter().any(|client| !is_starting(state, *client)))?;
+    let waiting = find_stalled(ctx, name, &consumers).filter(|_| !ctx.is_page_unselected(name, &consumers))?;
     let problem = format!("{} waits in the queue, while its consumers are idle and get nothing", waiting.label());
     Some(("no-deliveries", problem, waiting.steps[0].event))
 }
@@ -161,7 +166,7 @@ fn is_starting(state: &ClusterState, client: Name) -> bool {
 }
 
 /// A message that has waited in the queue for [`MAX_STALL_NS`], during which no consumer received or held any.
-fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name) -> Option<&'a MessageLife> {
+fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name, consumers: &[Name]) -> Option<&'a MessageLife> {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
     let is_recent = |at: u64| at + MAX_STALL_NS > state.at;
     let is_waiting = |life: &MessageLife| {
@@ -171,7 +176,8 @@ fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name) -> Option<&'a MessageLif
             && before_read().any(|step| step.kind == StepKind::Settled(Settlement::Reject));
         let arrived_during_read =
             life.steps_in(queue).any(|step| step.kind == StepKind::Enqueued && step.event > state.last);
-        !may_be_elsewhere && !arrived_during_read && !before_read().any(|step| is_recent(step.at))
+        let is_wanted = consumers.iter().any(|it| !is_starting(state, *it) && ledger.context.selects(*it, life));
+        is_wanted && !may_be_elsewhere && !arrived_during_read && !before_read().any(|step| is_recent(step.at))
     };
     let is_in_progress = |life: &MessageLife| {
         life.steps_in(queue)
@@ -233,10 +239,19 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
         let has_outcome = life.acceptance().is_some() || matches!(life.last_failure(), Some((_, false)));
         if !has_outcome && !is_refused_by_rule(ctx, life) {
             let is_blocked = state.queueing.publishers.get(&publisher).is_some_and(|it| it.is_blocked_by_alarm);
-            let (kind, reason) =
-                if is_blocked { ("blocked-by-alarm", ": an alarm blocks the publisher") } else { ("unconfirmed", "") };
+            let (kind, reason) = match is_blocked {
+                _ if activemq::liveness::has_flow_control(ctx) => {
+                    ("flow-control", ": the primary is at a limit, and stops producers")
+                }
+                true => ("blocked-by-alarm", ": an alarm blocks the publisher"),
+                false => ("unconfirmed", ""),
+            };
             violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
-                let summary = format!("{} still has no confirm at the end of settle{reason}", life.label());
+                let summary = format!(
+                    "{} still has no {} at the end of settle{reason}",
+                    life.label(),
+                    ledger.context.words("confirm", "response")
+                );
                 draft(ctx, kind, summary).with_evidence([first.event])
             });
         }
@@ -244,7 +259,11 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
     for life in last_messages.into_values().filter(|life| life.acceptance().is_none() && !is_refused_by_rule(ctx, life))
     {
         let Some((reason, false)) = life.last_failure() else { continue };
-        violations.add(life.queues.first().copied().unwrap_or(life.exchange), "no-confirms", &|kind| {
+        let (kind, reason) = match activemq::liveness::has_flow_control(ctx) {
+            true => ("flow-control", "the primary is at a limit".into()),
+            false => (ledger.context.words("no-confirms", "not-accepted"), failure_label(&ledger.context, reason)),
+        };
+        violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
             let summary = format!("{}, the last that it sent after healing, failed: {reason}", life.label());
             draft(ctx, kind, summary).with_evidence([life.steps[0].event])
         });

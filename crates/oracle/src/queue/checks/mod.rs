@@ -5,6 +5,7 @@ mod duplicate;
 mod liveness;
 mod lost_write;
 mod one_holder;
+mod one_primary;
 mod out_of_order;
 mod prefetch;
 mod raft;
@@ -22,7 +23,7 @@ use crate::Context;
 /// Constructs an oracle in its initial state.
 pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
     match id {
-        Id::OnePrimary => todo!(),
+        Id::OnePrimary => Box::<one_primary::OnePrimary>::default(),
         Id::OneHolder => Box::<one_holder::OneHolder>::default(),
         Id::SingleActiveConsumer => Box::<single_active_consumer::SingleActiveConsumer>::default(),
         Id::Prefetch => Box::new(prefetch::Prefetch),
@@ -48,6 +49,10 @@ pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool 
     let has_no_plan = topology.queues.is_empty();
     queues.visibility.can_judge(id)
         && match id {
+            // A link has credit in place of a prefetch count, and only its client limits that.
+            Id::SingleActiveConsumer | Id::Prefetch | Id::Raft if queues.is_activemq() => false,
+            // Clients cannot tell a second copy from a delivery by a new primary.
+            Id::Duplicate if queues.is_activemq() && !queues.sees_brokers() => context.is_requested(id.slug()),
             Id::SingleActiveConsumer => topology.queues.iter().any(single_active_consumer::is_enabled),
             Id::Prefetch => has_no_plan || topology.subscribers.iter().any(prefetch::is_limited),
             // RabbitMQ 3 keeps its metadata without Raft.
@@ -55,7 +60,7 @@ pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool 
                 !topology.is_rabbitmq_3()
                     || topology.queues.iter().any(|it| it.queue_type == scenario::QueueType::Quorum)
             }
-            Id::OnePrimary => topology.is_activemq(),
+            Id::OnePrimary => queues.is_activemq(),
             Id::Redelivery => context.is_requested(id.slug()),
             Id::Unseen | Id::Unprocessed | Id::OutOfOrder => !queues.consumers.is_empty(),
             Id::OneHolder | Id::Liveness | Id::LostWrite | Id::Delivery | Id::Duplicate => true,

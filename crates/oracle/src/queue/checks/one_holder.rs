@@ -27,7 +27,7 @@ pub(super) struct OneHolder {
 }
 
 impl QueueOracle for OneHolder {
-    fn observe(&mut self, event: &Event, _: &Ledger, findings: &mut Findings) {
+    fn observe(&mut self, event: &Event, ledger: &Ledger, findings: &mut Findings) {
         let key = |queue, entry, change: u64| (queue, (change == 0).then_some(event.node), entry);
         match event.kind {
             EventKind::MessageEnqueued { queue, entry, change, .. } => {
@@ -38,6 +38,9 @@ impl QueueOracle for OneHolder {
             }
             EventKind::MessageRemoved { queue, entry, change, .. } => {
                 self.entries.swap_remove(&key(queue, entry, change));
+            }
+            EventKind::QueueDeleted { queue, .. } if ledger.context.is_activemq() => {
+                self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));
             }
             EventKind::QueueRecovered { queue, ref entries } => {
                 self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));

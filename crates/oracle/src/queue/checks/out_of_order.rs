@@ -45,7 +45,10 @@ impl QueueOracle for OutOfOrder {
                     let (late, other) =
                         (ctx.ledger.messages[delivery.message].label(), ctx.ledger.messages[other].sequence);
                     let why = if kind == "resent" {
-                        ", because the publisher sent messages again or reconnected"
+                        ctx.ledger.context.words(
+                            ", because the publisher sent messages again or reconnected",
+                            ", because the producer sent messages again or reconnected",
+                        )
                     } else {
                         ""
                     };

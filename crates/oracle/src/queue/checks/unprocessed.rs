@@ -3,6 +3,7 @@
 //! Sources: RabbitMQ's guide on acknowledgements.
 //! Legal: messages in progress when a consumer that acknowledges automatically or before processing stops or fails (at
 //! most once), unless the scenario names this oracle. The fates count them.
+//! On ActiveMQ, a `jms` client must not reject a message as a duplicate that its service has not processed (AMQ-7298).
 //! Not checked: automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
 
 use scenario::{Ack, QueueOracleId};
@@ -20,6 +21,21 @@ impl QueueOracle for Unprocessed {
         let is_requested = ctx.context.is_requested(QueueOracleId::Unprocessed.slug());
         let mut violations = Grouped::default();
         for (account, life) in ctx.accounts() {
+            let suppression = life.steps_in(account.queue).find(|step| step.kind == StepKind::Suppressed);
+            if let Some(step) = suppression.filter(|it| ctx.ledger.context.ack_mode(it.node) == Ack::AfterProcessing) {
+                findings.count_check();
+                if life.count(account.queue, StepKind::Processed) == 0 {
+                    violations.add(account.queue, "taken-for-duplicate", &|kind| {
+                        let summary = format!(
+                            "{} never processed {}: its jms client rejected it as a duplicate",
+                            step.node,
+                            life.label()
+                        );
+                        ctx.draft(kind, summary, (step.event, step.at))
+                    });
+                }
+                continue;
+            }
             let Some(ack) = life.steps_in(account.queue).find(|step| is_acknowledgement(ctx.ledger, step)) else {
                 continue;
             };

@@ -1,0 +1,157 @@
+//! Decides, for each accepted message and each queue or subscription that it should reach, whether it is safe or lost.
+
+use scenario::FaultType;
+use trace::{DeadLetter, Name, RemovalReason};
+
+use super::{dead_letter_queue, loss};
+use crate::queue::accounting::{Account, Disposition, is_acknowledgement, is_left, is_readable};
+use crate::queue::ledger::Ledger;
+use crate::queue::loss::{Loss, removed_without_rule};
+use crate::queue::rules::Rules;
+use crate::queue::{MessageLife, MessageStep, StepKind};
+
+/// Adds the accounts of the message with this index in the ledger.
+pub fn add_accounts(ledger: &Ledger, message: usize, accounts: &mut Vec<Account>) {
+    let (life, dead_letters) = (&ledger.messages[message], dead_letter_queue());
+    let is_accepted = life.acceptance().is_some();
+    let account = |queue, disposition| Account { message, queue, is_dead_letter: false, disposition };
+    let first = accounts.len();
+    for &queue in life.queues.iter().filter(|queue| is_member(ledger, life, **queue)) {
+        accounts.push(account(queue, is_accepted.then(|| follow(ledger, life, queue))));
+    }
+    if accounts.len() == first {
+        accounts.push(account(life.exchange, is_accepted.then_some(Disposition::Unselected)));
+    }
+    let was_moved = accounts[first..].iter().any(|it| matches!(it.disposition, Some(Disposition::DeadLettered(_))));
+    if is_accepted && !life.queues.contains(&dead_letters) && (was_moved || was_read_as_dead_letter(life)) {
+        accounts
+            .push(Account { is_dead_letter: true, ..account(dead_letters, Some(follow(ledger, life, dead_letters))) });
+    }
+}
+
+/// Whether a consumer or the final read found the message in `ActiveMQ.DLQ`.
+pub fn was_read_as_dead_letter(life: &MessageLife) -> bool {
+    life.steps_in(dead_letter_queue()).any(|step| step.is_receipt() || step.kind == StepKind::Drained)
+}
+
+/// False for the subscription of a node that `add-member` had not started yet, or that `remove-member` had stopped.
+fn is_member(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
+    let subscription = ledger.context.topic_subscription(queue).filter(|_| life.steps_in(queue).next().is_none());
+    let Some(subscription) = subscription else { return true };
+    let is_removal = |fault: &state::FaultState| {
+        fault.kind.as_str() == FaultType::RemoveMember.name()
+            && fault.target.as_str() == subscription.node
+            && life.acceptance().is_some_and(|accepted| fault.event < accepted.event)
+    };
+    let was_removed = !subscription.durable && ledger.state.faults.values().any(is_removal);
+    !was_removed && (!subscription.is_added || has_subscribed(ledger, life, queue))
+}
+
+/// Whether a client had attached to the queue before the message was sent.
+fn has_subscribed(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
+    let mut all = ledger.history(queue).into_iter().flat_map(|history| history.subscriptions.values()).flatten();
+    all.any(|subscription| subscription.began < life.steps[0].event)
+}
+
+fn follow(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
+    if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
+        return Disposition::Consumed;
+    }
+    if is_left(ledger, life, queue) {
+        return Disposition::Left;
+    }
+    let is_dead_letter = !life.queues.contains(&queue);
+    let rules = Rules { ledger, life, queue, entered_at: life.steps[0].at, is_dead_letter };
+    // A removal that the primary had not stored is undone by the next one.
+    let last_move = life.steps_in(queue).rfind(|it| matches!(it.kind, StepKind::Removed(..) | StepKind::Recovered));
+    if let Some(removal @ MessageStep { kind: StepKind::Removed(reason, _), .. }) = last_move {
+        return follow_removal(&rules, removal, *reason);
+    }
+    let has_steps = life.steps_in(queue).next().is_some();
+    if ledger.context.topic_subscription(queue).is_some() && !has_steps && !has_subscribed(ledger, life, queue) {
+        return Disposition::BeforeSubscription;
+    }
+    if !is_readable(ledger, queue) {
+        return Disposition::Unreadable(queue);
+    }
+    if let Some(removal @ MessageStep { kind: StepKind::Removed(reason, _), .. }) = infer_removal(&rules) {
+        let disposition = follow_removal(&rules, &removal, reason);
+        if !matches!(disposition, Disposition::Lost(_)) {
+            return disposition;
+        }
+    }
+    loss::missing(ledger, life, queue).map_or(Disposition::Left, lost)
+}
+
+fn lost(loss: Loss) -> Disposition {
+    Disposition::Lost(Box::new(loss))
+}
+
+/// Without the brokers' events: the removal that a rule can have made before the run ended.
+fn infer_removal(rules: &Rules) -> Option<MessageStep> {
+    let (ledger, life) = (rules.ledger, rules.life);
+    let last = life.steps_in(rules.queue).next_back().unwrap_or(&life.steps[0]);
+    let removal =
+        |reason| MessageStep { kind: StepKind::Removed(reason, DeadLetter::No), at: ledger.state.at, ..*last };
+    let mut reasons = [RemovalReason::Rejected, RemovalReason::Expired].into_iter();
+    reasons.find(|reason| !ledger.context.sees_brokers() && permits(rules, &removal(*reason), *reason)).map(removal)
+}
+
+fn permits(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -> bool {
+    let (context, queue) = (&rules.ledger.context, rules.queue);
+    match reason {
+        RemovalReason::Rejected => {
+            // The real Java client does not tell its application of a duplicate that it rejects.
+            let may_be_suppressed =
+                |it: &MessageStep| !context.sees_brokers() && it.is_receipt() && context.is_jms(it.node);
+            rules.permit(reason, removal.at, 0)
+                || rules.life.steps_in(queue).any(|it| it.kind == StepKind::Suppressed || may_be_suppressed(it))
+        }
+        RemovalReason::MaxLength => {
+            context.is_non_durable_subscription(queue)
+                && context.activemq.is_some_and(|it| removal.backlog > it.pending_limit)
+        }
+        RemovalReason::Expired => rules.permit(reason, removal.at, 0),
+        RemovalReason::Acked | RemovalReason::DeliveryLimit | RemovalReason::Purged => false,
+    }
+}
+
+fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -> Disposition {
+    let (ledger, life, queue) = (rules.ledger, rules.life, rules.queue);
+    let is_non_durable = ledger.context.is_non_durable_subscription(queue);
+    let is_moved = ledger.context.is_persistent(life)
+        && queue != dead_letter_queue()
+        && !(is_non_durable && reason == RemovalReason::Rejected);
+    // The producer's clock sets the time of expiry, and the broker's decides whether it has come.
+    let is_skewed = || {
+        reason == RemovalReason::Expired
+            && rules.permit(reason, u64::MAX / 2, 0)
+            && ledger.state.faults.values().any(|fault| fault.kind.as_str() == FaultType::Clock.name())
+    };
+    if !(permits(rules, removal, reason) || (is_moved && is_skewed())) {
+        return lost(removed_without_rule(rules, removal, reason));
+    }
+    match (is_moved, reason) {
+        (false, RemovalReason::MaxLength) => lost(loss::over_pending_limit(removal)),
+        (false, _) => Disposition::Dropped(reason),
+        (true, _) => match follow(ledger, life, dead_letter_queue()) {
+            // The subscription has no copy in the store from which the next primary could repeat the move.
+            Disposition::Lost(loss) if is_non_durable => lost(loss::not_durable(queue, loss.event)),
+            failure @ (Disposition::Lost(_) | Disposition::Unreadable(_)) => failure,
+            _ => Disposition::DeadLettered(reason),
+        },
+    }
+}
+
+/// The steps that prove a copy of the message in the queue.
+///
+/// Clients cannot tell a second copy from a delivery by a new primary. So without the brokers' events, a repeated delivery
+/// counts as a copy only if the message was sent again by a client whose repeats the broker does not recognise.
+pub fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) -> Vec<&'a MessageStep> {
+    if ledger.context.sees_brokers() {
+        return life.steps_in(queue).filter(|step| step.kind == StepKind::Enqueued).collect();
+    }
+    let most =
+        if ledger.context.is_audited(life, ledger.state.queueing.publishers.len()) { 1 } else { life.attempts() };
+    life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).take(most).collect()
+}

@@ -1,0 +1,44 @@
+//! The parts of `liveness` that concern the primary and the store.
+
+use scenario::STORE_NODE;
+use trace::{EventId, Name, broker_id};
+
+use crate::queue::judge::FinalContext;
+
+/// Proves that no broker of the live core can serve the queue.
+pub fn prove_unrecoverable(ctx: &FinalContext, queue: Name) -> Option<String> {
+    let (core, state) = (ctx.context.core.as_ref()?, ctx.ledger.settled());
+    if !core.contains(&Name::new(STORE_NODE)) {
+        return Some(format!("{queue} needs {STORE_NODE}, which is outside the live core"));
+    }
+    if !core.iter().any(|node| broker_id(*node).is_some()) {
+        return Some(format!("{queue} needs a broker, but the live core has none"));
+    }
+    // A standby takes over only when the holder's process is gone, or the store cannot reach it.
+    let holder = state.queueing.store.lock_holder.filter(|holder| !core.contains(holder))?;
+    let is_running = state.nodes.get(&holder).is_some_and(|process| process.up);
+    is_running.then(|| format!("{queue} needs the store's lock, which {holder} holds outside the live core"))
+}
+
+/// The signature, the description and the evidence, if no primary can work at the end of settle.
+pub fn check_primary(ctx: &FinalContext) -> Option<(&'static str, String, EventId)> {
+    let state = ctx.ledger.settled();
+    let store = &state.queueing.store;
+    let is_running = |node: Name| state.nodes.get(&node).is_some_and(|process| process.up && !process.paused);
+    let kind = match state.primary() {
+        _ if !ctx.ledger.context.sees_brokers() => return None,
+        _ if !store.node.is_none_or(is_running) => "store-down",
+        Some(primary) if !is_running(primary) => "primary-frozen",
+        Some(primary) if store.lock_holder == Some(primary) => return None,
+        None if store.lock_holder.is_some_and(|holder| !is_running(holder)) => "lock-held",
+        _ => "no-primary",
+    };
+    let obstacle = state.obstacle_of_primary()?;
+    Some((kind, format!("at the end of settle {}", obstacle.words), obstacle.event))
+}
+
+/// Whether the primary stops producers at the end of settle, because it has reached a limit.
+pub fn has_flow_control(ctx: &FinalContext) -> bool {
+    let state = ctx.ledger.settled();
+    state.primary().and_then(|primary| state.queueing.brokers.get(&primary)).is_some_and(|it| !it.alarms.is_empty())
+}
