@@ -5,7 +5,10 @@ use std::fmt::Write;
 use indexmap::IndexSet;
 
 use crate::glossary::terms;
-use crate::{FAULTS, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, fault_form};
+use crate::{
+    FAULTS, FaultType, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, activemq,
+    fault_form,
+};
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
 /// function, setting, flaw, oracle, anomaly, mark or error. A plural such as `conditions` or `settings` lists a whole
@@ -13,9 +16,11 @@ use crate::{FAULTS, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableF
 pub fn explain(word: &str) -> Option<String> {
     let named = terms().filter(|term| term.names.iter().any(|name| name.eq_ignore_ascii_case(word)));
     let mut parts: Vec<String> = named.map(|term| format!("{}\n  {}\n", term.names.join(", "), term.meaning)).collect();
-    parts.extend(explain_for(System::default(), word));
+    let of_default = explain_for(System::default(), word);
+    parts.extend(of_default.iter().cloned());
     for system in System::ALL.iter().filter(|system| **system != System::default()) {
-        let own: Vec<String> = explain_for(*system, word).into_iter().filter(|part| !parts.contains(part)).collect();
+        let own: Vec<String> =
+            explain_for(*system, word).into_iter().filter(|part| !of_default.contains(part)).collect();
         if !own.is_empty() {
             parts.push(format!("With system = \"{system}\":\n"));
             parts.extend(own);
@@ -36,13 +41,16 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
     }
     if word == system.name() {
         let listing = |name: &&str| Some(format!("{name}:\n{}", explain_catalogue(system, name)?));
-        return SYSTEM_CATALOGUES.iter().filter_map(listing).collect();
+        let faults = (system == System::ActiveMq).then_some(&"faults");
+        return SYSTEM_CATALOGUES.iter().chain(faults).filter_map(listing).collect();
     }
     let (catalogue, mut parts) = (system.catalogue(), Vec::new());
     let has_name =
         |form: &&TableForm| !word.is_empty() && (form.name == word || form.name.ends_with(&format!(".{word}")));
     parts.extend(system.tables().filter(has_name).map(|form| explain_table(system, form)));
     parts.extend(fault_form(word).map(|_| explain_fault(word)));
+    let effect = FaultType::parse(word).filter(|_| system == System::ActiveMq).and_then(activemq::faults::describe);
+    parts.extend(effect.map(|effect| format!("{word}: a fault\n  {effect}\n")));
     let stem = word.split('(').next().unwrap_or(word);
     parts.extend(
         catalogue
@@ -195,6 +203,10 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
             .collect(),
         "arguments" if system == System::RabbitMq => {
             QUEUE_ARGUMENTS.iter().map(|it| (format!("{} = {}", it.name, it.example), it.meaning.into())).collect()
+        }
+        "faults" if system == System::ActiveMq => {
+            let row = |it: &FaultType| Some((it.name().into(), activemq::faults::describe(*it)?));
+            FaultType::ALL.iter().filter_map(row).collect()
         }
         "faults" => FAULTS.iter().map(|form| (form.name.into(), form.meaning.to_owned())).collect(),
         "selectors" => {

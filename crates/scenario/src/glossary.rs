@@ -130,6 +130,17 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["rebalanced", "rebalance", "generation", "generations", "generations a minute"], "A rebalance assigns the partitions to the members of a group again, and starts a new generation."),
         term(&["commits"], "The offsets that a group has committed."),
     ]),
+    ("ActiveMQ", &[
+        term(&["primary", "standby", "failover"], "The primary is the broker that has the store's lock, and the only one that accepts clients. A standby tries the lock at intervals, and takes over when it gets it."),
+        term(&["store", "journal"], "The file server that the brokers share, as the node `store-1`. Its journal has the only copy of each persistent message."),
+        term(&["lock", "lease"], "The right to write to the store. The lock is released when its holder's process ends, or when the store has not reached the holder's machine for the lease of 90 s."),
+        term(&["subscription", "durable subscription"], "The messages of a topic that wait for one node, shown as the queue `NODE:TOPIC`. A durable subscription keeps them while its node is away."),
+        term(&["virtual topic"], "A topic named `VirtualTopic.X`, which copies each message to every existing queue named `Consumer.NAME.VirtualTopic.X`."),
+        term(&["ActiveMQ.DLQ", "DLQ"], "The queue for persistent messages that expired, that a consumer rejected, or that a JMS client gave up or took for duplicates."),
+        term(&["producer audit", "consumer audit"], "The checks by which the broker and the JMS client recognise a message that comes again after a failover. AMQP clients have neither."),
+        term(&["flow control"], "The broker stops reading from a producer's connection while its store, temp store or memory is full."),
+        term(&["OpenWire"], "The protocol of ActiveMQ's Java client, which is not served. `client = \"jms\"` behaves like that client over AMQP 1.0."),
+    ]),
 ];
 
 pub(crate) fn terms() -> impl Iterator<Item = &'static Term> {

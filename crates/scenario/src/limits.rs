@@ -74,7 +74,7 @@ pub fn table() -> Vec<(String, String)> {
         row("`count` of a service", &CLIENT_NODES),
         row("partitions of a `[[topic]]`", &PARTITIONS),
         row(internal, &INTERNAL_PARTITIONS),
-        row("queues, exchanges or bindings", &QUEUES),
+        row("queues, exchanges or bindings; topics or subscriptions of ActiveMQ", &QUEUES),
         row("bytes of a routing key, in which `{k}` counts as 10", &ROUTING_KEY_BYTES),
         row("bytes of the `headers` of a producer or a binding", &HEADER_BYTES),
         row("`rate` of a producer", &format!("{RATE}/s")),

@@ -4,6 +4,7 @@ mod catalogue;
 pub(crate) mod chaos;
 mod clients;
 pub(crate) mod equivalents;
+pub(crate) mod faults;
 pub(crate) mod grammar;
 mod message_selector;
 mod oracles;

@@ -13,7 +13,12 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         System::RabbitMq | System::ActiveMq => reachable.contains(topic.as_str()),
     };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
-        if !consumer.topics.iter().any(has_writer) {
+        // A subscription whose selector matches none of its topic's messages has a warning of its own.
+        let is_filtered = |queue: &String| {
+            let subscription = plan.queueing.subscriptions.get(queue);
+            subscription.is_some_and(|it| plan.producers.iter().any(|producer| producer.topic == it.topic))
+        };
+        if !consumer.topics.iter().any(|topic| has_writer(topic) || is_filtered(topic)) {
             let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(plan, &consumer.topics));
             warnings
                 .add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, add_producer_help(plan)));

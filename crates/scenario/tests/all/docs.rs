@@ -156,6 +156,12 @@ fn the_scenario_page_lists_exactly_the_tables_and_keys_of_the_grammar() {
             "docs/scenario.md has no `{table}` for RabbitMQ"
         );
     }
+    for table in ["cluster", "cluster.broker", "queue", "topic", "producer", "consumer"] {
+        assert!(
+            names.contains(&format!("activemq {table}").as_str()),
+            "docs/scenario.md has no `{table}` for ActiveMQ"
+        );
+    }
     for name in ["faults", "selectors", "conditions", "marks", "errors", "limits"] {
         assert!(names.contains(&name), "docs/scenario.md has no `<!-- {name} -->`");
     }

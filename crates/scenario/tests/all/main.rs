@@ -1,5 +1,6 @@
 //! The scenario format through the public interface.
 
+mod activemq;
 mod chaos;
 mod conditions;
 mod docs;
@@ -10,4 +11,5 @@ mod properties;
 mod rabbitmq;
 mod semantics;
 mod shipped;
+mod variants;
 mod warnings;

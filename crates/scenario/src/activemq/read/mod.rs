@@ -59,7 +59,7 @@ fn destinations(reader: &mut Reader, root: &mut Table<'_>, kind: &'static str) -
 
 fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Problem> {
     if name.contains(['*', '>', ',']) {
-        let message = "wildcards and composite destinations are not simulated";
+        let message = "a scenario cannot use wildcards or composite destinations";
         return Err(Problem::with_help(message, format!("write one [[{kind}]] for each name")));
     }
     check_name(name)?;

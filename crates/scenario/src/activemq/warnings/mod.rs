@@ -2,6 +2,14 @@
 
 mod faults;
 mod services;
+mod settings;
 
 pub(crate) use self::faults::check as check_faults;
-pub(crate) use self::services::check as check_settings;
+use crate::Plan;
+use crate::warnings::Warnings;
+
+/// Adds the warnings about the cluster, its queues and its services.
+pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
+    settings::check(plan, warnings);
+    services::check(plan, warnings);
+}

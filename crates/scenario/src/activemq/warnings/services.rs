@@ -10,7 +10,7 @@ use crate::{
     Subscriber,
 };
 
-pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let queueing = &plan.queueing;
     for queue in queueing.declared_queues() {
         if let Some(problem) = missing_virtual_topic(plan, queue) {

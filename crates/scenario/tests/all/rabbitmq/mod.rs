@@ -53,12 +53,12 @@ fn plan(extra: &str, set: &[&str]) -> Plan {
 }
 
 /// A `[[fault]]` at 5s with these keys, which are separated by `;`.
-fn fault(keys: &str) -> String {
+pub(crate) fn fault(keys: &str) -> String {
     format!("[[fault]]\nat = '5s'\n{}\n", keys.replace("; ", "\n"))
 }
 
 /// Formats each diagnostic as `message [help]`.
-fn summarize(diagnostics: &[Diagnostic]) -> Vec<String> {
+pub(crate) fn summarize(diagnostics: &[Diagnostic]) -> Vec<String> {
     let summary = |diagnostic: &Diagnostic| match &diagnostic.suggestion {
         Some(help) => format!("{} [{help}]", diagnostic.message),
         None => diagnostic.message.clone(),
@@ -66,7 +66,7 @@ fn summarize(diagnostics: &[Diagnostic]) -> Vec<String> {
     diagnostics.iter().map(summary).collect()
 }
 
-fn assert_round_trips(plan: &Plan) {
+pub(crate) fn assert_round_trips(plan: &Plan) {
     let text = plan.to_toml();
     let read = Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     assert_eq!(read, *plan, "{text}");

@@ -1,0 +1,53 @@
+//! Scenarios with `system = "activemq"`.
+
+mod chaos;
+mod errors;
+mod plans;
+mod warnings;
+
+use odradek_scenario::{Options, Plan, Scenario, ScenarioError};
+
+use crate::rabbitmq::{assert_round_trips, fault, summarize};
+
+const SHOP: &str = r#"schema = 1
+name = "shop"
+intent = "Nothing is wrong here."
+cluster = { system = "activemq", brokers = 2 }
+
+[[queue]]
+name = "mail"
+
+[[topic]]
+name = "orders"
+
+[[producer]]
+name = "shop"
+queue = "mail"
+rate = "20/s"
+headers = { region = "eu" }
+
+[[producer]]
+name = "till"
+topic = "orders"
+rate = "20/s"
+keys = 4
+headers = { shelf = "s{k}" }
+
+[[consumer]]
+name = "mailer"
+queues = ["mail"]
+
+[[consumer]]
+name = "audit"
+topics = ["orders"]
+"#;
+
+/// Parses [`SHOP`] with `extra` appended and with overrides as in `--set`.
+fn parse(extra: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
+    let options = Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() };
+    Scenario::parse_with("f.toml", &format!("{SHOP}{extra}"), &options)
+}
+
+fn plan(extra: &str, set: &[&str]) -> Plan {
+    parse(extra, set).and_then(|scenario| scenario.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"))
+}
