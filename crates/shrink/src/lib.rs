@@ -54,7 +54,7 @@ pub struct Size {
     seconds: u64,
     clients: u32,
     partitions: u32,
-    /// `None` for Kafka.
+    /// With subscriptions, and without `ActiveMQ.DLQ`; `None` for Kafka.
     queues: Option<usize>,
     brokers: u32,
     zookeepers: u32,
@@ -69,7 +69,9 @@ impl Size {
             seconds: plan.phases.end().millis() / 1000,
             clients: plan.clients().map(|(_, count)| count).sum(),
             partitions: plan.topics.iter().map(|topic| topic.partitions).sum(),
-            queues: plan.has_queues().then_some(plan.queueing.queues.len()),
+            queues: plan
+                .has_queues()
+                .then(|| plan.queueing.declared_queues().count() + plan.queueing.subscriptions.len()),
             brokers: plan.cluster.brokers,
             zookeepers: plan.cluster.zookeepers,
             controllers: plan.cluster.controllers,

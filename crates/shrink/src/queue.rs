@@ -1,13 +1,13 @@
 //! Generates smaller candidates from a plan for a queue broker. A plan for Kafka has none of them.
 
-use scenario::{Failures, Plan};
+use scenario::{Failures, Plan, RedeliveryPolicy};
 
 use crate::reductions::candidate_with;
 
-/// Removes a queue or an exchange with its bindings, or one binding.
+/// Removes a queue, an exchange or a topic of ActiveMQ with its bindings, or one binding.
 pub fn smaller_topology(plan: &Plan) -> Vec<Plan> {
     let queueing = &plan.queueing;
-    let queues = queueing.queues.iter().map(|queue| candidate_with(plan, |plan| remove_queue(plan, &queue.name)));
+    let queues = queueing.declared_queues().map(|queue| candidate_with(plan, |plan| remove_queue(plan, &queue.name)));
     let exchanges = queueing.exchanges.iter().map(|it| candidate_with(plan, |plan| remove_exchange(plan, &it.name)));
     let bindings = (0..queueing.bindings.len())
         .map(|index| candidate_with(plan, |plan| drop(plan.queueing.bindings.remove(index))));
@@ -25,16 +25,27 @@ fn remove_queue(plan: &mut Plan, name: &str) {
 fn remove_exchange(plan: &mut Plan, name: &str) {
     plan.queueing.exchanges.retain(|exchange| exchange.name != name);
     plan.queueing.bindings.retain(|it| it.exchange != name && !(it.to_exchange && it.destination == name));
+    let subscriptions = plan.queueing.subscriptions.iter().filter(|(_, it)| it.topic == name);
+    for queue in subscriptions.map(|(queue, _)| queue.clone()).collect::<Vec<_>>() {
+        remove_queue(plan, &queue);
+    }
+    plan.queueing.receivers.iter_mut().for_each(|receiver| receiver.topics.retain(|topic| topic != name));
 }
 
-/// Removes a consumer's failures, or one argument of a queue.
+/// Removes a consumer's failures or its selector, or one argument of a queue.
 pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
     for index in 0..plan.queueing.subscribers.len() {
         smaller.extend(candidate_with(plan, |plan| {
             let subscriber = &mut plan.queueing.subscribers[index];
             (subscriber.fails, subscriber.on_failure) = (Failures::Never, scenario::OnFailure::default());
+            if let Some(receiver) = plan.queueing.receivers.get_mut(index) {
+                receiver.redelivery.delay = RedeliveryPolicy::default().delay;
+            }
         }));
+    }
+    for index in 0..plan.queueing.receivers.len() {
+        smaller.extend(candidate_with(plan, |plan| plan.queueing.receivers[index].selector = None));
     }
     for (index, queue) in plan.queueing.queues.iter().enumerate() {
         for name in queue.arguments.keys() {
@@ -48,6 +59,9 @@ pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
 pub fn remove_unused_options(Plan { queueing, producers, consumers, .. }: &mut Plan) {
     queueing.publishers.retain(|publisher| producers.iter().any(|it| it.name == publisher.name));
     queueing.subscribers.retain(|subscriber| consumers.iter().any(|it| it.name == subscriber.name));
+    queueing.receivers.retain(|receiver| consumers.iter().any(|it| it.name == receiver.name));
+    let names = || producers.iter().map(|it| &it.name).chain(consumers.iter().map(|it| &it.name));
+    queueing.client_kinds.retain(|service, _| names().any(|name| name == service));
 }
 
 /// Moves the queues and clients of a removed broker to the remaining ones.
@@ -98,6 +112,41 @@ mod tests {
         assert!(Size::of(&small).to_string().ends_with("1 client, 1 queue, 1 broker"), "{}", Size::of(&small));
         assert!(small.queueing.queues[0].arguments.is_empty());
         assert_eq!(Plan::parse("plan.toml", &small.to_toml()).ok(), Some(small));
+    }
+
+    const TOPICS: &str = r#"
+        schema = 1
+        name = "topics"
+        intent = "Two services subscribe."
+        seed = 1
+        cluster = { system = "activemq", brokers = 2 }
+        queue = [{ name = "Consumer.A.VirtualTopic.V" }]
+        topic = [{ name = "VirtualTopic.V" }, { name = "news" }]
+        producer = [{ name = "shop", topic = "VirtualTopic.V", rate = "4/s", headers = { region = "eu" } }]
+        consumer = [
+            { name = "mailer", count = 2, topics = ["news", "VirtualTopic.V"], selector = "region = 'eu'", client = "jms" },
+            { name = "reader", topics = ["news"] },
+        ]
+        fault = [{ at = "1s", kind = "add-member", consumer = "mailer" }]
+    "#;
+
+    /// Reports a failure for every plan in which a message can reach one subscription.
+    struct NeedsSubscription;
+
+    impl Runner for NeedsSubscription {
+        fn fails(&mut self, plan: &Plan, _: &str) -> bool {
+            assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).ok().as_ref(), Some(plan));
+            plan.has_writer("mailer-0:VirtualTopic.V")
+        }
+    }
+
+    #[test]
+    fn shrinking_removes_the_topics_subscriptions_and_selectors_that_the_failure_does_not_need() {
+        let plan = Plan::parse("plan.toml", TOPICS).unwrap_or_else(|error| panic!("{error}"));
+        let target = ShrinkTarget { wanted: "lost-write".into(), schedules: 1 };
+        let small = Search::new(target, vec![NeedsSubscription], 1_000).expect("a loss can be shrunk").shrink(plan);
+        assert!(Size::of(&small).to_string().ends_with("2 clients, 1 queue, 1 broker"), "{}", Size::of(&small));
+        assert_eq!((small.queueing.exchanges.len(), &small.queueing.receivers[0].selector), (1, &None));
     }
 
     #[test]

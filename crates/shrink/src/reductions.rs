@@ -50,6 +50,7 @@ pub fn for_signature(signature: &str) -> (&'static [Reduction], &'static [Reduct
 pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
     let mut smaller = plan.clone();
     change(&mut smaller);
+    smaller.derive_routes();
     (smaller != *plan).then_some(smaller)
 }
 
