@@ -41,6 +41,7 @@ mod supervisor;
 mod support;
 mod sweeps;
 mod sweeps_missing;
+mod systems;
 mod user_text;
 mod variants;
 mod verdicts;

@@ -15,7 +15,8 @@ const SCHEDULES: [u64; 4] = [101, 102, 103, 104];
 
 /// Scenarios without a snapshot. Their digest depends on the schedule, through exact timing or the choice of
 /// controller; their verdict does not.
-const SCHEDULE_DEPENDENT: [&str; 6] = [
+const SCHEDULE_DEPENDENT: [&str; 7] = [
+    "mail-on-three-brokers",
     "exactly-once",
     "rolling-update-with-reassignment",
     "throttled-reassignment",
@@ -31,11 +32,12 @@ const RACES: [&str; 3] =
 
 const RABBITMQ_CHAOS: &str = "rabbitmq/chaos";
 
-/// A scenario's variants, or the scenario itself if it has none.
+/// A scenario's variants, or the scenario itself if it has none. A default variant runs without being named.
 fn variants(name: &str) -> Vec<Option<String>> {
     let text = std::fs::read_to_string(file(&format!("scenarios/{name}.toml"))).expect("the scenario can be read");
     let scenario = scenario::Scenario::parse(name, &text).unwrap_or_else(|error| panic!("{error}"));
-    let variants: Vec<_> = scenario.variants.into_iter().map(|variant| Some(variant.name)).collect();
+    let unless_default = |name: &str| (Some(name) != scenario.default_variant()).then(|| name.to_owned());
+    let variants: Vec<_> = scenario.variants.iter().map(|variant| unless_default(&variant.name)).collect();
     if variants.is_empty() { vec![None] } else { variants }
 }
 
@@ -93,14 +95,23 @@ fn assert_digest_matches_snapshot(name: &str, digest: &str) {
 }
 
 /// Scenarios that already use KRaft in at least one variant, or that are about ZooKeeper.
-const NOT_RERUN_WITH_KRAFT: [&str; 5] =
-    ["zookeeper-quorum-lost", "zookeeper-or-kraft", "eligible-leaders", "exactly-once", "duplicates-after-restart"];
+const NOT_RERUN_WITH_KRAFT: [&str; 6] = [
+    "mail-on-three-brokers",
+    "zookeeper-quorum-lost",
+    "zookeeper-or-kraft",
+    "eligible-leaders",
+    "exactly-once",
+    "duplicates-after-restart",
+];
 
 #[test]
 fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
     let of_kafka = PLAIN.iter().filter(|name| !name.starts_with("rabbitmq/"));
     for name in take(of_kafka.filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
         for variant in variants(name) {
+            if plan(name, 1, None, &Options { variant: variant.clone(), ..Options::default() }).has_queues() {
+                continue;
+            }
             let label = variant.as_ref().map_or_else(|| (*name).to_owned(), |variant| format!("{name}/{variant}"));
             let set = vec!["cluster.controllers=3".to_owned()];
             let outcome = run(&plan(name, 1, None, &Options { variant, set, ..Options::default() }));
@@ -169,6 +180,7 @@ macro_rules! caught {
 
 scenarios! {
     mail: "mail",
+    mail_on_three_brokers: "mail-on-three-brokers",
     broker_outage_is_invisible: "broker-outage-is-invisible",
     broker_outage_outlasts_delivery_timeout: "broker-outage-outlasts-delivery-timeout",
     zookeeper_quorum_lost: "zookeeper-quorum-lost",

@@ -17,7 +17,7 @@ pub struct WorkerRunner {
 impl Runner for WorkerRunner {
     fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
         let (trace, again) = (trace::Mode::None, String::new());
-        let job = Job { plan: plan.to_toml(), trace, trace_file: None, variant: None, again };
+        let job = Job { plan: plan.to_toml(), trace, trace_file: None, variant: None, is_measured: false, again };
         match self.worker.try_run(&job, self.timeout) {
             Ok(report) => {
                 let mut unexpected = report.record.violations.iter().filter(|violation| !violation.expected);

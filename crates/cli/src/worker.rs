@@ -11,9 +11,9 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel, sync_channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use scenario::Plan;
+use scenario::{Plan, Scenario, System};
 use serde::{Deserialize, Serialize};
-use sim::{Outcome, Progress, RunOptions, RunRecord, ServiceRow};
+use sim::{Measures, Outcome, Progress, RunOptions, RunRecord, ServiceRow};
 use trace::{EventKind, Mode, TraceWriter, lines_of};
 
 use crate::error::CliError;
@@ -39,8 +39,16 @@ pub struct Job {
     pub trace_file: Option<PathBuf>,
     /// The variant's name.
     pub variant: Option<String>,
+    /// Whether the report should have [`Report::measures`].
+    #[serde(default)]
+    pub is_measured: bool,
     /// The command that repeats the run.
     pub again: String,
+}
+
+/// Whether runs of this scenario are measured: it is a named variant, and others of its file run on other systems.
+pub fn is_measured(scenario: &Scenario) -> bool {
+    scenario.variant().is_some() && scenario.compares_systems()
 }
 
 /// The result of a run, without its events.
@@ -60,13 +68,20 @@ pub struct Report {
     pub tables: String,
     /// The number of violations in the trace. A ring trace may have dropped the earliest.
     pub traced_violations: usize,
-    /// Whether the run was on a queue broker.
-    pub has_queues: bool,
+    /// The figures for a comparison with other systems, if the job asked for them.
+    pub measures: Option<Measures>,
+    /// The value of `[cluster] system`.
+    pub system: String,
     /// Whether a producer publishes to a queue broker without confirms.
     pub lacks_confirms: bool,
 }
 
 impl Report {
+    /// The kind of broker that the run was on.
+    pub fn system(&self) -> System {
+        System::parse(&self.system).expect("a worker is the same build as its parent")
+    }
+
     pub fn of(plan: &Plan, outcome: &Outcome) -> Report {
         let violations = outcome.events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
         Report {
@@ -77,7 +92,8 @@ impl Report {
             digest: outcome.digest.render(false),
             tables: outcome.tables.clone(),
             traced_violations: violations.count(),
-            has_queues: plan.has_queues(),
+            measures: None,
+            system: plan.system.name().into(),
             lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
         }
     }
@@ -151,14 +167,17 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
     let started = Instant::now();
     // Ignore write errors here: the final reply detects a closed pipe.
     let on_progress = |reached| drop(write_reply(&Reply::Reached(reached)));
-    let outcome = with_progress(&progress, PROGRESS_INTERVAL, on_progress, || sim::run_plan(&plan, &options));
-    let mut outcome = outcome.map_err(|error| WorkerError::Runner(error.to_string()))?;
+    let outcome = with_progress(&progress, PROGRESS_INTERVAL, on_progress, || match job.is_measured {
+        true => sim::run_plan_measured(&plan, &options).map(|(outcome, measures)| (outcome, Some(measures))),
+        false => sim::run_plan(&plan, &options).map(|outcome| (outcome, None)),
+    });
+    let (mut outcome, measures) = outcome.map_err(|error| WorkerError::Runner(error.to_string()))?;
     outcome.record.wall_seconds = started.elapsed().as_secs_f64();
     if let Some(path) = &job.trace_file {
         write_trace(path, &plan, &outcome)
             .map_err(|error| WorkerError::Runner(format!("cannot write {}: {error}", path.display())))?;
     }
-    Ok(Report::of(&plan, &outcome))
+    Ok(Report { measures, ..Report::of(&plan, &outcome) })
 }
 
 /// Writes the events that the run kept to a trace file.

@@ -94,6 +94,13 @@ impl Cluster {
         self
     }
 
+    /// Chooses one of the scenario's variants, like the `--variant` option. Your own services need a variant on Kafka.
+    #[must_use]
+    pub fn variant(mut self, name: impl Into<String>) -> Cluster {
+        self.options.variant = Some(name.into());
+        self
+    }
+
     /// Applies the settings of a Kafka properties file, like the `--properties` option: `server.properties` for the
     /// cluster, or `producer.orders=producer.properties` for a service. Prints a warning on standard error for each
     /// setting that is not applied but could change the result.

@@ -48,6 +48,7 @@ mod settings;
 mod syntax;
 mod system;
 mod table;
+mod variants;
 mod warnings;
 mod write;
 

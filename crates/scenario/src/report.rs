@@ -31,6 +31,8 @@ impl Span {
 pub(crate) struct Report {
     /// The scenario's kind of broker, which decides the names that are known and the help for others.
     pub(crate) system: System,
+    /// The variant that is being read, if errors should name it.
+    pub(crate) variant: Option<String>,
     file: String,
     text: Arc<SourceText>,
     flags: Vec<String>,
@@ -40,13 +42,23 @@ pub(crate) struct Report {
 impl Report {
     pub(crate) fn new(file: &str, text: &str, flags: &[String]) -> Self {
         let flags = flags.iter().map(|flag| format!("--set {}", hide_secrets(flag))).collect();
-        Report { system: System::default(), file: file.into(), text: SourceText::new(text), flags, errors: Vec::new() }
+        Report {
+            system: System::default(),
+            variant: None,
+            file: file.into(),
+            text: SourceText::new(text),
+            flags,
+            errors: Vec::new(),
+        }
     }
 
     /// Records an error.
-    pub(crate) fn error(&mut self, span: Span, problem: Problem) {
+    pub(crate) fn error(&mut self, span: Span, mut problem: Problem) {
         if self.errors.len() > REPORTED_ERRORS {
             return;
+        }
+        if let Some(variant) = &self.variant {
+            problem.message = format!("{} (variant `{variant}`)", problem.message);
         }
         let diagnostic = match self.location(span) {
             Some(location) => locate(&self.file, location, problem),

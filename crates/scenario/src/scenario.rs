@@ -2,7 +2,8 @@
 
 use crate::diagnostic::ScenarioError;
 use crate::plan::SEED_LIMIT;
-use crate::{Chaos, Plan, Variant, random};
+use crate::variants::Layout;
+use crate::{Chaos, Diagnostic, Plan, System, Variant, random};
 
 /// A parsed and validated scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,6 +18,7 @@ pub struct Scenario {
     pub variants: Vec<Variant>,
     /// The plan without anything that is drawn. Its seeds are placeholders.
     pub(crate) draft: Plan,
+    pub(crate) layout: Layout,
     /// The input, which is parsed again with the settings that a seed draws.
     pub(crate) source: Source,
 }
@@ -80,9 +82,43 @@ impl Scenario {
         &self.draft.intent
     }
 
-    /// The variant that was applied, if any.
+    /// The variant that [`Options::variant`] named, if any.
     pub fn variant(&self) -> Option<&str> {
         self.source.options.variant.as_deref()
+    }
+
+    /// The variant that applies if none is named. It then runs alone, as if the file had no variants.
+    pub fn default_variant(&self) -> Option<&str> {
+        self.layout.default.as_deref()
+    }
+
+    /// The same text and overrides with this variant.
+    ///
+    /// # Errors
+    /// As [`Scenario::parse_with`].
+    pub fn with_variant(&self, name: &str) -> Result<Scenario, ScenarioError> {
+        let options = Options { variant: Some(name.to_owned()), ..self.source.options.clone() };
+        Scenario::parse_with(&self.draft.origin.file, &self.source.text, &options)
+    }
+
+    /// Whether a variant has tables of its own, besides `set`.
+    pub fn variants_have_tables(&self) -> bool {
+        self.layout.has_tables
+    }
+
+    /// Whether the scenario is incomplete until a variant is named, because the variants have tables of their own.
+    pub fn needs_variant(&self) -> bool {
+        self.layout.has_tables && self.variant().or(self.default_variant()).is_none()
+    }
+
+    /// The name and the system of each variant, in file order.
+    pub fn variant_systems(&self) -> &[(String, System)] {
+        &self.layout.systems
+    }
+
+    /// Whether the variants run on different systems.
+    pub fn compares_systems(&self) -> bool {
+        self.layout.systems.windows(2).any(|pair| pair[0].1 != pair[1].1)
     }
 
     /// Whether the file was a plan: it has a `seed`.
@@ -93,13 +129,20 @@ impl Scenario {
     /// Resolves the scenario to a plan. The default schedule seed is derived from `seed`.
     ///
     /// # Errors
-    /// If a seed is 2^53 or more, or the settings that `[chaos] vary` draws conflict.
+    /// If a seed is 2^53 or more, the settings that `[chaos] vary` draws conflict, or the scenario
+    /// [needs a variant](Scenario::needs_variant).
     pub fn resolve(&self, seed: u64, schedule_seed: Option<u64>) -> Result<Plan, ScenarioError> {
+        if self.needs_variant() {
+            let names: Vec<&str> = self.variants.iter().map(|variant| variant.name.as_str()).collect();
+            let help = format!("choose one of {}, as with `odradek run --variant NAME`", names.join(", "));
+            let message = "this scenario is complete only with one of its variants";
+            return Err(ScenarioError::single(Diagnostic::of_file(&self.draft.origin.file, message, Some(&help))));
+        }
         let schedule_seed = schedule_seed.unwrap_or_else(|| random::schedule_seed(seed));
         for (name, value) in [("seed", seed), ("schedule seed", schedule_seed)] {
             if value >= SEED_LIMIT {
                 let message = format!("the {name} {value} must be below 2^53");
-                return Err(ScenarioError::single(crate::Diagnostic::of_file(&self.draft.origin.file, message, None)));
+                return Err(ScenarioError::single(Diagnostic::of_file(&self.draft.origin.file, message, None)));
             }
         }
         let Some(chaos) = &self.chaos else {

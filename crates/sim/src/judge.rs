@@ -15,6 +15,7 @@ use trace::{Event, EventId, EventKind, EventRanges, Name};
 use crate::expectation::{Expectations, is_excused_by};
 use crate::history::ConditionHistory;
 use crate::kafka::client_errors::ClientError;
+use crate::measures::Meter;
 use crate::progress::Progress;
 use crate::reason;
 use crate::relevance::{Change, is_routine};
@@ -47,6 +48,7 @@ struct Inner {
     world: World,
     plan: Rc<Plan>,
     user_services: Rc<UserServices>,
+    meter: Option<Rc<RefCell<Meter>>>,
     triggers: Triggers,
     progress: Progress,
     mode: JudgeMode,
@@ -100,7 +102,7 @@ pub struct JudgeResults {
 impl Judge {
     /// Creates the judge, which publishes the simulated time that it has reached to `progress`.
     pub fn new(run: &RunContext, mut context: Context, title: String, progress: Progress, mode: JudgeMode) -> Judge {
-        let RunContext { world, plan, user_services, .. } = run.clone();
+        let RunContext { world, plan, user_services, meter, .. } = run.clone();
         let slugs = plan.oracles();
         user_services.relax_context(&mut context, &plan);
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
@@ -118,6 +120,7 @@ impl Judge {
             world,
             plan,
             user_services,
+            meter,
             triggers: Triggers::default(),
             progress,
             mode,
@@ -221,6 +224,10 @@ impl Judge {
     fn process(&self, events: &EventRanges) {
         let Some(at) = events.last_at() else { return };
         self.0.progress.advance_to(at);
+        if let Some(meter) = &self.0.meter {
+            let mut meter = meter.borrow_mut();
+            events.iter().flat_map(|range| range.events()).for_each(|event| meter.observe(&event));
+        }
         if self.0.mode == JudgeMode::Immediate {
             for range in events.iter() {
                 range.events().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), &event));

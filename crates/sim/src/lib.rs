@@ -3,6 +3,7 @@
 //! [`run_plan`] is the main entry point. A plan determines its run bit for bit, and the outcome's fingerprint proves
 //! it. [`run_plan_on_sockets`] runs the same code on real sockets and files.
 
+mod activemq;
 mod assemble;
 mod compat;
 mod conclude;
@@ -12,6 +13,7 @@ mod faults;
 mod history;
 mod judge;
 mod kafka;
+mod measures;
 mod options;
 mod outcome;
 mod phases;
@@ -40,6 +42,7 @@ mod view;
 pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
 pub use kafka::marks::first_mark;
 pub use kafka::settings;
+pub use measures::Measures;
 pub use options::RunOptions;
 pub use oracle::Fate;
 pub use outcome::{
@@ -47,7 +50,7 @@ pub use outcome::{
 };
 pub use progress::Progress;
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
-pub use run::{RunError, run_plan, run_plan_on, run_plan_on_sockets, run_plan_with};
+pub use run::{RunError, run_plan, run_plan_measured, run_plan_on, run_plan_on_sockets, run_plan_with};
 pub use service_rows::{Activity, ServiceRow};
 pub use story::{initial_state, story};
 pub use system::ExternalNodeFn;

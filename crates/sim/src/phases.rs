@@ -8,6 +8,7 @@ use trace::{Event, EventId, EventKind, Name, Phase};
 
 use crate::faults::{Effect, Injector};
 use crate::judge::{Judge, JudgeMode, JudgeResults};
+use crate::measures::Measures;
 use crate::progress::Progress;
 use crate::run_state::RunContext;
 use crate::supervisor;
@@ -16,6 +17,8 @@ use crate::system::{ExternalNodeFn, System};
 /// The data collected from a run, before its verdict is decided.
 pub(crate) struct RunData {
     pub results: JudgeResults,
+    /// `None` unless the run is measured.
+    pub measures: Option<Measures>,
     pub effects: Vec<Effect>,
     pub setup_error: Option<String>,
     /// The services that are user code.
@@ -119,6 +122,7 @@ fn stop_producers(run: &RunContext) {
 fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> RunData {
     let last_event = run.world.emit(EventId::ROOT, EventKind::RunEnded);
     judge.catch_up();
+    run.meter.iter().for_each(|meter| meter.borrow_mut().observe_reads(&reads));
     let disks = system.scan_disks(&run);
     let simulated_ns = run.world.now_ns();
     // Without the queues no service has started, and every final check would only repeat the setup error.
@@ -129,6 +133,7 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
     let results = judge.into_results();
     let finished = run.world.finish();
     RunData {
+        measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, &results.fates)),
         effects,
         setup_error: run.state.setup_error.take(),
         user_services: run.user_services.services.keys().cloned().collect(),

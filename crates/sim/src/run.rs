@@ -1,6 +1,8 @@
 //! The entry points. Each creates a world, simulated or real, and runs a plan in it.
 
+use std::cell::RefCell;
 use std::path::Path;
+use std::rc::Rc;
 
 use host::real::RealWorld;
 use host::sim::WorldOptions;
@@ -11,6 +13,7 @@ use crate::assemble::system_of;
 use crate::conclude::conclude;
 use crate::faults::latency;
 use crate::judge::JudgeMode;
+use crate::measures::{Measures, Meter};
 use crate::options::RunOptions;
 use crate::outcome::Outcome;
 use crate::phases::{RunData, run_phases};
@@ -51,22 +54,41 @@ pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServ
     if let Some(service) = user_services.services.keys().next().filter(|_| plan.has_queues()) {
         return Err(RunError::NeedsKafka(service.clone()));
     }
+    Ok(conclude(plan, options, simulate(plan, options, user_services, false)?))
+}
+
+/// Like [`run_plan`], and measures the run for a comparison with other systems. Measuring does not change the run.
+///
+/// # Errors
+/// As [`run_plan`].
+pub fn run_plan_measured(plan: &Plan, options: &RunOptions) -> Result<(Outcome, Measures), RunError> {
+    let run_data = simulate(plan, options, &UserServices::default(), true)?;
+    let measures = run_data.measures.expect("the run has a meter");
+    Ok((conclude(plan, options, run_data), measures))
+}
+
+fn simulate(
+    plan: &Plan,
+    options: &RunOptions,
+    user_services: &UserServices,
+    is_measured: bool,
+) -> Result<RunData, RunError> {
     let has_user_code = !user_services.services.is_empty() || !user_services.checks.is_empty();
     let attempt = |mode| {
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         let run = move |world: host::sim::World| {
-            let run = RunContext::new(world.into(), owned_plan, user_services);
+            let meter = is_measured.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
+            let run = RunContext { meter, ..RunContext::new(world.into(), owned_plan, user_services) };
             Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
         run_world(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
     let run_data = if !has_user_code && may_batch(plan, options) { attempt(JudgeMode::Batched)? } else { None };
-    let run_data = match run_data {
+    Ok(match run_data {
         Some(run_data) => run_data,
         None => attempt(JudgeMode::Immediate)?.expect("an immediate judge never needs a rerun"),
-    };
-    Ok(conclude(plan, options, run_data))
+    })
 }
 
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a

@@ -13,6 +13,7 @@ use sorted::{Map, Set};
 use tokio::sync::Notify;
 use trace::{EventId, Name};
 
+use crate::measures::Meter;
 use crate::shutdown::ShutdownRequests;
 use crate::user_services::UserServices;
 
@@ -24,6 +25,8 @@ pub(crate) struct RunContext {
     pub state: SharedState,
     pub shutdowns: Rc<ShutdownRequests>,
     pub user_services: Rc<UserServices>,
+    /// `None` unless the run is measured.
+    pub meter: Option<Rc<RefCell<Meter>>>,
 }
 
 impl RunContext {
@@ -34,6 +37,7 @@ impl RunContext {
             state: Rc::default(),
             shutdowns: Rc::default(),
             user_services: Rc::new(user_services),
+            meter: None,
         }
     }
 

@@ -16,7 +16,7 @@ use values::{duration, seed, seeds, shard, time};
 
 use crate::settings_file::SettingsFile;
 
-/// Simulate Kafka or RabbitMQ under seeded faults, and see what happens to your messages.
+/// Simulate Kafka, RabbitMQ or ActiveMQ under seeded faults, and see what happens to your messages.
 #[derive(Parser)]
 #[command(name = "odradek", version, about, max_term_width = 100)]
 pub struct Arguments {
@@ -57,7 +57,7 @@ pub enum Command {
     View(View),
     /// Start the cluster on real sockets, for any Kafka or AMQP client.
     Serve(Serve),
-    /// Repeat a run on real Kafka or RabbitMQ and compare the results.
+    /// Repeat a run on real Kafka, RabbitMQ or ActiveMQ and compare the results.
     #[command(after_help = "Exit status: 0 if they agree, 1 if they differ, 4 if they are not comparable.")]
     Confirm(Confirm),
     /// Crash, pause or isolate nodes of a served cluster.
@@ -97,6 +97,17 @@ pub struct Changes {
     pub without_flaws: bool,
 }
 
+/// The choice among a scenario's variants.
+#[derive(Args)]
+pub struct Variants {
+    /// Run this variant alone; without it, the scenario's default variant runs, or else all of them.
+    #[arg(long)]
+    pub variant: Option<String>,
+    /// Run all variants, even if the scenario has a default one.
+    #[arg(long, conflicts_with = "variant")]
+    pub all_variants: bool,
+}
+
 /// `odradek run`
 #[derive(Args)]
 pub struct Run {
@@ -106,9 +117,8 @@ pub struct Run {
     /// The seed; default: 1, or that of a plan.
     #[arg(long, value_parser = seed)]
     pub seed: Option<u64>,
-    /// Run this variant alone; without it, all variants run and one table compares them.
-    #[arg(long)]
-    pub variant: Option<String>,
+    #[command(flatten)]
+    pub variants: Variants,
     /// Where to write the run, instead of runs/SCENARIO/SEED or runs/SCENARIO/VARIANT/SEED.
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
@@ -158,6 +168,8 @@ pub struct Sweep {
     /// The seeds: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it.
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
     pub seeds: Range<u64>,
+    #[command(flatten)]
+    pub variants: Variants,
     /// The number of worker processes; default: one per core.
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
@@ -266,6 +278,8 @@ pub struct Check {
     /// The seeds: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it; default: 1..4, or a plan's own.
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
+    #[command(flatten)]
+    pub variants: Variants,
     #[command(flatten)]
     pub changes: Changes,
 }
@@ -384,7 +398,7 @@ pub struct New {
     /// With the topics of a cluster that exists, as `kafka-topics --describe` prints them; `-` reads standard input.
     #[arg(long, value_name = "FILE")]
     pub topics: Option<PathBuf>,
-    /// The kind of broker: kafka or rabbitmq.
+    /// The kind of broker: kafka, rabbitmq or activemq.
     #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
     pub system: scenario::System,
 }

@@ -168,7 +168,14 @@ impl PartRunner<'_> {
         if let Some(run) = self.cache.lock().expect("the lock is not poisoned").runs.get(&key) {
             return Ok(run.clone());
         }
-        let job = Job { plan: text, trace: Mode::None, trace_file: None, variant: None, again: String::new() };
+        let job = Job {
+            plan: text,
+            trace: Mode::None,
+            trace_file: None,
+            variant: None,
+            is_measured: false,
+            again: String::new(),
+        };
         let record = match self.worker.try_run(&job, self.options.timeout) {
             Ok(report) => report.record,
             Err(error) => error_record(plan, &job, &error),

@@ -23,7 +23,7 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
     let mut out = output::stdout();
     let mut status = Status::Good;
     let mut equal = 0_u64;
-    let variants = input::variants(&arguments.scenario, &arguments.changes, None)?;
+    let variants = input::variants(&arguments.scenario, &arguments.changes, &arguments.variants)?;
     let plan_seeds = variants[0].seed.map(|seed| seed..seed + 1);
     let seeds = arguments.seeds.clone().or(plan_seeds).unwrap_or(1..4);
     let cases = seeds.flat_map(|seed| variants.iter().map(move |variant| (seed, variant)));
@@ -37,6 +37,7 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
             trace,
             trace_file: None,
             variant: None,
+            is_measured: false,
             again: format!("odradek check {} --seeds {seed}..{}", shell_quote(&file), seed + 1),
         };
         let name = scenario.variant().map(|variant| format!("{variant}, ")).unwrap_or_default();

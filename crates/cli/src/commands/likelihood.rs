@@ -107,6 +107,7 @@ fn run_traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result
         trace: Mode::Full,
         trace_file: Some(path.clone()),
         variant: None,
+        is_measured: false,
         again: format!("odradek replay {}", shell_quote(&arguments.what.display().to_string())),
     };
     let report = worker.run(&job, arguments.timeout)?;
@@ -174,7 +175,8 @@ impl TailSampler<'_> {
 
 fn fails(plan: &Plan, wanted_signature: &str, worker: &mut Worker, timeout: Duration) -> bool {
     let plan = plan.to_toml();
-    let job = Job { plan, trace: Mode::None, trace_file: None, variant: None, again: String::new() };
+    let job =
+        Job { plan, trace: Mode::None, trace_file: None, variant: None, is_measured: false, again: String::new() };
     match worker.try_run(&job, timeout) {
         Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted_signature),
         Err(error) => error.signature() == wanted_signature,

@@ -57,9 +57,11 @@ pub fn run_command(
     args.join(" ")
 }
 
-/// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds.
-pub fn sweep_command(path: &Path, changes: &Changes) -> String {
+/// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds. `variants` are the
+/// options that choose among its variants.
+pub fn sweep_command(path: &Path, changes: &Changes, variants: &[String]) -> String {
     let mut args = vec!["sweep".to_owned(), shell_quote(&path.display().to_string()), "--seeds 50".into()];
+    args.extend(variants.iter().map(|argument| shell_quote(argument)));
     args.extend(change_arguments(changes));
     args.join(" ")
 }

@@ -2,36 +2,59 @@
 
 use std::io::Write;
 
-use scenario::{Core, FaultKind, Trigger};
+use scenario::{Core, FaultKind, Scenario, Trigger};
 
 use crate::Status;
 use crate::arguments::Plan;
 use crate::error::CliError;
 use crate::{input, queue};
 
-/// Prints the plan's cluster, phases and faults, or its TOML.
+/// Prints the plan's cluster, phases and faults, or its TOML. Prints each variant if they have no plan in common.
 pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
     let scenario = input::scenario(&arguments.scenario, &arguments.changes, arguments.variant.as_deref())?;
-    let plan = input::resolve(&scenario, arguments.seed, None)?;
-    input::warn([&plan]);
+    let scenarios = match scenario.needs_variant() && !arguments.toml {
+        true => scenario.variants.iter().map(|it| scenario.with_variant(&it.name)).collect::<Result<_, _>>()?,
+        false => vec![scenario],
+    };
+    let plans = scenarios.iter().map(|it| input::resolve(it, arguments.seed, None)).collect::<Result<Vec<_>, _>>()?;
+    input::warn(&plans);
     let mut out = crate::output::listing();
     if arguments.toml {
-        out.write_all(plan.to_toml().as_bytes())?;
+        out.write_all(plans[0].to_toml().as_bytes())?;
         return Ok(Status::Good);
     }
+    for (index, (scenario, plan)) in scenarios.iter().zip(&plans).enumerate() {
+        write!(out, "{}", if index == 0 { "" } else { "\n" })?;
+        print(&mut out, scenario, plan)?;
+    }
+    Ok(Status::Good)
+}
+
+fn print_variants(out: &mut impl Write, scenario: &Scenario) -> std::io::Result<()> {
+    let applied = scenario.variant().or(scenario.default_variant());
+    for (variant, (_, system)) in scenario.variants.iter().zip(scenario.variant_systems()) {
+        let set: Vec<String> = variant.set.iter().map(|(path, value)| format!("{path} = {value}")).collect();
+        let changes = match set.as_slice() {
+            _ if scenario.compares_systems() => format!("on {}", system.title()),
+            _ if scenario.variants_have_tables() => "see its tables in the file".to_owned(),
+            [] => "as it stands".to_owned(),
+            set => set.join(", "),
+        };
+        let chosen = if applied == Some(&variant.name) { "  <- this one" } else { "" };
+        writeln!(out, "variant   {}: {changes}{chosen}", variant.name)?;
+    }
+    if !scenario.variants.is_empty() && applied.is_none() {
+        writeln!(out, "          Below stands what they have in common; --variant V shows one of them.")?;
+    }
+    Ok(())
+}
+
+fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Result<(), CliError> {
     let variant = scenario.variant().map(|variant| format!("/{variant}")).unwrap_or_default();
     writeln!(out, "{}{variant}, seed {} (schedule seed {})", plan.name, plan.seed, plan.schedule_seed)?;
     writeln!(out, "{}", state::one_line(&plan.intent))?;
     writeln!(out)?;
-    for variant in &scenario.variants {
-        let chosen = if scenario.variant() == Some(&variant.name) { "  <- this one" } else { "" };
-        let set: Vec<String> = variant.set.iter().map(|(path, value)| format!("{path} = {value}")).collect();
-        let set = if set.is_empty() { "as it stands".to_owned() } else { set.join(", ") };
-        writeln!(out, "variant   {}: {set}{chosen}", variant.name)?;
-    }
-    if !scenario.variants.is_empty() && scenario.variant().is_none() {
-        writeln!(out, "          Below stands what they have in common; --variant V shows one of them.")?;
-    }
+    print_variants(out, scenario)?;
     writeln!(out, "nodes     {}", plan.nodes().join(" "))?;
     for topic in &plan.topics {
         let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
@@ -41,7 +64,7 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
             topic.name, topic.partitions, topic.replication
         )?;
     }
-    queue::print_topology(&mut out, &plan.queueing)?;
+    queue::print_topology(out, &plan.queueing)?;
     if !plan.cluster.flaws.is_empty() {
         writeln!(out, "flaws     {}", plan.cluster.flaws.join(", "))?;
     }
@@ -71,7 +94,7 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
     writeln!(out, "{:>10}  settle: {healed}", phases.settle_starts().to_string())?;
     writeln!(out, "{:>10}  producers stop", phases.producers_stop().to_string())?;
     writeln!(out, "{:>10}  end", phases.end().to_string())?;
-    Ok(Status::Good)
+    Ok(())
 }
 
 /// Describes a fault's target by its selectors.

@@ -31,6 +31,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         trace: trace::Mode::Full,
         trace_file: Some(new_trace.clone()),
         variant: recorded.as_ref().and_then(|recorded| recorded.record.variant.clone()),
+        is_measured: false,
         again: format!("odradek replay {}", shell_quote(&what.display().to_string())),
     };
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);

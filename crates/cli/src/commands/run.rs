@@ -5,18 +5,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anstyle::Style;
-use scenario::Plan;
+use scenario::{Plan, Scenario};
 use sim::{RunRecord, ViolationRecord};
 
 use super::{main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
-use crate::arguments::{Changes, Run, TraceMode};
+use crate::arguments::{Changes, Run, TraceMode, Variants};
 use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
 use crate::output::Screen;
 use crate::progress::RunProgress;
 use crate::source::is_standard_input;
-use crate::worker::{Job, Report, Worker};
+use crate::worker::{Job, Report, Worker, is_measured};
 use crate::{input, output, result, table};
 
 /// A run that takes more wall time than this is reported as hung.
@@ -31,9 +31,14 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
     let mut cases: Vec<(&PathBuf, Vec<Case>)> = Vec::new();
     for path in &arguments.scenarios {
         let mut variants = Vec::new();
-        for scenario in input::variants(path, &arguments.changes, arguments.variant.as_deref())? {
+        for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
             let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
-            variants.push(Case { plan, variant: scenario.variant().map(str::to_owned) });
+            variants.push(Case {
+                plan,
+                variant: scenario.variant().map(str::to_owned),
+                is_measured: is_measured(&scenario),
+                sweep: sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario)),
+            });
         }
         cases.push((path, variants));
     }
@@ -52,6 +57,18 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
 struct Case {
     plan: Plan,
     variant: Option<String>,
+    is_measured: bool,
+    /// The arguments that sweep the same scenario.
+    sweep: String,
+}
+
+/// The options with which a sweep includes the chosen variants. Without a default variant it includes all of them anyway.
+fn sweep_options(choice: &Variants, scenario: &Scenario) -> Vec<String> {
+    match (scenario.default_variant(), &choice.variant) {
+        (Some(_), Some(variant)) => vec!["--variant".into(), variant.clone()],
+        (Some(_), None) if choice.all_variants => vec!["--all-variants".into()],
+        _ => Vec::new(),
+    }
 }
 
 /// A run's report, the arguments that repeat it, and its directory.
@@ -71,7 +88,7 @@ fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Status, CliEr
     let done = run_case(arguments, path, case, arguments.out.clone())?;
     if !arguments.json {
         let mut screen = result::screen(&done.report, arguments.verbose);
-        for (label, command) in next_commands(arguments, path, &case.plan, &done) {
+        for (label, command) in next_commands(arguments, path, case, &done) {
             result::command(&mut screen, label, &format!("{} {command}", program()));
         }
         screen.print()?;
@@ -80,14 +97,15 @@ fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Status, CliEr
 }
 
 /// Suggests follow-up commands, each with its label and without the program's name.
-fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &FinishedRun) -> Vec<(&'static str, String)> {
+fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) -> Vec<(&'static str, String)> {
+    let plan = &case.plan;
     let directory = shell_quote(&done.run_directory.display().to_string());
     let mut commands = vec![("again", done.again.clone())];
     if !arguments.verbose {
         commands.push(("more", format!("{} --verbose", done.again)));
     }
     if done.report.record.violations.is_empty() && done.status() == Status::Good && !is_standard_input(path) {
-        commands.push(("sweep", sweep_command(path, &arguments.changes)));
+        commands.push(("sweep", case.sweep.clone()));
     }
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
@@ -109,26 +127,26 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
     }
     let first = &variants[0].plan;
     if !arguments.json {
-        let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.record).collect();
         let mut screen = Screen::default();
         screen.paragraph(Style::new().bold(), "", &format!("{}, seed {}: {}", first.name, first.seed, first.intent));
         screen.blank();
-        screen.table(&table::render_single_seed(&table::rows(&records, first.has_queues())));
-        result::note_missing_confirms(&mut screen, done.iter().map(|done| &done.report));
-        screen.blank();
-        let routing = first.has_queues().then(|| table::routing_table(&records)).flatten();
-        for table in routing.into_iter().chain(table::reader_tables(&records, arguments.verbose)) {
-            screen.table(&table);
-            screen.blank();
+        let mut rows = table::Rows::default();
+        for (case, done) in variants.iter().zip(&done) {
+            rows.add(&done.report.record, case.plan.system, done.report.measures.as_ref());
         }
-        for record in records {
+        if variants[0].is_measured {
+            compare_systems(&mut screen, &rows.finish());
+        } else {
+            compare_settings(&mut screen, &rows.finish(), &done, arguments.verbose);
+        }
+        for record in done.iter().map(|done| &done.report.record) {
             result::verdict(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), record);
         }
         screen.blank();
         let program = program();
         done.iter().for_each(|it| result::command(&mut screen, "again", &format!("{program} {}", it.again)));
         if !is_standard_input(path) {
-            result::command(&mut screen, "sweep", &format!("{program} {}", sweep_command(path, &arguments.changes)));
+            result::command(&mut screen, "sweep", &format!("{program} {}", variants[0].sweep));
         }
         if arguments.trace != TraceMode::None {
             result::command(&mut screen, "look", &format!("{program} view {}", view_arguments(&done)));
@@ -136,6 +154,28 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         screen.print()?;
     }
     Ok(done.iter().map(FinishedRun::status).max().unwrap_or(Status::Good))
+}
+
+/// Adds the table of variants on different systems.
+fn compare_systems(screen: &mut Screen, rows: &[table::Row]) {
+    let text = table::systems::render_single_seed(&rows.iter().collect::<Vec<_>>());
+    for (index, line) in text.lines().enumerate() {
+        screen.line(if index < table::systems::HEADER_LINES { Style::new().bold() } else { Style::new() }, line);
+    }
+    screen.blank();
+}
+
+/// Adds the tables of variants on one system.
+fn compare_settings(screen: &mut Screen, rows: &[table::Row], done: &[FinishedRun], verbose: bool) {
+    let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.record).collect();
+    screen.table(&table::render_single_seed(rows));
+    result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
+    screen.blank();
+    let routing = rows[0].has_queues.then(|| table::routing_table(&records)).flatten();
+    for table in routing.into_iter().chain(table::reader_tables(&records, verbose)) {
+        screen.table(&table);
+        screen.blank();
+    }
 }
 
 /// Returns the arguments of `view` that compare the first variant with one of another status, or else with the second.
@@ -148,7 +188,7 @@ fn view_arguments(done: &[FinishedRun]) -> String {
 
 /// Runs, and writes the run directory: `out`, or the default one.
 fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> Result<FinishedRun, CliError> {
-    let Case { plan, variant } = case;
+    let Case { plan, variant, .. } = case;
     let (text, source, root) = (plan.to_toml(), directory::source_of(path), Path::new("runs"));
     let location = match out {
         Some(out) => Location::given(out, source),
@@ -167,6 +207,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
         trace: arguments.trace.into(),
         trace_file: (arguments.trace != TraceMode::None).then(|| draft.trace()),
         variant: variant.clone(),
+        is_measured: case.is_measured,
         again: format!("odradek {again}"),
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
@@ -176,7 +217,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     let report = report?;
     draft.write(PLAN, &job.plan)?;
     draft.write(DIGEST, &report.digest)?;
-    let record = location.verdict(&report.record)?;
+    let record = location.verdict(&report.record, report.measures)?;
     draft.write(VERDICT, &record)?;
     draft.commit()?;
     if arguments.json {
@@ -235,7 +276,8 @@ mod tests {
             digest,
             tables,
             traced_violations,
-            has_queues: false,
+            measures: None,
+            system: "kafka".into(),
             lacks_confirms: false,
         }
     }

@@ -26,7 +26,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     ledger::read(&arguments.ledger)?;
     let mut scenarios: Vec<(&Path, Scenario)> = Vec::new();
     for path in &arguments.scenarios {
-        for scenario in input::variants(path, &arguments.changes, None)? {
+        for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
             if scenario.is_plan() {
                 let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
                 return Err(CliError::input(message));
@@ -64,7 +64,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         if let Some(line) = done {
             results.append(&line)?;
             if arguments.json {
-                stdout.write_all(directory::record_line(&line.record)?.as_bytes())?;
+                stdout.write_all(directory::record_line(&line.record, line.measures)?.as_bytes())?;
             }
             failed += u64::from(line.signature().is_some());
             aggregate.add(&line);

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use sim::RunRecord;
+use sim::{Measures, RunRecord};
 
 use super::draft::{holds_plan, is_replaceable};
 use super::{EarlierRun, PLAN, VerdictFile, json_line};
@@ -86,9 +86,15 @@ impl Location {
     }
 
     /// Returns the content of `verdict.json` for a run in this location.
-    pub fn verdict(&self, record: &RunRecord) -> Result<String, CliError> {
+    pub fn verdict(&self, record: &RunRecord, measures: Option<Measures>) -> Result<String, CliError> {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
-        json_line(&VerdictFile { record, commit: Some(COMMIT.into()), source: Some(self.source.clone()), directory })
+        json_line(&VerdictFile {
+            record,
+            measures,
+            commit: Some(COMMIT.into()),
+            source: Some(self.source.clone()),
+            directory,
+        })
     }
 }
 

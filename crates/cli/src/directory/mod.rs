@@ -6,7 +6,7 @@ mod location;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use sim::RunRecord;
+use sim::{Measures, RunRecord};
 
 pub use draft::Draft;
 pub use location::{Location, source_of};
@@ -39,6 +39,9 @@ pub fn protect(directory: &Path) {
 pub struct VerdictFile<Record = RunRecord> {
     #[serde(flatten)]
     pub record: Record,
+    /// The figures for a comparison with other systems, if the scenario makes one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub measures: Option<Measures>,
     /// The commit of the build. Older builds did not record it.
     pub commit: Option<String>,
     /// The scenario that the directory belongs to: see [`source_of`].
@@ -50,8 +53,8 @@ pub struct VerdictFile<Record = RunRecord> {
 }
 
 /// Serializes a record with this build's commit, for `verdict.json` and `--json`.
-pub fn record_line(record: &RunRecord) -> Result<String, CliError> {
-    json_line(&VerdictFile { record, commit: Some(COMMIT.into()), source: None, directory: None })
+pub fn record_line(record: &RunRecord, measures: Option<Measures>) -> Result<String, CliError> {
+    json_line(&VerdictFile { record, measures, commit: Some(COMMIT.into()), source: None, directory: None })
 }
 
 fn json_line(recorded: &VerdictFile<&RunRecord>) -> Result<String, CliError> {

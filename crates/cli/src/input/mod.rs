@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use scenario::{Options, Plan, Scenario};
 use trace::{Event, Header, TraceError, TraceReader};
 
-use crate::arguments::Changes;
+use crate::arguments::{Changes, Variants};
 use crate::directory::{self, TRACE};
 use crate::encoding;
 use crate::error::CliError;
@@ -36,12 +36,13 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
     })
 }
 
-/// Loads a scenario once per variant, or once if it has none. If `variant` is given, loads only that one.
-pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Vec<Scenario>, CliError> {
+/// Loads a scenario once for each chosen variant, or once if it has none.
+pub fn variants(path: &Path, changes: &Changes, choice: &Variants) -> Result<Vec<Scenario>, CliError> {
     // Find the source only once, because standard input cannot be read again.
     let source = Source::find(path)?;
-    let base_scenario = parse(&source, changes, variant)?;
-    let all = match variant.is_some() || base_scenario.variants.is_empty() {
+    let base_scenario = parse(&source, changes, choice.variant.as_deref())?;
+    let is_default = base_scenario.default_variant().is_some() && !choice.all_variants;
+    let all = match choice.variant.is_some() || is_default || base_scenario.variants.is_empty() {
         true => vec![base_scenario],
         false => base_scenario
             .variants
@@ -88,6 +89,16 @@ pub fn trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
 /// Like [`trace`], but only warns if the trace is truncated, as it is while being written.
 pub fn partial_trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
     Events::open_partial(path)?.read_all()
+}
+
+/// The plan in a trace's header. The trace of a served cluster has none.
+pub fn plan_of(header: &Header) -> Option<scenario::Plan> {
+    scenario::Plan::parse("plan.toml", &header.plan).ok()
+}
+
+/// The kind of broker that recorded a trace.
+pub fn system_of(header: &Header, events: &[Event]) -> scenario::System {
+    plan_of(header).map_or_else(|| state::system_of(events), |plan| plan.system)
 }
 
 /// The events of a trace, read one at a time.

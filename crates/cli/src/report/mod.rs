@@ -234,6 +234,7 @@ mod tests {
             trace: trace::Mode::None,
             trace_file: None,
             variant: None,
+            is_measured: false,
             again: "odradek run 'a&b' --seed 3".into(),
         };
         crate::sweep::line::error_record(&plan, &job, &error)

@@ -32,9 +32,13 @@ impl Aggregate {
         let name = line.name();
         self.overall.add(line);
         if line.name_is_taken {
-            self.rows.add(&RunRecord { scenario: line.scenario(), ..line.record.clone() }, line.has_queues);
+            self.rows.add(
+                &RunRecord { scenario: line.scenario(), ..line.record.clone() },
+                line.system(),
+                line.measures.as_ref(),
+            );
         } else {
-            self.rows.add(&line.record, line.has_queues);
+            self.rows.add(&line.record, line.system(), line.measures.as_ref());
         }
         if line.same == Some(false) {
             self.mismatches.insert((name.clone(), line.record.seed, line.key));
@@ -211,6 +215,7 @@ mod tests {
             trace: trace::Mode::None,
             trace_file: None,
             variant: Some("v".into()),
+            is_measured: false,
             again: format!("odradek run s.toml --seed {seed}"),
         };
         let mut record = crate::sweep::line::error_record(&plan, &job, &WorkerError::Hung(Duration::from_secs(9)));
@@ -231,6 +236,8 @@ mod tests {
             position: None,
             name_is_taken: false,
             has_queues: false,
+            system: None,
+            measures: None,
             same: Some(seed != 5),
             record,
         }

@@ -167,6 +167,8 @@ mod tests {
                     position: with_positions.then_some(Position { shard, scenario }),
                     name_is_taken: false,
                     has_queues: false,
+                    system: None,
+                    measures: None,
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },
                 });

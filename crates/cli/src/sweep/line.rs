@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use scenario::Plan;
+use scenario::{Plan, System};
 use serde::{Deserialize, Serialize};
-use sim::{Records, RunRecord, Verdict, ViolationRecord};
+use sim::{Measures, Records, RunRecord, Verdict, ViolationRecord};
 
 use super::Extent;
 use crate::lines::JsonLines;
@@ -87,12 +87,24 @@ pub struct Line {
     /// Whether the run was on a queue broker.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_queues: bool,
+    /// The value of `[cluster] system`. Older builds recorded only `has_queues`.
+    #[serde(default)]
+    pub system: Option<String>,
     /// Whether a second run gave the same fingerprint. `None` if the run was not repeated.
     pub same: Option<bool>,
+    /// The figures for a comparison with other systems, if the scenario makes one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub measures: Option<Measures>,
     pub record: RunRecord,
 }
 
 impl Line {
+    /// The kind of broker that the run was on.
+    pub fn system(&self) -> System {
+        let without_name = if self.has_queues { System::RabbitMq } else { System::Kafka };
+        self.system.as_deref().and_then(System::parse).unwrap_or(without_name)
+    }
+
     /// The scenario's name, followed by its file if the name is taken.
     pub fn scenario(&self) -> String {
         let name = &self.record.scenario;
@@ -165,7 +177,14 @@ pub mod examples {
     /// Builds the record of a run that timed out.
     pub fn hung() -> RunRecord {
         let again = "odradek run x.toml --seed 1".into();
-        let job = Job { plan: String::new(), trace: trace::Mode::None, trace_file: None, variant: None, again };
+        let job = Job {
+            plan: String::new(),
+            trace: trace::Mode::None,
+            trace_file: None,
+            variant: None,
+            is_measured: false,
+            again,
+        };
         error_record(&crate::bench::score::tests::plan(), &job, &WorkerError::Hung(Duration::from_secs(9)))
     }
 }

@@ -15,7 +15,7 @@ use super::items::Items;
 use super::line::{self, Key, Line};
 use crate::directory::{DIGEST, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
-use crate::worker::{COMMIT, Job, Report, Worker, WorkerError};
+use crate::worker::{COMMIT, Job, Report, Worker, WorkerError, is_measured};
 
 /// A passing seed that is a multiple of this is run twice, to check determinism.
 const RECHECK_EVERY: u64 = 20;
@@ -106,11 +106,12 @@ fn worker_loop(
             trace: Mode::None,
             trace_file: None,
             variant: variant.map(str::to_owned),
+            is_measured: is_measured(item.scenario),
             again: item.again.clone(),
         };
-        let record = match worker.try_run(&job, options.timeout) {
-            Ok(report) => report.record,
-            Err(error) => line::error_record(&plan, &job, &error),
+        let (record, measures) = match worker.try_run(&job, options.timeout) {
+            Ok(report) => (report.record, report.measures),
+            Err(error) => (line::error_record(&plan, &job, &error), None),
         };
         let (source, name_is_taken) = &options.sources[item.position.scenario];
         let mut line = Line {
@@ -123,7 +124,9 @@ fn worker_loop(
             position: Some(item.position),
             name_is_taken: *name_is_taken,
             has_queues: plan.has_queues(),
+            system: Some(plan.system.name().to_owned()),
             same: None,
+            measures,
             record,
         };
         if let Some(signature) = line.signature() {
@@ -173,14 +176,14 @@ fn save_failing_run(
     let draft = Draft::for_plan(&location.directory, &job.plan)?;
     draft.write(PLAN, &job.plan)?;
     let mut same = None;
-    let mut verdict = location.verdict(record)?;
+    let mut verdict = location.verdict(record, line.measures)?;
     if with_trace && record.verdict == Verdict::Fail {
         let job = Job { trace: Mode::Full, trace_file: Some(draft.trace()), ..job.clone() };
         let again: Result<Report, WorkerError> = worker.try_run(&job, options.timeout);
         if let Ok(report) = again {
             same = Some(report.record.fingerprint == record.fingerprint);
             draft.write(DIGEST, &report.digest)?;
-            verdict = location.verdict(&report.record)?;
+            verdict = location.verdict(&report.record, report.measures)?;
         }
     }
     draft.write(VERDICT, &verdict)?;

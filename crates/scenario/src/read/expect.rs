@@ -155,11 +155,20 @@ fn set(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
 
 pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Vec<Variant> {
     let mut variants: Vec<Variant> = Vec::new();
+    let mut has_default = false;
     for mut table in root.tables("variant", &mut reader.report) {
         if is_plan {
             reader.report.error(table.span, Problem::new("a plan cannot have variants"));
         }
         let given = table.required::<Spanned<String>>("name", &mut reader.report);
+        if let Some(default) = table.optional::<Spanned<bool>>("default", &mut reader.report) {
+            if default.span.source != 0 {
+                let help = "choose a variant with --variant NAME, or all with --all-variants";
+                reader.report.error(default.span, Problem::with_help("`default` can be set only in the file", help));
+            } else if default.value && std::mem::replace(&mut has_default, true) {
+                reader.report.error(default.span, Problem::new("only one variant can be the default"));
+            }
+        }
         let set = set(reader, &mut table);
         table.finish(&mut reader.report);
         let Some(given) = given else { continue };

@@ -18,6 +18,7 @@ use crate::plan::{Origin, SEED_LIMIT};
 use crate::report::{Report, Span};
 use crate::scenario::Source;
 use crate::table::{Spanned, Table};
+use crate::variants::{self, Layout};
 use crate::{
     Cluster, Config, Consumer, Options, Plan, Problem, Producer, Queueing, SCHEMA, Scenario, ScenarioError, System,
     Topic, activemq, kafka, overrides, rabbitmq,
@@ -83,7 +84,10 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
     for variant in variants {
         for control in controls {
             let without_flaws = options.without_flaws || *control;
-            let other = Options { without_flaws, variant: variant.clone(), ..options.clone() };
+            // `--set` is meant for the default variant, and may name a key that the others lack.
+            let is_selected = variant == options.variant || scenario.default_variant().is_none();
+            let set = if is_selected { options.set.clone() } else { Vec::new() };
+            let other = Options { set, without_flaws, variant: variant.clone() };
             if other == *options {
                 continue; // read above
             }
@@ -119,11 +123,17 @@ fn read(
     drawn_settings: &[String],
     mut report: Report,
 ) -> (Option<Scenario>, Report) {
-    apply_overrides(&mut document, options, drawn_settings, &mut report);
+    let layout = Layout::of(&document);
+    let chosen = layout.choose(options.variant.as_deref());
+    // A line that all variants share may be wrong in only one of them.
+    let is_ambiguous = layout.has_tables && (options.variant.is_some() || layout.default.is_none());
+    report.variant = chosen.filter(|_| is_ambiguous).map(str::to_owned);
+    variants::apply_tables(&mut document, chosen);
+    apply_overrides(&mut document, options, chosen, drawn_settings, &mut report);
     let mut reader = Reader { report, names: Names::default(), locations: BTreeMap::new() };
     let scenario = root(&mut reader, &document).map(|mut scenario| {
         scenario.draft.origin = Origin { file: file.into(), locations: std::mem::take(&mut reader.locations) };
-        scenario
+        Scenario { layout, ..scenario }
     });
     if let (Some(variant_name), Some(scenario)) = (&options.variant, &scenario)
         && !scenario.variants.iter().any(|variant| variant.name == *variant_name)
@@ -139,7 +149,13 @@ fn read(
 
 /// Applies `[control]`, the drawn settings, the variant and `--set`, in this order. Then removes the flaws for a
 /// control run.
-fn apply_overrides(document: &mut Item, options: &Options, drawn_settings: &[String], report: &mut Report) {
+fn apply_overrides(
+    document: &mut Item,
+    options: &Options,
+    variant: Option<&str>,
+    drawn_settings: &[String],
+    report: &mut Report,
+) {
     let set = document.get("control").and_then(|control| control.get("set")).cloned();
     if let (true, Some(set)) = (options.without_flaws, &set) {
         apply_set_table(document, set, report);
@@ -147,15 +163,8 @@ fn apply_overrides(document: &mut Item, options: &Options, drawn_settings: &[Str
     // Errors cite flags by number, and those of the command line come first.
     let flags = options.set.len();
     drawn_settings.iter().enumerate().for_each(|(index, drawn)| apply_flag(document, flags + index + 1, drawn, report));
-    if let Some(variant_name) = &options.variant {
-        let variants = match document.get("variant").map(|variants| &variants.node) {
-            Some(Node::Array(variants)) => variants.as_slice(),
-            _ => &[],
-        };
-        let variant = variants.iter().find(|variant| variant.get("name").and_then(Item::text) == Some(variant_name));
-        if let Some(set) = variant.and_then(|variant| variant.get("set")).cloned() {
-            apply_set_table(document, &set, report);
-        }
+    if let Some(set) = variant.and_then(|name| variants::find(document, name)?.get("set")).cloned() {
+        apply_set_table(document, &set, report);
     }
     options.set.iter().enumerate().for_each(|(index, set)| apply_flag(document, index + 1, set, report));
     if options.without_flaws {
@@ -275,7 +284,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     };
     draft.derive_routes();
     size::check_volume(document, &draft, &mut reader.report)?;
-    Some(Scenario { seed, schedule_seed, chaos, variants, draft, source: Source::default() })
+    Some(Scenario { seed, schedule_seed, chaos, variants, draft, layout: Layout::default(), source: Source::default() })
 }
 
 fn seeds(reader: &mut Reader, table: &mut Table<'_>) -> (Option<u64>, Option<u64>) {

@@ -35,10 +35,20 @@ fn parse(file: &str, text: &str, options: &Options) -> Scenario {
     Scenario::parse_with(file, text, options).unwrap_or_else(|error| panic!("{error}"))
 }
 
+/// The scenario without a chosen variant, or with its first one if it needs one.
+fn runnable(file: &str, text: &str, options: &Options) -> Scenario {
+    let scenario = parse(file, text, options);
+    if scenario.needs_variant() {
+        scenario.with_variant(&scenario.variants[0].name).expect("it was checked")
+    } else {
+        scenario
+    }
+}
+
 #[test]
 fn every_shipped_scenario_round_trips_through_its_plan() {
     for (file, text) in shipped_scenarios() {
-        let plan = parse(&file, &text, &Options::default()).resolve(7, None).expect("7 is a seed");
+        let plan = runnable(&file, &text, &Options::default()).resolve(7, None).expect("7 is a seed");
         let written = plan.to_toml();
         let read = Plan::parse("plan.toml", &written).unwrap_or_else(|error| panic!("{file}:\n{written}\n{error}"));
         assert_eq!(plan, read, "{file}");
@@ -49,7 +59,7 @@ fn every_shipped_scenario_round_trips_through_its_plan() {
 #[test]
 fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
     for (file, text) in shipped_scenarios() {
-        let scenario = parse(&file, &text, &Options::default());
+        let scenario = runnable(&file, &text, &Options::default());
         let plan = scenario.resolve(0, None).expect("0 is a seed");
         for variant in &scenario.variants {
             let options = Options { variant: Some(variant.name.clone()), ..Options::default() };
@@ -78,8 +88,8 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
 fn every_hazard_and_flaw_has_a_control_run_that_expects_no_violation() {
     let without_flaws = Options { without_flaws: true, ..Options::default() };
     for (file, text) in shipped_scenarios() {
-        let flawed = parse(&file, &text, &Options::default()).resolve(1, None).expect("1 is a seed");
-        let control = parse(&file, &text, &without_flaws).resolve(1, None).expect("1 is a seed");
+        let flawed = runnable(&file, &text, &Options::default()).resolve(1, None).expect("1 is a seed");
+        let control = runnable(&file, &text, &without_flaws).resolve(1, None).expect("1 is a seed");
         assert!(control.cluster.flaws.is_empty() && control.expect.violation.is_empty(), "{file}");
         if !flawed.expect.violation.is_empty() {
             let setup = |plan: &Plan| {

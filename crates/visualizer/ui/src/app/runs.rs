@@ -22,6 +22,8 @@ pub struct RunDialog {
     pub opened: bool,
     /// The cached variant names, keyed by the scenario's file.
     variants: (String, Vec<String>),
+    /// Whether one of the cached variants is the default.
+    pub(crate) has_default_variant: bool,
 }
 
 impl RunDialog {
@@ -29,6 +31,7 @@ impl RunDialog {
     pub fn variants(&mut self) -> &[String] {
         if self.variants.0 != self.wish.scenario {
             self.variants = (self.wish.scenario.clone(), variants(&self.wish.scenario));
+            self.has_default_variant = crate::run::has_default_variant(&self.wish.scenario);
         }
         &self.variants.1
     }

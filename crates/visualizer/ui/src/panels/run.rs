@@ -105,7 +105,7 @@ fn show_variants(ui: &mut Ui, form: &mut RunDialog) {
         show_text_field(ui, &mut form.wish.variant, "Variant", 120.0);
         return;
     }
-    let all = "all variants";
+    let all = if form.has_default_variant { "default variant" } else { "all variants" };
     let shown = if form.wish.variant.is_empty() { all } else { &form.wish.variant };
     let combo_box = egui::ComboBox::from_id_salt("variant").selected_text(shown).show_ui(ui, |ui| {
         ui.selectable_value(&mut form.wish.variant, String::new(), all);

@@ -9,7 +9,7 @@ use serde::Deserialize;
 pub struct RunOptions {
     /// A scenario's file, or the name of a bundled scenario.
     pub scenario: String,
-    /// A variant's name, or empty for all variants.
+    /// A variant's name, or empty for the default variant if there is one, and else for all.
     pub variant: String,
     /// One seed such as `1`, or `0..50` to find the first that fails.
     pub seeds: String,
@@ -62,9 +62,6 @@ impl RunOptions {
             _ => return Err(format!("`{seeds}` is no seed: write 1, or 0..50 to find the first that fails.")),
         };
         let variant = self.variant.trim();
-        if count.is_some() && !variant.is_empty() {
-            return Err("A sweep runs all variants: leave the variant empty, or name one seed.".into());
-        }
         let (command, flag) = if count.is_some() { ("sweep", "--seeds") } else { ("run", "--seed") };
         let mut arguments = vec![command.to_owned(), scenario.to_owned(), flag.to_owned(), seeds.to_owned()];
         if !variant.is_empty() {
@@ -124,10 +121,17 @@ impl FinishedRun {
 
 /// The variant names in a scenario's file. Empty if the file cannot be read.
 pub fn variants(scenario: &str) -> Vec<String> {
-    let Ok(text) = std::fs::read_to_string(scenario.trim()) else { return Vec::new() };
-    let Ok(table) = text.parse::<toml::Table>() else { return Vec::new() };
-    let all = table.get("variant").and_then(toml::Value::as_array).into_iter().flatten();
-    all.filter_map(|variant| Some(variant.get("name")?.as_str()?.to_owned())).collect()
+    variant_tables(scenario).iter().filter_map(|variant| Some(variant.get("name")?.as_str()?.to_owned())).collect()
+}
+
+/// Whether a scenario's file has a variant that runs alone if none is named.
+pub(crate) fn has_default_variant(scenario: &str) -> bool {
+    variant_tables(scenario).iter().any(|variant| variant.get("default") == Some(&toml::Value::Boolean(true)))
+}
+
+fn variant_tables(scenario: &str) -> Vec<toml::Value> {
+    let table = std::fs::read_to_string(scenario.trim()).ok().and_then(|text| text.parse::<toml::Table>().ok());
+    table.and_then(|table| table.get("variant")?.as_array().cloned()).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -146,6 +150,19 @@ mod tests {
         assert_eq!(sweep.arguments, ["sweep", "mail", "--seeds", "0..50", "--fail-fast", "--json"]);
         assert_eq!(sweep.sweep, Some(50));
         assert_eq!(["1-10", "1..=10"].map(|seeds| options(seeds, "").job().unwrap().sweep), [Some(10); 2]);
+    }
+
+    #[test]
+    fn a_sweep_of_one_variant_names_it() {
+        let sweep = RunOptions { variant: "rabbitmq".into(), ..options("0..5", "") }.job().unwrap();
+        assert_eq!(sweep.arguments[..6], ["sweep", "mail", "--seeds", "0..5", "--variant", "rabbitmq"]);
+    }
+
+    #[test]
+    fn only_a_file_with_a_default_variant_is_reported_to_have_one() {
+        let file = |name: &str| format!("{}/../../../scenarios/{name}.toml", env!("CARGO_MANIFEST_DIR"));
+        assert_eq!(variants(&file("queue")), variants(&file("mail-on-three-brokers")));
+        assert!(has_default_variant(&file("queue")) && !has_default_variant(&file("mail-on-three-brokers")));
     }
 
     #[test]

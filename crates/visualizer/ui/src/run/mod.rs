@@ -5,6 +5,7 @@ mod job;
 mod process;
 
 pub use fork::{fault_template, fork};
+pub(crate) use job::has_default_variant;
 pub use job::{FinishedRun, Job, RunOptions, variants};
 pub use process::{Running, Scenarios, program};
 

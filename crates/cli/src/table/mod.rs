@@ -3,12 +3,16 @@
 //! A zero means that these seeds did not show the outcome, not that it is impossible. So every row gives its number of
 //! runs, and every cell its worst seed.
 
+pub mod systems;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use scenario::System;
 use serde::{Deserialize, Serialize};
-use sim::{Fate, RunRecord, Terms, Verdict};
+use sim::{Fate, Measures, RunRecord, Terms, Verdict};
 use state::Columns;
+use systems::MeasureCells;
 
 /// The results of one variant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -49,6 +53,12 @@ pub struct Row {
     /// Whether the runs were on a queue broker. The consumers of a queue then count as a group.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_queues: bool,
+    /// The value of `[cluster] system`.
+    #[serde(default)]
+    pub system: String,
+    /// The figures for a comparison with other systems, if the scenario makes one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub measures: Option<MeasureCells>,
     /// The command that repeats the run with the lowest seed.
     pub again: String,
 }
@@ -91,13 +101,6 @@ impl Cell {
     }
 }
 
-/// Returns one row per variant, in order of first appearance. Ignores runs without a variant.
-pub fn rows(records: &[&RunRecord], has_queues: bool) -> Vec<Row> {
-    let mut rows = Rows::default();
-    records.iter().for_each(|record| rows.add(record, has_queues));
-    rows.finish()
-}
-
 /// Accumulates rows run by run. The order of the runs affects only the order of the rows.
 #[derive(Default, Debug)]
 pub struct Rows(Vec<RowBuilder>);
@@ -113,14 +116,17 @@ struct RowBuilder {
 
 impl Rows {
     /// Adds a run to its variant's row. Ignores a run without a variant.
-    pub fn add(&mut self, record: &RunRecord, has_queues: bool) {
+    pub fn add(&mut self, record: &RunRecord, system: System, measures: Option<&Measures>) {
         let Some(variant) = &record.variant else { return };
         let index = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
         let index = index.unwrap_or_else(|| {
-            self.0.push(RowBuilder::new(record, variant, has_queues));
+            self.0.push(RowBuilder::new(record, variant, system));
             self.0.len() - 1
         });
         self.0[index].add(record);
+        if let Some(measures) = measures {
+            self.0[index].row.measures.get_or_insert_default().add(measures, record);
+        }
     }
 
     /// Returns the rows with their totals.
@@ -136,7 +142,7 @@ impl Rows {
 }
 
 impl RowBuilder {
-    fn new(record: &RunRecord, variant: &str, has_queues: bool) -> RowBuilder {
+    fn new(record: &RunRecord, variant: &str, system: System) -> RowBuilder {
         let row = Row {
             scenario: record.scenario.clone(),
             variant: variant.to_owned(),
@@ -152,7 +158,9 @@ impl RowBuilder {
             reprocessed: Cell::default(),
             unowned_seconds: Cell::default(),
             grouped: false,
-            has_queues,
+            has_queues: system != System::Kafka,
+            system: system.name().to_owned(),
+            measures: None,
             again: record.again.clone(),
         };
         RowBuilder { row, lowest_seed: record.seed, unavailable: Duration::ZERO, unowned: Duration::ZERO }
@@ -221,7 +229,8 @@ impl Row {
 /// The headers of the columns of [`Row::acked`] and [`Row::duplicates`].
 fn headers(row: Option<&Row>) -> (&'static str, &'static str) {
     let has_queues = row.is_some_and(|row| row.has_queues);
-    (Terms::new(has_queues).acked, if has_queues { "done twice" } else { "duplicated" })
+    let terms = row.and_then(|row| System::parse(&row.system)).map_or(Terms::new(has_queues), Terms::of);
+    (terms.acked, if has_queues { "done twice" } else { "duplicated" })
 }
 
 /// Renders the table for a single seed.
@@ -287,6 +296,10 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
     scenarios.dedup();
     for scenario in scenarios {
         let rows: Vec<&Row> = rows.iter().filter(|row| row.scenario == scenario).collect();
+        if rows.iter().any(|row| row.measures.is_some()) {
+            text += &textwrap::indent(&systems::render_sweep(scenario, &rows, program), "  ");
+            continue;
+        }
         let (acked, duplicated) = headers(rows.first().copied());
         let header = [scenario, "passed", acked, "failed", "lost", duplicated, "out of order", "unavailable at worst"];
         let mut table = Columns::new(&header, 1);

@@ -1,0 +1,180 @@
+//! Renders the table that compares variants on different kinds of broker, for one seed or many.
+
+use serde::{Deserialize, Serialize};
+use sim::{Measures, RunRecord};
+use state::{Columns, SCREEN_WIDTH};
+
+use super::{Cell, Row, command};
+
+/// The number of lines in the table's header.
+pub const HEADER_LINES: usize = 2;
+
+/// The [`Measures`] of a variant, aggregated over its runs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct MeasureCells {
+    /// The number of measured runs. A run that broke has no measures.
+    pub runs: u64,
+    pub accepted: Cell,
+    pub not_accepted: Cell,
+    pub lost: Cell,
+    pub waiting: Cell,
+    pub sent_twice: Cell,
+    pub out_of_order: Cell,
+    pub longest_sender_wait_ms: Cell,
+    pub longest_without_mail_ms: Cell,
+    pub readable_again: Cell,
+}
+
+impl MeasureCells {
+    pub(super) fn add(&mut self, measures: &Measures, record: &RunRecord) {
+        self.runs += 1;
+        let values = [
+            (&mut self.accepted, measures.accepted),
+            (&mut self.not_accepted, measures.not_accepted),
+            (&mut self.lost, measures.lost),
+            (&mut self.waiting, measures.waiting),
+            (&mut self.sent_twice, measures.sent_twice),
+            (&mut self.out_of_order, measures.out_of_order),
+            (&mut self.longest_sender_wait_ms, measures.longest_sender_wait_ms),
+            (&mut self.longest_without_mail_ms, measures.longest_without_mail_ms),
+            (&mut self.readable_again, measures.readable_again),
+        ];
+        values.into_iter().for_each(|(cell, value)| cell.add(value as f64, record));
+    }
+
+    /// The command that repeats the run with the most serious result.
+    fn worst_run(&self) -> Option<&String> {
+        [&self.lost, &self.waiting, &self.longest_without_mail_ms].into_iter().find_map(|cell| cell.again.as_ref())
+    }
+}
+
+struct Column {
+    header: [&'static str; HEADER_LINES],
+    cell: fn(&MeasureCells) -> &Cell,
+    is_time: bool,
+    meaning: &'static str,
+}
+
+const COLUMNS: [Column; 7] = [
+    Column {
+        header: ["", "accepted"],
+        cell: |it| &it.accepted,
+        is_time: false,
+        meaning: "messages whose sender considers them delivered to the broker",
+    },
+    Column {
+        header: ["", "lost"],
+        cell: |it| &it.lost,
+        is_time: false,
+        meaning: "accepted, but never processed by a service that reads them, and no longer waiting for it",
+    },
+    Column {
+        header: ["sent", "twice"],
+        cell: |it| &it.sent_twice,
+        is_time: false,
+        meaning: "processed more than once by one service, so that the same mail went out again",
+    },
+    Column {
+        header: ["out of", "order"],
+        cell: |it| &it.out_of_order,
+        is_time: false,
+        meaning: "first processed after a later message with the same sender and key",
+    },
+    Column {
+        header: ["longest wait", "of senders"],
+        cell: |it| &it.longest_sender_wait_ms,
+        is_time: true,
+        meaning: "from the first attempt to send until it was accepted or given up",
+    },
+    Column {
+        header: ["longest time", "without mail"],
+        cell: |it| &it.longest_without_mail_ms,
+        is_time: true,
+        meaning: "a service processed no new message, although one was under way",
+    },
+    Column {
+        header: ["can be", "read again"],
+        cell: |it| &it.readable_again,
+        is_time: false,
+        meaning: "processed messages that a new reader still got from the broker at the end",
+    },
+];
+
+impl Column {
+    /// Formats a value. A mean that is above zero is never shown as zero.
+    fn text(&self, value: f64) -> String {
+        match value {
+            _ if self.is_time => format!("{:.1} s", value / 1e3),
+            _ if value.fract() == 0.0 || value >= 100.0 => format!("{value:.0}"),
+            ..0.1 => "<0.1".to_owned(),
+            _ => format!("{value:.1}"),
+        }
+    }
+}
+
+/// Renders the table for a single seed, and the explanation of its columns.
+pub fn render_single_seed(rows: &[&Row]) -> String {
+    let mut table = table(&["variant"]);
+    for row in rows {
+        table.add([row.variant.clone()].into_iter().chain(figures(row, |cell, _| cell.worst)));
+    }
+    table.render_to_fit() + &notes(rows)
+}
+
+/// Renders the mean and the maximum of each variant's runs, and the explanation of the columns.
+pub fn render_sweep(scenario: &str, rows: &[&Row], program: &str) -> String {
+    let mut table = table(&["variant", "a run's"]);
+    for row in rows {
+        let mean = figures(row, |cell, runs| cell.total / runs as f64);
+        table.add([row.variant.clone(), "mean".into()].into_iter().chain(mean));
+        table.add([String::new(), "max".into()].into_iter().chain(figures(row, |cell, _| cell.worst)));
+    }
+    let passed: Vec<String> =
+        rows.iter().map(|row| format!("{} {} of {}", row.variant, row.passed, row.runs)).collect();
+    let mut text = wrap(&format!("{scenario}, passed: {}", passed.join(", "))) + &table.render_to_fit() + &notes(rows);
+    text += "\nShow the worst run of each variant again:\n";
+    for row in rows {
+        let again = row.measures.as_ref().and_then(MeasureCells::worst_run).unwrap_or(&row.again);
+        text += &format!("{}\n", command(again, program));
+    }
+    text
+}
+
+/// An empty table with a header of two lines.
+fn table(labels: &[&'static str]) -> Columns {
+    let upper: Vec<&str> = labels.iter().map(|_| "").chain(COLUMNS.iter().map(|it| it.header[0])).collect();
+    let mut table = Columns::new(&upper, labels.len());
+    table.add(labels.iter().copied().chain(COLUMNS.iter().map(|it| it.header[1])).map(str::to_owned));
+    table
+}
+
+/// The cells of a row. `value` gets a cell and the number of measured runs.
+fn figures(row: &Row, value: fn(&Cell, u64) -> f64) -> impl Iterator<Item = String> {
+    COLUMNS.iter().map(move |column| match &row.measures {
+        Some(cells) => column.text(value((column.cell)(cells), cells.runs)),
+        None => "-".to_owned(),
+    })
+}
+
+/// Names the messages that no column counts, and explains each column.
+fn notes(rows: &[&Row]) -> String {
+    let mut text = "\n".to_owned();
+    for row in rows {
+        let Some(cells) = &row.measures else { continue };
+        let uncounted = [
+            (&cells.not_accepted, "were sent, but never accepted"),
+            (&cells.waiting, "were accepted, but still waited or were dead letters at the end"),
+        ];
+        for (cell, label) in uncounted.into_iter().filter(|(cell, _)| cell.runs > 0) {
+            let runs = if cells.runs > 1 { format!(" in {} of {} runs", cell.runs, cells.runs) } else { String::new() };
+            text += &wrap(&format!("{}: {} messages{runs} {label}", row.variant, cell.total));
+        }
+    }
+    COLUMNS.iter().fold(text, |text, it| text + &wrap(&format!("{}: {}", it.header.join(" ").trim(), it.meaning)))
+}
+
+/// Leaves room for the indentation of a sweep's summary.
+fn wrap(line: &str) -> String {
+    let options = textwrap::Options::new(usize::from(SCREEN_WIDTH) - 2).subsequent_indent("  ");
+    textwrap::fill(&state::one_line(line), options) + "\n"
+}

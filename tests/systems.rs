@@ -1,0 +1,131 @@
+//! Tests variants that differ in system on the command line: the table, its JSON, and default variants.
+
+use serde_json::Value;
+
+use crate::support::{Folder, odradek};
+
+const SYSTEMS: [&str; 3] = ["kafka", "rabbitmq", "activemq"];
+
+/// The mailer acknowledges before it processes, and is killed while it processes a message.
+const SCENARIO: &str = r#"schema = 1
+name = "small"
+intent = "A mailer dies."
+phases = { warmup = "6s", chaos = "4s", settle = "8s" }
+cluster = { brokers = 1 }
+producer = [{ name = "shop", rate = "2/s" }]
+consumer = [{ name = "mailer", process = "10ms" }]
+expect = { allow = ["unprocessed"] }
+fault = [
+    { at = "0s", kind = "slow-consumer", consumer = "mailer", process = "1m", for = "1s" },
+    { at = "1s", kind = "kill-client", node = "mailer-0", down = "2s" },
+]
+
+[[variant]]
+name = "kafka"
+cluster = { controllers = 1, config = { group.initial.rebalance.delay.ms = 0, group.min.session.timeout.ms = "1s" } }
+topic = [{ name = "mail" }, { name = "__consumer_offsets", partitions = 1, replication = 1 }]
+producer = [{ name = "shop", topic = "mail" }]
+[[variant.consumer]]
+name = "mailer"
+group = "mailers"
+topics = ["mail"]
+commit = "before-processing"
+config = { auto.offset.reset = "earliest", session.timeout.ms = "1500ms", heartbeat.interval.ms = "400ms" }
+
+[[variant]]
+name = "rabbitmq"
+cluster = { system = "rabbitmq" }
+queue = [{ name = "mail" }]
+producer = [{ name = "shop", queue = "mail" }]
+consumer = [{ name = "mailer", queues = ["mail"], ack = "before-processing" }]
+
+[[variant]]
+name = "activemq"
+cluster = { system = "activemq" }
+queue = [{ name = "mail" }]
+producer = [{ name = "shop", queue = "mail" }]
+consumer = [{ name = "mailer", queues = ["mail"], ack = "before-processing" }]
+"#;
+
+/// Runs a command on `text`, which must succeed, and returns its standard output.
+fn run(folder: &Folder, text: &str, command: &str, options: &[&str]) -> String {
+    std::fs::write(folder.0.join("small.toml"), text).unwrap();
+    let output = odradek(&folder.0, &[&[command, "small.toml"], options].concat());
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
+    stdout
+}
+
+fn json(lines: &str) -> Vec<Value> {
+    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+fn assert_table_fits(screen: &str) {
+    let table: Vec<&str> = screen.lines().take_while(|line| !line.contains("odradek")).collect();
+    assert!(table.iter().all(|line| line.chars().count() <= 100), "{screen}");
+    assert!(table.iter().any(|line| line.contains("of senders  without mail  read again")), "{screen}");
+}
+
+#[test]
+fn the_same_failure_gives_the_same_measures_on_every_system_and_only_kafka_keeps_the_messages() {
+    let folder = Folder::new("systems-run");
+    let records = json(&run(&folder, SCENARIO, "run", &["--json", "--trace", "none"]));
+    let screen = run(&folder, SCENARIO, "run", &[]);
+    assert_table_fits(&screen);
+    assert_eq!(records.len(), SYSTEMS.len());
+    for (record, system) in records.iter().zip(SYSTEMS) {
+        let measure = |name: &str| record["measures"][name].as_u64().unwrap();
+        let counts = ["lost", "sent_twice", "out_of_order", "waiting", "not_accepted"].map(measure);
+        assert_eq!((record["variant"].as_str(), counts), (Some(system), [1, 0, 0, 0, 0]), "{record}");
+        assert_eq!(record["records"]["acked"], measure("accepted"));
+        assert_eq!(measure("readable_again"), if system == "kafka" { measure("accepted") - 1 } else { 0 });
+        assert!((2_000..4_000).contains(&measure("longest_without_mail_ms")), "{record}");
+        assert!((1..500).contains(&measure("longest_sender_wait_ms")), "{record}");
+        let row = [system, &measure("accepted").to_string(), "1", "0", "0"];
+        assert!(screen.lines().any(|line| line.split_whitespace().take(5).eq(row)), "{screen}");
+        let replay = odradek(&folder.0, &["replay", &format!("runs/small/{system}/1")]);
+        assert!(replay.status.success(), "a run without measures has the same fingerprint: {replay:?}");
+    }
+}
+
+#[test]
+fn a_sweep_totals_the_measures_of_each_system_and_a_merge_repeats_its_table() {
+    let folder = Folder::new("systems-sweep");
+    let lines = json(&run(&folder, SCENARIO, "sweep", &["--seeds", "1..3", "--json", "--out", "out"]));
+    let rows = lines[6]["variants"].as_array().unwrap();
+    assert_eq!(rows.len(), SYSTEMS.len());
+    for row in rows {
+        let own = lines.iter().filter(|line| line["variant"] == row["variant"]);
+        let accepted: f64 = own.filter_map(|line| line["measures"]["accepted"].as_f64()).sum();
+        assert_eq!((&row["system"], &row["measures"]["runs"]), (&row["variant"], &2.into()));
+        assert_eq!(row["measures"]["accepted"]["total"], accepted);
+        assert_eq!(row["measures"]["lost"]["total"], 2.0);
+    }
+    let merged = String::from_utf8(odradek(&folder.0, &["merge", "out"]).stdout).unwrap();
+    assert_table_fits(&merged);
+    assert!(merged.contains("small, passed: activemq 2 of 2, kafka 2 of 2, rabbitmq 2 of 2"), "{merged}");
+}
+
+#[test]
+fn a_default_variant_runs_as_a_file_without_variants_and_the_others_on_request() {
+    let folder = Folder::new("systems-default");
+    let text = SCENARIO.replace("name = \"rabbitmq\"\n", "name = \"rabbitmq\"\ndefault = true\n");
+    let [record] = json(&run(&folder, &text, "run", &["--json", "--out", "here"])).try_into().unwrap();
+    assert!(record["variant"].is_null() && record.get("measures").is_none(), "{record}");
+    assert!(std::fs::read_to_string(folder.0.join("here/plan.toml")).unwrap().contains("\"rabbitmq\""));
+    let screen = run(&folder, &text, "run", &["--variant", "activemq", "--trace", "none"]);
+    assert!(screen.contains("sweep small.toml --seeds 50 --variant activemq\n"), "{screen}");
+    let runs =
+        |options: &[&str]| run(&folder, &text, "check", &[&["--seeds", "1"], options].concat()).lines().count() - 1;
+    assert_eq!([runs(&[]), runs(&["--variant", "kafka"]), runs(&["--all-variants"])], [1, 1, 3]);
+}
+
+#[test]
+fn plan_shows_every_variant_and_wants_one_for_toml() {
+    let folder = Folder::new("systems-plan");
+    let plans = run(&folder, SCENARIO, "plan", &[]);
+    assert!(SYSTEMS.iter().all(|system| plans.contains(&format!("small/{system}, seed 1"))), "{plans}");
+    let refused = odradek(&folder.0, &["plan", "small.toml", "--toml"]);
+    assert_eq!(refused.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("choose one of kafka, rabbitmq, activemq"));
+}
