@@ -66,6 +66,10 @@ impl ClusterView for Roles<'_> {
         self.state.queue(queue).iter().flat_map(|queue| queue.followers()).map(|name| name.to_string()).collect()
     }
 
+    fn primary(&self) -> Option<String> {
+        self.state.primary().map(|name| name.to_string())
+    }
+
     fn metadata_leader(&self) -> Option<String> {
         self.state.metadata_leader().map(|name| name.to_string())
     }
