@@ -11,7 +11,7 @@ mod primary;
 mod run;
 
 pub use config::{AMQP_PORT, Config, ConfigError};
-pub use connection::{OPENWIRE_PROPERTY, amqp_framing};
+pub use connection::{CONNECTION_ID_PROPERTY, EXPIRED_CONDITION, IdleMonitor, OPENWIRE_PROPERTY, amqp_framing};
 pub use destinations::DEAD_LETTER_QUEUE;
 pub use flaws::activemq::{Flaw, Flaws};
 pub use message::{

@@ -82,11 +82,23 @@ impl Message {
         self.decoded.get_or_init(decode).as_ref()
     }
 
-    pub fn to_amqp(&self, delivery_count: u32) -> Bytes {
+    /// The milliseconds until the message expires, if it does.
+    pub fn time_to_live(&self, wall: i64) -> Option<u32> {
+        (self.expiration != 0).then(|| self.expiration.saturating_sub(wall).clamp(0, u32::MAX.into()) as u32)
+    }
+
+    /// The cause of an expired message's move to `ActiveMQ.DLQ`.
+    pub fn expiry_cause(&self) -> String {
+        format!("Message Expired. Expiration:{}", self.expiration)
+    }
+
+    /// Encodes the message for a consumer. `ttl` replaces the producer's time to live.
+    pub fn to_amqp(&self, delivery_count: u32, ttl: Option<u32>) -> Bytes {
         match self.amqp() {
-            Some(amqp) if delivery_count > 0 => {
-                let delivery_count = amqp.header().delivery_count.saturating_add(delivery_count);
-                amqp.with_header(Header { delivery_count, ..amqp.header().clone() }).bytes().clone()
+            Some(amqp) if delivery_count > 0 || ttl.is_some() => {
+                let header = amqp.header().clone();
+                let delivery_count = header.delivery_count.saturating_add(delivery_count);
+                amqp.with_header(Header { delivery_count, ttl: ttl.or(header.ttl), ..header }).bytes().clone()
             }
             amqp => amqp.map_or(&self.bytes, v10::Message::bytes).clone(),
         }

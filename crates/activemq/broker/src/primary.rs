@@ -101,9 +101,8 @@ impl Primary {
             match output {
                 Output::Event(kind) => self.emit(kind),
                 Output::Deliver { connection, consumer, entry, message, delivery_count } => {
-                    self.with_client(connection, |client| {
-                        client.deliver(consumer, entry, message.to_amqp(delivery_count))
-                    });
+                    let wall = self.destinations.wall;
+                    self.with_client(connection, |it| it.deliver(consumer, entry, &message, delivery_count, wall));
                 }
                 Output::Completed(connection, result) => self.with_client(connection, |client| client.complete(result)),
                 Output::Cancelled(connection, consumer) => {

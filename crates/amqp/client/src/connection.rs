@@ -40,17 +40,30 @@ impl Connection {
         cause: EventId,
     ) -> BoxFuture<'_, Result<Connection, Error>> {
         Box::pin(async move {
-            let config = Config { handshake_timeout: timeout, defers_detach: false, defers_close: false, ..config };
-            match host.timeout(timeout, Connection::handshake(host, to, config, cause)).await {
-                Ok(result) => result,
-                Err(_) => Err(Error { kind: ErrorKind::TimedOut, cause }),
-            }
+            let open = async {
+                let socket = host.connect(to, framing(), cause).await;
+                let socket = socket.map_err(|failure| Error { kind: ErrorKind::Connect(failure), cause })?;
+                Connection::open_on(host, socket, config, timeout).await
+            };
+            host.timeout(timeout, open).await.unwrap_or(Err(Error { kind: ErrorKind::TimedOut, cause }))
         })
     }
 
-    async fn handshake(host: &Host, to: Address, config: Config, cause: EventId) -> Result<Connection, Error> {
-        let socket = host.connect(to, framing(), cause).await;
-        let socket = socket.map_err(|failure| Error { kind: ErrorKind::Connect(failure), cause })?;
+    /// Like [`Connection::open`], on a socket that is connected with [`framing`]. Cancel-safe.
+    ///
+    /// # Errors
+    /// If the broker does not respond in time, or refuses the client.
+    pub fn open_on(
+        host: &Host,
+        socket: host::Connection,
+        config: Config,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Connection, Error>> {
+        let config = Config { handshake_timeout: timeout, defers_detach: false, defers_close: false, ..config };
+        Box::pin(Connection::handshake(host, socket, config))
+    }
+
+    async fn handshake(host: &Host, socket: host::Connection, config: Config) -> Result<Connection, Error> {
         let shared = Rc::new(Shared::new(host.clone(), socket.peer, config));
         let task = host.spawn("amqp-connection", {
             let (shared, cause) = (shared.clone(), socket.receiver.last_event());
@@ -83,6 +96,11 @@ impl Connection {
     /// The size of the frames that the socket has not taken yet.
     pub fn unsent_bytes(&self) -> usize {
         self.shared.state.borrow().outgoing_bytes
+    }
+
+    /// The number of frames that the broker has sent, empty ones included.
+    pub fn received_frames(&self) -> u64 {
+        self.shared.state.borrow().received_frames
     }
 
     /// Attaches a sender whose messages get outcomes. A target without an address leaves the choice to each message's `to`.
@@ -137,6 +155,11 @@ impl Connection {
     pub fn close(&self, cause: EventId) -> BoxFuture<'_, Error> {
         self.shared.with_core(cause, |core| core.close(None, self.shared.now()));
         self.closed()
+    }
+
+    /// Gives a silent broker up: ends the connection without a close, and fails its links with [`ErrorKind::TimedOut`].
+    pub fn abort(&self, cause: EventId) {
+        self.shared.abort(cause);
     }
 
     /// Waits for the end of the connection, and returns the reason. Cancel-safe.

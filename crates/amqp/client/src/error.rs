@@ -20,8 +20,8 @@ pub enum ErrorKind {
     /// No socket could be opened.
     #[error("cannot connect: {0:?}")]
     Connect(ConnectFailure),
-    /// The connection was not open within the timeout.
-    #[error("timed out while connecting")]
+    /// The connection was not open within the timeout, or was aborted.
+    #[error("the broker did not respond in time")]
     TimedOut,
     /// The socket ended without a close handshake.
     #[error("connection lost: {0:?}")]

@@ -42,6 +42,10 @@ impl Link {
         self.inbox.borrow().attached.clone().expect("a handle exists only after the broker's attach")
     }
 
+    pub fn is_attached(&self) -> bool {
+        self.inbox.borrow().error.is_none()
+    }
+
     pub fn credit(&self) -> u32 {
         self.shared().state.borrow().core.credit(self.id)
     }

@@ -41,6 +41,11 @@ impl Receiver {
         self.0.attached().1
     }
 
+    /// Whether deliveries can still be settled.
+    pub fn is_attached(&self) -> bool {
+        self.0.is_attached()
+    }
+
     /// The credit that the deliveries so far have left, including those that [`Receiver::next`] has not returned yet.
     pub fn credit(&self) -> u32 {
         self.0.credit()

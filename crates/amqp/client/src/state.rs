@@ -34,6 +34,7 @@ pub struct State {
     /// Frames that the socket has not taken yet.
     outgoing: VecDeque<(Bytes, EventId)>,
     pub outgoing_bytes: usize,
+    pub received_frames: u64,
     /// The event that completed the handshake.
     pub opened: Option<EventId>,
     pub error: Option<Error>,
@@ -57,6 +58,7 @@ impl Shared {
             inboxes: BTreeMap::new(),
             outgoing: VecDeque::new(),
             outgoing_bytes: 0,
+            received_frames: 0,
             opened: None,
             error: None,
         };
@@ -145,6 +147,11 @@ impl Shared {
         self.host.emit(cause, EventKind::AmqpError { peer: self.peer, condition, closes_connection, text })
     }
 
+    pub fn abort(&self, cause: EventId) {
+        self.state.borrow_mut().fail(ErrorKind::TimedOut, cause);
+        self.with_core(cause, v10::Connection::on_socket_closed);
+    }
+
     /// Reads, writes and runs the timers until the connection ends.
     pub async fn run(&self, sender: FrameSender, mut receiver: FrameReceiver, cause: EventId) {
         self.flush(cause);
@@ -161,7 +168,10 @@ impl Shared {
     async fn read(&self, receiver: &mut FrameReceiver) {
         while self.state.borrow().error.is_none() {
             match receiver.next().await {
-                Ok(frame) => self.with_core(frame.cause, |core| core.on_bytes(&frame.bytes, self.now())),
+                Ok(frame) => {
+                    self.state.borrow_mut().received_frames += 1;
+                    self.with_core(frame.cause, |core| core.on_bytes(&frame.bytes, self.now()));
+                }
                 Err(reason) => {
                     self.state.borrow_mut().fail(ErrorKind::ConnectionLost(reason), receiver.last_event());
                     self.with_core(receiver.last_event(), v10::Connection::on_socket_closed);

@@ -5,7 +5,9 @@ use std::time::Duration;
 /// OpenWire's `maxInactivityDurationInitalDelay`.
 const OPENWIRE_INITIAL_DELAY: Duration = Duration::from_secs(10);
 
+/// The timer that gives a silent peer up. The Java client has the same one.
 pub struct IdleMonitor {
+    /// The time at which to call [`IdleMonitor::check`].
     pub next_check: Duration,
     period: Duration,
     /// The number of checks in a row that may find no new frame.
@@ -29,6 +31,7 @@ impl IdleMonitor {
         }
     }
 
+    /// Notes that a frame has arrived.
     pub fn on_activity(&mut self) {
         self.checks_since_frame = 0;
     }

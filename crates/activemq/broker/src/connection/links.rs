@@ -8,7 +8,6 @@ use amqp::v10::{
     attach_response, target_of,
 };
 
-use super::transfers::PRODUCER_CREDIT;
 use super::{ConsumerLink, Wait};
 use crate::destinations::{ConnectionId, ConsumerOptions, Departure, Destination, Refusal};
 use crate::primary::Primary;
@@ -39,7 +38,7 @@ impl Primary {
         let client = self.client(id);
         client.producers.insert(link, destination);
         client.core.accept_link(link, response);
-        client.core.set_credit(link, PRODUCER_CREDIT, false);
+        client.core.set_credit(link, client.producer_credit(), false);
         Ok(())
     }
 

@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 use trace::{EventId, EventKind, Name};
 
 use self::greeting::Greeting;
-use self::idle::IdleMonitor;
+pub use self::idle::IdleMonitor;
 use self::socket::Socket;
 pub use self::socket::{accept_clients, amqp_framing};
 use crate::config::Settings;
@@ -28,7 +28,14 @@ use crate::primary::Primary;
 /// The property of a connection whose client stands for the Java OpenWire client. With the value `true`, the connection has
 /// OpenWire's inactivity timeout, its messages must name their producer, and the description of a rejected outcome is the
 /// cause of a poison ack. When such a client detaches a link, only messages that it gave back as failed count as redelivered.
+/// As OpenWire has no link credit, its producers get so much that only the socket stops them.
 pub const OPENWIRE_PROPERTY: &str = "odradek:openwire";
+/// The property with OpenWire's connection id, a string that a client keeps across failovers. A connection replaces an earlier one
+/// with the same id.
+pub const CONNECTION_ID_PROPERTY: &str = "odradek:connection-id";
+/// The condition of a rejected outcome that stands for OpenWire's ack of an expired message. A delivery to a connection with
+/// [`OPENWIRE_PROPERTY`] has the remaining time to live in its header.
+pub const EXPIRED_CONDITION: &str = "odradek:expired";
 
 pub struct Client {
     core: v10::Connection,
@@ -40,6 +47,8 @@ pub struct Client {
     /// The container id, once the connection is accepted.
     client_id: Option<String>,
     is_openwire: bool,
+    /// The value of [`CONNECTION_ID_PROPERTY`].
+    connection_id: Option<Value>,
     idle: IdleMonitor,
     /// The target of each link on which the client sends; `None` if each message names its own.
     producers: BTreeMap<LinkId, Option<Destination>>,
@@ -111,6 +120,7 @@ impl Client {
             greeting: None,
             client_id: None,
             is_openwire: false,
+            connection_id: None,
             idle: IdleMonitor::amqp(primary.config.settings.idle_timeout, primary.now()),
             producers: BTreeMap::new(),
             consumers: BTreeMap::new(),
@@ -219,6 +229,12 @@ impl Primary {
         let (now, config) = (self.now(), self.config.clone());
         let name =
             if open.container_id.is_empty() { format!("ID:{}:{id}", self.host.name()) } else { open.container_id };
+        let connection_id = open.properties.as_ref().and_then(|it| it.get(CONNECTION_ID_PROPERTY)).cloned();
+        let stale = self.clients.iter().find(|(_, it)| connection_id.is_some() && it.connection_id == connection_id);
+        if let Some((&stale, _)) = stale {
+            self.client(stale).core.on_socket_closed();
+            self.apply_connection_outputs(stale);
+        }
         if let Some(other) = self.clients.values().find(|other| other.client_id.as_ref() == Some(&name)) {
             let text = format!(
                 "Broker: {} - Client: {name} already connected from tcp://{}",
@@ -230,7 +246,7 @@ impl Primary {
             return self.client(id).core.close(Some(error), now);
         }
         let client = self.client(id);
-        client.client_id = Some(name);
+        (client.client_id, client.connection_id) = (Some(name), connection_id);
         client.is_openwire = open.properties.is_some_and(|it| it.get(OPENWIRE_PROPERTY) == Some(&Value::Bool(true)));
         if client.is_openwire {
             client.idle = IdleMonitor::openwire(config.settings.max_inactivity_duration, now);

@@ -3,18 +3,23 @@
 use std::rc::Rc;
 
 use amqp::v10::{self, Accepted, AmqpError, Delivery, LinkError, LinkId, Rejected, SendError};
-use bytes::Bytes;
 
-use super::{Client, Wait};
+use super::{Client, EXPIRED_CONDITION, Wait};
 use crate::destinations::{ConnectionId, ConsumerId, Destination, Outcome, Refusal};
 use crate::message::Message;
 use crate::primary::Primary;
 
 /// A producer's credit. When 30% are left, it gets 70% more.
-pub const PRODUCER_CREDIT: u32 = 1000;
+const PRODUCER_CREDIT: u32 = 1000;
+const OPENWIRE_PRODUCER_CREDIT: u32 = 1 << 30;
 
 impl Client {
-    pub fn deliver(&mut self, consumer: ConsumerId, entry: u64, message: Bytes) {
+    pub(super) fn producer_credit(&self) -> u32 {
+        if self.is_openwire { OPENWIRE_PRODUCER_CREDIT } else { PRODUCER_CREDIT }
+    }
+
+    pub fn deliver(&mut self, consumer: ConsumerId, entry: u64, message: &Message, delivery_count: u32, wall: i64) {
+        let message = message.to_amqp(delivery_count, message.time_to_live(wall).filter(|_| self.is_openwire));
         let Some(state) = self.links.get_mut(&consumer) else { return };
         match self.core.send(state.link, message, false) {
             Ok(number) => state.unsettled.extend((!state.is_presettled).then_some((number, entry))),
@@ -49,9 +54,9 @@ impl Client {
                     delivery,
                     result.map_or_else(rejected, |()| v10::Outcome::Accepted(Accepted {})),
                 );
-                let credit = self.core.credit(link);
-                if credit <= PRODUCER_CREDIT / 10 * 3 {
-                    self.core.set_credit(link, credit + PRODUCER_CREDIT / 10 * 7, false);
+                let (credit, tenth) = (self.core.credit(link), self.producer_credit() / 10);
+                if credit <= 3 * tenth {
+                    self.core.set_credit(link, credit + 7 * tenth, false);
                 }
             }
             None => {}
@@ -103,9 +108,10 @@ impl Primary {
             Some(v10::Outcome::Released(_)) => Outcome::Returned { has_failed: false },
             Some(v10::Outcome::Modified(it)) if it.undeliverable_here == Some(true) => poisoned(None),
             Some(v10::Outcome::Modified(it)) => Outcome::Returned { has_failed: it.delivery_failed == Some(true) },
-            Some(v10::Outcome::Rejected(it)) => {
-                poisoned(it.error.filter(|_| client.is_openwire).and_then(|it| it.description))
-            }
+            Some(v10::Outcome::Rejected(it)) => match it.error.filter(|_| client.is_openwire) {
+                Some(error) if v10::condition_name(&error.condition) == EXPIRED_CONDITION => Outcome::Expired,
+                error => poisoned(error.and_then(|it| it.description)),
+            },
             // ActiveMQ ignores the default outcome, so the consumer holds the message until it leaves.
             None => return,
         };

@@ -28,6 +28,8 @@ pub enum Outcome {
     },
     /// OpenWire's poison ack, with its cause.
     Poisoned(String),
+    /// The message expired in the prefetch buffer of an OpenWire client.
+    Expired,
 }
 
 /// The way in which a consumer ends, which decides whose delivery counts rise.
@@ -180,6 +182,7 @@ impl Destinations {
         let (queue, message) = (&self.queues[&consumer.queue], held.message.clone());
         let (reason, cause) = match outcome {
             Outcome::Accepted => (RemovalReason::Acked, None),
+            Outcome::Expired => (RemovalReason::Expired, Some(message.expiry_cause())),
             Outcome::Poisoned(cause) => {
                 let has_dead_letters = queue.is_durable || matches!(queue.declaration, Declaration::Queue(_));
                 (RemovalReason::Rejected, has_dead_letters.then_some(cause))

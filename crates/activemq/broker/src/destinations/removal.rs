@@ -61,7 +61,7 @@ impl Destinations {
 
     pub(super) fn expire(&mut self, id: QueueId, entry: u64) {
         if let Some(expired) = self.queue(id).ready.remove(&entry) {
-            let cause = format!("Message Expired. Expiration:{}", expired.message.expiration);
+            let cause = expired.message.expiry_cause();
             self.remove(id, entry, &expired.message, RemovalReason::Expired, Some(cause));
         }
     }
