@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use scenario::Plan;
 
+use crate::activemq::ActiveMq;
 use crate::kafka::Kafka;
 use crate::rabbitmq::RabbitMq;
 use crate::system::System;
@@ -13,6 +14,6 @@ pub(crate) fn system_of(plan: &Plan) -> Rc<dyn System> {
     match plan.system {
         scenario::System::Kafka => Rc::new(Kafka::default()),
         scenario::System::RabbitMq => Rc::new(RabbitMq),
-        scenario::System::ActiveMq => todo!(),
+        scenario::System::ActiveMq => Rc::new(ActiveMq),
     }
 }

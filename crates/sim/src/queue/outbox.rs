@@ -41,7 +41,8 @@ struct Unconfirmed {
 
 /// The messages of one producer process that are not confirmed yet.
 pub struct Outbox {
-    resends: bool,
+    resends_nacked: bool,
+    resends_unanswered: bool,
     retry_interval: Duration,
     /// Messages to publish now, by number. The unanswered messages of a lost channel therefore precede newer ones.
     ready: BTreeMap<u64, Attempt>,
@@ -57,13 +58,23 @@ impl Outbox {
     /// `interval` is the time between two new messages.
     pub fn new(resends: bool, interval: Duration) -> Outbox {
         Outbox {
-            resends,
+            resends_nacked: resends,
+            resends_unanswered: resends,
             retry_interval: (interval / RETRY_RATE_FACTOR).min(RETRY_BACKOFF),
             ready: BTreeMap::new(),
             delayed: VecDeque::new(),
             last_retry: Time::ZERO,
             unconfirmed: BTreeMap::new(),
         }
+    }
+
+    /// Resends the messages of a lost channel even if nacked ones are given up.
+    pub fn always_resend_unanswered(&mut self) {
+        self.resends_unanswered = true;
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.ready.is_empty() && self.delayed.is_empty() && self.unconfirmed.is_empty()
     }
 
     /// Adds a new message, or returns its failure if the outbox is full.
@@ -116,7 +127,7 @@ impl Outbox {
                 (true, true) => Some(PublishFailure::Returned),
                 (true, false) => None,
             };
-            let will_retry = self.resends && !is_ack;
+            let will_retry = self.resends_nacked && !is_ack;
             if will_retry {
                 self.last_retry = (now + RETRY_BACKOFF).max(self.last_retry + self.retry_interval);
                 self.delayed.push_back((self.last_retry, attempt.next(cause)));
@@ -130,11 +141,11 @@ impl Outbox {
     pub fn on_channel_lost(&mut self, cause: EventId) -> Vec<Completion> {
         let mut completions = Vec::new();
         for Unconfirmed { attempt, .. } in std::mem::take(&mut self.unconfirmed).into_values() {
-            if self.resends {
+            if self.resends_unanswered {
                 self.ready.insert(attempt.number, attempt.next(cause));
             }
             let failure = Some(PublishFailure::ConnectionLost);
-            completions.push(Completion { number: attempt.number, failure, will_retry: self.resends });
+            completions.push(Completion { number: attempt.number, failure, will_retry: self.resends_unanswered });
         }
         completions
     }

@@ -8,6 +8,12 @@ use trace::{EventId, Name};
 
 use crate::run_state::{RunContext, RunState};
 
+/// The delay between a broken connection and the attempt on the next broker.
+pub const RECONNECT_DELAY: Duration = Duration::from_millis(300);
+/// The delay before a channel, link or subscription that the broker has ended is replaced.
+pub const REOPEN_DELAY: Duration = Duration::from_secs(1);
+/// The time for the TCP and AMQP handshakes together, unless a service imitates a client with other timeouts.
+pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The time that a producer waits for consumers to declare their queues.
 const OWNER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,7 +33,8 @@ pub async fn wait_for_setup(host: &Host, state: &RunState) -> EventId {
 /// Waits until each queue with an owner has been declared once, so that a run does not begin with unroutable messages.
 pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
     let deadline = host.now() + OWNER_TIMEOUT;
-    let owned = plan.queueing.queues.iter().filter(|queue| queue.owner.is_some());
+    let is_added_later = |queue: &str| plan.queueing.subscriptions.get(queue).is_some_and(|it| it.is_added);
+    let owned = plan.queueing.queues.iter().filter(|queue| queue.owner.is_some() && !is_added_later(&queue.name));
     while host.now() < deadline && owned.clone().any(|queue| !state.created_topics.borrow().contains(&queue.name)) {
         host.sleep(POLL_INTERVAL).await;
     }

@@ -1,23 +1,19 @@
 //! The built-in consumer service. It stays subscribed to each of its queues, with one connection and a channel for each queue.
 
 use std::cell::RefCell;
-use std::time::Duration;
 
 use host::{BoxFuture, Host};
-use rabbitmq_client::{AMQPValue, Channel, Connection, Error, Event, FieldTable, request};
-use scenario::{Ack, Plan, Subscriber};
-use tokio::sync::SetOnce;
-use trace::{EventId, EventKind, Name};
+use rabbitmq_client::{AMQPValue, Channel, Connection, Delivery, Error, Event, FieldTable, Sender, request};
+use scenario::{Ack, Plan};
+use trace::{EventId, EventKind, Name, Settlement};
 
-use super::declare;
-use super::link::{Link, REOPEN_DELAY};
-use super::worker::{Exit, Worker};
+use super::link::Link;
+use super::{declare, message};
+use crate::queue::consumer::{CLOSE_TIMEOUT, Consumer};
 use crate::queue::join::join_all;
-use crate::queue::services::wait_for_setup;
+use crate::queue::services::{REOPEN_DELAY, wait_for_setup};
+use crate::queue::worker;
 use crate::run_state::RunState;
-
-/// The time that a stopping consumer waits for each response of its broker.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs node `instance` of a consumer. On `stop` it cancels its subscriptions, finishes its work and closes its connection.
 pub async fn consume(
@@ -25,42 +21,19 @@ pub async fn consume(
     plan: &Plan,
     (consumer, instance): (&scenario::Consumer, u32),
     state: &RunState,
-    stop: impl Future<Output = EventId>,
+    stop: BoxFuture<'_, EventId>,
 ) {
-    let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
-    let worker = Worker::new(&host, state, subscriber, Duration::from_nanos(consumer.process.nanos()));
-    let (stopped, to_close) = Default::default();
-    let service = Service { host: &host, plan, state, consumer, subscriber, worker, stopped, to_close };
-    let link = Link::new(&host, plan.broker_order(&consumer.name, instance), subscriber.heartbeat);
-    let receive = async {
-        let forward_stop = async { service.stopped.set(stop.await).expect("a process is stopped once") };
-        tokio::join!(biased; forward_stop, service.stay_connected(link));
-        service.worker.finish();
-        std::future::pending().await
-    };
-    let exit = tokio::select! {
-        biased;
-        exit = receive => exit,
-        exit = service.worker.run() => exit,
-    };
-    match exit {
-        Exit::Finished => service.close().await,
-        Exit::Crashed(cause) => {
-            state.report_failure(&host);
-            host.exit(cause);
-        }
-    }
+    let process = &Consumer::new(&host, plan, consumer, state);
+    let service = Service { host: &host, plan, consumer, process, to_close: RefCell::default() };
+    let link = Link::new(&host, plan.broker_order(&consumer.name, instance), process.subscriber.heartbeat);
+    process.run(stop, Box::pin(service.stay_connected(link)), Box::pin(service.close())).await;
 }
 
 struct Service<'a> {
     host: &'a Host,
     plan: &'a Plan,
-    state: &'a RunState,
     consumer: &'a scenario::Consumer,
-    subscriber: &'a Subscriber,
-    worker: Worker<'a>,
-    /// The request to shut down.
-    stopped: SetOnce<EventId>,
+    process: &'a Consumer<'a>,
     /// The subscriptions that a shutdown has cancelled. Their channels stay open for the last acknowledgement.
     to_close: RefCell<Vec<(Name, Channel)>>,
 }
@@ -68,12 +41,14 @@ struct Service<'a> {
 impl Service<'_> {
     /// Returns after a request to shut down.
     async fn stay_connected(&self, mut link: Link) {
-        let Some(mut cause) = self.unless_stopped(wait_for_setup(self.host, self.state)).await else { return };
-        while let Some(connection) = self.unless_stopped(link.connect(cause)).await {
+        let Some(mut cause) = self.process.unless_stopped(wait_for_setup(self.host, self.process.state)).await else {
+            return;
+        };
+        while let Some(connection) = self.process.unless_stopped(link.connect(cause)).await {
             let subscription =
                 |queue: &String| Box::pin(self.stay_subscribed(&connection, Name::new(queue))) as BoxFuture<'_, ()>;
             join_all(self.consumer.topics.iter().map(subscription).collect()).await;
-            let Some(error) = self.unless_stopped(connection.closed()).await else { return };
+            let Some(error) = self.process.unless_stopped(connection.closed()).await else { return };
             cause = error.cause;
         }
     }
@@ -82,10 +57,10 @@ impl Service<'_> {
     async fn stay_subscribed(&self, connection: &Connection, queue: Name) {
         let (mut reusable, mut cause) = (None, connection.opened());
         while let Some(subscribed) =
-            self.unless_stopped(self.subscribe(connection, reusable.take(), queue, cause)).await
+            self.process.unless_stopped(self.subscribe(connection, reusable.take(), queue, cause)).await
         {
             cause = match subscribed {
-                Ok(mut channel) => match self.unless_stopped(self.receive(&mut channel, queue)).await {
+                Ok(mut channel) => match self.process.unless_stopped(self.receive(&mut channel, queue)).await {
                     Some(ended) => {
                         reusable = Some(channel).filter(Channel::is_open);
                         ended
@@ -95,6 +70,7 @@ impl Service<'_> {
                 Err(error) => error.cause,
             };
             if self
+                .process
                 .unless_stopped(self.host.timeout(REOPEN_DELAY, connection.closed()))
                 .await
                 .is_none_or(|closed| closed.is_ok())
@@ -122,15 +98,17 @@ impl Service<'_> {
             for method in declare::queue_with_bindings(owned, queueing) {
                 cause = channel.call(cause, method).await?.1;
             }
-            self.state.created_topics.borrow_mut().insert(owned.name.clone());
+            self.process.state.created_topics.borrow_mut().insert(owned.name.clone());
         }
         let mut arguments = FieldTable::default();
-        if let Some(priority) = self.subscriber.priority {
+        if let Some(priority) = self.process.subscriber.priority {
             arguments.insert("x-priority".into(), AMQPValue::LongInt(priority));
         }
-        cause = channel.call(cause, request::prefetch(self.subscriber.prefetch)).await?.1;
-        cause =
-            channel.call(cause, request::consume(queue.as_str(), self.subscriber.ack == Ack::Auto, arguments)).await?.1;
+        cause = channel.call(cause, request::prefetch(self.process.subscriber.prefetch)).await?.1;
+        cause = channel
+            .call(cause, request::consume(queue.as_str(), self.process.subscriber.ack == Ack::Auto, arguments))
+            .await?
+            .1;
         self.host.emit(cause, EventKind::SubscriptionStarted { queue, broker: connection.peer() });
         Ok(channel)
     }
@@ -139,48 +117,67 @@ impl Service<'_> {
     async fn receive(&self, channel: &mut Channel, queue: Name) -> EventId {
         let (reason, cause) = loop {
             match channel.next().await {
-                Ok((Event::Delivery(delivery), cause)) => self.worker.add(queue, &delivery, channel.sender(), cause),
+                Ok((Event::Delivery(delivery), cause)) => self.on_delivery(queue, &delivery, channel.sender(), cause),
                 Ok((Event::Cancelled(_), cause)) => break ("cancelled", cause),
                 Ok(_) => {}
                 Err(error) if error.is_channel_error() => break ("channel-closed", error.cause),
                 Err(error) => break ("connection-lost", error.cause),
             }
         };
-        self.host.emit(cause, EventKind::SubscriptionEnded { queue, reason: Name::new(reason) })
+        self.process.record_subscription_end(queue, reason, cause)
     }
 
     /// Ends a subscription at a shutdown, and takes the deliveries that were on their way.
     async fn cancel(&self, mut channel: Channel, queue: Name) {
-        let cause = *self.stopped.wait().await;
+        let cause = *self.process.stopped.wait().await;
         // Closing the connection ends the subscription too, so a failure changes nothing.
         let _ = self.host.timeout(CLOSE_TIMEOUT, channel.call(cause, request::cancel(queue.as_str()))).await;
         while let Some(Ok((event, cause))) = channel.try_next() {
             if let Event::Delivery(delivery) = event {
-                self.worker.add(queue, &delivery, channel.sender(), cause);
+                self.on_delivery(queue, &delivery, channel.sender(), cause);
             }
         }
         self.to_close.borrow_mut().push((queue, channel));
     }
 
-    /// Closes the connection, and ends the process.
+    fn on_delivery(&self, queue: Name, delivery: &Delivery, channel: Sender, cause: EventId) {
+        let handle = Box::new(Unsettled { channel, tag: delivery.delivery_tag });
+        self.process.worker.add(queue, message::info(&delivery.content), delivery.redelivered, handle, cause);
+    }
+
     async fn close(&self) {
-        let (subscriptions, cause) = (self.to_close.take(), *self.stopped.wait().await);
+        let (subscriptions, cause) = (self.to_close.take(), *self.process.stopped.wait().await);
         for (queue, _) in &subscriptions {
-            self.host.emit(cause, EventKind::SubscriptionEnded { queue: *queue, reason: Name::new("closed") });
+            self.process.record_subscription_end(*queue, "closed", cause);
         }
         if let Some((_, channel)) = subscriptions.first() {
             // The process exits with or without the response.
             let _ = self.host.timeout(CLOSE_TIMEOUT, channel.connection().close(cause)).await;
         }
-        self.host.exit(cause);
+    }
+}
+
+/// A delivery on a channel.
+struct Unsettled {
+    channel: Sender,
+    tag: u64,
+}
+
+impl worker::Delivery for Unsettled {
+    fn tag(&self) -> u64 {
+        self.tag
     }
 
-    /// Runs `future`, or returns `None` at a request to shut down.
-    async fn unless_stopped<T>(&self, future: impl Future<Output = T>) -> Option<T> {
-        tokio::select! {
-            biased;
-            _ = self.stopped.wait() => None,
-            output = future => Some(output),
-        }
+    fn is_open(&self) -> bool {
+        self.channel.is_open()
+    }
+
+    fn settle(&mut self, outcome: Settlement, cause: EventId) {
+        let method = match outcome {
+            Settlement::Ack => request::ack(self.tag),
+            Settlement::Requeue => request::nack(self.tag, true),
+            Settlement::Reject => request::nack(self.tag, false),
+        };
+        self.channel.send(cause, method);
     }
 }

@@ -1,18 +1,11 @@
 //! Keeps a service connected: after a broken connection it tries the next of its brokers.
 
-use std::time::Duration;
-
 use host::{Address, Host};
 use rabbitmq_broker::AMQP_PORT;
 use rabbitmq_client::{ClientConfig, Connection};
 use trace::EventId;
 
-/// The time for the TCP and AMQP handshakes together.
-pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The delay between a broken connection and the attempt on the next broker.
-const RECONNECT_DELAY: Duration = Duration::from_millis(300);
-/// The delay before a closed channel or a cancelled consumer is replaced on the same connection.
-pub const REOPEN_DELAY: Duration = Duration::from_secs(1);
+use crate::queue::services::{CONNECT_TIMEOUT, RECONNECT_DELAY};
 
 /// The address on which broker `id` accepts clients.
 pub fn address(id: u32) -> Address {

@@ -10,7 +10,6 @@ mod producer;
 mod setup;
 #[cfg(test)]
 mod tests;
-mod worker;
 
 use host::BoxFuture;
 use host::sim::WorldOptions;
@@ -19,7 +18,6 @@ use scenario::Plan;
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, broker_name};
 
-use self::auditor::{AUDIT_TIMEOUT, AUDITOR};
 use crate::judge::Judge;
 use crate::queue;
 use crate::run_state::RunContext;
@@ -51,7 +49,7 @@ impl System for RabbitMq {
     }
 
     fn add_services(&self, run: &RunContext) {
-        nodes::add_services(run);
+        queue::nodes::add_services(run, nodes::run_role);
     }
 
     fn boot<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
@@ -91,9 +89,7 @@ impl System for RabbitMq {
         Box::pin(async move {
             if run.state.topics_ready.get().is_some() {
                 queue::services::stop_services(run, cause).await;
-                run.world.start(AUDITOR, cause);
-                // The auditor ends itself in time; this limit is for one that hangs.
-                queue::services::wait_until_down(run, &[Name::new(AUDITOR)], 2 * AUDIT_TIMEOUT.as_nanos() as u64).await;
+                queue::audit::run_auditor(run, cause).await;
             }
             Vec::new()
         })

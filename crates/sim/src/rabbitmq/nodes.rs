@@ -5,17 +5,15 @@ use std::rc::Rc;
 use host::{Address, Host, LocalBoxFuture};
 use rabbitmq_broker::{Config, ConfigError, DISTRIBUTION_PORT, Flaws, Version};
 use scenario::{Plan, QueueType};
-use trace::{EventId, Name, broker_name};
+use trace::{EventId, broker_name};
 
-use super::auditor::{AUDITOR, audit};
+use super::auditor::audit;
 use super::consumer::consume;
 use super::producer::produce;
-use super::setup::{SETUP, declare_all};
+use super::setup::declare_all;
 use crate::judge::Judge;
+use crate::queue::nodes::{Role, start_services, supervise};
 use crate::run_state::{RunContext, SharedState};
-
-/// The interval at which the supervisor looks for brokers that exited, in nanoseconds.
-const SUPERVISOR_INTERVAL_NS: u64 = 100_000_000;
 
 /// Registers the brokers without starting them. A setting that a broker refuses becomes the run's setup error.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
@@ -46,66 +44,26 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     Ok(config)
 }
 
-/// Registers the services, the setup node and the auditor without starting them. Their order is part of the fingerprint.
-pub fn add_services(run: &RunContext) {
-    let nodes_of =
-        |service: &str| run.plan.group(service).unwrap_or_default().into_iter().map(|node| Name::new(&node)).zip(0..);
-    for (index, producer) in run.plan.producers.iter().enumerate() {
-        for (node, instance) in nodes_of(&producer.name) {
-            add_node(run, node, move |host, plan, state| {
-                Box::pin(async move { produce(host, &plan, &plan.producers[index], instance, &state).await })
-            });
-        }
-    }
-    for (index, consumer) in run.plan.consumers.iter().enumerate() {
-        for (node, instance) in nodes_of(&consumer.name) {
-            let shutdowns = run.shutdowns.clone();
-            add_node(run, node, move |host, plan, state| {
-                let stop = shutdowns.clone().wait_for_request(node);
-                Box::pin(async move { consume(host, &plan, (&plan.consumers[index], instance), &state, stop).await })
-            });
-        }
-    }
-    add_node(run, Name::new(SETUP), |host, plan, state| {
-        Box::pin(async move { declare_all(host, &plan, &state).await })
-    });
-    add_node(run, Name::new(AUDITOR), |host, plan, _| Box::pin(async move { audit(host, &plan).await }));
-}
-
-fn add_node(run: &RunContext, node: Name, start: impl Fn(Host, Rc<Plan>, SharedState) -> LocalBoxFuture<()> + 'static) {
-    let (plan, state) = (run.plan.clone(), run.state.clone());
-    run.world.add_node(node, move |host| start(host, plan.clone(), state.clone()));
-}
-
-/// Starts all nodes but the auditor. The setup node retries until the brokers have formed their cluster.
-pub fn boot(run: &RunContext, judge: &Judge, cause: EventId) {
-    let RunContext { world, plan, state, .. } = run;
-    let brokers = (1..=plan.cluster.brokers as i32).map(broker_name);
-    for broker in brokers.clone() {
-        world.start(broker, cause);
-    }
-    for node in plan.clients().flat_map(|(client, _)| plan.first_nodes(client)) {
-        world.start(&node, cause);
-    }
-    if state.setup_error.borrow().is_none() {
-        world.start(SETUP, cause);
-    }
-    if let Some(delay) = plan.cluster.restart {
-        brokers.for_each(|broker| world.spawn(supervise(run.clone(), judge.clone(), broker, delay.nanos())));
-    }
-}
-
-/// Restarts a broker whenever it has exited on a fatal error, as an init system would.
-async fn supervise(RunContext { world, .. }: RunContext, judge: Judge, broker: Name, delay_ns: u64) {
-    let fatal_error = || (!world.is_up(broker)).then(|| judge.view(|view| view.history.fatal_error(broker))).flatten();
-    loop {
-        world.sleep(SUPERVISOR_INTERVAL_NS).await;
-        if let Some(error) = fatal_error() {
-            world.sleep(delay_ns).await;
-            // The end of a fault may have started the broker already.
-            if fatal_error() == Some(error) {
-                world.start(broker, error);
+/// Runs one process of a service, the setup node or the auditor.
+pub fn run_role(host: Host, plan: Rc<Plan>, state: SharedState, role: Role) -> LocalBoxFuture<()> {
+    Box::pin(async move {
+        match role {
+            Role::Producer(index, instance) => produce(host, &plan, (&plan.producers[index], instance), &state).await,
+            Role::Consumer(index, instance, stop) => {
+                consume(host, &plan, (&plan.consumers[index], instance), &state, stop).await
             }
+            Role::Setup => declare_all(host, &plan, &state).await,
+            Role::Auditor => audit(host, &plan).await,
         }
+    })
+}
+
+/// Starts all nodes but the auditor.
+pub fn boot(run: &RunContext, judge: &Judge, cause: EventId) {
+    let brokers = (1..=run.plan.cluster.brokers as i32).map(broker_name);
+    for broker in brokers.clone() {
+        run.world.start(broker, cause);
     }
+    start_services(run, cause);
+    brokers.for_each(|broker| supervise(run, judge, broker));
 }

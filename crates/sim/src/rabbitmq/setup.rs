@@ -9,11 +9,10 @@ use sorted::Map;
 use trace::EventId;
 
 use super::declare;
-use super::link::{CONNECT_TIMEOUT, address};
+use super::link::address;
+use crate::queue::services::CONNECT_TIMEOUT;
 use crate::run_state::RunState;
 
-/// The name of the node that declares everything.
-pub const SETUP: &str = "setup";
 /// The delay before a failed declaration is repeated.
 const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 /// The time for the last change to reach every broker, besides the network's latency.

@@ -1,0 +1,200 @@
+//! The built-in consumer service. It stays subscribed to each of its queues or topics, with one connection and a link for each.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use activemq_broker::Flaw;
+use amqp_client::v10::{Attach, Role, SenderSettleMode, attach_request};
+use amqp_client::{Connection, Delivery, Error, ErrorKind, Event, Target};
+use host::{BoxFuture, Host, Time};
+use scenario::{Ack, ClientKind, Plan, Receiver};
+use trace::{EventId, EventKind, Name};
+
+use super::consumer_audit::ConsumerAudit;
+use super::delivery::{AmqpDelivery, JmsDelivery, Subscription};
+use super::link::{Link, process_id};
+use super::message::{self, OpenWireId};
+use super::nodes::flaws;
+use crate::queue::consumer::{CLOSE_TIMEOUT, Consumer};
+use crate::queue::join::join_all;
+use crate::queue::services::{REOPEN_DELAY, wait_for_setup};
+use crate::run_state::RunState;
+
+/// Runs node `instance` of a consumer. On `stop` it finishes its work, detaches its links and closes its connection.
+pub async fn consume(
+    host: Host,
+    plan: &Plan,
+    (consumer, instance): (&scenario::Consumer, u32),
+    state: &RunState,
+    stop: BoxFuture<'_, EventId>,
+) {
+    let process = &Consumer::new(&host, plan, consumer, state);
+    let sources = plan.sources_of(&consumer.name, instance).into_iter();
+    let service = Service {
+        process,
+        kind: plan.queueing.client_kind(&consumer.name),
+        options: plan.queueing.receiver(&consumer.name).expect("every consumer has its options"),
+        inputs: sources.map(|source| Input { source, queue: Name::new(source.queue), audit: Rc::default() }).collect(),
+        keeps_prefetched_in_audit: flaws(plan).has(Flaw::RedeliveryTakenForDuplicate),
+        to_close: RefCell::default(),
+    };
+    let link = Link::new(&host, plan, (&consumer.name, instance), process.subscriber.heartbeat);
+    process.run(stop, Box::pin(service.stay_connected(link)), Box::pin(service.close())).await;
+}
+
+/// A queue or a subscription from which the process receives.
+struct Input<'a> {
+    source: scenario::Source<'a>,
+    queue: Name,
+    audit: Rc<RefCell<ConsumerAudit>>,
+}
+
+struct Service<'a> {
+    process: &'a Consumer<'a>,
+    kind: ClientKind,
+    options: &'a Receiver,
+    inputs: Vec<Input<'a>>,
+    keeps_prefetched_in_audit: bool,
+    /// The links that a shutdown has drained. They stay attached for the last acknowledgement.
+    to_close: RefCell<Vec<(Name, Rc<Subscription>, Connection)>>,
+}
+
+impl Service<'_> {
+    /// Returns after a request to shut down.
+    async fn stay_connected(&self, mut link: Link) {
+        let process = self.process;
+        let Some(mut cause) = process.unless_stopped(wait_for_setup(process.host, process.state)).await else { return };
+        while let Some(connection) = process.unless_stopped(link.connect(cause)).await {
+            let subscriptions =
+                self.inputs.iter().map(|input| Box::pin(self.stay_subscribed(&connection, input)) as BoxFuture<'_, ()>);
+            link.monitor(&connection, join_all(subscriptions.collect())).await;
+            let Some(error) = process.unless_stopped(connection.closed()).await else { return };
+            cause = error.cause;
+        }
+    }
+
+    /// Attaches again whenever the broker ends the link. Returns at the end of the connection, or after a request to shut down.
+    async fn stay_subscribed(&self, connection: &Connection, input: &Input<'_>) {
+        let (process, mut cause) = (self.process, connection.opened());
+        while let Some(subscribed) = process.unless_stopped(self.subscribe(connection, input, cause)).await {
+            cause = match subscribed {
+                Ok(subscription) => match process.unless_stopped(self.receive(&subscription, input)).await {
+                    Some(error) => self.on_link_ended(&subscription, input, &error),
+                    None => return self.drain(connection, subscription, input).await,
+                },
+                Err(error) => error.cause,
+            };
+            let closed = process.unless_stopped(process.host.timeout(REOPEN_DELAY, connection.closed())).await;
+            if closed.is_none_or(|closed| closed.is_ok()) {
+                return;
+            }
+        }
+    }
+
+    async fn subscribe(
+        &self,
+        connection: &Connection,
+        Input { source, queue, .. }: &Input<'_>,
+        cause: EventId,
+    ) -> Result<Rc<Subscription>, Error> {
+        let Consumer { host, state, subscriber, worker, .. } = self.process;
+        let (name, terminus) = (source.topic.unwrap_or(source.queue), message::source(*source, self.options));
+        let snd_settle_mode =
+            if subscriber.ack == Ack::Auto { SenderSettleMode::Settled } else { SenderSettleMode::Unsettled };
+        let attach = attach_request(name, Role::Receiver, Some(terminus), Some(Target::default()));
+        let receiver = connection.attach_receiver(Attach { snd_settle_mode, ..attach }, cause).await?;
+        if self.kind == ClientKind::Jms {
+            // After a failover, the Java client takes no message before its listener has returned.
+            worker.wait_until_idle().await;
+        }
+        if source.topic.is_some() {
+            state.created_topics.borrow_mut().insert(source.queue.into());
+        }
+        let started = EventKind::SubscriptionStarted { queue: *queue, broker: connection.peer() };
+        receiver.set_credit(host.emit(receiver.attached(), started), subscriber.prefetch.into());
+        Ok(Subscription::new(receiver))
+    }
+
+    /// Passes deliveries to the worker until the link ends. Cancel-safe.
+    async fn receive(&self, subscription: &Rc<Subscription>, input: &Input<'_>) -> Error {
+        loop {
+            if let Err(error) = self.receive_until_drained(subscription, input).await {
+                return error;
+            }
+        }
+    }
+
+    async fn receive_until_drained(&self, subscription: &Rc<Subscription>, input: &Input<'_>) -> Result<(), Error> {
+        loop {
+            match subscription.receiver.next().await {
+                Ok((Event::Delivery(delivery), cause)) => self.on_delivery(subscription, input, delivery, cause),
+                Ok((Event::Drained, _)) => return Ok(()),
+                Err(error @ Error { kind: ErrorKind::InvalidMessage(_), .. }) => {
+                    panic!("{} delivered a message that no producer sent: {error}", input.queue)
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    fn on_delivery(&self, subscription: &Rc<Subscription>, input: &Input, delivery: Delivery, cause: EventId) {
+        let (Consumer { host, worker, .. }, Delivery { id, is_settled, message }) = (self.process, delivery);
+        let (queue, info) = (input.queue, message::info(&message, input.source.queue));
+        let transfer = AmqpDelivery { subscription: subscription.clone(), id, is_settled };
+        if self.kind == ClientKind::Amqp {
+            return worker.add(queue, info, info.delivery_count > 0, Box::new(transfer), cause);
+        }
+        let message_id = OpenWireId::of(&message);
+        if message_id.as_ref().is_some_and(|it| !input.audit.borrow_mut().insert(it)) {
+            let suppressed =
+                EventKind::DuplicateSuppressed { queue, message: info.id, by: Name::new("consumer-audit") };
+            let reason = format!("Suppressing duplicate delivery on connection, consumer {}", process_id(host));
+            return subscription.poison(id, reason, host.emit(cause, suppressed));
+        }
+        subscription.prefetched.borrow_mut().extend(message_id.clone().map(|it| (id, it)));
+        let delivery = JmsDelivery {
+            transfer,
+            host: (*host).clone(),
+            policy: self.options.redelivery,
+            audit: input.audit.clone(),
+            message: message_id,
+            failures: info.delivery_count,
+            expires: message.header().ttl.map_or(Time::NEVER, |ttl| host.now() + Duration::from_millis(ttl.into())),
+        };
+        worker.add(queue, info, info.delivery_count > 0, Box::new(delivery), cause);
+    }
+
+    /// Returns the `SubscriptionEnded` event.
+    fn on_link_ended(&self, subscription: &Subscription, input: &Input, error: &Error) -> EventId {
+        if !self.keeps_prefetched_in_audit {
+            subscription.prefetched.take().values().for_each(|id| input.audit.borrow_mut().remove(id));
+        }
+        let reason = if error.is_link_error() { "channel-closed" } else { "connection-lost" };
+        self.process.record_subscription_end(input.queue, reason, error.cause)
+    }
+
+    /// Gives the link's credit back at a shutdown, and takes the deliveries that were on their way.
+    async fn drain(&self, connection: &Connection, subscription: Rc<Subscription>, input: &Input<'_>) {
+        subscription.wants_more.set(false);
+        let receiver = &subscription.receiver;
+        receiver.drain(*self.process.stopped.wait().await, receiver.credit());
+        // Closing the connection ends the link too, so a failure changes nothing.
+        let _ = self.process.host.timeout(CLOSE_TIMEOUT, self.receive_until_drained(&subscription, input)).await;
+        self.to_close.borrow_mut().push((input.queue, subscription, connection.clone()));
+    }
+
+    /// Detaches the links without closing them, so that durable subscriptions stay and prefetched messages are not marked.
+    async fn close(&self) {
+        let (mut last, cause) = (None, *self.process.stopped.wait().await);
+        for (queue, subscription, connection) in self.to_close.take() {
+            self.process.record_subscription_end(queue, "closed", cause);
+            assert!(Rc::into_inner(subscription).is_some(), "a finished worker holds no delivery");
+            last = Some(connection);
+        }
+        if let Some(connection) = last {
+            // The process exits with or without the response.
+            let _ = self.process.host.timeout(CLOSE_TIMEOUT, connection.close(cause)).await;
+        }
+    }
+}

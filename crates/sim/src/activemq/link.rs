@@ -1,0 +1,147 @@
+//! Keeps a service connected, with the timeouts of its client library.
+
+use std::time::Duration;
+
+use activemq_broker::{AMQP_PORT, CONNECTION_ID_PROPERTY, IdleMonitor, OPENWIRE_PROPERTY};
+use amqp_client::v10::Value;
+use amqp_client::{Config, Connection};
+use host::{Address, ConnectFailure, Host, Time};
+use scenario::{ClientKind, Plan};
+use trace::EventId;
+
+use super::reconnect::Reconnects;
+
+/// The seconds after the first SYN at which Linux sends its last four, and then gives up. A `Host` gives up before these.
+const LATE_SYNS: [u64; 5] = [11, 19, 36, 69, 135];
+/// The time that the response to one of [`LATE_SYNS`] may take.
+const SYN_RESPONSE_TIMEOUT: Duration = Duration::from_millis(900);
+/// `connectionTimeout` of the Java client.
+const JMS_CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// `wireFormat.maxInactivityDurationInitalDelay` of the Java client, which also limits its handshake.
+const JMS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// `wireFormat.maxInactivityDuration` of the Java client.
+const JMS_INACTIVITY: Duration = Duration::from_secs(30);
+/// A timeout that no run reaches.
+const NO_TIMEOUT: Duration = Duration::from_secs(1 << 30);
+
+/// The address on which broker `id` accepts clients.
+pub fn address(id: u32) -> Address {
+    Address::new(trace::broker_name(id as i32), AMQP_PORT)
+}
+
+/// A name that no other process of the run has.
+pub fn process_id(host: &Host) -> String {
+    format!("{}.{}", host.name(), host.incarnation())
+}
+
+/// The brokers of one service process, and its position among them.
+pub struct Link {
+    host: Host,
+    kind: ClientKind,
+    reconnects: Reconnects,
+    /// The idle timeout of AMQP, or the period of OpenWire's inactivity monitor.
+    heartbeat: Option<Duration>,
+    /// The client id of a subscriber to topics.
+    client_id: Option<String>,
+    attempts: u64,
+}
+
+impl Link {
+    pub fn new(
+        host: &Host,
+        plan: &Plan,
+        (service, instance): (&str, u32),
+        heartbeat: Option<scenario::Duration>,
+    ) -> Link {
+        let kind = plan.queueing.client_kind(service);
+        let heartbeat = heartbeat.map(|it| Duration::from_nanos(it.nanos()));
+        let has_topics = plan.queueing.receiver(service).is_some_and(|it| !it.topics.is_empty());
+        Link {
+            host: host.clone(),
+            kind,
+            reconnects: Reconnects::new(kind, plan.broker_order(service, instance)),
+            heartbeat: heartbeat.or((kind == ClientKind::Jms).then_some(JMS_INACTIVITY)).filter(|it| !it.is_zero()),
+            client_id: has_topics.then(|| host.name().to_string()),
+            attempts: 0,
+        }
+    }
+
+    /// Tries the brokers in turn until one accepts the connection.
+    pub async fn connect(&mut self, cause: EventId) -> Connection {
+        let (connect_timeout, handshake_timeout) = match self.kind {
+            // Proton applies its idle timeout to the handshake, and needs two periods to notice.
+            ClientKind::Amqp => (NO_TIMEOUT, self.heartbeat.map_or(NO_TIMEOUT, |it| 2 * it)),
+            ClientKind::Jms => (JMS_CONNECT_TIMEOUT, JMS_HANDSHAKE_TIMEOUT),
+        };
+        loop {
+            let (pause, broker) = self.reconnects.next_attempt();
+            self.host.sleep(pause).await;
+            self.attempts += 1;
+            if let Ok(Some(socket)) = self.host.timeout(connect_timeout, self.open_socket(address(broker), cause)).await
+                && let Ok(connection) = Connection::open_on(&self.host, socket, self.config(), handshake_timeout).await
+            {
+                self.reconnects.on_connected();
+                return connection;
+            }
+        }
+    }
+
+    /// Connects as Linux does, which tries a silent machine for more than two minutes.
+    async fn open_socket(&self, broker: Address, cause: EventId) -> Option<host::Connection> {
+        let (host, began) = (&self.host, self.host.now());
+        let mut result = host.connect(broker, amqp_client::framing(), cause).await;
+        for seconds in LATE_SYNS {
+            if !matches!(result, Err(ConnectFailure::TimedOut)) {
+                break;
+            }
+            host.sleep_until(began + Duration::from_secs(seconds)).await;
+            let attempt = host.timeout(SYN_RESPONSE_TIMEOUT, host.connect(broker, amqp_client::framing(), cause));
+            result = attempt.await.unwrap_or(Err(ConnectFailure::TimedOut));
+        }
+        result.ok()
+    }
+
+    fn config(&self) -> Config {
+        let process = process_id(&self.host);
+        // A broker that still has an earlier connection would refuse its container id.
+        let container_id = self.client_id.clone().unwrap_or_else(|| format!("{process}.{}", self.attempts));
+        let config = Config { container_id, idle_timeout: self.heartbeat, ..Config::default() };
+        if self.kind == ClientKind::Amqp {
+            return config;
+        }
+        let properties = [(OPENWIRE_PROPERTY, Value::Bool(true)), (CONNECTION_ID_PROPERTY, Value::String(process))];
+        Config {
+            properties: properties.into_iter().map(|(name, value)| (name.into(), value)).collect(),
+            // The broker then sends a frame in every period, and the inactivity monitor acts before this timeout.
+            idle_timeout: self.heartbeat.map(|period| period * 7 / 2),
+            ..config
+        }
+    }
+
+    /// Runs `work`. Meanwhile a JMS client ends the connection if the broker falls silent.
+    pub async fn monitor<T>(&self, connection: &Connection, work: impl Future<Output = T>) -> T {
+        let monitor = async {
+            if let (ClientKind::Jms, Some(period)) = (self.kind, self.heartbeat) {
+                self.wait_for_inactivity(connection, period).await;
+                connection.abort(connection.opened());
+            }
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            output = work => output,
+            never = monitor => never,
+        }
+    }
+
+    async fn wait_for_inactivity(&self, connection: &Connection, period: Duration) {
+        let now = || self.host.now() - Time::ZERO;
+        let (mut monitor, mut frames) = (IdleMonitor::openwire(period, now()), 0);
+        while !monitor.check(now()) {
+            self.host.sleep_until(Time::ZERO + monitor.next_check).await;
+            if std::mem::replace(&mut frames, connection.received_frames()) != frames {
+                monitor.on_activity();
+            }
+        }
+    }
+}

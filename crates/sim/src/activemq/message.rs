@@ -1,0 +1,91 @@
+//! Builds a producer's messages and a consumer's sources, and identifies a delivered message.
+
+use activemq_broker::{
+    DEAD_LETTER_QUEUE, ORIGINAL_DESTINATION_ANNOTATION, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION,
+};
+use amqp_client::v10::{
+    Described, Descriptor, Header, MessageId, OwnedKey, Properties, TerminusDurability, TerminusExpiryPolicy, Value,
+};
+use amqp_client::{Body, Message, Sections, Source};
+
+use crate::queue::message::{MessageInfo, MessageSource, number_in};
+
+/// The descriptor of `apache.org:selector-filter:string`.
+const SELECTOR_FILTER: u64 = 0x468c_0000_0004;
+
+/// The id of a message in OpenWire, on which the audits work. The Java client keeps it when it sends a message again after a
+/// failover. A real broker gives each AMQP transfer a new one.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct OpenWireId {
+    pub producer: String,
+    pub sequence: u64,
+}
+
+impl OpenWireId {
+    /// `None` if no built-in producer sent the message.
+    pub fn of(message: &Message) -> Option<OpenWireId> {
+        match (annotation(message, PRODUCER_ID_ANNOTATION)?, annotation(message, PRODUCER_SEQUENCE_ANNOTATION)?) {
+            (Value::String(producer), Value::Ulong(sequence)) => {
+                Some(OpenWireId { producer: producer.clone(), sequence: *sequence })
+            }
+            _ => None,
+        }
+    }
+}
+
+fn annotation<'a>(message: &'a Message, name: &str) -> Option<&'a Value> {
+    message.annotations().get(&OwnedKey::Symbol(name.into()))
+}
+
+/// Builds message `number`. `ttl` is in milliseconds.
+pub fn build(source: &mut MessageSource, number: u64, id: &OpenWireId, ttl: Option<u32>) -> Message {
+    let annotations = [
+        (PRODUCER_ID_ANNOTATION, Value::String(id.producer.clone())),
+        (PRODUCER_SEQUENCE_ANNOTATION, Value::Ulong(id.sequence)),
+    ];
+    let headers = source.headers(number).into_iter();
+    Message::new(Sections {
+        header: Header { durable: source.publisher.persistent, ttl, ..Header::default() },
+        annotations: annotations.into_iter().map(|(name, value)| (OwnedKey::Symbol(name.into()), value)).collect(),
+        properties: Properties {
+            message_id: Some(MessageId::String(source.id_property(number))),
+            ..Properties::default()
+        },
+        application_properties: headers.map(|(name, value)| (name, Value::String(value))).collect(),
+        body: Body::Data(source.body(number)),
+    })
+}
+
+/// Identifies a message that `queue` delivered.
+pub fn info(message: &Message, queue: &str) -> MessageInfo {
+    let id = message.id_bytes();
+    let is_dead_letter = queue == DEAD_LETTER_QUEUE && annotation(message, ORIGINAL_DESTINATION_ANNOTATION).is_some();
+    MessageInfo {
+        id: trace::message_id(&id),
+        number: str::from_utf8(&id).ok().and_then(number_in),
+        delivery_count: message.header().delivery_count,
+        deaths: is_dead_letter.into(),
+    }
+}
+
+pub fn queue_address(name: &str) -> String {
+    format!("queue://{name}")
+}
+
+pub fn topic_address(name: &str) -> String {
+    format!("topic://{name}")
+}
+
+/// The source from which a consumer receives a queue or a topic.
+pub fn source(of: scenario::Source, options: &scenario::Receiver) -> Source {
+    let mut source = Source::from(of.topic.map_or_else(|| queue_address(of.queue), topic_address));
+    if of.topic.is_some() && options.durable {
+        (source.durable, source.expiry_policy) = (TerminusDurability::UnsettledState, TerminusExpiryPolicy::Never);
+    }
+    source.filter = options.selector.as_ref().map(|selector| {
+        let filter =
+            Described { descriptor: Descriptor::Code(SELECTOR_FILTER), value: Value::String(selector.text().into()) };
+        [("jms-selector".into(), Value::Described(filter.into()))].into_iter().collect()
+    });
+    source
+}

@@ -1,0 +1,82 @@
+//! Registers and starts the store, the brokers and the services.
+
+use std::rc::Rc;
+
+use activemq_broker::{Config, ConfigError, Flaws};
+use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig};
+use host::{Address, Host, LocalBoxFuture};
+use scenario::Plan;
+use trace::{BrokerList, EventId, Name, broker_name};
+
+use super::auditor::audit;
+use super::consumer::consume;
+use super::producer::produce;
+use super::setup::create_destinations;
+use crate::judge::Judge;
+use crate::queue::nodes::{Role, start_services, supervise};
+use crate::run_state::{RunContext, SharedState};
+
+/// The time that the store has to open its port, and the interval at which the start of the primary is checked, in nanoseconds.
+const BOOT_STEP_NS: u64 = 50_000_000;
+
+/// Registers the store and the brokers without starting them. A setting that a broker refuses becomes the run's setup error.
+pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
+    world.add_node(STORE_NODE, |host| activemq_store::run_store(host, StoreConfig::default()));
+    for id in 1..=plan.cluster.brokers {
+        let (name, shutdowns, config) = (broker_name(id as i32), shutdowns.clone(), config(plan, id));
+        if let Err(error) = &config {
+            state.setup_error.replace(Some(format!("{name}: {error}")));
+        }
+        world.add_node(name, move |host| match config.clone() {
+            Ok(config) => activemq_broker::run_broker_until(host, config, shutdowns.clone().wait_for_request(name)),
+            Err(_) => Box::pin(async move { host.exit(host.started()) }),
+        });
+    }
+}
+
+fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
+    let mut config =
+        Config::new(BrokerList::new(1..=plan.cluster.brokers as i32), Address::new(STORE_NODE, STORE_PORT));
+    config.flaws = flaws(plan);
+    plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
+    Ok(config)
+}
+
+pub fn flaws(plan: &Plan) -> Flaws {
+    Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
+        .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"))
+}
+
+/// Runs one process of a service, the setup node or the auditor.
+pub fn run_role(host: Host, plan: Rc<Plan>, state: SharedState, role: Role) -> LocalBoxFuture<()> {
+    Box::pin(async move {
+        match role {
+            Role::Producer(index, instance) => produce(host, &plan, (&plan.producers[index], instance), &state).await,
+            Role::Consumer(index, instance, stop) => {
+                consume(host, &plan, (&plan.consumers[index], instance), &state, stop).await
+            }
+            Role::Setup => create_destinations(host, &plan, &state).await,
+            Role::Auditor => audit(host, &plan).await,
+        }
+    })
+}
+
+/// Starts all nodes but the auditor. The other brokers start once broker-1 has served the setup node, so that broker-1 is the first
+/// primary under every schedule. All nodes run at the end of the warm-up.
+pub async fn boot(run: &RunContext, judge: &Judge, cause: EventId) {
+    let RunContext { world, plan, state, .. } = run;
+    let deadline = plan.phases.chaos_starts().nanos();
+    let pause = || world.sleep_until(deadline.min(world.now_ns() + BOOT_STEP_NS));
+    let brokers = (1..=plan.cluster.brokers as i32).map(broker_name);
+    world.start(STORE_NODE, cause);
+    pause().await;
+    world.start(broker_name(1), cause);
+    start_services(run, cause);
+    while state.topics_ready.get().is_none() && world.now_ns() < deadline {
+        pause().await;
+    }
+    for standby in brokers.clone().skip(1) {
+        world.start(standby, cause);
+    }
+    brokers.chain([Name::new(STORE_NODE)]).for_each(|node| supervise(run, judge, node));
+}

@@ -1,0 +1,130 @@
+//! The built-in producer service. It sends the messages of `queue::producer` on one connection after another.
+
+use amqp_client::v10::SendError;
+use amqp_client::{Connection, Error, Outcome, Sender, Settled, Target};
+use host::{Host, Time};
+use scenario::{ClientKind, Plan};
+use trace::{EventId, PublishFailure};
+
+use super::link::{Link, process_id};
+use super::message::{self, OpenWireId, queue_address, topic_address};
+use crate::queue::outbox::{Attempt, Completion};
+use crate::queue::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
+use crate::queue::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
+use crate::run_state::RunState;
+
+/// Runs node `instance` of a producer until it is killed.
+pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&scenario::Producer, u32), state: &RunState) {
+    let mut cause = wait_for_setup(&host, state).await;
+    wait_for_owned_queues(&host, plan, state).await;
+    let (producer, kind) = (Producer::new(&host, plan, (spec, instance), state), plan.queueing.client_kind(&spec.name));
+    let mut link = Link::new(&host, plan, (&spec.name, instance), producer.source.publisher.heartbeat);
+    let mut service = Service {
+        producer: if kind == ClientKind::Jms { producer.blocking() } else { producer },
+        kind,
+        id: OpenWireId { producer: process_id(&host), sequence: 0 },
+        is_unanswered: false,
+        sent_at: Time::ZERO,
+    };
+    loop {
+        let connection = service.producer.create_messages_during(link.connect(cause)).await;
+        cause = link.monitor(&connection, service.use_connection(&connection)).await;
+    }
+}
+
+struct Service<'a> {
+    producer: Producer<'a>,
+    kind: ClientKind,
+    /// The id of the latest message.
+    id: OpenWireId,
+    /// Whether the latest message of a JMS client has no outcome yet, so that its next attempt is the failover transport's.
+    is_unanswered: bool,
+    /// The time at which the latest message got its id.
+    sent_at: Time,
+}
+
+impl Service<'_> {
+    /// Sends on one link after another, and returns the event that ended the connection.
+    async fn use_connection(&mut self, connection: &Connection) -> EventId {
+        let (publisher, mut cause) = (self.producer.source.publisher, connection.opened());
+        let address = match publisher.exchange.as_str() {
+            "" => queue_address(&publisher.routing_key),
+            topic => topic_address(topic),
+        };
+        loop {
+            let attach = if publisher.confirms { Connection::sender } else { Connection::presettled_sender };
+            let attached = attach(connection, &address, Target::from(address.as_str()), cause);
+            let error = match self.producer.create_messages_during(attached).await {
+                Ok(sender) => self.use_link(connection, &sender).await,
+                Err(error) => error,
+            };
+            cause = error.cause;
+            self.producer.on_channel_lost(cause);
+            if !error.is_link_error() {
+                return cause;
+            }
+            self.producer.create_messages_during(self.producer.host.sleep(REOPEN_DELAY)).await;
+        }
+    }
+
+    async fn use_link(&mut self, connection: &Connection, sender: &Sender) -> Error {
+        let host = self.producer.host;
+        loop {
+            let next_write = self.send_waiting(connection, sender);
+            tokio::select! {
+                biased;
+                settled = sender.next() => match settled {
+                    Ok((settled, cause)) => self.on_settled(settled, cause),
+                    Err(error) => return error,
+                },
+                // The end of the link is handled above.
+                Ok(()) = sender.ready(), if sender.credit() == 0 => {}
+                () = host.sleep_until(self.producer.next_message().min(next_write)) => self.producer.create_message_if_due(),
+            }
+        }
+    }
+
+    /// Sends the waiting messages as far as the credit and the socket allow. Returns the time at which there may be more to do.
+    fn send_waiting(&mut self, connection: &Connection, sender: &Sender) -> Time {
+        // The Java client writes to its socket in the sender's thread.
+        let (now, limit) = (self.producer.host.now(), if self.kind == ClientKind::Jms { 1 } else { MAX_UNSENT_BYTES });
+        while sender.credit() > 0 && !self.producer.outbox.is_empty() {
+            if connection.unsent_bytes() >= limit {
+                return now + FULL_SOCKET_POLL;
+            }
+            let Some((attempt, cause)) = self.producer.take_next(now) else { return self.producer.outbox.next_retry() };
+            self.send(sender, attempt, cause);
+        }
+        Time::NEVER
+    }
+
+    fn send(&mut self, sender: &Sender, attempt: Attempt, cause: EventId) {
+        let (publisher, now) = (self.producer.source.publisher, self.producer.host.now());
+        if !self.is_unanswered {
+            (self.id.sequence, self.sent_at) = (self.id.sequence + 1, now);
+        }
+        // The time to live of a JMS message has run since the call of `send`. A value of 0 would mean no limit.
+        let elapsed = (now - self.sent_at).as_millis() as u64;
+        let ttl = publisher.expiration.map(|it| it.millis().saturating_sub(elapsed).clamp(1, u32::MAX.into()) as u32);
+        match sender.try_send(cause, &message::build(&mut self.producer.source, attempt.number, &self.id, ttl)) {
+            Ok(number) if publisher.confirms => {
+                self.is_unanswered = self.kind == ClientKind::Jms;
+                self.producer.outbox.on_published(number, attempt);
+            }
+            Ok(_) => self.producer.on_sent_unconfirmed(attempt, cause),
+            Err(SendError::TooLarge { .. }) => {
+                let failure = Some(PublishFailure::Nacked);
+                self.producer
+                    .record_completions([Completion { number: attempt.number, failure, will_retry: false }], cause);
+            }
+            Err(error @ (SendError::NoCredit | SendError::Detached)) => panic!("a link with credit refused: {error}"),
+        }
+    }
+
+    fn on_settled(&mut self, Settled { number, outcome }: Settled, cause: EventId) {
+        self.is_unanswered = false;
+        let (is_accepted, now) = (matches!(outcome, Some(Outcome::Accepted(_))), self.producer.host.now());
+        let completions = self.producer.outbox.on_confirm(number, false, is_accepted, now, cause);
+        self.producer.record_completions(completions, cause);
+    }
+}

@@ -1,0 +1,71 @@
+//! Generates the parts of a producer's messages, and identifies a delivered message.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use scenario::{Publisher, Renderer};
+use trace::{Name, RecordText, Text};
+
+/// The maximum length of a body in a trace, in bytes.
+const MAX_TEXT_BYTES: usize = 256;
+
+/// Generates the messages of one node. Message `number` depends only on the seed, the node and the number.
+pub struct MessageSource<'a> {
+    node: Name,
+    pub publisher: &'a Publisher,
+    renderer: Renderer,
+}
+
+impl<'a> MessageSource<'a> {
+    pub fn new(node: Name, publisher: &'a Publisher, renderer: Renderer) -> MessageSource<'a> {
+        MessageSource { node, publisher, renderer }
+    }
+
+    /// The message's id in events.
+    pub fn id(&self, number: u64) -> u64 {
+        trace::message_id(self.id_property(number).as_bytes())
+    }
+
+    /// The message's `message-id`.
+    pub fn id_property(&self, number: u64) -> String {
+        format!("{}:{number}", self.node)
+    }
+
+    pub fn routing_key(&self, number: u64) -> String {
+        self.publisher.routing_key_for(self.renderer.key_number(number))
+    }
+
+    pub fn headers(&self, number: u64) -> BTreeMap<String, String> {
+        self.publisher.headers_for(self.renderer.key_number(number))
+    }
+
+    pub fn body(&mut self, number: u64) -> Bytes {
+        Bytes::copy_from_slice(self.renderer.render(number).1)
+    }
+
+    /// The message's `message-id` and the beginning of its body, for a full trace.
+    pub fn text(&mut self, number: u64, timestamp: i64) -> Text {
+        let key = self.id_property(number);
+        let body = self.renderer.render(number).1;
+        let value = String::from_utf8_lossy(&body[..body.len().min(MAX_TEXT_BYTES)]).into_owned();
+        Text(Some(Box::new(RecordText { key, value, timestamp })))
+    }
+}
+
+/// The parts of a received message that events report.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct MessageInfo {
+    /// The message's id in events.
+    pub id: u64,
+    /// The message's number at its producer, if a built-in producer sent it.
+    pub number: Option<u64>,
+    /// The number of earlier deliveries that the broker reports.
+    pub delivery_count: u32,
+    /// The number of times that the message was dead-lettered.
+    pub deaths: u32,
+}
+
+/// The number in a `message-id` of [`MessageSource`].
+pub fn number_in(id_property: &str) -> Option<u64> {
+    id_property.rsplit_once(':')?.1.parse().ok()
+}

@@ -1,0 +1,135 @@
+//! The part of the built-in producer that does not depend on the protocol. It creates messages, and records their attempts.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use host::{Host, Time};
+use scenario::Plan;
+use trace::{EventId, EventKind, Name, Text};
+
+use super::message::MessageSource;
+use super::outbox::{Attempt, Completion, Outbox};
+use crate::run_state::RunState;
+
+/// A producer stops writing while its connection has this many bytes that the socket has not taken.
+pub const MAX_UNSENT_BYTES: usize = 64 << 10;
+/// The interval at which a full socket is tried again.
+pub const FULL_SOCKET_POLL: Duration = Duration::from_millis(20);
+
+/// The messages of one producer process. It keeps its rate whatever the broker does, unless it is [`Producer::blocking`].
+pub struct Producer<'a> {
+    pub host: &'a Host,
+    pub source: MessageSource<'a>,
+    pub outbox: Outbox,
+    state: &'a RunState,
+    exchange: Name,
+    interval: Duration,
+    is_blocking: bool,
+    /// The time of the next new message.
+    due: Time,
+}
+
+impl<'a> Producer<'a> {
+    /// The first message is due at once.
+    pub fn new(
+        host: &'a Host,
+        plan: &'a Plan,
+        (producer, instance): (&scenario::Producer, u32),
+        state: &'a RunState,
+    ) -> Producer<'a> {
+        let publisher = plan.queueing.publisher(&producer.name).expect("every producer has its options");
+        let interval = Duration::from_nanos(producer.rate.interval().nanos());
+        Producer {
+            host,
+            source: MessageSource::new(host.name(), publisher, producer.renderer(plan.seed, instance)),
+            outbox: Outbox::new(producer.resends, interval),
+            state,
+            exchange: Name::new(&publisher.exchange),
+            interval,
+            is_blocking: false,
+            due: host.now(),
+        }
+    }
+
+    /// Makes each send block the service until its outcome, across broken connections. The lost time is not made up for.
+    pub fn blocking(mut self) -> Producer<'a> {
+        self.outbox.always_resend_unanswered();
+        Producer { is_blocking: true, ..self }
+    }
+
+    /// The time at which to call [`Producer::create_message_if_due`].
+    pub fn next_message(&self) -> Time {
+        if self.is_blocking && !self.outbox.is_empty() { Time::NEVER } else { self.due }
+    }
+
+    pub async fn create_messages_during<T>(&mut self, future: impl Future<Output = T>) -> T {
+        let mut future = pin!(future);
+        loop {
+            tokio::select! {
+                biased;
+                output = &mut future => return output,
+                () = self.host.sleep_until(self.next_message()) => self.create_message_if_due(),
+            }
+        }
+    }
+
+    pub fn create_message_if_due(&mut self) {
+        let now = self.host.now();
+        if self.state.stop_producing.get() {
+            self.due = Time::NEVER;
+        } else if self.next_message() <= now {
+            self.due += self.interval;
+            if self.is_blocking && self.due < now {
+                self.due = now + self.interval;
+            }
+            let number = self.state.take_number(self.host);
+            let published = self.record_attempt(number, 0, self.host.started());
+            let refusal = self.outbox.add(number, published);
+            self.record_completions(refusal, published);
+        }
+    }
+
+    /// Removes the next message to send, and returns it with its `MessagePublished` event.
+    pub fn take_next(&mut self, now: Time) -> Option<(Attempt, EventId)> {
+        let attempt = self.outbox.take_next(now)?;
+        let cause = match attempt.earlier {
+            0 => attempt.cause,
+            earlier => self.record_attempt(attempt.number, earlier, attempt.cause),
+        };
+        Some((attempt, cause))
+    }
+
+    /// Records a message that was written without a request for its outcome.
+    pub fn on_sent_unconfirmed(&self, attempt: Attempt, cause: EventId) {
+        self.host.emit(cause, EventKind::MessageSentUnconfirmed { message: self.source.id(attempt.number) });
+    }
+
+    /// Fails the messages that wait for an outcome, since their channel or link has ended.
+    pub fn on_channel_lost(&mut self, cause: EventId) {
+        let failures = self.outbox.on_channel_lost(cause);
+        self.record_completions(failures, cause);
+    }
+
+    fn record_attempt(&mut self, number: u64, attempt: u32, cause: EventId) -> EventId {
+        let published = EventKind::MessagePublished {
+            message: self.source.id(number),
+            sequence: number,
+            exchange: self.exchange,
+            routing_key: Name::new(&self.source.routing_key(number)),
+            attempt,
+            text: if self.host.wants_text() { self.source.text(number, self.host.wall()) } else { Text(None) },
+        };
+        self.host.emit(cause, published)
+    }
+
+    pub fn record_completions(&self, completions: impl IntoIterator<Item = Completion>, cause: EventId) {
+        for Completion { number, failure, will_retry } in completions {
+            let message = self.source.id(number);
+            let kind = match failure {
+                None => EventKind::MessageConfirmed { message },
+                Some(reason) => EventKind::PublishFailed { message, reason, will_retry },
+            };
+            self.host.emit(cause, kind);
+        }
+    }
+}
