@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use scenario::{Plan, Scenario};
 use sim::Outcome;
 
-use crate::{Installation, Kafka, RabbitMq};
+use crate::{ActiveMq, Installation, Kafka, RabbitMq};
 
 /// A release without jars.
 pub fn kafka(version: &str) -> Kafka {
@@ -69,14 +69,26 @@ pub fn rabbitmq(version: &str) -> Installation {
 
 /// A plan with three RabbitMQ nodes and the quorum queue `mail`. `cluster` adds keys to `[cluster]`, and `rest` adds tables.
 pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
+    mail_plan(&format!("system = 'rabbitmq'\nbrokers = 3\n{cluster}"), rest)
+}
+
+/// A release of ActiveMQ without jars.
+pub fn activemq(version: &str) -> ActiveMq {
+    ActiveMq { version: version.to_owned(), jars: vec!["lib".into()] }
+}
+
+/// Like [`queue_plan`], with two ActiveMQ brokers.
+pub fn activemq_plan(cluster: &str, rest: &str) -> Plan {
+    mail_plan(&format!("system = 'activemq'\nbrokers = 2\n{cluster}"), rest)
+}
+
+fn mail_plan(cluster: &str, rest: &str) -> Plan {
     resolve(&format!(
         r#"
         schema = 1
         name = "compared"
         intent = "A producer and a consumer."
         [cluster]
-        system = "rabbitmq"
-        brokers = 3
         {cluster}
         [[queue]]
         name = "mail"
@@ -94,6 +106,16 @@ pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
         {rest}
     "#
     ))
+}
+
+/// A temporary folder with these empty files.
+pub fn folder_with(files: &[&str]) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    for file in files.iter().map(|file| folder.path().join(file)) {
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, "").unwrap();
+    }
+    folder
 }
 
 fn resolve(text: &str) -> Plan {

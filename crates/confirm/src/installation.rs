@@ -2,6 +2,7 @@
 
 use scenario::{Plan, System};
 
+use crate::activemq::release::ActiveMq;
 use crate::error::ConfirmError;
 use crate::kafka::release::Kafka;
 use crate::rabbitmq::release::RabbitMq;
@@ -13,6 +14,8 @@ pub enum Installation {
     Kafka(Kafka),
     /// RabbitMQ.
     RabbitMq(RabbitMq),
+    /// ActiveMQ Classic.
+    ActiveMq(ActiveMq),
 }
 
 impl Installation {
@@ -21,6 +24,7 @@ impl Installation {
         match self {
             Installation::Kafka(_) => System::Kafka,
             Installation::RabbitMq(_) => System::RabbitMq,
+            Installation::ActiveMq(_) => System::ActiveMq,
         }
     }
 
@@ -29,6 +33,7 @@ impl Installation {
         match self {
             Installation::Kafka(kafka) => &kafka.version,
             Installation::RabbitMq(release) => &release.version,
+            Installation::ActiveMq(release) => &release.version,
         }
     }
 
@@ -49,6 +54,7 @@ impl Installation {
         match self {
             Installation::Kafka(kafka) => crate::kafka::version::check_mode(plan, kafka),
             Installation::RabbitMq(release) => crate::rabbitmq::version::check(plan, release),
+            Installation::ActiveMq(_) => crate::activemq::support::check(plan),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Runs a plan against real processes of Apache Kafka or RabbitMQ, and compares the services' results with those of the simulation.
+//! Runs a plan against real processes of Apache Kafka, RabbitMQ or ActiveMQ, and compares the services' results with the simulation's.
 //!
 //! The services, their checks and the faults are those of crate `sim`, on real sockets. Each node of the cluster is a
 //! process in its own network namespace.
@@ -6,6 +6,7 @@
 // This crate starts processes and reads the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+mod activemq;
 mod answer;
 mod compare;
 mod compat;
@@ -14,6 +15,7 @@ mod error;
 #[cfg(test)]
 mod fixtures;
 mod installation;
+mod java;
 mod kafka;
 mod machines;
 mod namespaces;
@@ -27,6 +29,7 @@ mod simulation;
 mod startup;
 mod system;
 
+pub use activemq::release::{ActiveMq, ActiveMqError};
 pub use answer::{Answer, Comparison};
 pub use compare::{Row, compare};
 #[allow(deprecated)]

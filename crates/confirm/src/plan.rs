@@ -13,7 +13,7 @@ use crate::kafka::release::Kafka;
 use crate::kafka::topics::{self, InternalTopic};
 use crate::kafka::version;
 use crate::system::system_of;
-use crate::{MEMORY_FOLDER, disk, rabbitmq, simulation};
+use crate::{MEMORY_FOLDER, activemq, disk, rabbitmq, simulation};
 
 /// The defaults of `[network] latency` and `[disk] sync`: a local network and an SSD. The real run has the machine's own, which are no slower.
 const LOCAL_NETWORK: Latency = Latency { p50: Duration::from_millis(1), p99: Duration::from_millis(10) };
@@ -63,7 +63,8 @@ impl RealPlan {
     /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
     /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
     pub fn for_installation(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
-        let needs_shim = plan.faults.iter().any(drops_unsynced_data);
+        let is_supported = |fault: &&Fault| system_of(plan).unsupported_reason(plan, fault).is_none();
+        let needs_shim = plan.faults.iter().filter(is_supported).any(drops_unsynced_data);
         let shim = needs_shim.then(|| disk::build_fsync_shim(Path::new(MEMORY_FOLDER))).transpose();
         RealPlan::with_shim(plan, simulated, installation, shim)
     }
@@ -80,7 +81,8 @@ impl RealPlan {
         let (plan, skipped) = sim::without_faults(full_plan, |fault| {
             let kind_reason = unsupported_faults.iter().find(|it| it.fault == fault.id).map(|it| it.reason.clone());
             let shim_reason = || shim.clone().err().filter(|_| drops_unsynced_data(fault));
-            kind_reason.or_else(shim_reason).or_else(|| unsupported_reason(full_plan, fault))
+            let system_reason = || system_of(full_plan).unsupported_reason(full_plan, fault);
+            kind_reason.or_else(system_reason).or_else(shim_reason).or_else(|| unsupported_reason(full_plan, fault))
         });
         let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
         let mut left_out: Vec<Obstacle> = faults.collect();
@@ -98,6 +100,7 @@ impl RealPlan {
         match installation {
             Installation::Kafka(kafka) => real.adapt_to_kafka(full_plan, simulated, kafka),
             Installation::RabbitMq(release) => real.left_out.extend(rabbitmq::version::adapt(&mut real.plan, release)),
+            Installation::ActiveMq(release) => real.left_out.extend(activemq::support::adapt(&mut real.plan, release)),
         }
         real.left_out.extend(unobservable);
         real.left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
@@ -130,19 +133,23 @@ fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
         FaultKind::RollingRestart { wait_for: Some(condition), .. } => {
             system_of(plan).unobservable_reason(plan, condition)
         }
-        FaultKind::PowerLoss { node, .. } | FaultKind::ReplaceDisk { node, .. } if names_client(plan, node) => {
+        FaultKind::PowerLoss { node, .. } | FaultKind::ReplaceDisk { node, .. }
+            if may_select(plan, node, "clients") =>
+        {
             Some("a client has no machine of its own in the real run".to_owned())
         }
         _ => None,
     }
 }
 
-fn names_client(plan: &Plan, selector: &Selector) -> bool {
-    let clients = plan.group("clients").unwrap_or_default();
+/// Whether the selector can resolve to a node of `group`, which is `clients`, or on ActiveMQ also `brokers` or `store`.
+pub(crate) fn may_select(plan: &Plan, selector: &Selector, group: &str) -> bool {
+    let members = plan.group(group).unwrap_or_default();
     let mut found = false;
     selector.walk(&mut |part| match part {
-        Selector::Node(node) => found |= clients.contains(node),
-        Selector::Group(group) => found |= plan.group(group).iter().flatten().any(|node| clients.contains(node)),
+        Selector::Node(node) => found |= members.contains(node),
+        Selector::Group(group) => found |= plan.group(group).iter().flatten().any(|node| members.contains(node)),
+        Selector::Primary | Selector::Standby | Selector::QueueLeader(_) => found |= group == "brokers",
         _ => {}
     });
     found

@@ -91,6 +91,7 @@ impl Cluster {
         let (machines, network) = match installation {
             Installation::Kafka(kafka) => crate::kafka::startup::start(real, kafka, &data, progress)?,
             Installation::RabbitMq(release) => crate::rabbitmq::startup::start(real, release, &data, progress)?,
+            Installation::ActiveMq(release) => crate::activemq::startup::start(real, release, &data, progress)?,
         };
         Ok(Cluster { real: real.clone(), data, machines: Arc::new(machines), network })
     }
@@ -177,9 +178,9 @@ async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWor
         machines.kill(name.as_str());
     }
     network.reconnect(name);
-    if let Some(socket) = machines.socket(name.as_str()) {
-        world.listen_external(Address::new(name, socket.port()), socket);
-    }
+    // ActiveMQ's store is a folder, and has no process.
+    let Some(socket) = machines.socket(name.as_str()) else { return std::future::pending().await };
+    world.listen_external(Address::new(name, socket.port()), socket);
     loop {
         // Does nothing on the node's first start, because `Cluster::start` has already started the process.
         machines.start(name.as_str()).unwrap_or_else(|error| panic!("{error}"));

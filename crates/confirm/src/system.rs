@@ -3,18 +3,23 @@
 use std::sync::Arc;
 
 use host::real::RealWorld;
-use scenario::{Condition, Plan};
+use scenario::{Condition, Fault, Plan};
 use sim::{Outcome, ViolationRecord};
 
 use crate::compare::Row;
 use crate::machines::Machines;
 use crate::plan::Obstacle;
-use crate::{kafka, rabbitmq};
+use crate::{activemq, kafka, rabbitmq};
 
 /// Observes and measures the real runs of one kind of broker.
 pub trait System {
     /// Starts the tasks that record the state of the processes as events, until the run ends.
     fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, plan: &Plan);
+
+    /// The reason why this kind of broker cannot have a fault that real processes otherwise support, if any.
+    fn unsupported_reason(&self, _: &Plan, _: &Fault) -> Option<String> {
+        None
+    }
 
     /// The reason why a condition cannot be evaluated in a real run, if any.
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String>;
@@ -34,7 +39,7 @@ pub fn system_of(plan: &Plan) -> &'static dyn System {
     match plan.system {
         scenario::System::Kafka => &kafka::KafkaSystem,
         scenario::System::RabbitMq => &rabbitmq::RabbitMqSystem,
-        scenario::System::ActiveMq => todo!(),
+        scenario::System::ActiveMq => &activemq::ActiveMqSystem,
     }
 }
 

@@ -128,6 +128,10 @@ pub struct Confirm {
     /// rabbitmq-server on the PATH.
     #[arg(long, value_name = "DIR", conflicts_with = "kafka")]
     pub rabbitmq: Option<PathBuf>,
+    /// A folder with the jars of ActiveMQ Classic, directly or below lib/; default: that in the environment variable
+    /// ODRADEK_ACTIVEMQ. A JDK comes from the PATH.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["kafka", "rabbitmq"])]
+    pub activemq: Option<PathBuf>,
     /// The scenario's seed; default: 1, or that of a run or plan.
     #[arg(long, value_parser = seed)]
     pub seed: Option<u64>,

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use confirm::{Answer, Cluster, Comparison, ConfirmError, Installation, Kafka, RabbitMq, RealPlan};
+use confirm::{ActiveMq, Answer, Cluster, Comparison, ConfirmError, Installation, Kafka, RabbitMq, RealPlan};
 use scenario::{Plan, System};
 use serde::Serialize;
 use sim::{Outcome, RunOptions};
@@ -19,6 +19,8 @@ use crate::{input, output};
 
 /// The environment variable with the default for `--rabbitmq`.
 const RABBITMQ_ENV: &str = "ODRADEK_RABBITMQ";
+/// The environment variable with the default for `--activemq`.
+const ACTIVEMQ_ENV: &str = "ODRADEK_ACTIVEMQ";
 
 /// Runs the plan in the simulator and on the real broker, and reports whether the results agree.
 pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
@@ -80,17 +82,33 @@ fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
 
 /// Finds the real broker for the plan, and checks that it can run the plan's cluster.
 fn installation(arguments: &Confirm, plan: &Plan) -> Result<Installation, Box<dyn std::error::Error>> {
-    let name = &plan.name;
-    let installation = match (plan.system, &arguments.kafka) {
-        (System::Kafka, Some(folder)) => Installation::Kafka(Kafka::find(folder)?),
-        (System::Kafka, None) => {
-            Err(format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR"))?
+    let (name, system) = (&plan.name, plan.system);
+    let options = [
+        (System::Kafka, &arguments.kafka),
+        (System::RabbitMq, &arguments.rabbitmq),
+        (System::ActiveMq, &arguments.activemq),
+    ];
+    let given = options.into_iter().find_map(|(system, folder)| Some((system, folder.clone()?)));
+    let folder = match given {
+        Some((given, folder)) if given == system => Some(folder),
+        Some((other, _)) if system != System::Kafka => {
+            Err(format!("{name} is for {}: replace --{} with --{} DIR", system.title(), other.name(), system.name()))?
         }
-        (System::ActiveMq, _) => todo!(),
-        (System::RabbitMq, Some(_)) => Err(format!("{name} is for RabbitMQ: replace --kafka with --rabbitmq DIR"))?,
-        (System::RabbitMq, None) => {
-            let default = || std::env::var_os(RABBITMQ_ENV).filter(|folder| !folder.is_empty()).map(PathBuf::from);
-            Installation::RabbitMq(RabbitMq::find(arguments.rabbitmq.clone().or_else(default).as_deref())?)
+        _ => None,
+    };
+    let from_env = |variable| std::env::var_os(variable).filter(|folder| !folder.is_empty()).map(PathBuf::from);
+    let installation = match system {
+        System::Kafka => {
+            let help = || format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR");
+            Installation::Kafka(Kafka::find(&folder.ok_or_else(help)?)?)
+        }
+        System::RabbitMq => {
+            Installation::RabbitMq(RabbitMq::find(folder.or_else(|| from_env(RABBITMQ_ENV)).as_deref())?)
+        }
+        System::ActiveMq => {
+            let help =
+                || format!("{name} is for ActiveMQ: name a folder with its jars with --activemq DIR or {ACTIVEMQ_ENV}");
+            Installation::ActiveMq(ActiveMq::find(&folder.or_else(|| from_env(ACTIVEMQ_ENV)).ok_or_else(help)?)?)
         }
     };
     installation.check(plan)?;
@@ -134,6 +152,8 @@ struct Record<'a> {
     kafka: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     rabbitmq: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    activemq: Option<&'a str>,
     answer: &'static str,
     agrees: bool,
     not_comparable: Vec<Obstacle<'a>>,
@@ -178,6 +198,7 @@ impl<'a> Record<'a> {
             seed: plan.seed,
             kafka: version_of(System::Kafka),
             rabbitmq: version_of(System::RabbitMq),
+            activemq: version_of(System::ActiveMq),
             answer: match comparison.answer() {
                 Answer::Agrees => "agrees",
                 Answer::Differs => "differs",

@@ -10,6 +10,7 @@ use super::properties::{Role, properties};
 use super::release::Kafka;
 use crate::disk::Disk;
 use crate::error::ConfirmError;
+use crate::java;
 use crate::machines::{Launch, write_new};
 
 /// Logging to standard output: this is for Kafka 3, and [`LOG4J2`] for Kafka 4.
@@ -66,22 +67,7 @@ impl Launcher {
     }
 
     fn java(&self, name: &str, class: &str, memory: &str) -> Command {
-        let mut java = Command::new("ip");
-        java.args([
-            "netns",
-            "exec",
-            name,
-            "java",
-            &format!("-Xmx{memory}"),
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            // Bytecode verification of Kafka's jars takes much of the startup time.
-            "-XX:+IgnoreUnrecognizedVMOptions",
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:-BytecodeVerificationRemote",
-            // The file of performance counters is named after the process id, which a JVM outside this namespace may have too.
-            "-XX:-UsePerfData",
-        ]);
+        let mut java = java::command(name, memory);
         let file = |name: &str| self.data.join(name).display().to_string();
         // Compression libraries unpack native code into the temporary directory, and a killed JVM does not remove it.
         java.arg(format!("-Djava.io.tmpdir={}", file(name)));

@@ -1,7 +1,8 @@
 //! Finds Apache Kafka's jars in an unpacked release or any other folder, and checks that Java can run them.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
+
+use crate::java;
 
 /// The reason why a Kafka release cannot be run.
 #[derive(Debug, thiserror::Error)]
@@ -72,9 +73,7 @@ impl Kafka {
 
     fn check_java(&self) -> Result<(), ReleaseError> {
         let needed = if self.major() >= 4 { 17 } else { 8 };
-        let output = Command::new("java").arg("-version").output();
-        let found = output.ok().and_then(|output| java_version(&String::from_utf8_lossy(&output.stderr)));
-        match found {
+        match java::installed_version() {
             None => Err(ReleaseError::NoJava(self.version.clone(), needed)),
             Some(found) if found < needed => Err(ReleaseError::OldJava { found, kafka: self.version.clone(), needed }),
             Some(_) => Ok(()),
@@ -89,15 +88,6 @@ fn version_of(jar: &str) -> Option<String> {
     (is_number(scala) && is_number(version)).then(|| version.to_owned())
 }
 
-/// Parses the major version from the output of `java -version`. Before Java 9 it is the second number, as in `1.8`.
-fn java_version(printed: &str) -> Option<u32> {
-    let mut numbers = printed.split('"').nth(1)?.split(['.', '-', '_', '+']).map(|number| number.parse().ok());
-    match numbers.next()?? {
-        1 => numbers.next()?,
-        major => Some(major),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -107,19 +97,6 @@ mod tests {
         assert_eq!(version_of("kafka_2.13-3.6.1.jar").as_deref(), Some("3.6.1"));
         for other in ["kafka-clients-3.6.1.jar", "kafka_2.13-3.6.1-sources.jar", "kafka_2.13.jar", "notes.txt"] {
             assert_eq!(version_of(other), None, "{other}");
-        }
-    }
-
-    #[test]
-    fn java_version_is_parsed_from_old_and_new_formats() {
-        for (printed, version) in [
-            ("openjdk version \"17.0.15\" 2025-04-15", Some(17)),
-            ("java version \"1.8.0_292\"", Some(8)),
-            ("openjdk version \"21\" 2023-09-19", Some(21)),
-            ("openjdk version \"24-ea\"", Some(24)),
-            ("command not found", None),
-        ] {
-            assert_eq!(java_version(printed), version, "{printed}");
         }
     }
 

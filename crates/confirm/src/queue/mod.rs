@@ -2,6 +2,19 @@
 
 pub mod differences;
 mod measure;
+pub mod observable;
 pub mod rows;
 #[cfg(test)]
 mod tests;
+
+/// The words of one kind of broker in rows and obstacles.
+pub struct Labels {
+    /// Describes a message for which the broker has taken responsibility.
+    pub confirmed: &'static str,
+    /// The broker's positive responses to a producer.
+    pub confirms: &'static str,
+    /// Describes a message that the broker has refused.
+    pub nacked: &'static str,
+    /// A broker's process, with its article.
+    pub process: &'static str,
+}

@@ -4,6 +4,7 @@ use scenario::{Plan, Producer, Queue, QueueType};
 use sim::Outcome;
 use trace::{Event, broker_id};
 
+use super::Labels;
 use super::measure::{self, confirm_pause, delivery_pause, is_serving};
 use crate::compare::{Row, count_row, is_same_duration, outage_row, outages, strict_count_row};
 use crate::outage::{Interval, startup_seconds};
@@ -11,13 +12,19 @@ use crate::outage::{Interval, startup_seconds};
 /// The delivery limit of a quorum queue without `x-delivery-limit`, since RabbitMQ 4.0.
 const DEFAULT_DELIVERY_LIMIT: i64 = 20;
 
-/// The rows of a plan for a queue broker.
-pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+/// The rows of a plan for a broker whose queues each have a leader.
+pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Row> {
     let (queues, runs) = (&plan.queueing.queues, [&*ours.events, &*theirs.events]);
     let mut rows: Vec<Row> = queues.iter().map(|queue| leader_row(queue, runs)).collect();
-    rows.extend(pauses(plan, ours, theirs).iter().map(Pause::row));
-    rows.extend(count_rows(plan, ours, theirs));
+    rows.extend(client_rows(plan, ours, theirs, labels));
     rows.extend(queues.iter().filter_map(|queue| delivery_limit_row(plan, queue, runs)));
+    rows
+}
+
+/// The rows for the pauses and the counts that the services saw.
+pub fn client_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Row> {
+    let mut rows: Vec<Row> = pauses(plan, ours, theirs, labels).iter().map(|pause| pause.row(labels)).collect();
+    rows.extend(count_rows(plan, ours, theirs, labels));
     rows
 }
 
@@ -50,18 +57,18 @@ impl Pause {
         Pause { what, ours, theirs, startup: their_startup - our_startup }
     }
 
-    pub fn row(&self) -> Row {
-        outage_row(self.what.clone(), self.ours, self.theirs, self.startup, "a node")
+    pub fn row(&self, labels: &Labels) -> Row {
+        outage_row(self.what.clone(), self.ours, self.theirs, self.startup, labels.process)
     }
 
     /// Whether the pauses agree only because the start of a broker is left out.
-    pub fn is_prolonged_by_startup(&self) -> bool {
-        self.row().agrees && !is_same_duration(self.ours, self.theirs)
+    pub fn is_prolonged_by_startup(&self, labels: &Labels) -> bool {
+        self.row(labels).agrees && !is_same_duration(self.ours, self.theirs)
     }
 }
 
 /// The outage of each queue, and the longest pause of each producer's confirms and of each queue's deliveries.
-pub(super) fn pauses(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Pause> {
+pub(super) fn pauses(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Pause> {
     let (runs, mut pauses) = ([&*ours.events, &*theirs.events], Vec::new());
     let producers_of = |queue: &str| -> Vec<&Producer> {
         plan.producers.iter().filter(|it| plan.queues_of(it).contains(&queue)).collect()
@@ -73,7 +80,7 @@ pub(super) fn pauses(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Pause
         pauses.push(Pause { ours: simulated, theirs: real, ..pause });
     }
     for producer in &plan.producers {
-        let what = format!("{}: longest pause of confirms", producer.name);
+        let what = format!("{}: longest pause of {}", producer.name, labels.confirms);
         pauses.push(Pause::new(what, runs, &|events| confirm_pause(plan, events, &[producer])));
     }
     // Dead letters arrive at random times, so a queue without a producer has no such row.
@@ -84,17 +91,18 @@ pub(super) fn pauses(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Pause
     pauses
 }
 
-fn count_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+fn count_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Row> {
+    let Labels { confirmed, nacked, .. } = labels;
     let (a, b) = (&ours.record.records, &theirs.record.records);
     let mut rows = vec![
-        strict_count_row("messages confirmed", a.acked, b.acked),
-        strict_count_row("confirmed and lost", a.lost, b.lost),
-        strict_count_row("confirmed and unreadable", a.unreadable, b.unreadable),
+        strict_count_row(&format!("messages {confirmed}"), a.acked, b.acked),
+        strict_count_row(&format!("{confirmed} and lost"), a.lost, b.lost),
+        strict_count_row(&format!("{confirmed} and unreadable"), a.unreadable, b.unreadable),
         count_row("messages delivered", a.delivered, b.delivered),
         count_row("redelivered", measure::redelivered(&ours.events), measure::redelivered(&theirs.events)),
         count_row("stored more than once", a.duplicated, b.duplicated),
         count_row("delivered out of order", a.out_of_order, b.out_of_order),
-        count_row("nacked", measure::nacked(&ours.events), measure::nacked(&theirs.events)),
+        count_row(nacked, measure::nacked(&ours.events), measure::nacked(&theirs.events)),
         count_row("failed", a.failed, b.failed),
         count_row("of unknown outcome", a.unknown, b.unknown),
     ];

@@ -2,7 +2,6 @@
 
 mod config;
 mod launcher;
-mod observable;
 mod observer;
 pub mod release;
 pub mod startup;
@@ -18,8 +17,12 @@ use sim::Outcome;
 use crate::compare::Row;
 use crate::machines::Machines;
 use crate::plan::Obstacle;
-use crate::queue;
+use crate::queue::{self, Labels};
 use crate::system::System;
+
+const LABELS: Labels = Labels { confirmed: "confirmed", confirms: "confirms", nacked: "nacked", process: "a node" };
+/// The marks that the observer's and the services' events show.
+const MARKS: [&str; 5] = ["leader-changed", "redelivered", "publish-nacked", "publish-returned", "retried"];
 
 /// Real runs on RabbitMQ.
 pub struct RabbitMqSystem;
@@ -29,19 +32,19 @@ impl System for RabbitMqSystem {
         observer::start(world, machines, plan);
     }
 
-    fn unobservable_reason(&self, _: &Plan, condition: &Condition) -> Option<String> {
-        observable::unsupported_reason(condition)
+    fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
+        queue::observable::unsupported_reason(plan, condition, &MARKS)
     }
 
     fn can_judge(&self, _: &Plan, oracle: &str) -> bool {
-        observable::can_judge(oracle)
+        queue::observable::can_judge(oracle)
     }
 
     fn rows(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Row> {
-        queue::rows::rows(plan, simulated, real)
+        queue::rows::rows(plan, simulated, real, &LABELS)
     }
 
     fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
-        queue::differences::random_differences(plan, simulated, real)
+        queue::differences::random_differences(plan, simulated, real, &LABELS)
     }
 }

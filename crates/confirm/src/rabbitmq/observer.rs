@@ -1,17 +1,18 @@
 //! Records the changes in the nodes' status as events, so that selectors and conditions work as in the simulation.
 //!
-//! [`super::observable`] lists the checks that these events support.
+//! [`crate::queue::observable`] lists the checks that these events support.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use host::real::RealWorld;
-use scenario::{Condition, FaultKind, Plan, Queueing, Trigger};
+use scenario::{Plan, Queueing};
 use sorted::Map;
 use trace::{BrokerList, EventId, EventKind, Name, QueueType};
 
 use super::status::{Member, Status};
 use crate::machines::Machines;
+use crate::queue::observable::needs_depth;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -45,10 +46,9 @@ struct Observer {
 
 impl Observer {
     fn new(plan: &Plan) -> Observer {
-        let records_depth = conditions(plan).flat_map(Condition::comparisons).any(|it| it.function.name == "depth");
         Observer {
             queueing: plan.queueing.clone(),
-            records_depth,
+            records_depth: needs_depth(plan),
             previous: Map::new(),
             declared: Map::new(),
             index: 0,
@@ -126,16 +126,6 @@ impl Observer {
         }
         events
     }
-}
-
-fn conditions(plan: &Plan) -> impl Iterator<Item = &Condition> {
-    let of_faults = plan.faults.iter().flat_map(|fault| {
-        let when = if let Trigger::When { condition, .. } = &fault.trigger { Some(condition) } else { None };
-        let wait_for =
-            if let FaultKind::RollingRestart { wait_for, .. } = &fault.kind { wait_for.as_ref() } else { None };
-        when.into_iter().chain(wait_for)
-    });
-    of_faults.chain(&plan.expect.never).chain(plan.expect.eventually.iter().map(|it| &it.that))
 }
 
 fn member_events(

@@ -92,15 +92,7 @@ fn resolve(script: &Path) -> Option<(PathBuf, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn folder_with(files: &[&str]) -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
-        for file in files.iter().map(|file| folder.path().join(file)) {
-            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-            std::fs::write(file, "").unwrap();
-        }
-        folder
-    }
+    use crate::fixtures::folder_with;
 
     #[test]
     fn a_conda_prefix_is_found_by_its_folder_and_through_its_wrapper_on_the_path() {

@@ -1,0 +1,67 @@
+//! The parts of a real run that only ActiveMQ needs: its installation and processes, and reading their state.
+
+mod launcher;
+mod observable;
+mod observer;
+pub mod release;
+pub mod startup;
+mod status;
+pub mod support;
+mod takeovers;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use host::real::RealWorld;
+use scenario::{Condition, Fault, Plan};
+use sim::Outcome;
+
+use crate::compare::Row;
+use crate::machines::Machines;
+use crate::plan::Obstacle;
+use crate::queue::{self, Labels};
+use crate::system::System;
+
+const LABELS: Labels =
+    Labels { confirmed: "accepted", confirms: "accepted sends", nacked: "rejected by the broker", process: "a broker" };
+
+/// Real runs on ActiveMQ.
+pub struct ActiveMqSystem;
+
+impl System for ActiveMqSystem {
+    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
+        for standby in (2..=plan.cluster.brokers as i32).map(trace::broker_name) {
+            world.spawn(startup::release_standby(world.clone(), machines.clone(), standby));
+        }
+        observer::start(world, machines, plan);
+    }
+
+    fn unsupported_reason(&self, plan: &Plan, fault: &Fault) -> Option<String> {
+        support::unsupported_reason(plan, &fault.kind).map(str::to_owned)
+    }
+
+    fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
+        observable::unsupported_reason(plan, condition)
+    }
+
+    fn can_judge(&self, _: &Plan, oracle: &str) -> bool {
+        queue::observable::can_judge(oracle)
+    }
+
+    fn rows(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Row> {
+        let mut rows = vec![takeovers::row(&simulated.events, &real.events)];
+        rows.extend(queue::rows::client_rows(plan, simulated, real, &LABELS));
+        rows
+    }
+
+    fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
+        let late_broker = takeovers::late_broker(&real.events);
+        let mut differences = queue::differences::slow_machine(plan, simulated, real, late_broker, &LABELS);
+        // The time of a takeover explains no loss.
+        if queue::differences::has_same_losses(simulated, real) {
+            differences.extend(takeovers::random_difference(plan, &simulated.events, &real.events));
+        }
+        differences
+    }
+}

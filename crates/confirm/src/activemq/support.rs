@@ -1,0 +1,75 @@
+//! Lists the parts of a plan that real ActiveMQ over a local folder cannot follow.
+
+use scenario::{ClientKind, FaultKind, Plan, STORE_NODE, Selector};
+use trace::BrokerList;
+
+use super::release::ActiveMq;
+use crate::error::ConfirmError;
+use crate::plan::{Obstacle, may_select};
+
+const NO_STORE_NODE: &str = "the real brokers share a local folder, which cannot fail or be cut off";
+
+/// Checks that events can list the plan's brokers.
+///
+/// # Errors
+/// If there are too many.
+pub fn check(plan: &Plan) -> Result<(), ConfirmError> {
+    match BrokerList::CAPACITY {
+        limit if plan.cluster.brokers as usize > limit => Err(ConfirmError::Mismatch(format!(
+            "a real run can have at most {limit} ActiveMQ brokers: lower cluster.brokers"
+        ))),
+        _ => Ok(()),
+    }
+}
+
+/// The reason why a fault needs the store to be a machine of its own, if it does.
+pub fn unsupported_reason(plan: &Plan, kind: &FaultKind) -> Option<&'static str> {
+    let selects_store = |selector: &Selector| may_select(plan, selector, "store");
+    match kind {
+        FaultKind::Isolate { node, except: Some(except), .. }
+            if !selects_store(node) && always_selects_store(except) =>
+        {
+            None
+        }
+        FaultKind::Isolate { node, .. } if !selects_store(node) && is_client(plan, node) => None,
+        FaultKind::Isolate { node, .. } if !selects_store(node) => Some(
+            "a real broker cannot be cut off from the local folder of the store; except = \"store\" can be compared",
+        ),
+        FaultKind::Swizzle { nodes, .. } if !is_client(plan, nodes) => Some(NO_STORE_NODE),
+        FaultKind::PowerLoss { node, .. } if may_select(plan, node, "brokers") => Some(
+            "a local folder frees the lock at once, and a file server only after its lease; `crash` can be compared",
+        ),
+        _ => {
+            let (first, second) = kind.selectors();
+            (selects_store(first) || second.is_some_and(selects_store)).then_some(NO_STORE_NODE)
+        }
+    }
+}
+
+fn is_client(plan: &Plan, selector: &Selector) -> bool {
+    !may_select(plan, selector, "brokers") && !may_select(plan, selector, "store")
+}
+
+fn always_selects_store(selector: &Selector) -> bool {
+    match selector {
+        Selector::Node(name) => name == STORE_NODE,
+        Selector::Group(name) => name == "store",
+        Selector::List(parts) => parts.iter().any(always_selects_store),
+        _ => false,
+    }
+}
+
+/// Changes the plan to one that the release can run, and returns the parts that are left out.
+pub fn adapt(plan: &mut Plan, release: &ActiveMq) -> Vec<Obstacle> {
+    let (mut obstacles, planned) = (Vec::new(), &plan.queueing.version);
+    if !release.version.starts_with(&format!("{planned}.")) {
+        let reason = format!("the simulated brokers behave like {planned}: name such a release with --activemq DIR");
+        obstacles.push(Obstacle::new(format!("version {}", release.version), reason));
+    }
+    for (service, kind) in plan.queueing.client_kinds.iter_mut().filter(|(_, kind)| **kind == ClientKind::Jms) {
+        *kind = ClientKind::Amqp;
+        let reason = "the Java client's audits need OpenWire, which the services do not speak; the real run has client = \"amqp\"";
+        obstacles.push(Obstacle::new(format!("client = \"jms\" of {service}"), reason));
+    }
+    obstacles
+}
