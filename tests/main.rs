@@ -3,6 +3,7 @@
 // The tests read files and start processes, and run outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+mod activemq;
 mod as_kafka;
 mod buggify;
 mod causes;
@@ -26,6 +27,7 @@ mod live_core;
 mod outputs;
 mod own_cluster;
 mod pages;
+mod queue;
 mod rabbitmq;
 mod real_sockets;
 // Helpers that run Odradek's clients against a real cluster. Shared with the tests of crate `serve`.

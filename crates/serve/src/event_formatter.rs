@@ -1,8 +1,10 @@
 //! Formats events as log lines while a cluster runs: node starts and stops, and leader changes.
 
+use scenario::System;
 use state::{describe, one_line};
 use trace::{Event, EventKind};
 
+use crate::activemq;
 use crate::kafka::event_formatter::{LeaderLog, log_message};
 use crate::queue::event_formatter::QueueLog;
 
@@ -11,9 +13,15 @@ use crate::queue::event_formatter::QueueLog;
 pub struct EventFormatter {
     partitions: LeaderLog,
     queues: QueueLog,
+    is_activemq: bool,
 }
 
 impl EventFormatter {
+    /// Creates a formatter that uses the words of `system`. The default suits Kafka and RabbitMQ.
+    pub fn for_system(system: System) -> EventFormatter {
+        EventFormatter { is_activemq: system == System::ActiveMq, ..EventFormatter::default() }
+    }
+
     /// Formats the events as lines with the time since the start, the node and a message.
     pub fn lines(&mut self, events: &[Event]) -> Vec<String> {
         let format = |event| self.message(event).map(|message| line(event, &message));
@@ -28,6 +36,7 @@ impl EventFormatter {
             | EventKind::NodeStopped { .. }
             | EventKind::NodePanicked { .. }
             | EventKind::FatalError { .. } => Some(describe(&event.kind)),
+            trace::queue_broker_events!() if self.is_activemq => activemq::log_message(&event.kind),
             trace::queue_broker_events!() => self.queues.message(&event.kind),
             kind => log_message(kind),
         }

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serve::control::api::{
-    self, ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, QueueState, StateResponse, Verdict,
+    self, ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, NodeState, QueueState, SharedStoreState,
+    StateResponse, Verdict,
 };
 
 use crate::Status;
@@ -114,12 +115,15 @@ fn describe(response: &StateResponse) -> String {
     let list = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
     let mut lines = vec![
         if state.healthy { "healthy" } else { "not healthy" }.to_owned(),
-        match &response.queueing {
-            Some(queueing) => format!("metadata leader {}", queueing.metadata_leader.as_deref().unwrap_or("none")),
-            None => format!("controller {}", state.controller.as_deref().unwrap_or("none")),
+        match (&response.shared_store, &response.queueing) {
+            (Some(store), _) => format!("lock held by {}", store.lock_holder.as_deref().unwrap_or("no broker")),
+            (None, Some(queueing)) => {
+                format!("metadata leader {}", queueing.metadata_leader.as_deref().unwrap_or("none"))
+            }
+            (None, None) => format!("controller {}", state.controller.as_deref().unwrap_or("none")),
         },
     ];
-    lines.extend(state.nodes.iter().map(|node| format!("{:<12} {}", node.name, node.state)));
+    lines.extend(state.nodes.iter().map(|node| describe_node(node, response.shared_store.as_ref())));
     lines.extend(state.faults.iter().map(|fault| format!("{:<12} hits {}", fault.fault, fault.nodes.join(", "))));
     lines.extend(state.partitions.iter().map(|it| {
         let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
@@ -131,14 +135,27 @@ fn describe(response: &StateResponse) -> String {
             list(&it.replicas)
         )
     }));
-    lines.extend(response.queueing.iter().flat_map(|queueing| &queueing.queues).map(describe_queue));
+    let queues = response.queueing.iter().flat_map(|queueing| &queueing.queues);
+    lines.extend(queues.map(|queue| describe_queue(queue, response.shared_store.is_none())));
     lines.join("\n") + "\n"
 }
 
-fn describe_queue(queue: &QueueState) -> String {
+fn describe_node(NodeState { name, state }: &NodeState, store: Option<&SharedStoreState>) -> String {
+    let role = match store {
+        Some(store) if store.primary.as_ref() == Some(name) => ", primary",
+        Some(store) if store.standbys.contains(name) => ", standby",
+        Some(_) if name.starts_with("broker-") && state != "down" => ", former primary that has not noticed yet",
+        _ => "",
+    };
+    format!("{name:<12} {state}{role}")
+}
+
+/// ActiveMQ's queues have no type or leader of their own.
+fn describe_queue(queue: &QueueState, has_own_leader: bool) -> String {
     let QueueState { name, queue_type, ready, unacked, consumers, .. } = queue;
     let (name, leader) = (state::one_line(name), queue.leader.as_deref().unwrap_or("none"));
-    format!("{name:<24} {queue_type}, leader {leader}, ready {ready}, unacked {unacked}, consumers {consumers}")
+    let placement = if has_own_leader { format!("{queue_type}, leader {leader}, ") } else { String::new() };
+    format!("{name:<24} {placement}ready {ready}, unacked {unacked}, consumers {consumers}")
 }
 
 /// Fetches and prints the cluster's verdict.

@@ -111,7 +111,7 @@ pub struct PartitionState {
 pub struct State {
     /// The node name of Kafka's active controller.
     pub controller: Option<String>,
-    /// Whether all nodes are up, no link fault is active, and all replicas are in sync.
+    /// Whether all nodes are up, no link fault is active, and all replicas are in sync or ActiveMQ has one primary.
     pub healthy: bool,
     /// The faults that have not ended.
     pub faults: Vec<ActiveFault>,
@@ -125,9 +125,9 @@ pub struct State {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct QueueState {
-    /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+    /// The queue's name; outside the default virtual host, `VHOST/NAME`. A subscription of ActiveMQ is `CLIENT_ID:LINK_NAME`.
     pub name: String,
-    /// `classic` or `quorum`.
+    /// `classic` or `quorum`; with ActiveMQ, `shared`.
     #[serde(rename = "type")]
     pub queue_type: String,
     /// The name of the node that serves the queue, if there is one.
@@ -152,7 +152,19 @@ pub struct QueueStates {
     pub queues: Vec<QueueState>,
 }
 
-/// The response to `GET /v1/state`: one object with the fields of both parts.
+/// The fields of the response to `GET /v1/state` that only ActiveMQ has.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SharedStoreState {
+    /// The name of the broker that became the primary last, unless it has stopped.
+    pub primary: Option<String>,
+    /// The names of the running brokers that wait for the store's lock.
+    pub standbys: Vec<String>,
+    /// The name of the broker that holds the lock, by the store's account.
+    pub lock_holder: Option<String>,
+}
+
+/// The response to `GET /v1/state`: one object with the fields of all parts.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct StateResponse {
@@ -162,6 +174,9 @@ pub struct StateResponse {
     /// The queues; `None` for Kafka.
     #[serde(flatten)]
     pub queueing: Option<QueueStates>,
+    /// The brokers' roles; `None` except for ActiveMQ.
+    #[serde(flatten)]
+    pub shared_store: Option<SharedStoreState>,
 }
 
 /// A failed check of an oracle.

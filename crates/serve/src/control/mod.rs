@@ -73,7 +73,7 @@ impl Control {
         let (address, requests) = http::listen(address, token)?;
         let judge = match system {
             System::Kafka => kafka::control::new_judge(&nodes),
-            System::RabbitMq | System::ActiveMq => queue::control::new_judge(),
+            System::RabbitMq | System::ActiveMq => queue::control::new_judge(system),
         };
         Ok(Control {
             system,
@@ -244,6 +244,9 @@ impl Control {
             if let Some(problem) = unknown {
                 return Err(format!("{field}: {problem}"));
             }
+            if self.system == System::ActiveMq && matches!(selector, Selector::Primary | Selector::QueueLeader(_)) {
+                return Err(format!("{field}: there is no primary now; `odradek state` shows when there is one again"));
+            }
             let groups = groups(self.system).iter().copied().filter(|group| !nodes_of(group).is_empty());
             let groups = groups.collect::<Vec<_>>().join(" and ");
             return Err(format!("{field}: no node is `{text}` now; name one, such as {}, or {groups}", self.nodes[0]));
@@ -260,12 +263,13 @@ impl Control {
             fault: fault.name.clone(),
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
         };
-        let (is_in_sync, queueing) = match self.system {
-            System::Kafka => (partitions.iter().all(|it| it.isr.len() == it.replicas.len()), None),
-            System::RabbitMq | System::ActiveMq => {
-                (queue::control::is_in_sync(&self.state, &self.nodes), Some(queue::control::queue_states(&self.state)))
-            }
+        let is_in_sync = match self.system {
+            System::Kafka => partitions.iter().all(|it| it.isr.len() == it.replicas.len()),
+            System::RabbitMq => queue::control::is_in_sync(&self.state, &self.nodes),
+            System::ActiveMq => self.state.is_store_in_sync(),
         };
+        let queueing = (self.system != System::Kafka).then(|| queue::control::queue_states(&self.state));
+        let shared_store = (self.system == System::ActiveMq).then(|| status::shared_store_state(&self.state));
         let state = State {
             controller: self.state.controller.map(|(name, _)| name.to_string()),
             healthy: all_up && self.faults.links().is_empty() && is_in_sync,
@@ -273,7 +277,7 @@ impl Control {
             nodes,
             partitions,
         };
-        StateResponse { state, queueing }
+        StateResponse { state, queueing, shared_store }
     }
 
     /// Heals the links of these faults, and records that the faults have ended.

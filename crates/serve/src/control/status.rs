@@ -2,7 +2,7 @@
 
 use state::ClusterState;
 
-use super::api::{NodeState, PartitionState};
+use super::api::{NodeState, PartitionState, SharedStoreState};
 use crate::Node;
 
 pub(super) fn node_states(cluster: &ClusterState, nodes: &[Node]) -> Vec<NodeState> {
@@ -29,4 +29,13 @@ pub(super) fn partition_states(cluster: &ClusterState) -> Vec<PartitionState> {
         replicas: it.assignment.iter().collect(),
     });
     states.collect()
+}
+
+/// The roles of ActiveMQ's brokers.
+pub(super) fn shared_store_state(cluster: &ClusterState) -> SharedStoreState {
+    SharedStoreState {
+        primary: cluster.primary().map(|node| node.to_string()),
+        standbys: cluster.standbys().iter().map(|node| node.to_string()).collect(),
+        lock_holder: cluster.queueing.store.lock_holder.map(|node| node.to_string()),
+    }
 }

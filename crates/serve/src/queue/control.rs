@@ -1,7 +1,7 @@
 //! Supplies the control API with the oracles of queue brokers, and with the state of their queues.
 
-use oracle::{Context, Judge, QueueContext, Visibility};
-use scenario::QueueOracleId;
+use oracle::{Context, Judge, Visibility};
+use scenario::{QueueOracleId, System};
 use state::ClusterState;
 use trace::{Name, broker_name};
 
@@ -12,14 +12,10 @@ use crate::control::api::{QueueState, QueueStates};
 const METADATA_GROUP: u64 = 0;
 
 /// Creates a judge with the oracles that need no client events. Clients are other programs, which record none.
-pub(crate) fn new_judge() -> Judge {
-    let visibility = Visibility::Brokers;
-    let oracles = QueueOracleId::ALL.iter().filter(|id| visibility.can_judge(**id));
+pub(crate) fn new_judge(system: System) -> Judge {
+    let oracles = QueueOracleId::ALL.iter().filter(|id| Visibility::Brokers.can_judge(**id));
     let slugs: Vec<&str> = oracles.map(|id| id.slug()).collect();
-    Judge::new(
-        Context { queues: Some(QueueContext { visibility, ..QueueContext::default() }), ..Context::default() },
-        &slugs,
-    )
+    Judge::new(Context::for_outside_clients(system), &slugs)
 }
 
 /// The declared queues that are not deleted.

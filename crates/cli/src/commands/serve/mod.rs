@@ -92,8 +92,8 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers());
     }
     let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
-    let mut logger =
-        EventLogger { recorder: recorder.clone(), formatter: EventFormatter::default(), trace, events: Vec::new() };
+    let formatter = EventFormatter::for_system(setup.system());
+    let mut logger = EventLogger { recorder: recorder.clone(), formatter, trace, events: Vec::new() };
     let mut cluster = Cluster::with_setup(setup.clone(), data.path().to_owned(), recorder);
     let interrupts = interrupts()?;
     nodes.iter().try_for_each(|node| cluster.start(*node))?;

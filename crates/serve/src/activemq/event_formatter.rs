@@ -1,0 +1,22 @@
+//! Formats ActiveMQ's events as log lines: the lock, the primary, queues and topics, limits and clients' errors.
+
+use scenario::System;
+use state::describe_on;
+use trace::EventKind;
+
+/// The log message for an event, or `None` if the event is not logged.
+pub(crate) fn log_message(kind: &EventKind) -> Option<String> {
+    let is_logged = match kind {
+        // Clients make temporary queues and plain subscriptions for each connection or request.
+        EventKind::QueueDeclared { durable, .. } => *durable,
+        EventKind::QueueDeleted { reason, .. } => reason.as_str() == "client",
+        EventKind::QueueRecovered { entries, .. } => !entries.is_empty(),
+        EventKind::StoreLockChanged { .. }
+        | EventKind::PrimaryChanged { .. }
+        | EventKind::ExchangeChanged { .. }
+        | EventKind::AlarmChanged { .. }
+        | EventKind::AmqpError { .. } => true,
+        _ => false,
+    };
+    is_logged.then(|| describe_on(System::ActiveMq, kind))
+}

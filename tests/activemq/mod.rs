@@ -1,0 +1,6 @@
+//! End-to-end tests of ActiveMQ.
+
+mod blocking_client;
+mod faults;
+mod serving;
+mod views;
