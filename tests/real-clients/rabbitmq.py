@@ -1,67 +1,25 @@
 """Starts and stops `odradek serve --system rabbitmq`, and runs a client's own test suite against it."""
 
-import contextlib
-import json
 import os
 import subprocess
-import tempfile
 
 import pika
-from amqp10 import Broker
+from amqp10 import NEED_SETTLE_MODE_SECOND, Broker
 from checks import check, equal, finish
-from cluster import ODRADEK
+from served import Served
 
 GO_AMQP_EXCLUSIONS = {
-    "TestIntegrationReceiverModeSecond": "needs receiver-settle-mode second",
-    "TestSenderExactlyOnce": "needs receiver-settle-mode second",
-    "TestDrainingLink": "needs receiver-settle-mode second",
-    "TestSenderNullValue": "needs receiver-settle-mode second",
+    **NEED_SETTLE_MODE_SECOND,
     "TestConcurrentSessionsOpenClose": "opens 100 sessions at once, and hangs at the limit of 64",
     "TestMultipleSendersSharedSession": "was still sending after 50 s",
 }
 
 
-class RabbitMq:
-    """A cluster in one process, on free ports. Leaving the `with` block fails unless it shuts down with status 0."""
+class RabbitMq(Served):
+    """Three brokers, unless the options say otherwise."""
 
     def __init__(self, *options):
-        self.errors = tempfile.TemporaryFile("a+", encoding="utf-8")
-        command = [ODRADEK, "serve", "--system", "rabbitmq", "--json", "--port", "0", "--control", "127.0.0.1:0", *options]
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=self.errors, text=True)
-        line = self.process.stdout.readline()
-        if not line:
-            raise RuntimeError(f"serve ended before it was ready:\n{self.log()}")
-        self.ready = json.loads(line)
-
-    def control(self, *arguments):
-        """Runs `odradek fault`, `state` or `verdict`, and returns its parsed output."""
-        command = [ODRADEK, *arguments, "--json", "--control", self.ready["control"]]
-        return json.loads(subprocess.run(command, stdout=subprocess.PIPE, timeout=60, check=True).stdout)
-
-    def log(self):
-        """Returns the end of the cluster's log."""
-        self.errors.seek(0)
-        return self.errors.read()[-5000:]
-
-    def kill(self):
-        """Kills the process with SIGKILL."""
-        self.process.kill()
-        self.process.wait()
-        self.process = None
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        if self.process is None:
-            return
-        self.process.terminate()
-        try:
-            verdict = self.process.communicate(timeout=60)[0]
-        finally:
-            self.process.kill()
-        if self.process.returncode != 0:
-            raise RuntimeError(f"serve ended with status {self.process.returncode}: {verdict}\n{self.log()}")
+        super().__init__("rabbitmq", *options)
 
 
 def describe_for_amqp10(url):
@@ -75,14 +33,7 @@ def describe_for_amqp10(url):
             channel.queue_declare(name, durable=True, arguments=arguments)
         return f"/queues/{name}", f"/queues/{dead}"
 
-    return Broker(url.removesuffix("/%2F"), make_queue, GO_AMQP_EXCLUSIONS)
-
-
-@contextlib.contextmanager
-def amqp10_broker():
-    """Runs one node for the AMQP 1.0 checks."""
-    with RabbitMq("--brokers", "1") as cluster:
-        yield describe_for_amqp10(cluster.ready["url"])
+    return Broker("RabbitMQ", url.removesuffix("/%2F"), make_queue, GO_AMQP_EXCLUSIONS)
 
 
 def run_suite(name, command, environment, count, expected):

@@ -5,8 +5,8 @@ import re
 import subprocess
 from pathlib import Path
 
-from checks import check, equal, finish
-from rabbitmq import amqp10_broker
+from amqp10_brokers import check_both_brokers
+from checks import check, equal
 
 INSTALLED = os.environ["GO_AMQP"]
 
@@ -25,10 +25,8 @@ def check_all(broker):
         equal(suite.returncode, 0, "the suite's exit status")
         return f"{len(tests)} of 17 tests"
 
-    check("the test suite of go-amqp", run)
+    check(f"{broker.name}: the test suite of go-amqp", run)
 
 
 if __name__ == "__main__":
-    with amqp10_broker() as rabbitmq:
-        check_all(rabbitmq)
-    finish()
+    check_both_brokers(check_all)

@@ -1,9 +1,9 @@
 """Sends, receives, releases and rejects AMQP 1.0 messages with Qpid Proton."""
 
-from checks import check, equal, finish
+from amqp10_brokers import check_both_brokers
+from checks import check, equal
 from proton import Delivery, Message, Timeout
 from proton.utils import BlockingConnection
-from rabbitmq import amqp10_broker
 
 
 def assert_empty(receiver):
@@ -67,12 +67,10 @@ def check_all(broker):
         finally:
             connection.close()
 
-    check("messages arrive unchanged and in order", lambda: run(send_and_receive))
-    check("a released message comes again", lambda: run(release))
-    check("a rejected message becomes a dead letter", lambda: run(reject))
+    check(f"{broker.name}: messages arrive unchanged and in order", lambda: run(send_and_receive))
+    check(f"{broker.name}: a released message comes again", lambda: run(release))
+    check(f"{broker.name}: a rejected message becomes a dead letter", lambda: run(reject))
 
 
 if __name__ == "__main__":
-    with amqp10_broker() as rabbitmq:
-        check_all(rabbitmq)
-    finish()
+    check_both_brokers(check_all)

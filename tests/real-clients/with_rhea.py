@@ -4,8 +4,8 @@ import json
 import subprocess
 from pathlib import Path
 
-from checks import check, equal, finish
-from rabbitmq import amqp10_broker
+from amqp10_brokers import check_both_brokers
+from checks import check, equal
 
 
 def check_all(broker):
@@ -14,10 +14,8 @@ def check_all(broker):
         deliveries = json.loads(subprocess.run(command, stdout=subprocess.PIPE, timeout=60, check=True).stdout)
         equal(deliveries, {"queue": ["good", "again", "again", "poison"], "dead": ["poison"]}, "the deliveries")
 
-    check("an accepted message is gone, a released one comes again, and a rejected one becomes a dead letter", run)
+    check(f"{broker.name}: an accepted message is gone, a released one comes again, and a rejected one becomes a dead letter", run)
 
 
 if __name__ == "__main__":
-    with amqp10_broker() as rabbitmq:
-        check_all(rabbitmq)
-    finish()
+    check_both_brokers(check_all)

@@ -1,4 +1,4 @@
-"""A Kafka or RabbitMQ cluster for testing your service, with brokers that a test can crash, pause or cut off."""
+"""A Kafka, RabbitMQ or ActiveMQ cluster for testing your service, with brokers that a test can crash, pause or cut off."""
 
 from __future__ import annotations
 
@@ -37,19 +37,20 @@ def _program() -> str:
 
 
 class Cluster:
-    """Kafka or RabbitMQ brokers on free ports of this machine. Use it in a `with` statement, or call `start` and `stop`."""
+    """Kafka, RabbitMQ or ActiveMQ brokers on free ports of this machine. Use it in a `with` statement, or call `start` and `stop`."""
 
     def __init__(
         self,
-        brokers: int = 3,
+        brokers: int | None = None,
         controllers: int | None = None,
         settings: Mapping[str, str] | None = None,
         properties: str | os.PathLike[str] | None = None,
         *,
-        system: Literal["kafka", "rabbitmq"] = "kafka",
+        system: Literal["kafka", "rabbitmq", "activemq"] = "kafka",
         virtual_hosts: Sequence[str] = (),
     ) -> None:
-        """`settings` have the names of `server.properties` or `rabbitmq.conf`.
+        """`brokers` is 3 by default, or 2 for ActiveMQ. `settings` have the names of `server.properties`, `rabbitmq.conf`
+        or `activemq.xml`.
 
         Only Kafka has `controllers` (default: 1), and `properties`: the path of a broker's `server.properties`, whose
         values `settings` override. Only RabbitMQ has `virtual_hosts`, which exist besides `/`.
@@ -57,7 +58,9 @@ class Cluster:
         if isinstance(virtual_hosts, str):
             raise TypeError(f"virtual_hosts takes a list of names, such as [{virtual_hosts!r}]")
         self._system = system
-        self._options = ["--system", system, "--brokers", str(brokers)]
+        self._options = ["--system", system]
+        if brokers is not None:
+            self._options += ["--brokers", str(brokers)]
         if system == "kafka" or controllers is not None:
             self._options += ["--controllers", str(1 if controllers is None else controllers), "--controller-port", "0"]
         self._options += [f"--vhost={name}" for name in virtual_hosts]
@@ -69,6 +72,7 @@ class Cluster:
         self._log: IO[str] | None = None
         self._control = ""
         self._bootstrap = ""
+        self._url = ""
         self._urls: list[str] = []
 
     @property
@@ -78,16 +82,16 @@ class Cluster:
 
     @property
     def urls(self) -> list[str]:
-        """The `amqp://` URL of each RabbitMQ broker, with the user and the default virtual host."""
+        """The `amqp://` URL of each RabbitMQ or ActiveMQ broker, with the user and RabbitMQ's default virtual host."""
         if not self._urls:
-            reason = "has not been started" if self._system == "rabbitmq" else 'is Kafka; pass system="rabbitmq"'
+            reason = 'is Kafka; pass system="rabbitmq" or "activemq"' if self._system == "kafka" else "has not been started"
             raise OdradekError(f"there is no AMQP URL, since the cluster {reason}")
         return list(self._urls)
 
     @property
     def url(self) -> str:
-        """The first of `urls`, which is that of `broker-1`."""
-        return self.urls[0]
+        """The URL of RabbitMQ's `broker-1`, or of the ActiveMQ broker that was the primary at the start."""
+        return self._url or self.urls[0]
 
     def start(self) -> None:
         """Starts the cluster and waits until it is ready."""
@@ -102,7 +106,7 @@ class Cluster:
             raise OdradekError(f"the cluster did not start: {self.log()}")
         ready = json.loads(line)
         self._bootstrap, self._control = ready["bootstrap"], ready["control"]
-        self._urls = ready.get("urls", [])
+        self._url, self._urls = ready.get("url", ""), ready.get("urls", [])
 
     def stop(self) -> None:
         """Stops the cluster and deletes its data."""
@@ -189,7 +193,7 @@ class Cluster:
         return state
 
     def wait_until_healthy(self, timeout: float = 60) -> None:
-        """Waits until all nodes run, no fault is left, and all replicas are in sync or all queues have a leader."""
+        """Waits until all nodes run, no fault is left, and the replicas are in sync or there is one primary."""
         deadline = time.monotonic() + timeout
         while True:
             state = self.state()

@@ -1,4 +1,7 @@
-"""Provides the fixtures `odradek` and `odradek_rabbitmq`: a cluster for one test. The test fails if the brokers violate a guarantee."""
+"""Provides the fixtures `odradek`, `odradek_rabbitmq` and `odradek_activemq`: a cluster for one test.
+
+The test fails if the brokers violate a guarantee.
+"""
 
 from __future__ import annotations
 
@@ -23,6 +26,14 @@ def odradek(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 def odradek_rabbitmq(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A new cluster of three RabbitMQ brokers."""
     with Cluster(system="rabbitmq") as cluster:
+        request.node.stash.setdefault(_CLUSTERS, []).append(cluster)
+        yield cluster
+
+
+@pytest.fixture
+def odradek_activemq(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    """A new ActiveMQ primary and its standby, with their shared store."""
+    with Cluster(system="activemq") as cluster:
         request.node.stash.setdefault(_CLUSTERS, []).append(cluster)
         yield cluster
 
