@@ -14,7 +14,7 @@ use crate::outcome::{
     ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
 use crate::phases::RunData;
-use crate::tables::tables;
+use crate::tables::tables_on;
 use crate::{fates, queue, service_rows, vacuity, verdict};
 
 /// The value of [`RunRecord::schema`].
@@ -64,7 +64,7 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
         digest.title = digest.title.replacen(&plan.name, &format!("{}/{variant}", plan.name), 1);
     }
     let services = service_rows::rows(plan, &run_data.results.tally, &summary, &run_data.results.fates);
-    Outcome { tables: tables(&record, &summary), services, record, digest, events: run_data.events }
+    Outcome { tables: tables_on(plan.system, &record, &summary), services, record, digest, events: run_data.events }
 }
 
 fn records(counts: &RecordCounts) -> Records {

@@ -20,9 +20,13 @@ pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
     rows.iter().map(record).collect()
 }
 
-/// Whether a fate gets a line in the digest: it is unintended, and no other line reports it.
+/// Whether a fate gets a line in the digest: it is unintended, no other line reports it, and it does not need a
+/// message in flight at a fault.
 fn is_notable(fate: Fate) -> bool {
-    !matches!(fate, Fate::Processed | Fate::ProcessedAgain | Fate::Superseded | Fate::Lost)
+    !matches!(
+        fate,
+        Fate::Processed | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered | Fate::Superseded | Fate::Lost
+    )
 }
 
 /// The digest's lines about fates. They omit counts, which depend on the schedule.

@@ -30,6 +30,7 @@ impl Change {
             | K::Served { .. }
             | K::OffsetListed { .. }
             | K::Flushed { .. }
+            | K::StoreWritten { .. }
             | K::MessageProcessed { .. }
             | K::MessageSettled { .. }
             | K::MessageDrained { .. }
@@ -160,7 +161,6 @@ impl Change {
             | K::MinorityPauseChanged { .. }
             | K::AmqpError { .. }
             | K::StoreLockChanged { .. }
-            | K::StoreWritten { .. }
             | K::PrimaryChanged { .. }
             | K::DuplicateSuppressed { .. } => Change::Anything,
         }
@@ -202,6 +202,7 @@ pub fn is_routine(kind: &EventKind) -> bool {
             | K::MessageAssigned { .. }
             | K::MessageRemoved { reason: RemovalReason::Acked, .. }
             | K::RaftApplied { .. }
+            | K::StoreWritten { .. }
     )
 }
 

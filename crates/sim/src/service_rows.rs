@@ -78,7 +78,7 @@ fn consumer(row: &FateRow, plan: &Plan, tally: &Tally) -> ServiceRow {
     let is_instance = |client: Name| client == row.reader || members.contains(&service_of(client));
     let is_only_instance = !row.is_group && plan.clients().any(|it| it == (service_of(row.reader), 1));
     let count = |fate| row.counts.get(&fate).copied().unwrap_or(0);
-    let processed = count(Fate::Processed) + count(Fate::ProcessedAgain);
+    let processed = count(Fate::Processed) + count(Fate::ProcessedAgain) + count(Fate::ProcessedAndDeadLettered);
     ServiceRow {
         service: match members.as_slice() {
             [] if is_only_instance => service_of(row.reader).to_owned(),

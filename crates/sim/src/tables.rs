@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use oracle::{GroupRow, Latency, RecordCounts, Summary};
+use scenario::System;
 use state::Columns;
 
 use crate::outcome::{ErrorRecord, RunRecord, ViolationRecord};
@@ -11,12 +12,16 @@ use crate::{Terms, fates, queue};
 
 /// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
 pub fn tables(record: &RunRecord, summary: &Summary) -> String {
-    let has_queues = !summary.queues.is_empty();
-    let terms = Terms::new(has_queues);
+    tables_on(if summary.queues.is_empty() { System::Kafka } else { System::RabbitMq }, record, summary)
+}
+
+/// Like [`tables`], in the words of this system.
+pub(crate) fn tables_on(system: System, record: &RunRecord, summary: &Summary) -> String {
+    let terms = Terms::of(system);
     let mut text =
-        [counts(summary, terms) + &queue::results::table(&summary.queues), latencies(summary, terms)].join("\n");
+        [counts(summary, terms) + &queue::results::table(&summary.queues, terms), latencies(summary, terms)].join("\n");
     text += &consumers(summary, terms);
-    text += &error_lines(&record.errors, has_queues);
+    text += &error_lines(&record.errors, system);
     text += &groups(&summary.groups);
     text += &fates::table(record, terms);
     text += &oracles(record);
@@ -137,10 +142,11 @@ fn violation_lines(violations: &[ViolationRecord]) -> String {
 }
 
 /// Lists the write errors, which explain latencies and failures.
-fn error_lines(errors: &BTreeMap<String, ErrorRecord>, has_queues: bool) -> String {
-    let labels = match has_queues {
-        true => ["messages without a confirm", "refused publishes that were repeated"],
-        false => ["records failed or in doubt", "batches refused by brokers"],
+fn error_lines(errors: &BTreeMap<String, ErrorRecord>, system: System) -> String {
+    let labels = match system {
+        System::ActiveMq => ["messages that were not accepted", "rejected sends that were repeated"],
+        System::RabbitMq => ["messages without a confirm", "refused publishes that were repeated"],
+        System::Kafka => ["records failed or in doubt", "batches refused by brokers"],
     };
     let format_counts = |errors: &BTreeMap<String, u64>| {
         errors.iter().map(|(error, count)| format!("{count} {error}")).collect::<Vec<_>>().join(", ")

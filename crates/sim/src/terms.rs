@@ -1,5 +1,7 @@
 //! The words in which results are reported.
 
+use scenario::System;
+
 /// The words of one kind of broker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -8,11 +10,11 @@ pub struct Terms {
     pub topic: &'static str,
     /// `record` or `message`.
     pub record: &'static str,
-    /// The broker's promise as a noun: `ack` or `confirm`.
+    /// The broker's promise as a noun: `ack`, `confirm` or `accept`.
     pub ack: &'static str,
-    /// The same as the header of a column: `acked` or `confirmed`.
+    /// The same as the header of a column: `acked`, `confirmed` or `accepted`.
     pub acked: &'static str,
-    /// The same in a sentence: `acknowledged` or `confirmed`.
+    /// The same in a sentence: `acknowledged`, `confirmed` or `accepted`.
     pub acknowledged: &'static str,
     /// The arrival at a consumer: `poll` or `delivery`.
     pub poll: &'static str,
@@ -21,7 +23,18 @@ pub struct Terms {
 }
 
 impl Terms {
-    /// The words of a queue broker, or else of Kafka.
+    /// The words of a system.
+    pub fn of(system: System) -> Terms {
+        match system {
+            System::Kafka => Terms::new(false),
+            System::RabbitMq => Terms::new(true),
+            System::ActiveMq => {
+                Terms { ack: "accept", acked: "accepted", acknowledged: "accepted", ..Terms::new(true) }
+            }
+        }
+    }
+
+    /// The words of RabbitMQ, or else of Kafka.
     pub fn new(has_queues: bool) -> Terms {
         let choose = |kafka, queue| if has_queues { queue } else { kafka };
         Terms {

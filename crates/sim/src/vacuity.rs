@@ -27,7 +27,7 @@ impl Vacuity {
 pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
     let mut found = faults(plan, run_data);
     if summary.total.acked == 0 && !plan.producers.is_empty() {
-        let Terms { record, acknowledged, .. } = Terms::new(plan.has_queues());
+        let Terms { record, acknowledged, .. } = Terms::of(plan.system);
         found.push(Vacuity {
             reason: format!("no {record} was {acknowledged}"),
             ..Vacuity::of(&format!("{record}s"), &format!("none was {acknowledged}"))

@@ -22,7 +22,7 @@ pub(crate) fn decide(
 ) -> (Verdict, String) {
     if let Some(error) = &run_data.setup_error {
         let (topic, error) = (
-            Terms::new(plan.has_queues()).topic,
+            Terms::of(plan.system).topic,
             if plan.has_queues() { error.clone() } else { client_errors::setup_error(plan, error) },
         );
         return (Verdict::Error, format!("ERROR: the {topic}s could not be created: {error}"));
@@ -60,7 +60,7 @@ fn failure(plan: &Plan, violations: &[ViolationRecord], vacuities: &[Vacuity]) -
 /// topic without a successful write, and the aborts if no transaction committed.
 fn errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
     if plan.has_queues() {
-        return queue::results::describe_errors(run_data, summary);
+        return queue::results::describe_errors(plan, run_data, summary);
     }
     let clients = run_data.results.client_errors.first().map(|first| match run_data.results.client_errors.len() - 1 {
         0 => first.describe(plan),

@@ -28,7 +28,7 @@ pub(super) static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/pending-limit", meaning: "The broker discards the oldest messages of a slow subscriber that is not durable. Persistent ones go to ActiveMQ.DLQ instead." },
     Allowance { slug: "lost-write/no-consumer-queue", meaning: "A consumer queue of a virtual topic that never held a persistent message is gone after a change of primary, and gets no copies until its consumer is back." },
     Allowance { slug: "lost-write/auto-ack", meaning: "With ack = \"auto\", the messages on their way to a consumer are lost with its connection." },
-    Allowance { slug: "lost-write/expired-early", meaning: "If the broker's clock is ahead of the producer's, it drops messages that are not persistent before their time to live has passed." },
+    Allowance { slug: "lost-write/expired-early", meaning: "A broker whose clock jumps ahead drops messages that are not persistent before their time to live has passed." },
     Allowance { slug: "liveness/lock-held", meaning: "A broker that lost power keeps the store's lock for the lease of 90 s, and no standby takes over meanwhile." },
     Allowance { slug: "liveness/flow-control", meaning: "A primary that stays at its memory, store or temp limit stops producers to the end." },
     Allowance { slug: "unseen", meaning: "An accepted message may stay in its queue, because the consumers are too slow, or behind a page of messages that no selector matches." },

@@ -23,6 +23,10 @@ impl QueueClientErrors {
             EventKind::AmqpException { code, text, .. } if *code != CONNECTION_FORCED => {
                 self.0.insert(event.node, (format!("{code} {text}"), progress(before, event.node)));
             }
+            // A primary that shuts down closes its connections with a decode error.
+            EventKind::AmqpError { condition, text, .. } if condition.as_str() != "amqp:decode-error" => {
+                self.0.insert(event.node, (format!("{condition} {text}"), progress(before, event.node)));
+            }
             EventKind::SubscriptionStarted { .. } => drop(self.0.remove(&event.node)),
             _ => {}
         }

@@ -1,16 +1,21 @@
 //! Describes the result of a run on a queue broker: the verdict's sentence, the digest's closing lines and the table of queues.
 
 use oracle::{FateRow, QueueRow, RecordCounts, Summary};
-use scenario::{Plan, Producer, QueueType};
+use scenario::{ClientKind, Plan, Producer, Publisher, Queue, QueueType, System};
 use state::Columns;
 
 use crate::conclude::bucket;
-use crate::fates;
 use crate::phases::RunData;
+use crate::{Terms, fates};
 
 /// For example `1200 confirmed messages`.
 fn accepted(plan: &Plan, count: u64) -> String {
     let publishers = &plan.queueing.publishers;
+    if plan.system == System::ActiveMq {
+        // The Java client does not wait for a response to a message that is not persistent.
+        let is_silent = |it: &Publisher| !it.persistent && plan.queueing.client_kind(&it.name) == ClientKind::Jms;
+        return format!("{count} {} messages", if publishers.iter().any(is_silent) { "sent" } else { "accepted" });
+    }
     match publishers.iter().filter(|publisher| publisher.confirms).count() {
         confirming if confirming == publishers.len() => format!("{count} confirmed messages"),
         0 => format!("{count} messages sent without confirms"),
@@ -34,6 +39,7 @@ pub fn describe_counts(plan: &Plan, fates: &[FateRow], summary: &Summary) -> Str
     parts.extend(fates::caveats(&fates.iter().filter(is_counted).cloned().collect::<Vec<_>>()));
     let unconfirmed = match failed + unknown {
         0 => String::new(),
+        count if plan.system == System::ActiveMq => format!("; {count} more were rejected or got no response"),
         count => format!("; {count} more got no confirm"),
     };
     format!("{}, {}, no violation{unconfirmed}", accepted(plan, acked), parts.join(", "))
@@ -53,10 +59,11 @@ pub fn has_consumer(plan: &Plan, row: &FateRow) -> bool {
 
 /// Describes the errors that stopped services, as a suffix for the verdict: the first client that a broker kept refusing, or else the
 /// first queue without a confirm.
-pub fn describe_errors(run_data: &RunData, summary: &Summary) -> String {
+pub fn describe_errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
     let without_confirm = summary.topics.iter().filter(|row| row.records.acked == 0).find_map(|row| {
         let (reason, _) = row.refusals.iter().chain(&row.failures).max_by_key(|(_, count)| **count)?;
-        Some(format!("publishes to {} failed: {reason}", row.topic))
+        let sends = if plan.system == System::ActiveMq { "sends" } else { "publishes" };
+        Some(format!("{sends} to {} failed: {reason}", row.topic))
     });
     let error = run_data.results.refusals.first().cloned().or(without_confirm);
     error.map(|error| format!("; {error}")).unwrap_or_default()
@@ -65,7 +72,12 @@ pub fn describe_errors(run_data: &RunData, summary: &Summary) -> String {
 /// See [`RunRecord::hops`](crate::RunRecord::hops).
 pub fn hops(plan: &Plan, producer: &Producer) -> u32 {
     let mut queues = plan.queues_of(producer).into_iter().filter_map(|name| plan.queueing.queue(name));
-    if plan.cluster.brokers > 1 && queues.any(|queue| queue.queue_type != QueueType::Classic) { 3 } else { 2 }
+    let leaves_broker = |queue: &Queue| match queue.queue_type {
+        QueueType::Classic => false,
+        QueueType::Quorum | QueueType::Mirrored => plan.cluster.brokers > 1,
+        QueueType::Shared => queue.durable && plan.queueing.publisher(&producer.name).is_some_and(|it| it.persistent),
+    };
+    if queues.any(leaves_broker) { 3 } else { 2 }
 }
 
 /// The digest's line for each queue that was published to. It has no counts and no duplicates, since the messages in flight at a fault
@@ -80,8 +92,9 @@ pub fn closing_lines(summary: &Summary) -> Vec<String> {
 }
 
 /// Renders the table of the ways in which messages left each queue. Empty without queues.
-pub fn table(rows: &[QueueRow]) -> String {
-    const NOTE: &str = "The last four columns count each confirmed message at most once, by its final state.";
+pub fn table(rows: &[QueueRow], terms: Terms) -> String {
+    let note =
+        format!("The last four columns count each {} message at most once, by its final state.", terms.acknowledged);
     let mut table =
         Columns::new(&["queue", "deliveries", "redelivered", "acknowledged", "dead-lettered", "dropped", "left"], 1);
     for it in rows {
@@ -95,5 +108,5 @@ pub fn table(rows: &[QueueRow]) -> String {
         ];
         table.add([it.queue.to_string()].into_iter().chain(counts.map(|count| count.to_string())));
     }
-    if rows.is_empty() { String::new() } else { format!("\n{}{NOTE}\n", table.render_to_fit()) }
+    if rows.is_empty() { String::new() } else { format!("\n{}{note}\n", table.render_to_fit()) }
 }

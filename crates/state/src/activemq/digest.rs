@@ -7,8 +7,8 @@ use trace::{DeadLetter, Event, EventKind, Name, PublishFailure, RemovalReason, b
 
 use super::describe::{deletion_label, limit_label, removal_label};
 use crate::ClusterState;
-use crate::digest::changes::{Granularity, render_timeline};
-use crate::digest::timeline::{Step, Timeline};
+use crate::digest::changes::Granularity;
+use crate::digest::timeline::{Step, Timeline, collapse};
 
 /// The changes to the primary, the lock, messages and clients since the chapter began.
 #[derive(Default)]
@@ -99,7 +99,11 @@ impl ActiveMqChanges {
     /// The chapter's lines with their times, ordered by kind of change.
     pub fn render(&self, granularity: Granularity) -> Vec<(u64, String)> {
         let is_timed = granularity == Granularity::Timed;
-        let mut lines = render_timeline(&self.primary, granularity, |history| describe_primary(history, is_timed));
+        let steps = self.primary.steps();
+        let mut lines = match is_timed {
+            true => collapse(steps[1..].iter().map(|it| (it.at, describe_step(it))).collect(), || describe_net(steps)),
+            false => describe_net(steps).map(|line| (0, line)).into_iter().collect(),
+        };
         for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_timed || !it.depends_on_schedule()) {
             let count = if is_timed && *count > 1 { format!(" ({count} in all)") } else { String::new() };
             lines.push((*at, incident.text() + &count));
@@ -117,13 +121,17 @@ impl ActiveMqChanges {
     }
 }
 
+fn describe_step(step: &Step<Option<Name>>) -> String {
+    step.value
+        .map_or("there is no primary".into(), |broker| format!("{broker} has the store's lock, and is the primary"))
+}
+
 /// The digest does not name the broker that got the lock.
-fn describe_primary(history: &[Step<Option<Name>>], is_timed: bool) -> Option<String> {
+fn describe_net(history: &[Step<Option<Name>>]) -> Option<String> {
     let [first, .., last] = history else { return None };
     Some(match (first.value, last.value) {
         (None, None) => return None,
         (Some(_), None) => "there is no primary".into(),
-        (_, Some(broker)) if is_timed => format!("{broker} has the store's lock, and is the primary"),
         (None, Some(_)) => "there is a primary again".into(),
         (old, new) if old == new => "the same broker is the primary again".into(),
         _ => "another broker is the primary".into(),

@@ -122,7 +122,7 @@ fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -
     let is_moved = ledger.context.is_persistent(life)
         && queue != dead_letter_queue()
         && !(is_non_durable && reason == RemovalReason::Rejected);
-    // The producer's clock sets the time of expiry, and the broker's decides whether it has come.
+    // A wall clock that is ahead expires a message early, and the dead letter is safe all the same.
     let is_skewed = || {
         reason == RemovalReason::Expired
             && rules.permit(reason, u64::MAX / 2, 0)

@@ -1,5 +1,6 @@
 //! Builds the events of small runs on a queue broker, and judges them.
 
+mod activemq;
 mod brokers;
 mod clients;
 mod liveness;

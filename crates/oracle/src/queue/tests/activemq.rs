@@ -1,0 +1,239 @@
+//! Tests the oracles on ActiveMQ.
+
+use scenario::System;
+
+use super::*;
+use crate::Fate;
+
+const SCENARIO: &str = r#"
+schema = 1
+name = "activemq"
+intent = "Messages."
+[cluster]
+system = "activemq"
+brokers = 2
+config = { maxPageSize = 2, "constantPendingMessageLimitStrategy.limit" = 1 }
+[[topic]]
+name = "VirtualTopic.v"
+[[topic]]
+name = "news"
+[[queue]]
+name = "mail"
+[[queue]]
+name = "Consumer.a.VirtualTopic.v"
+[[producer]]
+name = "shop"
+rate = "1/s"
+#producer
+[[consumer]]
+name = "mailer"
+#consumer
+"#;
+
+const MAIL: (&str, &str) = ("queue = 'mail'\n", "queues = ['mail']\n");
+const VIRTUAL: (&str, &str) = ("topic = 'VirtualTopic.v'\n", "queues = ['Consumer.a.VirtualTopic.v']\n");
+const DURABLE: (&str, &str) = ("topic = 'news'\n", "topics = ['news']\n");
+const NOT_DURABLE: (&str, &str) = ("topic = 'news'\n", "topics = ['news']\ndurable = false\n");
+const DLQ: &str = scenario::DEAD_LETTER_QUEUE;
+const JMS: &str = "client = 'jms'";
+
+/// A run in which `broker-1` is the primary, and `mailer-0` is attached.
+fn start((target, source): (&str, &str), producer: &str, consumer: &str) -> TestRun {
+    let text = SCENARIO.replace("#producer", &format!("{target}{producer}"));
+    let text = text.replace("#consumer", &format!("{source}{consumer}"));
+    let scenario = Scenario::parse("activemq.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let plan = scenario.resolve(1, None).expect("the scenario resolves");
+    let (context, queue) = (Context::for_queues(&plan, Visibility::All), Name::new(&plan.consumers[0].topics[0]));
+    let mut run = TestRun { plan, context, events: Vec::new(), now: 0, queue };
+    for node in ["store-1", "broker-1", "broker-2", "shop-0", "mailer-0"] {
+        run.emit(node, K::NodeStarted { incarnation: 0 });
+    }
+    run.take_over("broker-1").open("broker-1", &[]).subscribe("mailer-0", 1);
+    run
+}
+
+impl TestRun {
+    fn lock(&mut self, holder: &str, held: bool) -> &mut TestRun {
+        let reason = Name::new(if held { "acquired" } else { "released" });
+        self.emit("store-1", K::StoreLockChanged { holder: Name::new(holder), held, reason })
+    }
+
+    fn write(&mut self, writer: &str) -> &mut TestRun {
+        self.emit("store-1", K::StoreWritten { writer: Name::new(writer), bytes: 10 })
+    }
+
+    fn take_over(&mut self, broker: &str) -> &mut TestRun {
+        self.lock(broker, true).emit(broker, K::PrimaryChanged { is_primary: true })
+    }
+
+    /// Crashes `broker-1`, which comes back as the primary.
+    fn restart(&mut self) -> &mut TestRun {
+        self.crash("broker-1").lock("broker-1", false);
+        self.emit("broker-1", K::NodeStarted { incarnation: 1 }).take_over("broker-1")
+    }
+
+    fn open(&mut self, broker: &str, messages: &[u64]) -> &mut TestRun {
+        let (queue, queue_type, members) = (self.queue, QueueType::Shared, BrokerList::new([1, 2]));
+        let durable = self.plan.queueing.queue(queue.as_str()).expect("the plan has the queue").durable;
+        self.emit(broker, K::QueueDeclared { queue, queue_type, durable, members, index: 0 });
+        self.emit(broker, K::QueueRecovered { queue, entries: messages.iter().map(|it| (*it, *it)).collect() });
+        self.emit(broker, K::QueueLeaderStarted { queue, term: 0 })
+    }
+
+    /// The primary accepts a message that reaches no queue.
+    fn accept_unrouted(&mut self, message: u64) -> &mut TestRun {
+        let (queue, reason) = (Name::new(&self.plan.producers[0].topic), Name::new("unroutable"));
+        self.publish(message).emit("broker-1", K::MessageRefused { queue, message, reason, is_dead_letter: false });
+        self.confirm(message)
+    }
+
+    fn suppress(&mut self, node: &str, message: u64) -> &mut TestRun {
+        self.emit(node, K::DuplicateSuppressed { queue: self.queue, message, by: Name::new("audit") })
+    }
+
+    fn move_to_dead_letters(&mut self, message: u64, reason: RemovalReason) -> &mut TestRun {
+        let source = self.queue;
+        self.remove(message, reason, DeadLetter::AtMostOnce).in_queue(DLQ).enqueue(message).in_queue(source.as_str())
+    }
+
+    /// The fate of message 0 in the current queue.
+    fn first_fate(&self) -> Fate {
+        let fates = self.judge(&[]).0.take_tally().message_fates(0);
+        fates.iter().find(|it| it.queue == self.queue).expect("the message has a fate").fate
+    }
+}
+
+#[test]
+fn only_the_holder_of_the_lock_may_write() {
+    let expired = || {
+        let mut run = start(MAIL, "", "");
+        run.write("broker-1").lock("broker-1", false);
+        run
+    };
+    expired().take_over("broker-2").write("broker-2").assert_passes("one-primary");
+    expired().take_over("broker-2").write("broker-1").write("broker-1").assert_fires("one-primary/two-writers");
+    expired().write("broker-1").assert_fires("one-primary/without-lock");
+    start(MAIL, "", "").take_over("broker-2").assert_fires("one-primary/two-holders");
+}
+
+#[test]
+fn with_outside_clients_only_the_oracles_that_can_fail_run() {
+    let slugs: Vec<&str> = scenario::QueueOracleId::ALL.iter().map(|id| id.slug()).collect();
+    let running = |system| {
+        let judge = Judge::new(Context::for_outside_clients(system), &slugs);
+        judge.report().iter().map(|report| report.slug).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(running(System::ActiveMq), "one-primary one-holder");
+    assert_eq!(running(System::RabbitMq), "one-holder prefetch raft");
+}
+
+#[test]
+fn a_change_of_primary_may_lose_only_messages_that_are_not_persistent() {
+    start(MAIL, "", "").store(0).restart().open("broker-1", &[0]).drain(&[("mail", 0)]).assert_passes("lost-write");
+    start(MAIL, "", "").store(0).restart().drain(&[]).assert_fires("lost-write/accepted/after-failover");
+    let mut run = start(MAIL, "persistent = false", "");
+    run.store(0)
+        .restart()
+        .drain(&[])
+        .assert_fires("lost-write/transient")
+        .hide_brokers()
+        .assert_fires("lost-write/transient");
+    start(MAIL, "persistent = false", "").store(0).drain(&[]).assert_fires("lost-write/accepted/unexplained");
+}
+
+#[test]
+fn a_removal_that_the_next_primary_undoes_does_not_account_for_a_message() {
+    let expired = |seconds| {
+        let mut run = start(MAIL, "expiration = '5s'", "");
+        run.store(0).wait(seconds).move_to_dead_letters(0, RemovalReason::Expired);
+        run
+    };
+    expired(5).drain(&[(DLQ, 0)]).assert_passes("lost-write").assert_passes("delivery");
+    expired(1).drain(&[(DLQ, 0)]).assert_fires("lost-write/expired-early");
+    expired(5).drain(&[]).assert_fires("lost-write/accepted/unexplained");
+    expired(5).restart().open("broker-1", &[0]).drain(&[]).assert_fires("lost-write/accepted/unexplained");
+}
+
+#[test]
+fn a_virtual_topic_may_skip_only_a_queue_that_was_never_stored() {
+    start(VIRTUAL, "", "").restart().accept_unrouted(0).drain(&[]).assert_fires("lost-write/no-consumer-queue");
+    start(VIRTUAL, "", "").accept_unrouted(0).drain(&[]).assert_fires("lost-write/accepted/never-enqueued");
+    let mut run = start(VIRTUAL, "", "");
+    run.store(0).consume(0, false).restart().accept_unrouted(1).drain(&[]);
+    run.assert_fires("lost-write/accepted/never-enqueued");
+}
+
+#[test]
+fn only_a_subscription_that_is_not_durable_may_miss_or_discard_messages() {
+    start(NOT_DURABLE, "", "").restart().accept_unrouted(0).drain(&[]).assert_fires("lost-write/not-durable");
+    start(NOT_DURABLE, "", "").store(0).restart().drain(&[]).assert_fires("lost-write/not-durable");
+    start(NOT_DURABLE, "", "").accept_unrouted(0).drain(&[]).assert_fires("lost-write/accepted/never-enqueued");
+    start(DURABLE, "", "").restart().accept_unrouted(0).drain(&[]).assert_fires("lost-write/accepted/never-enqueued");
+    for (route, signature) in [(NOT_DURABLE, "lost-write/pending-limit"), (DURABLE, "lost-write/removed/max-length")] {
+        let mut run = start(route, "persistent = false", "");
+        run.store(0).store(1).remove(0, RemovalReason::MaxLength, DeadLetter::No).consume(1, false);
+        run.drain(&[]).assert_fires(signature);
+    }
+}
+
+#[test]
+fn a_suppressed_redelivery_is_legal_only_after_processing_and_shows_in_the_fates() {
+    for is_processed in [true, false] {
+        let mut run = start(MAIL, "", JMS);
+        run.store(0).deliver(0, false);
+        if is_processed {
+            run.process(0);
+        }
+        run.restart().open("broker-1", &[0]).assign(0, 1).suppress("mailer-0", 0);
+        run.move_to_dead_letters(0, RemovalReason::Rejected).drain(&[(DLQ, 0)]).assert_passes("lost-write");
+        if is_processed {
+            assert_eq!(run.assert_passes("unprocessed").first_fate(), Fate::ProcessedAndDeadLettered);
+        } else {
+            assert_eq!(run.assert_fires("unprocessed/taken-for-duplicate").first_fate(), Fate::DeadLettered);
+        }
+    }
+}
+
+#[test]
+fn a_copy_that_only_the_next_primary_reports_counts_and_a_jms_producer_may_have_just_one() {
+    let resent = |producer| {
+        let mut run = start(MAIL, producer, "");
+        run.publish(0).restart().open("broker-1", &[0]).publish(0);
+        run
+    };
+    let second = || K::MessageEnqueued { queue: Name::new("mail"), entry: 9, message: 0, change: 0 };
+    resent(JMS).suppress("broker-1", 0).confirm(0).assert_passes("duplicate");
+    resent(JMS).emit("broker-1", second()).confirm(0).assert_fires("duplicate/not-suppressed");
+    let mut run = resent("");
+    run.emit("broker-1", second())
+        .confirm(0)
+        .assert_passes("duplicate")
+        .request("duplicate")
+        .assert_fires("duplicate/resent");
+}
+
+#[test]
+fn a_message_that_no_selector_matches_may_stay_and_must_not_be_delivered() {
+    let mut run = start(MAIL, "headers = { region = 'us' }", "selector = \"region = 'eu'\"");
+    run.store(0).drain(&[("mail", 0)]).assert_passes("liveness");
+    assert_eq!(run.judge(&["unseen"]).1, []);
+    run.deliver(0, false).assert_fires("delivery/unselected");
+    start(MAIL, "", "").store(0).drain(&[("mail", 0)]).assert_fires("unseen/left-in-queue");
+}
+
+#[test]
+fn liveness_names_the_obstacle_and_excuses_a_primary_outside_the_live_core() {
+    let assert_obstacle = |run: &mut TestRun, signature: &str| {
+        let (_, findings) = run.drain(&[]).judge(&["liveness"]);
+        assert!(!findings.is_empty() && findings.iter().all(|it| it.signature == signature), "{findings:#?}");
+    };
+    assert_obstacle(start(MAIL, "", "").crash("broker-1"), "liveness/lock-held");
+    assert_obstacle(start(MAIL, "", "").crash("broker-1").lock("broker-1", false), "liveness/no-primary");
+    assert_obstacle(start(MAIL, "", "").crash("store-1"), "liveness/store-down");
+    let alarm = K::AlarmChanged { resource: Name::new("disk"), active: true };
+    assert_obstacle(start(MAIL, "", "").emit("broker-1", alarm).publish(0), "liveness/flow-control");
+    let mut run = start(MAIL, "", "");
+    assert_obstacle(run.emit("broker-1", K::NodePaused), "liveness/primary-frozen");
+    run.context.core = Some(["store-1", "broker-2"].map(Name::new).into());
+    assert_eq!(run.judge(&["liveness"]).1, []);
+}
