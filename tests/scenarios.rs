@@ -30,7 +30,7 @@ const SCHEDULE_DEPENDENT: [&str; 7] = [
 const RACES: [&str; 3] =
     ["flaws/same-leader-skip-truncate", "flaws/verify-then-append-race", "flaws/stale-generation-commit"];
 
-const RABBITMQ_CHAOS: &str = "rabbitmq/chaos";
+const QUEUE_CHAOS: [&str; 2] = ["rabbitmq/chaos", "activemq/chaos"];
 
 /// A scenario's variants, or the scenario itself if it has none. A default variant runs without being named.
 fn variants(name: &str) -> Vec<Option<String>> {
@@ -106,7 +106,7 @@ const NOT_RERUN_WITH_KRAFT: [&str; 6] = [
 
 #[test]
 fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
-    let of_kafka = PLAIN.iter().filter(|name| !name.starts_with("rabbitmq/"));
+    let of_kafka = PLAIN.iter().filter(|name| !name.starts_with("rabbitmq/") && !name.starts_with("activemq/"));
     for name in take(of_kafka.filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
         for variant in variants(name) {
             if plan(name, 1, None, &Options { variant: variant.clone(), ..Options::default() }).has_queues() {
@@ -220,6 +220,15 @@ scenarios! {
     rabbitmq_fanout: "rabbitmq/fanout",
     rabbitmq_topic_routing: "rabbitmq/topic-routing",
     rabbitmq_disk_alarm: "rabbitmq/disk-alarm",
+    activemq_mail: "activemq/mail",
+    activemq_frozen_primary: "activemq/frozen-primary",
+    activemq_amqp_or_jms: "activemq/amqp-or-jms",
+    activemq_poison_message: "activemq/poison-message",
+    activemq_persistence: "activemq/persistence",
+    activemq_durable_subscription: "activemq/durable-subscription",
+    activemq_virtual_topic: "activemq/virtual-topic",
+    activemq_prefetch: "activemq/prefetch",
+    activemq_flow_control: "activemq/flow-control",
 }
 
 caught! {
@@ -308,6 +317,9 @@ caught! {
     slow_poll: "hazards/slow-poll",
     offsets_expire: "hazards/offsets-expire",
     clock_jump_expires_records: "hazards/clock-jump-expires-records",
+    activemq_lost_lock_not_checked: "flaws/lost-lock-not-checked",
+    activemq_no_producer_audit: "flaws/no-producer-audit",
+    activemq_redelivery_taken_for_duplicate: "flaws/redelivery-taken-for-duplicate",
     rabbitmq_publish_not_resent: "flaws/publish-not-resent",
     rabbitmq_exclusive_queue_deleted_in_partition: "flaws/exclusive-queue-deleted-in-partition",
     rabbitmq_no_reconnect_after_partition: "flaws/no-reconnect-after-partition",
@@ -322,15 +334,16 @@ caught! {
 fn every_shipped_scenario_is_covered_here() {
     let mut shipped = BTreeSet::new();
     collect(&file("scenarios"), "", &mut shipped);
-    // The test of chaos scenarios runs this one.
-    shipped.remove(RABBITMQ_CHAOS);
+    // The test of chaos scenarios runs these.
+    shipped.retain(|name| !QUEUE_CHAOS.contains(&name.as_str()));
     let covered: BTreeSet<String> = PLAIN.iter().chain(CAUGHT).map(|name| (*name).to_owned()).collect();
     assert_eq!(shipped, covered);
 }
 
 #[test]
-fn every_flaw_of_rabbitmq_has_a_scenario_that_switches_it_on_and_expects_its_oracle() {
-    for flaw in scenario::System::RabbitMq.catalogue().flaws {
+fn every_flaw_of_a_queue_broker_has_a_scenario_that_switches_it_on_and_expects_its_oracle() {
+    let systems = [scenario::System::RabbitMq, scenario::System::ActiveMq];
+    for flaw in systems.iter().flat_map(|system| system.catalogue().flaws) {
         let plan = plan(&format!("flaws/{}", flaw.name), 1, None, &Options::default());
         assert_eq!(plan.cluster.flaws, [flaw.name]);
         assert!(plan.expect.violation.iter().any(|it| it.starts_with(flaw.caught_by)), "{}", flaw.name);
@@ -358,7 +371,7 @@ fn every_chaos_scenario_passes_on_its_first_seeds() {
     let mut names = BTreeSet::new();
     collect(&file("scenarios/chaos"), "chaos/", &mut names);
     assert!(names.len() >= 3, "{names:?}");
-    names.insert(RABBITMQ_CHAOS.to_owned());
+    names.extend(QUEUE_CHAOS.map(str::to_owned));
     for name in names {
         for seed in take([0, 1], 1) {
             let outcome = run(&plan(&name, seed, None, &Options::default()));
