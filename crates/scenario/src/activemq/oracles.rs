@@ -23,7 +23,7 @@ pub(super) static ORACLES: &[Oracle] = &[
 #[rustfmt::skip] // one row per line
 pub(super) static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/transient", meaning: "A change of primary loses the messages that are not persistent." },
-    Allowance { slug: "lost-write/unconfirmed", meaning: "The jms client sends a message that is not persistent without waiting for a response, and does not learn that no primary got it." },
+    Allowance { slug: "lost-write/async-send", meaning: "The jms client sends a message that is not persistent without waiting for a response, and does not learn that no primary got it." },
     Allowance { slug: "lost-write/not-durable", meaning: "A subscription that is not durable loses its messages with its connection, and gets none until its consumer is back." },
     Allowance { slug: "lost-write/pending-limit", meaning: "The broker discards the oldest messages of a slow subscriber that is not durable. Persistent ones go to ActiveMQ.DLQ instead." },
     Allowance { slug: "lost-write/no-consumer-queue", meaning: "A consumer queue of a virtual topic that never held a persistent message is gone after a change of primary, and gets no copies until its consumer is back." },

@@ -25,7 +25,7 @@ pub fn missing(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss>
     let is_sent_in_vain = accepted.kind == StepKind::SentUnconfirmed && !life.steps.iter().any(is_handling);
     if is_sent_in_vain && ledger.context.sees_brokers() {
         let why = "the jms client sends a message that is not persistent without waiting for a response, and no primary got it";
-        return Some(Loss::at_step("unconfirmed", why, accepted));
+        return Some(Loss::at_step("async-send", why, accepted));
     }
     match life.steps_in(queue).rfind(|step| matches!(step.kind, StepKind::Enqueued | StepKind::Recovered)) {
         Some(enqueued) => vanished(ledger, life, queue, enqueued),
@@ -150,7 +150,7 @@ fn unseen_by_clients(ledger: &Ledger, life: &MessageLife, queue: Name, accepted:
     Some(match stops.find(|stop| stop.event > life.steps[0].event) {
         Some(stop) if !context.is_persistent(life) => transient(stop),
         _ if accepted.kind == StepKind::SentUnconfirmed => {
-            Loss::at_step("unconfirmed", "the jms client sent it without waiting for a response", accepted)
+            Loss::at_step("async-send", "the jms client sent it without waiting for a response", accepted)
         }
         _ if has_auto_ack(ledger, queue) => Loss::at_step("auto-ack", AUTO_ACK, accepted),
         _ => unexplained(accepted),

@@ -244,7 +244,7 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
                     ("flow-control", ": the primary is at a limit, and stops producers")
                 }
                 true => ("blocked-by-alarm", ": an alarm blocks the publisher"),
-                false => ("unconfirmed", ""),
+                false => (ledger.context.words("unconfirmed", "unanswered"), ""),
             };
             violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
                 let summary = format!(

@@ -1,8 +1,8 @@
 //! `unseen`: reports a confirmed message that is still in its queue and was never delivered, although a consumer runs.
 //!
 //! Sources: Jepsen's queue workload.
-//! Legal: queues whose consumers stay down or outside the live core; queues that provably cannot recover; messages that arrived in the last
-//! second of settle; messages that match the selector of no running consumer.
+//! Legal: queues whose consumers stay down or outside the live core; queues that provably cannot recover; messages that
+//! arrived in the last second of settle; messages that match the selector of no running consumer.
 //! Not checked: dead letters; whether delivered messages were processed (see `unprocessed`).
 
 use sorted::Map;

@@ -222,6 +222,29 @@ fn a_message_that_no_selector_matches_may_stay_and_must_not_be_delivered() {
 }
 
 #[test]
+fn a_page_of_unselected_messages_explains_why_a_later_one_is_unseen() {
+    let mut run = start(MAIL, "keys = 2\nheaders = { k = '{k}' }", "selector = \"k = '1'\"");
+    let router = state::Router::of(&run.plan);
+    let with_key =
+        |key, from| (from..).find(|it| router.headers(Name::new("shop-0"), *it)["k"] == key).expect("a message");
+    let first = with_key("0", 0);
+    let second = with_key("0", first + 1);
+    let selected = with_key("1", second + 1);
+    run.store(first).store(second).store(selected).drain(&[first, second, selected].map(|it| ("mail", it)));
+    run.assert_passes("liveness").assert_fires("unseen/behind-unselected");
+}
+
+#[test]
+fn a_send_that_no_primary_got_is_lost_if_asynchronous_and_otherwise_must_get_a_response() {
+    let mut run = start(MAIL, "client = 'jms'\npersistent = false", "");
+    run.publish(0)
+        .emit("shop-0", K::MessageSentUnconfirmed { message: 0 })
+        .drain(&[])
+        .assert_fires("lost-write/async-send");
+    start(MAIL, "", "").publish(0).drain(&[]).assert_fires("liveness/unanswered");
+}
+
+#[test]
 fn liveness_names_the_obstacle_and_excuses_a_primary_outside_the_live_core() {
     let assert_obstacle = |run: &mut TestRun, signature: &str| {
         let (_, findings) = run.drain(&[]).judge(&["liveness"]);
