@@ -132,7 +132,7 @@ fn every_link_and_every_shipped_scenario_that_a_page_names_exists() {
         for word in text.split(|it: char| it.is_whitespace() || "`|,()".contains(it)) {
             let name = word.trim_start_matches("scenarios/").trim_end_matches(".toml");
             if name.split_once('/').is_some_and(|(folder, name)| {
-                ["chaos", "flaws", "hazards", "rabbitmq"].contains(&folder) && is_name(name)
+                ["chaos", "flaws", "hazards", "rabbitmq", "activemq"].contains(&folder) && is_name(name)
             }) {
                 paths.push(root().join(format!("scenarios/{name}.toml")));
             }

@@ -28,6 +28,10 @@ draw record acks-one-loses dark --at violation:1 --focus orders/0:283
 "$programs/odradek-visualizer" render "$runs/storm" --at 45s --focus email/0 --theme light --size 1500x860 \
     --out docs/pictures/rebalance-storm.png
 echo docs/pictures/rebalance-storm.png
+"$programs/odradek" run scenarios/activemq/amqp-or-jms.toml --variant jms --out "$runs/activemq" >/dev/null
+"$programs/odradek-visualizer" render "$runs/activemq" --at 12s --focus shop-0:33 --size 1500x860 \
+    --out docs/pictures/activemq.png
+echo docs/pictures/activemq.png
 # Two variants of one scenario, side by side.
 "$programs/odradek" run scenarios/acks-compared.toml --out "$runs/compared" >/dev/null
 "$programs/odradek-visualizer" render "$runs/compared/acks-1" --beside "$runs/compared/acks-all" --at 38s \

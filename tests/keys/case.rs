@@ -19,6 +19,8 @@ pub enum Mode {
     Kraft,
     /// RabbitMQ's.
     Khepri,
+    /// ActiveMQ's.
+    Store,
 }
 
 impl Mode {
@@ -28,6 +30,7 @@ impl Mode {
         match system {
             System::Kafka => &Mode::BOTH,
             System::RabbitMq => &[Mode::Khepri],
+            System::ActiveMq => &[Mode::Store],
         }
     }
 }
@@ -82,6 +85,7 @@ pub fn folder(system: System) -> &'static str {
     match system {
         System::Kafka => "tests/keys",
         System::RabbitMq => "tests/keys/rabbitmq",
+        System::ActiveMq => "tests/keys/activemq",
     }
 }
 
@@ -128,7 +132,7 @@ impl Cases {
         let nodes = match mode {
             Mode::ZooKeeper => "zookeepers",
             Mode::Kraft => "controllers",
-            Mode::Khepri => return document,
+            Mode::Khepri | Mode::Store => return document,
         };
         document["cluster"].as_table_mut().expect("[cluster] is a table").insert(nodes.into(), 1.into());
         document

@@ -57,16 +57,16 @@ impl Key {
     }
 }
 
-/// The tables and kinds of fault that every system has, but that RabbitMQ applies with code of its own.
-const APPLIED_BY_RABBITMQ: [&str; 5] = ["chaos", "hold", "add-member", "remove-member", "slow-consumer"];
+/// The tables and kinds of fault that every system has, but that each queue broker applies with code of its own.
+const APPLIED_BY_QUEUE_BROKERS: [&str; 5] = ["chaos", "hold", "add-member", "remove-member", "slow-consumer"];
 
 /// Returns the keys that need a case for this system. Kafka's cases cover the keys that all systems apply with the same code.
 pub fn keys(system: System) -> Vec<Key> {
     let mut keys = accepted_keys(system);
-    if system == System::RabbitMq {
+    if system != System::Kafka {
         let is_shared = |table: &&scenario::TableForm| System::Kafka.tables().any(|it| std::ptr::eq(it, *table));
         let shared: Vec<&str> = system.tables().filter(is_shared).map(|table| table.name).collect();
-        keys.retain(|key| !shared.contains(&key.table) || APPLIED_BY_RABBITMQ.contains(&key.section));
+        keys.retain(|key| !shared.contains(&key.table) || APPLIED_BY_QUEUE_BROKERS.contains(&key.section));
     }
     keys
 }

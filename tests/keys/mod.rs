@@ -11,7 +11,7 @@
 //! fields that describe the scenario, and `effect.rs` those that name the effect. The entry `"*"` holds the fields that
 //! all cases of a section share.
 //!
-//! RabbitMQ's keys, settings and queue arguments have their own cases and setups in `rabbitmq/`.
+//! RabbitMQ's keys, settings and queue arguments have their own cases and setups in `rabbitmq/`, and ActiveMQ's in `activemq/`.
 //!
 //! A changed fingerprint alone proves little: an unused value changes it too, if it is stored in the metadata or sent
 //! in a request. So a case names the events that become more or less frequent, or occur sooner or later. A control run,
@@ -28,7 +28,7 @@ mod events;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{Options, Scenario, Scope, System};
+use scenario::{Fallback, Options, Scenario, Scope, Setting, System};
 use sim::Verdict;
 use toml::Value;
 
@@ -88,6 +88,31 @@ fn every_key_of_a_rabbitmq_scenario_has_its_effect() {
 #[test]
 fn every_setting_and_queue_argument_of_rabbitmq_has_its_effect() {
     assert_effects(System::RabbitMq, |group| matches!(group, Group::Setting(_) | Group::QueueArgument));
+}
+
+#[test]
+fn every_key_of_an_activemq_scenario_has_its_effect() {
+    assert_effects(System::ActiveMq, |group| matches!(group, Group::Table | Group::Fault));
+}
+
+#[test]
+fn every_setting_of_activemq_has_its_effect() {
+    assert_effects(System::ActiveMq, |group| matches!(group, Group::Setting(_)));
+}
+
+#[test]
+fn activemq_starts_with_the_least_and_with_the_largest_values_that_a_scenario_accepts() {
+    let base = Cases::load(System::ActiveMq).base(Mode::Store).to_string();
+    for bound in [|it: &Setting| it.least, Setting::max] {
+        let settings = System::ActiveMq.catalogue().settings.iter().copied().flatten();
+        let numeric = settings.filter(|it| matches!(it.default, Fallback::Integer(_)));
+        let set = numeric.map(|it| format!("cluster.config.{}={}", it.name, bound(it))).collect();
+        let scenario = Scenario::parse_with("keys.toml", &base, &Options { set, ..Options::default() });
+        let plan = scenario.expect("the values are valid").resolve(1, None).expect("1 is a seed");
+        let options = sim::RunOptions { trace: trace::Mode::Full, ..sim::RunOptions::default() };
+        let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!(events::select(&outcome.events, "PrimaryChanged").total, 1, "{}", outcome.record.reason);
+    }
 }
 
 /// Retention of 100 or 200 days cannot matter in a run of seconds, but the cluster stores the value.

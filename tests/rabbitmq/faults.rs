@@ -2,8 +2,9 @@
 
 use std::ops::RangeInclusive;
 
-use super::comparison::*;
-use super::load::{Load, Run, freeze, kill, staggered_cut, stop};
+use super::load::{Load, staggered_cut};
+use crate::queue::comparison::*;
+use crate::queue::load::{Run, freeze, kill, stop};
 
 /// The pauses of all six elections after a leader fell silent.
 const ELECTION: RangeInclusive<f64> = 6.2..=9.3;

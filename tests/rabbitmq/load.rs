@@ -4,13 +4,7 @@
 //! resends) or `-plain` (no confirms). The type is `quorum`, `classic` or `mirrored`. The place is `near` (both clients on broker-1), `far`
 //! (both on broker-2) or `split` (the publisher on broker-1, the consumer on broker-2).
 
-use std::collections::BTreeMap;
-
-use scenario::Scenario;
-use sim::{Outcome, RunOptions};
-use trace::Mode;
-
-use super::flow::Flow;
+use crate::queue::load::{RATE, Run, cut, delayed_acks, duration, run_passing};
 
 /// The seconds before the phase `chaos`.
 pub const WARMUP: f64 = 5.0;
@@ -44,7 +38,7 @@ impl Default for Load {
             version: "4.2",
             config: "",
             flows: &[],
-            rate: 25,
+            rate: RATE,
             slow_flows: &[],
             faults: Vec::new(),
             end: 10.0,
@@ -53,28 +47,10 @@ impl Default for Load {
     }
 }
 
-/// The result of a [`Load`].
-pub struct Run {
-    pub outcome: Outcome,
-    pub flows: BTreeMap<&'static str, Flow>,
-}
-
 impl Load {
     /// Runs the scenario, and asserts that it passes all oracles.
     pub fn run(&self) -> Run {
-        let scenario = Scenario::parse("load", &self.scenario()).unwrap_or_else(|error| panic!("{error}"));
-        let plan = scenario.resolve(self.seed, None).unwrap_or_else(|error| panic!("{error}"));
-        let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
-        assert_eq!(
-            outcome.record.verdict,
-            sim::Verdict::Pass,
-            "{}\n{}",
-            outcome.record.reason,
-            outcome.digest.render(true)
-        );
-        let events: Vec<_> = outcome.events.iter().filter(|event| Flow::needs(&event.kind)).collect();
-        let measure = |name: &&'static str| (*name, Flow::measure(name, &events, WARMUP + LEAD, self.end));
-        Run { flows: self.flows.iter().map(measure).collect(), outcome }
+        Run::measure(run_passing(&self.scenario(), self.seed), self.flows, WARMUP + LEAD, self.end)
     }
 
     fn scenario(&self) -> String {
@@ -124,37 +100,6 @@ fn flow(name: &str, rate: u32) -> String {
         brokers = {consumer:?}
         "#
     )
-}
-
-/// The real consumer acknowledges each message after 50 ms, and works on up to ten at a time. The built-in one works on one at a time, so
-/// its link to the brokers adds the rest of the 50 ms.
-fn delayed_acks(name: &str) -> String {
-    let link = format!(r#"from = "from-{name}", to = "brokers", direction = "outbound""#);
-    format!(r#"{{ at = "0s", kind = "slow-link", {link}, latency = {{ p50 = "45ms", p99 = "46ms" }} }},"#)
-}
-
-fn duration(seconds: f64) -> String {
-    format!("\"{:.0}ms\"", seconds * 1000.0)
-}
-
-/// SIGKILL. A simulated broker starts at once, so `down` must include the time that the real one took to start.
-pub fn kill(at: f64, broker: u32, down: f64) -> (f64, String) {
-    (at, format!(r#"kind = "crash", node = "broker-{broker}", down = {}"#, duration(down)))
-}
-
-/// SIGTERM, with `down` as in [`kill`].
-pub fn stop(at: f64, broker: u32, down: f64) -> (f64, String) {
-    (at, format!(r#"kind = "shutdown", node = "broker-{broker}", down = {}"#, duration(down)))
-}
-
-/// SIGSTOP of broker-1 at time 0.
-pub fn freeze(seconds: f64) -> (f64, String) {
-    (0.0, format!(r#"kind = "pause", node = "broker-1", for = {}"#, duration(seconds)))
-}
-
-/// Cuts broker-1 off from the nodes that `others` selects, at time 0.
-pub fn cut(others: &str, seconds: f64) -> (f64, String) {
-    (0.0, format!(r#"kind = "partition", from = "broker-1", to = "{others}", for = {}"#, duration(seconds)))
 }
 
 /// A [`cut`] as on the real machines, whose firewalls were changed one after the other: frames to broker-1 pass for another 50 ms.

@@ -1,9 +1,7 @@
 //! Compares simulated RabbitMQ clusters with measurements of real ones, and tests served ones.
 
 mod blocking_client;
-mod comparison;
 mod faults;
-mod flow;
 mod load;
 mod serving;
 mod version_3;

@@ -33,8 +33,8 @@ mod tests {
 
     #[test]
     fn a_misspelled_name_gets_similar_suggestions() {
-        assert_eq!(similar_names("mial"), ["mail", "rabbitmq/mail"]);
-        assert_eq!(similar_names("scenarios/mail.toml"), ["mail", "rabbitmq/mail"]);
+        assert_eq!(similar_names("mial"), ["mail", "activemq/mail", "rabbitmq/mail"]);
+        assert_eq!(similar_names("scenarios/mail.toml"), ["mail", "activemq/mail", "rabbitmq/mail"]);
         assert_eq!(similar_names("min-insync"), ["hazards/min-insync-one"]);
         assert_eq!(similar_names("no-such-thing-at-all"), [""; 0]);
         assert!(text("mail").is_some_and(|text| text.contains("name   = \"mail\"")) && text("mial").is_none());

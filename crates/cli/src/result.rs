@@ -1,6 +1,7 @@
 //! Renders the result of a run for the terminal: title, story, a table of services, and the verdict.
 
 use anstyle::{AnsiColor, Style};
+use scenario::System;
 use sim::{Activity, RunRecord, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
@@ -16,11 +17,11 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     screen.blank();
     story(&mut screen, report);
     if !report.services.is_empty() {
-        screen.table(&services(&report.services, report.has_queues));
+        screen.table(&services(&report.services, report.system()));
         note_missing_confirms(&mut screen, [report]);
         screen.blank();
     }
-    let details = if verbose { details(report) } else { remarks(&report.record, report.has_queues) };
+    let details = if verbose { details(report) } else { remarks(&report.record, report.system()) };
     details.iter().for_each(|line| screen.paragraph(Style::new(), "", line));
     if !details.is_empty() {
         screen.blank();
@@ -40,15 +41,16 @@ pub fn verdict(screen: &mut Screen, prefix: &str, record: &RunRecord) {
     screen.paragraph(colour.on_default().bold(), "", &format!("{prefix}{}", record.verdict_line()));
 }
 
-/// Explains the column `confirmed` if a producer in one of these runs uses no confirms.
+/// Explains the column `confirmed` or `accepted` if a producer in one of these runs waits for no response.
 pub fn note_missing_confirms<'a>(screen: &mut Screen, reports: impl IntoIterator<Item = &'a Report>) {
-    if reports.into_iter().any(|report| report.lacks_confirms) {
-        screen.paragraph(
-            Style::new(),
-            "",
-            "Without confirms, a message counts as confirmed once it is written to the connection.",
-        );
-    }
+    let Some(report) = reports.into_iter().find(|report| report.lacks_confirms) else { return };
+    let note = match report.system() {
+        System::ActiveMq => {
+            "A JMS client's non-persistent message counts as accepted once it is written to the connection."
+        }
+        _ => "Without confirms, a message counts as confirmed once it is written to the connection.",
+    };
+    screen.paragraph(Style::new(), "", note);
 }
 
 /// Adds a command that can be pasted.
@@ -71,8 +73,8 @@ fn story(screen: &mut Screen, report: &Report) {
     }
 }
 
-fn services(rows: &[ServiceRow], has_queues: bool) -> String {
-    let Terms { topic, acked, .. } = Terms::new(has_queues);
+fn services(rows: &[ServiceRow], system: System) -> String {
+    let Terms { topic, acked, .. } = Terms::of(system);
     let header = ["service", topic, acked, "failed", "lost", "processed", "missed", "duplicates", "longest wait"];
     let mut table = Columns::new(&header, 2);
     for row in rows {
@@ -89,16 +91,21 @@ fn services(rows: &[ServiceRow], has_queues: bool) -> String {
 }
 
 /// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
-fn remarks(record: &RunRecord, has_queues: bool) -> Vec<String> {
+fn remarks(record: &RunRecord, system: System) -> Vec<String> {
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {
-        let failed = if has_queues { "got no confirm:" } else { "failed with" };
+        let failed = match system {
+            System::Kafka => "failed with",
+            System::RabbitMq => "got no confirm:",
+            System::ActiveMq => "were not accepted:",
+        };
         lines.extend(errors.failed.iter().map(|(error, count)| format!("{topic}: {count} {failed} {error}")));
         lines.extend(errors.aborted.iter().map(|(reason, count)| format!("{topic}: {count} aborted: {reason}")));
     }
     for row in &record.fates {
         // The consumers of a queue share its messages, so a fate belongs to the queue.
-        let subject = if has_queues { row.topic.clone() } else { format!("{} for {}", row.topic, row.reader) };
+        let subject =
+            if system != System::Kafka { row.topic.clone() } else { format!("{} for {}", row.topic, row.reader) };
         lines.extend(row.causes.iter().map(|cause| format!("{subject}: {cause}")));
     }
     lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));

@@ -76,7 +76,12 @@ impl Primary {
     }
 
     pub fn emit(&mut self, kind: EventKind) {
-        self.cause = self.host.emit(self.cause, kind);
+        // One input may dispatch a whole prefetch, and none of those messages is the cause of another.
+        let is_dispatch = matches!(kind, EventKind::MessageAssigned { .. });
+        let event = self.host.emit(self.cause, kind);
+        if !is_dispatch {
+            self.cause = event;
+        }
     }
 
     fn run_to_completion(&mut self) {

@@ -4,10 +4,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v10::{Attach, Config, Open, Role, SenderSettleMode, Source, Target, Value, attach_request};
-use host::{Address, BoxFuture, Host, Task};
+use host::{Address, BoxFuture, Host};
 use trace::{EventId, Name};
 
 use crate::link::Link;
+use crate::socket::CancelOnDrop;
 use crate::state::Shared;
 use crate::{Error, ErrorKind, Receiver, Sender, framing};
 
@@ -16,14 +17,6 @@ use crate::{Error, ErrorKind, Receiver, Sender, framing};
 pub struct Connection {
     pub(crate) shared: Rc<Shared>,
     _task: Rc<CancelOnDrop>,
-}
-
-struct CancelOnDrop(Task);
-
-impl Drop for CancelOnDrop {
-    fn drop(&mut self) {
-        self.0.cancel();
-    }
 }
 
 impl Connection {
@@ -95,7 +88,7 @@ impl Connection {
 
     /// The size of the frames that the socket has not taken yet.
     pub fn unsent_bytes(&self) -> usize {
-        self.shared.state.borrow().outgoing_bytes
+        self.shared.outgoing.bytes()
     }
 
     /// The number of frames that the broker has sent, empty ones included.

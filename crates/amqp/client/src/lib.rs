@@ -22,6 +22,7 @@ mod framing;
 mod link;
 mod receiver;
 mod sender;
+pub mod socket;
 mod state;
 
 pub use amqp::v10;

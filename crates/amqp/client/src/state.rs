@@ -6,14 +6,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v10::{self, AmqpError, Attach, Config, DetachCause, Detachment, Disconnect, LinkId, Output, condition_name};
-use bytes::Bytes;
 use host::{FrameReceiver, FrameSender, Host, Notify, Time};
 use trace::{EventId, EventKind, Name};
 
+use crate::socket::FrameQueue;
 use crate::{Error, ErrorKind};
-
-/// The time for writing the last frames of a closed connection, such as the response to close.
-const LINGER: Duration = Duration::from_secs(1);
 
 /// Everything that has arrived for a link.
 #[derive(Default)]
@@ -31,9 +28,6 @@ pub struct State {
     /// The channel of the session on which links are attached.
     session: Option<u16>,
     pub inboxes: BTreeMap<LinkId, Rc<RefCell<Inbox>>>,
-    /// Frames that the socket has not taken yet.
-    outgoing: VecDeque<(Bytes, EventId)>,
-    pub outgoing_bytes: usize,
     pub received_frames: u64,
     /// The event that completed the handshake.
     pub opened: Option<EventId>,
@@ -46,8 +40,7 @@ pub struct Shared {
     pub state: RefCell<State>,
     /// Wakes the handles when something has arrived.
     arrived: Notify,
-    /// Wakes the task when there are frames to write.
-    queued: Notify,
+    pub outgoing: FrameQueue,
 }
 
 impl Shared {
@@ -56,13 +49,11 @@ impl Shared {
             core: v10::Connection::client(Rc::new(config), host.now() - Time::ZERO),
             session: None,
             inboxes: BTreeMap::new(),
-            outgoing: VecDeque::new(),
-            outgoing_bytes: 0,
             received_frames: 0,
             opened: None,
             error: None,
         };
-        Shared { host, peer, state: RefCell::new(state), arrived: Notify::new(), queued: Notify::new() }
+        Shared { host, peer, state: RefCell::new(state), arrived: Notify::new(), outgoing: FrameQueue::default() }
     }
 
     /// Waits until `poll` returns something. Cancel-safe.
@@ -90,9 +81,7 @@ impl Shared {
         {
             for output in outputs {
                 if let Output::Send(frame) = output {
-                    state.outgoing_bytes += frame.len();
-                    state.outgoing.push_back((frame, cause));
-                    self.queued.notify_waiters();
+                    self.outgoing.push(frame, cause);
                 } else {
                     self.on_output(state, output, cause);
                     self.arrived.notify_waiters();
@@ -158,11 +147,10 @@ impl Shared {
         tokio::select! {
             biased;
             () = self.read(&mut receiver) => {}
-            () = self.write(&sender) => {}
+            () = self.outgoing.write(&sender) => {}
             () = self.run_timers(cause) => {}
         }
-        // The reason for the end is known already, so a failure to write changes nothing.
-        let _ = self.host.timeout(LINGER, self.write_queued(&sender)).await;
+        self.outgoing.linger(&self.host, &sender).await;
     }
 
     async fn read(&self, receiver: &mut FrameReceiver) {
@@ -180,28 +168,6 @@ impl Shared {
         }
     }
 
-    /// Never returns. After a failed write the reader reports the end, once it has handled the frames that arrived before.
-    async fn write(&self, sender: &FrameSender) {
-        while self.write_queued(sender).await {
-            self.queued.notified().await;
-        }
-        std::future::pending().await
-    }
-
-    /// Returns false if the socket has ended. Cancel-safe.
-    async fn write_queued(&self, sender: &FrameSender) -> bool {
-        loop {
-            let Some((frame, cause)) = self.state.borrow().outgoing.front().cloned() else { return true };
-            let length = frame.len();
-            if sender.send(cause, frame).await.is_err() {
-                return false;
-            }
-            let mut state = self.state.borrow_mut();
-            state.outgoing.pop_front();
-            state.outgoing_bytes -= length;
-        }
-    }
-
     /// Returns when the connection has ended.
     async fn run_timers(&self, connected: EventId) {
         while self.state.borrow().error.is_none() {
@@ -213,7 +179,7 @@ impl Shared {
                     tokio::select! {
                         biased;
                         () = self.arrived.notified() => {}
-                        () = self.queued.notified() => {}
+                        () = self.outgoing.pushed() => {}
                     }
                 }
             };

@@ -2,15 +2,16 @@
 
 use std::io::Write;
 
+use scenario::System;
 use serde_json::{Value, json};
 use sorted::Map;
-use state::{Causes, Side, StoryDivergence, describe, divergence, format_event, story_divergence};
+use state::{Causes, Side, StoryDivergence, describe_on, divergence, format_event_on, story_divergence, system_of};
 use trace::{Event, Header};
 
 use crate::Status;
 use crate::arguments::Diff;
 use crate::error::CliError;
-use crate::{input, output, queue};
+use crate::{input, output};
 
 /// The maximum number of events printed of a causal chain.
 const MAX_CAUSES: usize = 12;
@@ -82,10 +83,11 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
             writeln!(out, "{} ends here", own.name)?;
             continue;
         };
+        let system = system_of(own.events);
         writeln!(out, "{} goes on with this event; its causes follow:", own.name)?;
         let causes = Causes::new(own.events).why(event.id);
         for link in causes.iter().take(MAX_CAUSES) {
-            writeln!(out, "   {}", format_event(link))?;
+            writeln!(out, "   {}", format_event_on(system, link))?;
         }
         if causes.len() > MAX_CAUSES {
             writeln!(out, "   ... and {} more causes", causes.len() - MAX_CAUSES)?;
@@ -106,14 +108,18 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
     }
     writeln!(out)?;
     let Some(StoryDivergence { subject, left: one, right: two }) = story_divergence(left.events, right.events) else {
-        let isrs = if queue::has_queues(left.events) { "" } else { ", ISRs" };
-        writeln!(out, "the story is the same: faults, leaders{isrs} and violations do not differ")?;
+        let roles = match system_of(left.events) {
+            System::Kafka => "leaders, ISRs",
+            System::RabbitMq => "leaders",
+            System::ActiveMq => "primaries",
+        };
+        writeln!(out, "the story is the same: faults, {roles} and violations do not differ")?;
         return Ok(());
     };
     writeln!(out, "the first difference in the story concerns {subject} (times and unrelated order are ignored):")?;
     for (own, event) in [(left, one), (right, two)] {
         match event {
-            Some(event) => writeln!(out, "   {:<8} {}", own.name, format_event(event))?,
+            Some(event) => writeln!(out, "   {:<8} {}", own.name, format_event_on(system_of(own.events), event))?,
             None => writeln!(out, "   {:<8} has no further event of it", own.name)?,
         }
     }
@@ -145,12 +151,15 @@ fn as_json(left: &[Event], right: &[Event], same_plan: bool) -> Value {
     let found = divergence(left, right);
     let side = |events: &[Event], side: Option<Side<'_>>| {
         let event = side?.event?;
+        let system = system_of(events);
+        let event_json = |event| event_json(system, event);
         let causes = Causes::new(events).why(event.id);
         let causes: Vec<Value> = causes.iter().skip(1).map(|event| event_json(event)).collect();
         Some(json!({ "event": event_json(event), "past": causes, "elsewhere": side?.elsewhere.map(event_json) }))
     };
+    let of = |events, event: Option<&Event>| event.map(|event| event_json(system_of(events), event));
     let story = story_divergence(left, right)
-        .map(|it| json!({ "subject": it.subject, "left": it.left.map(event_json), "right": it.right.map(event_json) }));
+        .map(|it| json!({ "subject": it.subject, "left": of(left, it.left), "right": of(right, it.right) }));
     json!({
         "type": "diff",
         "schema": 1,
@@ -164,13 +173,13 @@ fn as_json(left: &[Event], right: &[Event], same_plan: bool) -> Value {
 }
 
 /// Converts an event to JSON, with its description.
-fn event_json(event: &Event) -> Value {
+fn event_json(system: System, event: &Event) -> Value {
     json!({
         "id": event.id,
         "at": event.at,
         "node": event.node,
         "cause": event.cause,
         "kind": event.kind,
-        "words": describe(&event.kind),
+        "words": describe_on(system, &event.kind),
     })
 }

@@ -2,23 +2,31 @@
 
 use std::io::{self, BufWriter, Write};
 
+use scenario::System;
 use trace::Event;
 
 use crate::Status;
 use crate::arguments::{Export, Format};
 use crate::error::CliError;
 use crate::export::{csv, perfetto, shiviz, svg};
-use crate::input::Events;
+use crate::input::{self, Events};
 use crate::output::{self, OutputFile, Printable};
 
 /// ShiViz is unusably slow with more events than this.
 const MAX_SHIVIZ_EVENTS: usize = 20_000;
+/// The number of events at the start of a trace without a plan that tell its kind of broker.
+const FIRST_EVENTS: usize = 10_000;
 
 /// Writes the trace, or a window of it, to a file or to standard output. The trace is never in memory as a whole.
 pub fn export(arguments: &Export) -> Result<Status, CliError> {
     let trace = Events::open_partial(&arguments.trace)?;
     let title = format!("{}, seed {}", trace.header().scenario, trace.header().seed);
     arguments.out.as_deref().map(output::refuse_input).transpose()?;
+    let header = trace.header().clone();
+    let mut trace = trace.fuse();
+    let first_events: Vec<_> = trace.by_ref().take(FIRST_EVENTS).collect();
+    let system = input::system_of(&header, &first_events.iter().flatten().cloned().collect::<Vec<_>>());
+    let trace = first_events.into_iter().chain(trace);
     let window = arguments.from.unwrap_or(0)..arguments.to.unwrap_or(u64::MAX);
     let mut events = trace.filter(|event| event.as_ref().map_or(true, |event| window.contains(&event.at)));
     let Some(first) = events.next().transpose()? else {
@@ -29,12 +37,12 @@ pub fn export(arguments: &Export) -> Result<Status, CliError> {
     };
     let events = std::iter::once(Ok(first)).chain(events);
     let Some(path) = &arguments.out else {
-        write(io::stdout().lock(), arguments.format, &title, events, CliError::from)?;
+        write(io::stdout().lock(), arguments.format, system, &title, events, CliError::from)?;
         return Ok(Status::Good);
     };
     let write_error = |error| CliError::file(path, "write", &error);
     let mut file = OutputFile::create(path).map_err(write_error)?;
-    write(&mut file, arguments.format, &title, events, write_error)?;
+    write(&mut file, arguments.format, system, &title, events, write_error)?;
     file.commit().map_err(write_error)?;
     Ok(Status::Good)
 }
@@ -43,6 +51,7 @@ pub fn export(arguments: &Export) -> Result<Status, CliError> {
 fn write(
     out: impl Write,
     format: Format,
+    system: System,
     title: &str,
     mut events: impl Iterator<Item = Result<Event, CliError>>,
     write_error: impl Fn(io::Error) -> CliError + Copy,
@@ -50,19 +59,21 @@ fn write(
     let mut out = BufWriter::with_capacity(1 << 16, Printable::new(out));
     match format {
         Format::Perfetto => {
-            let mut writer = perfetto::Writer::new(&mut out).map_err(write_error)?;
+            let mut writer = perfetto::Writer::new(&mut out, system).map_err(write_error)?;
             events.try_for_each(|event| writer.event(&event?).map_err(write_error))?;
             writer.finish()
         }
         Format::Csv => {
             write!(out, "{}\r\n", csv::HEADER).map_err(write_error)?;
-            events.try_for_each(|event| out.write_all(csv::row(&event?).as_bytes()).map_err(write_error))?;
+            events.try_for_each(|event| out.write_all(csv::row(system, &event?).as_bytes()).map_err(write_error))?;
             Ok(())
         }
-        Format::Shiviz => out.write_all(shiviz::log(&collect_limited(events, MAX_SHIVIZ_EVENTS, "ShiViz")?).as_bytes()),
+        Format::Shiviz => {
+            out.write_all(shiviz::log(system, &collect_limited(events, MAX_SHIVIZ_EVENTS, "ShiViz")?).as_bytes())
+        }
         Format::Svg => {
             let drawn = events.filter(|event| event.as_ref().map_or(true, |event| svg::is_drawn(&event.kind)));
-            out.write_all(svg::diagram(title, &collect_limited(drawn, svg::MAX_ROWS, "a picture")?).as_bytes())
+            out.write_all(svg::diagram(system, title, &collect_limited(drawn, svg::MAX_ROWS, "a picture")?).as_bytes())
         }
     }
     .and_then(|()| out.flush())

@@ -43,7 +43,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         digest: &digest,
         lanes,
         queues,
-        why: violation.map(|violation| causal_chain(&events, violation)).transpose()?,
+        why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
         plan: &text,
         build: &build,
     });
@@ -82,8 +82,8 @@ fn main_violation_event<'a>(events: &'a [Event], record: &sim::RunRecord) -> Opt
 }
 
 /// Renders the causal chain of an event.
-fn causal_chain(events: &[Event], event: &Event) -> Result<String, CliError> {
+fn causal_chain(system: System, events: &[Event], event: &Event) -> Result<String, CliError> {
     let mut text = Vec::new();
-    print_causes(&mut text, events, &event.id.to_string())?;
+    print_causes(&mut text, system, events, &event.id.to_string())?;
     Ok(String::from_utf8_lossy(&text).into_owned())
 }

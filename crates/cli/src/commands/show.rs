@@ -4,7 +4,7 @@ use std::io::Write;
 
 use scenario::System;
 use sorted::{Map, Set};
-use state::{ClusterState, ConsumerGroup, ReplicaRole, explain_event, format_event};
+use state::{ClusterState, ConsumerGroup, ReplicaRole, Router, explain_event_on, format_event, format_event_on};
 use trace::{Event, EventId, EventKind, Header, Name, Partition, broker_name};
 
 use crate::Status;
@@ -24,20 +24,20 @@ fn is_runner_node(node: &Name) -> bool {
 /// Prints the view that the options select, or an overview.
 pub fn show(arguments: &Show) -> Result<Status, CliError> {
     let (header, events) = input::partial_trace(&arguments.trace)?;
+    let system = input::system_of(&header, &events);
     let mut out = crate::output::listing();
     let has_event_filter =
         arguments.from.is_some() || arguments.to.is_some() || arguments.node.is_some() || arguments.kind.is_some();
     if let Some(selector) = &arguments.why {
-        print_causes(&mut out, &events, selector)?;
+        print_causes(&mut out, system, &events, selector)?;
     } else if let Some(at) = arguments.at {
-        let mut state = state_at(&header, &events, at)?;
+        let state = state_at(&header, &events, at)?;
         if let Some(node) = &arguments.node {
             check_node(node, &events)?;
         }
-        retain_node(&mut state, arguments.node.as_deref());
-        print_state(&mut out, &state, at, system_of(&events))?;
+        print_state(&mut out, state, at, system, arguments.node.as_deref())?;
     } else if has_event_filter {
-        list_events(&mut out, arguments, &events)?;
+        list_events(&mut out, arguments, system, &events)?;
     } else {
         print_overview(&mut out, &header, &events)?;
     }
@@ -54,6 +54,10 @@ fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, 
         )));
     }
     let mut state = ClusterState::default();
+    // Only the plan tells which of ActiveMQ's queues a new primary creates at their first use.
+    if let Some(plan) = input::plan_of(header).filter(|plan| plan.system == System::ActiveMq) {
+        state.queueing.router = Router::of(&plan).into();
+    }
     events.iter().take_while(|event| event.at <= at).for_each(|event| state.apply(event));
     Ok(state)
 }
@@ -105,7 +109,7 @@ fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Re
     Ok(())
 }
 
-fn list_events(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), CliError> {
+fn list_events(out: &mut impl Write, arguments: &Show, system: System, events: &[Event]) -> Result<(), CliError> {
     if let Some(kind) = &arguments.kind
         && !EventKind::names().contains(&kind.as_str())
     {
@@ -130,7 +134,7 @@ fn list_events(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Resu
         errln!("no such event");
     }
     for event in found {
-        writeln!(out, "{}", format_event(event))?;
+        writeln!(out, "{}", format_event_on(system, event))?;
     }
     Ok(())
 }
@@ -148,17 +152,17 @@ fn check_node(node: &str, events: &[Event]) -> Result<(), CliError> {
 }
 
 /// Prints the causal chain, the effect first.
-pub fn print_causes(out: &mut impl Write, events: &[Event], selector: &str) -> Result<(), CliError> {
+pub fn print_causes(out: &mut impl Write, system: System, events: &[Event], selector: &str) -> Result<(), CliError> {
     let event_id = match selector.split_once(':') {
         Some(("violation", number)) => find_violation(events, number),
-        Some(("mark", mark)) => match find_mark(events, mark)? {
+        Some(("mark", mark)) => match find_mark(system, events, mark)? {
             Some(first) => Ok(first),
-            None => return print_unreached_mark(out, events, mark),
+            None => return print_unreached_mark(out, system, events, mark),
         },
         _ => selector.parse().map(EventId).map_err(|_| "expected an event number, violation:N or mark:NAME".to_owned()),
     };
     let event_id = event_id.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
-    match explain_event(events, event_id) {
+    match explain_event_on(system, events, event_id) {
         Some(text) => Ok(out.write_all(text.as_bytes())?),
         None => Err(CliError::input(format!("error: --why {selector}: event not found in the trace"))),
     }
@@ -174,14 +178,9 @@ fn find_violation(events: &[Event], number: &str) -> Result<EventId, String> {
         .ok_or_else(|| format!("the trace has {} violations, numbered from 1", violations.count()))
 }
 
-/// The kind of broker that recorded these events.
-fn system_of(events: &[Event]) -> System {
-    if queue::has_queues(events) { System::RabbitMq } else { System::Kafka }
-}
-
 /// Finds the first event that reached a mark.
-fn find_mark(events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> {
-    let catalogue = system_of(events).catalogue();
+fn find_mark(system: System, events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> {
+    let catalogue = system.catalogue();
     let marks = catalogue.marks.iter().map(|mark| mark.slug).chain(catalogue.buggify.iter().map(|mark| mark.name));
     if !marks.clone().any(|known| known == mark) {
         let message = format!(
@@ -194,9 +193,8 @@ fn find_mark(events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> 
 }
 
 /// Prints the meaning of a mark that the run never reached, and the run's faults.
-fn print_unreached_mark(out: &mut impl Write, events: &[Event], mark: &str) -> Result<(), CliError> {
-    let meaning =
-        system_of(events).catalogue().marks.iter().find(|known| known.slug == mark).map_or("", |mark| mark.meaning);
+fn print_unreached_mark(out: &mut impl Write, system: System, events: &[Event], mark: &str) -> Result<(), CliError> {
+    let meaning = system.catalogue().marks.iter().find(|known| known.slug == mark).map_or("", |mark| mark.meaning);
     writeln!(out, "the run never reached the mark {mark}. What it stands for: {meaning}")?;
     let faults: Vec<&Event> = events
         .iter()
@@ -211,9 +209,21 @@ fn print_unreached_mark(out: &mut impl Write, events: &[Event], mark: &str) -> R
     Ok(())
 }
 
-fn print_state(out: &mut impl Write, state: &ClusterState, at: u64, system: System) -> Result<(), CliError> {
+/// Prints the state, or the part of it that involves `node`.
+fn print_state(
+    out: &mut impl Write,
+    mut state: ClusterState,
+    at: u64,
+    system: System,
+    node: Option<&str>,
+) -> Result<(), CliError> {
     let phase = state.phase.map_or("before the start".to_owned(), |(phase, _)| format!("{phase:?}").to_lowercase());
     writeln!(out, "at {:.6}s ({phase}), after event {}", at as f64 / 1e9, state.last)?;
+    // The standbys are found among all nodes.
+    if system == System::ActiveMq {
+        queue::print_primary(out, &state)?;
+    }
+    retain_node(&mut state, node);
     let controller = state.controller.map_or("none".to_owned(), |(name, epoch)| format!("{name} (epoch {epoch})"));
     let leader = state.zookeeper_leader().map_or("none", |name| name.as_str());
     match system {
@@ -229,9 +239,15 @@ fn print_state(out: &mut impl Write, state: &ClusterState, at: u64, system: Syst
     for (name, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
         writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.began as f64 / 1e9)?;
     }
-    if system != System::Kafka {
-        return Ok(queue::print_queues(out, state)?);
+    match system {
+        System::Kafka => print_partitions(out, &state),
+        System::RabbitMq => Ok(queue::print_queues(out, &state)?),
+        System::ActiveMq => Ok(queue::print_destinations(out, &state)?),
     }
+}
+
+/// Prints Kafka's partitions, groups and clients.
+fn print_partitions(out: &mut impl Write, state: &ClusterState) -> Result<(), CliError> {
     for (partition, it) in &state.partitions {
         let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
         writeln!(
@@ -295,7 +311,7 @@ mod tests {
     fn a_causal_chain_without_a_fault_ends_with_the_last_earlier_fault() {
         let causes = |selector: &str| {
             let mut out = Vec::new();
-            print_causes(&mut out, &events(), selector).expect("the event is in the trace");
+            print_causes(&mut out, System::Kafka, &events(), selector).expect("the event is in the trace");
             String::from_utf8(out).expect("the output is UTF-8")
         };
         let last = format!("the last fault before it:\n{}\n", format_event(&events()[3]));

@@ -1,14 +1,15 @@
 //! Writes events as comma-separated values (RFC 4180), one per line.
 
-use state::{describe, one_line};
+use scenario::System;
+use state::{describe_on, one_line};
 use trace::Event;
 
 pub const HEADER: &str = "id,at_ns,node,cause,kind,description,fields";
 
 /// Formats an event as a row. `fields` is the kind's JSON, as in the trace file.
-pub fn row(event: &Event) -> String {
+pub fn row(system: System, event: &Event) -> String {
     let fields = serde_json::to_string(&event.kind).expect("every kind of event can be written as JSON");
-    let [node, description, fields] = [event.node.as_str(), &describe(&event.kind), &fields].map(cell);
+    let [node, description, fields] = [event.node.as_str(), &describe_on(system, &event.kind), &fields].map(cell);
     format!("{},{},{node},{},{},{description},{fields}\r\n", event.id, event.at, event.cause, event.kind.name())
 }
 
@@ -56,7 +57,8 @@ mod tests {
     #[test]
     fn rows_parse_back_to_the_same_events() {
         let events = events();
-        let rows = parse(&format!("{HEADER}\r\n{}", events.iter().map(row).collect::<String>()));
+        let rows =
+            parse(&format!("{HEADER}\r\n{}", events.iter().map(|event| row(System::Kafka, event)).collect::<String>()));
         assert_eq!(rows[0].join(","), HEADER);
         assert_eq!(rows.len(), events.len() + 1);
         for (row, event) in rows[1..].iter().zip(&events) {

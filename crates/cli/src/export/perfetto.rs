@@ -4,9 +4,10 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use scenario::System;
 use serde_json::json;
 use sorted::Map;
-use state::describe;
+use state::describe_on;
 use trace::{Event, EventId, EventKind, Name, Partition};
 
 use super::queue::{Depths, track_name};
@@ -29,6 +30,8 @@ enum Track {
     Queue(Name),
     /// The events of a queue's client.
     Messages,
+    /// The time for which a broker acts as the primary, or for which a store has given out its lock.
+    Role,
 }
 
 /// A slice that has begun. A track has at most one.
@@ -52,6 +55,7 @@ impl fmt::Display for Micros {
 /// events.
 pub struct Writer<W> {
     out: W,
+    system: System,
     /// The text before the next entry of the JSON array.
     separator: &'static str,
     process_ids: Map<Name, usize>,
@@ -64,10 +68,11 @@ pub struct Writer<W> {
 
 impl<W: Write> Writer<W> {
     /// Writes the start of the JSON object.
-    pub fn new(mut out: W) -> io::Result<Writer<W>> {
+    pub fn new(mut out: W, system: System) -> io::Result<Writer<W>> {
         out.write_all(br#"{"displayTimeUnit":"ms","traceEvents":["#)?;
         Ok(Writer {
             out,
+            system,
             separator: "\n",
             process_ids: Map::new(),
             thread_ids: Map::new(),
@@ -118,9 +123,17 @@ impl<W: Write> Writer<W> {
                 self.begin(event, Track::Partition(*partition), format!("follows {leader}, epoch {leader_epoch}"), None)
             }
             EventKind::QueueLeaderStarted { queue, .. } => {
-                self.begin(event, Track::Queue(*queue), describe(&event.kind), None)
+                self.begin(event, Track::Queue(*queue), describe_on(self.system, &event.kind), None)
             }
             EventKind::QueueLeaderStopped { queue } => self.end((node, Track::Queue(*queue))),
+            EventKind::PrimaryChanged { is_primary: true } => self.begin(event, Track::Role, "primary".into(), None),
+            EventKind::StoreLockChanged { holder, held: true, .. } => {
+                self.begin(event, Track::Role, format!("locked by {holder}"), None)
+            }
+            EventKind::PrimaryChanged { .. } | EventKind::StoreLockChanged { .. } => {
+                self.end((node, Track::Role))?;
+                self.instant(event, Track::Process)
+            }
             kind => self.instant(event, track_of(kind)),
         }
     }
@@ -143,6 +156,7 @@ impl<W: Write> Writer<W> {
                 Track::Ensemble => "ZooKeeper".to_owned(),
                 Track::Client => "records".to_owned(),
                 Track::Messages => "messages".to_owned(),
+                Track::Role => "role".to_owned(),
                 Track::Queue(queue) => queue.to_string(),
                 Track::Faults(1) => "faults".to_owned(),
                 Track::Faults(number) => format!("faults {number}"),
@@ -168,7 +182,7 @@ impl<W: Write> Writer<W> {
     /// Ends an entry with the description of its event.
     fn arguments(&mut self, event: &Event) -> io::Result<()> {
         write!(self.out, r#","args":{{"event":{},"cause":{},"what":"#, event.id.0, event.cause.0)?;
-        serde_json::to_writer(&mut self.out, &describe(&event.kind))?;
+        serde_json::to_writer(&mut self.out, &describe_on(self.system, &event.kind))?;
         self.out.write_all(b"}}")
     }
 
@@ -251,7 +265,7 @@ mod tests {
 
     fn trace(events: &[Event]) -> Value {
         let mut text = Vec::new();
-        let mut writer = Writer::new(&mut text).unwrap();
+        let mut writer = Writer::new(&mut text, System::Kafka).unwrap();
         events.iter().for_each(|event| writer.event(event).unwrap());
         writer.finish().unwrap();
         serde_json::from_slice(&text).unwrap()

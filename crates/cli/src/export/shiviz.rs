@@ -5,15 +5,16 @@
 
 use std::collections::BTreeMap;
 
+use scenario::System;
 use serde_json::{Map, Value};
-use state::{describe, one_line};
+use state::{describe_on, one_line};
 use trace::{Event, EventId, Name};
 
 /// The regular expression that parses the log, written as its first line.
 pub const REGEX: &str = r"(?<host>\S*) (?<clock>{.*})\n(?<event>.*)";
 
 /// Renders the events with their vector clocks.
-pub fn log(events: &[Event]) -> String {
+pub fn log(system: System, events: &[Event]) -> String {
     let mut text = format!("{REGEX}\n\n");
     let mut clocks: BTreeMap<Name, BTreeMap<Name, u64>> = BTreeMap::new();
     // The vector clock at each event so far. An event on another node merges the clock of its cause.
@@ -29,7 +30,7 @@ pub fn log(events: &[Event]) -> String {
         }
         let numbers: Map<String, Value> =
             clock.iter().map(|(node, count)| (node.to_string(), (*count).into())).collect();
-        let description = describe(&event.kind);
+        let description = describe_on(system, &event.kind);
         let (node, description) = (one_line(event.node.as_str()), one_line(&description));
         text += &format!("{node} {}\n{:.6}s {description}\n", Value::Object(numbers), event.at as f64 / 1e9);
         at_event.insert(event.id, (event.node, clock.clone()));
@@ -55,7 +56,7 @@ mod tests {
 
     #[test]
     fn vector_clocks_count_local_events_and_merge_the_clocks_of_causes() {
-        let parsed = parse(&log(&events()));
+        let parsed = parse(&log(System::Kafka, &events()));
         assert_eq!(parsed.len(), events().len());
         let mut local_counts: BTreeMap<String, u64> = BTreeMap::new();
         for (host, clock, _) in &parsed {
@@ -76,6 +77,6 @@ mod tests {
     fn a_multi_line_message_is_written_on_one_line() {
         let mut events = events();
         events[0].kind = trace::EventKind::NodePanicked { message: Name::new("first\nsecond") };
-        assert_eq!(parse(&log(&events)).len(), events.len());
+        assert_eq!(parse(&log(System::Kafka, &events)).len(), events.len());
     }
 }

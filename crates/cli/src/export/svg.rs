@@ -4,8 +4,9 @@
 //! Rows are evenly spaced rather than proportional to time, because events come in bursts and must not overlap. Times
 //! are on the left.
 
+use scenario::System;
 use sorted::Map;
-use state::describe;
+use state::describe_on;
 use trace::{Event, EventId, EventKind, FrameInfo};
 
 use super::{escape_xml, indices, nodes};
@@ -31,7 +32,7 @@ pub fn is_drawn(kind: &EventKind) -> bool {
 }
 
 /// Renders the events as an SVG document.
-pub fn diagram(title: &str, events: &[Event]) -> String {
+pub fn diagram(system: System, title: &str, events: &[Event]) -> String {
     let drawn: Vec<&Event> = events.iter().filter(|event| is_drawn(&event.kind)).collect();
     let nodes = nodes(events);
     let indices = indices(&nodes);
@@ -79,7 +80,7 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
             "<circle class=\"{class}\" cx=\"{own_x}\" cy=\"{y}\" r=\"3\"><title>event {}, because of {}</title></circle>\n",
             event.id, event.cause
         );
-        let description = format!("{} {}", event.node, describe(&event.kind));
+        let description = format!("{} {}", event.node, describe_on(system, &event.kind));
         svg += &format!(
             "<text class=\"{class}\" x=\"{description_x}\" y=\"{}\">{}</text>\n",
             y + 4,
@@ -176,7 +177,7 @@ mod tests {
 
     #[test]
     fn the_picture_is_well_formed_and_has_an_arrow_for_each_frame_that_arrives() {
-        let svg = diagram("a <title> & \"more\"", &events());
+        let svg = diagram(System::Kafka, "a <title> & \"more\"", &events());
         let found = elements(&svg);
         let count = |name: &str| found.iter().filter(|element| *element == name).count();
         assert_eq!(count("circle"), events().len());

@@ -7,9 +7,9 @@
 
 mod plot;
 
-use scenario::{Duration, Plan, Reseed};
+use scenario::{Duration, Plan, Reseed, System};
 use serde::Serialize;
-use state::describe;
+use state::describe_on;
 use trace::{Event, EventKind};
 
 pub use plot::text;
@@ -134,6 +134,8 @@ fn is_notable(kind: &EventKind) -> bool {
             | EventKind::IsrChanged { .. }
             | EventKind::BecameLeader { .. }
             | EventKind::Truncated { .. }
+            | EventKind::StoreLockChanged { .. }
+            | EventKind::PrimaryChanged { .. }
             | EventKind::Violation { .. }
     )
 }
@@ -162,8 +164,8 @@ pub struct Likelihood {
 }
 
 /// Formats an event on one line, with its time and node.
-fn format_event(event: &Event) -> String {
-    format!("{:>9.3}s  {:<16} {}", event.at as f64 / 1e9, event.node.to_string(), describe(&event.kind))
+fn format_event(system: System, event: &Event) -> String {
+    format!("{:>9.3}s  {:<16} {}", event.at as f64 / 1e9, event.node.to_string(), describe_on(system, &event.kind))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Plots the likelihood curves as text, with time downwards and the faults between the points.
 
+use scenario::System;
 use trace::{Event, EventKind};
 
 use super::{Jump, Likelihood, Point, format_event};
@@ -78,13 +79,18 @@ fn describe_jump(jump: &Jump, events: &[Event]) -> String {
         seconds(jump.from_ns),
         seconds(jump.to_ns)
     );
+    let system = state::system_of(events);
     if jump.events.is_empty() {
-        text += "   no fault, election, ISR change or truncation in between: the order of frames and tasks decides\n";
+        let notable = match system {
+            System::Kafka | System::RabbitMq => "fault, election, ISR change or truncation",
+            System::ActiveMq => "fault or change of primary",
+        };
+        text += &format!("   no {notable} in between: the order of frames and tasks decides\n");
     }
     // Search by id instead of indexing, so that gaps in the trace do no harm.
     let find = |id: &u64| events.binary_search_by_key(id, |event| event.id.0).ok().map(|index| &events[index]);
     for event in jump.events.iter().take(MAX_LISTED_EVENTS).filter_map(find) {
-        text += &format!("   {}\n", format_event(event));
+        text += &format!("   {}\n", format_event(system, event));
     }
     if jump.events.len() > MAX_LISTED_EVENTS {
         text += &format!("   ... and {} more\n", jump.events.len() - MAX_LISTED_EVENTS);

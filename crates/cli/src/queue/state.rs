@@ -23,11 +23,20 @@ pub fn print_queues(out: &mut impl Write, state: &ClusterState) -> io::Result<()
     for (name, queue) in state.queueing.queues.iter().filter(|(_, queue)| !queue.deleted) {
         print_queue(out, *name, queue, state)?;
     }
+    print_clients(out, state, ["published", "confirmed"])
+}
+
+/// Prints the counts of each client, with these words for a producer's first two.
+pub(super) fn print_clients(
+    out: &mut impl Write,
+    state: &ClusterState,
+    [published, confirmed]: [&str; 2],
+) -> io::Result<()> {
     writeln!(out)?;
     for (name, ClientState { sent, acked, failed, unknown, polled, redelivered, processed, .. }) in &state.clients {
         match sent {
             0 => writeln!(out, "{name}: received {polled}, redelivered {redelivered}, processed {processed}")?,
-            _ => writeln!(out, "{name}: published {sent}, confirmed {acked}, failed {failed}, unknown {unknown}")?,
+            _ => writeln!(out, "{name}: {published} {sent}, {confirmed} {acked}, failed {failed}, unknown {unknown}")?,
         }
     }
     Ok(())

@@ -60,6 +60,8 @@ pub struct Lanes {
     pub omitted_partitions: usize,
     /// The number of queues without lanes.
     pub omitted_queues: usize,
+    /// Whether one lane of primaries stands for the leaders of all queues.
+    pub has_primary: bool,
 }
 
 impl Lanes {
@@ -111,6 +113,9 @@ pub fn lanes(events: &[Event]) -> Lanes {
     let mut replicas: Map<Partition, usize> = Map::new();
     let mut stale_leaders = StaleLeaders::default();
     let mut internal = InternalTopicLanes::default();
+    // Only its events tell ActiveMQ's store from a service that is called `store`.
+    let store = events.iter().find(|event| matches!(event.kind, EventKind::StoreLockChanged { .. })).map(|it| it.node);
+    let is_cluster_node = |node| is_cluster_node(node) || Some(node) == store;
     for event in events {
         let at = event.at;
         stale_leaders.observe(event);

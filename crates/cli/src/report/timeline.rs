@@ -17,7 +17,11 @@ pub fn render(lanes: &Lanes) -> Markup {
     let row_height = |lane: &Lane| if lane.chart.is_some() { chart::HEIGHT } else { ROW_HEIGHT };
     let row_top = |row: usize| top + lanes.lanes[..row].iter().map(row_height).sum::<f64>();
     let height = row_top(lanes.lanes.len()) + 26.0;
-    let subjects = if lanes.has_charts() { "depths and leaders" } else { "leaders and ISRs" };
+    let subjects = match lanes.has_charts() {
+        true if lanes.has_primary => "depths and primaries",
+        true => "depths and leaders",
+        false => "leaders and ISRs",
+    };
     let bottom = rounded(height - 20.0);
     html! {
         svg.lanes viewBox={ "0 0 " (LABEL_WIDTH + WIDTH + 30.0) " " (height) } role="img" aria-label={ "Faults, machines, " (subjects) " over time" } {

@@ -22,6 +22,7 @@ pub struct MeasureCells {
     pub out_of_order: Cell,
     pub longest_sender_wait_ms: Cell,
     pub longest_without_mail_ms: Cell,
+    pub slowest_mail_ms: Cell,
     pub readable_again: Cell,
 }
 
@@ -37,6 +38,7 @@ impl MeasureCells {
             (&mut self.out_of_order, measures.out_of_order),
             (&mut self.longest_sender_wait_ms, measures.longest_sender_wait_ms),
             (&mut self.longest_without_mail_ms, measures.longest_without_mail_ms),
+            (&mut self.slowest_mail_ms, measures.slowest_mail_ms),
             (&mut self.readable_again, measures.readable_again),
         ];
         values.into_iter().for_each(|(cell, value)| cell.add(value as f64, record));
@@ -44,7 +46,7 @@ impl MeasureCells {
 
     /// The command that repeats the run with the most serious result.
     fn worst_run(&self) -> Option<&String> {
-        [&self.lost, &self.waiting, &self.longest_without_mail_ms].into_iter().find_map(|cell| cell.again.as_ref())
+        [&self.lost, &self.waiting, &self.slowest_mail_ms].into_iter().find_map(|cell| cell.again.as_ref())
     }
 }
 
@@ -55,12 +57,12 @@ struct Column {
     meaning: &'static str,
 }
 
-const COLUMNS: [Column; 7] = [
+const COLUMNS: [Column; 8] = [
     Column {
         header: ["", "accepted"],
         cell: |it| &it.accepted,
         is_time: false,
-        meaning: "messages whose sender considers them delivered to the broker",
+        meaning: "messages that their sender counts as delivered to the broker; one that blocks sends fewer",
     },
     Column {
         header: ["", "lost"],
@@ -93,6 +95,12 @@ const COLUMNS: [Column; 7] = [
         meaning: "a service processed no new message, although one was under way",
     },
     Column {
+        header: ["slowest", "mail"],
+        cell: |it| &it.slowest_mail_ms,
+        is_time: true,
+        meaning: "the longest time from the first attempt to send a message until it was processed",
+    },
+    Column {
         header: ["can be", "read again"],
         cell: |it| &it.readable_again,
         is_time: false,
@@ -123,7 +131,7 @@ pub fn render_single_seed(rows: &[&Row]) -> String {
 
 /// Renders the mean and the maximum of each variant's runs, and the explanation of the columns.
 pub fn render_sweep(scenario: &str, rows: &[&Row], program: &str) -> String {
-    let mut table = table(&["variant", "a run's"]);
+    let mut table = table(&["variant", "runs"]);
     for row in rows {
         let mean = figures(row, |cell, runs| cell.total / runs as f64);
         table.add([row.variant.clone(), "mean".into()].into_iter().chain(mean));

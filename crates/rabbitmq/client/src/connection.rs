@@ -5,7 +5,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v091::ClientConfig;
-use host::{Address, BoxFuture, Host, Task};
+use amqp_client::socket::CancelOnDrop;
+use host::{Address, BoxFuture, Host};
 use trace::{EventId, Name};
 
 use crate::state::{Inbox, Shared};
@@ -16,14 +17,6 @@ use crate::{Channel, Error, ErrorKind, framing};
 pub struct Connection {
     pub(crate) shared: Rc<Shared>,
     _task: Rc<CancelOnDrop>,
-}
-
-struct CancelOnDrop(Task);
-
-impl Drop for CancelOnDrop {
-    fn drop(&mut self) {
-        self.0.cancel();
-    }
 }
 
 impl Connection {
@@ -77,7 +70,7 @@ impl Connection {
 
     /// The size of the frames that the socket has not taken yet. Sending never waits, so a publisher must limit this number.
     pub fn unsent_bytes(&self) -> usize {
-        self.shared.state.borrow().outgoing_bytes
+        self.shared.outgoing.bytes()
     }
 
     /// Opens a channel. Cancel-safe.

@@ -6,15 +6,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v091::{ClientConfig, ClientConnection, ClientOutput, CloseReply, Command, Disconnect, Method};
-use bytes::Bytes;
+use amqp_client::socket::FrameQueue;
 use host::{FrameReceiver, FrameSender, Host, Notify, Time};
 use trace::{EventId, EventKind, Name};
 
 use crate::event::Incoming;
 use crate::{Error, ErrorKind, Event};
-
-/// The time for writing the last frames of a closed connection, such as `connection.close-ok`.
-const LINGER: Duration = Duration::from_secs(1);
 
 /// Everything that has arrived for a channel.
 #[derive(Default)]
@@ -32,9 +29,6 @@ pub struct Inbox {
 pub struct State {
     pub core: ClientConnection,
     pub inboxes: sorted::Map<u16, Rc<RefCell<Inbox>>>,
-    /// Frames that the socket has not taken yet.
-    outgoing: VecDeque<(Bytes, EventId)>,
-    pub outgoing_bytes: usize,
     /// The event that completed the handshake.
     pub opened: Option<EventId>,
     pub is_blocked: bool,
@@ -47,8 +41,7 @@ pub struct Shared {
     pub state: RefCell<State>,
     /// Wakes the handles when something has arrived.
     arrived: Notify,
-    /// Wakes the task when there are frames to write.
-    queued: Notify,
+    pub outgoing: FrameQueue,
 }
 
 impl Shared {
@@ -56,13 +49,11 @@ impl Shared {
         let state = State {
             core: ClientConnection::new(config),
             inboxes: sorted::Map::new(),
-            outgoing: VecDeque::new(),
-            outgoing_bytes: 0,
             opened: None,
             is_blocked: false,
             error: None,
         };
-        Shared { host, peer, state: RefCell::new(state), arrived: Notify::new(), queued: Notify::new() }
+        Shared { host, peer, state: RefCell::new(state), arrived: Notify::new(), outgoing: FrameQueue::default() }
     }
 
     /// Waits until `poll` returns something. Cancel-safe.
@@ -84,9 +75,7 @@ impl Shared {
             }
             match output {
                 ClientOutput::Send(frame) => {
-                    state.outgoing_bytes += frame.len();
-                    state.outgoing.push_back((frame, cause));
-                    self.queued.notify_waiters();
+                    self.outgoing.push(frame, cause);
                     continue;
                 }
                 ClientOutput::Opened => state.opened = Some(cause),
@@ -125,11 +114,10 @@ impl Shared {
         tokio::select! {
             biased;
             () = self.read(&mut receiver) => {}
-            () = self.write(&sender) => {}
+            () = self.outgoing.write(&sender) => {}
             () = self.send_heartbeats() => {}
         }
-        // The reason for the end is known already, so a failure to write changes nothing.
-        let _ = self.host.timeout(LINGER, self.write_queued(&sender)).await;
+        self.outgoing.linger(&self.host, &sender).await;
     }
 
     async fn read(&self, receiver: &mut FrameReceiver) {
@@ -145,28 +133,6 @@ impl Shared {
                     self.arrived.notify_waiters();
                 }
             }
-        }
-    }
-
-    /// Never returns. After a failed write the reader reports the end, once it has handled the frames that arrived before.
-    async fn write(&self, sender: &FrameSender) {
-        while self.write_queued(sender).await {
-            self.queued.notified().await;
-        }
-        std::future::pending().await
-    }
-
-    /// Returns false if the socket has ended. Cancel-safe.
-    async fn write_queued(&self, sender: &FrameSender) -> bool {
-        loop {
-            let Some((frame, cause)) = self.state.borrow().outgoing.front().cloned() else { return true };
-            let length = frame.len();
-            if sender.send(cause, frame).await.is_err() {
-                return false;
-            }
-            let mut state = self.state.borrow_mut();
-            state.outgoing.pop_front();
-            state.outgoing_bytes -= length;
         }
     }
 

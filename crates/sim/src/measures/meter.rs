@@ -168,6 +168,8 @@ impl Meter {
             measures.sent_twice += subscription.is_repeated.values().filter(|it| **it).count() as u64;
             measures.out_of_order += subscription.out_of_order;
             longest_pause = longest_pause.max(subscription.longest_pause());
+            let delays = subscription.first_times.iter().map(|(at, sent_at)| at.saturating_sub(*sent_at) / 1_000_000);
+            measures.slowest_mail_ms = delays.fold(measures.slowest_mail_ms, u64::max);
         }
         let nothing_processed = Subscription::default();
         for row in fates.iter().filter(|row| is_subscription(plan, row)) {

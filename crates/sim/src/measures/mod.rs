@@ -33,6 +33,8 @@ pub struct Measures {
     pub longest_sender_wait_ms: u64,
     /// The longest time in which a subscription processed no new message, although one had been sent for it.
     pub longest_without_mail_ms: u64,
+    /// The longest time from the first attempt to send a message until a subscription first processed it.
+    pub slowest_mail_ms: u64,
     /// Processed messages that the final read still got from the broker.
     pub readable_again: u64,
 }

@@ -141,6 +141,14 @@ fn time_without_mail_counts_only_while_a_message_is_under_way() {
 }
 
 #[test]
+fn a_message_that_others_overtake_is_the_slowest_although_mail_keeps_going_out() {
+    let others = (1..6).flat_map(|number| [(number, Send, number), (number + 1, Process(0), number)]);
+    let steps: Vec<_> = [(1, Send, 0)].into_iter().chain(others).chain([(7, Process(1), 0), (9, Process(1), 0)]).collect();
+    let measures = measure(&steps, &[]);
+    assert_eq!((measures.longest_without_mail_ms, measures.slowest_mail_ms), (1_000, 6_000));
+}
+
+#[test]
 fn an_unprocessed_message_is_lost_unless_it_waits_and_a_processed_one_is_never_lost() {
     let accepted = (0..4).flat_map(|number| [(1, Send, number), (1, Accept, number)]);
     let steps: Vec<_> = accepted.chain([(1, Process(0), 0), (1, Send, 4), (1, GiveUp, 4)]).collect();

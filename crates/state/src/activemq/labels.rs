@@ -31,7 +31,11 @@ impl ClusterState {
     /// The kind of an entry of `queueing.queues`: `queue`, or on ActiveMQ also `subscription` or `durable subscription`.
     pub fn destination_kind(&self, queue: Name) -> &'static str {
         // A subscription is named CLIENT_ID:LINK_NAME. A deleted one has no binding, and is not durable or has unsubscribed.
-        let state = self.queueing.queues.get(&queue).filter(|_| self.queueing.store.is_in_use() && queue.as_str().contains(':'));
+        let state = self
+            .queueing
+            .queues
+            .get(&queue)
+            .filter(|_| self.queueing.store.is_in_use() && queue.as_str().contains(':'));
         match state.filter(|it| it.deleted || !it.durable || self.topic_of(queue).is_some()) {
             Some(subscription) if subscription.durable => "durable subscription",
             Some(_) => "subscription",

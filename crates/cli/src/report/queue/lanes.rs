@@ -1,17 +1,20 @@
 //! Builds the timeline lanes of a queue broker from a trace: alarms, each queue's depth and leader, and the metadata leader.
+//! ActiveMQ has lanes for its primary and for the store's lock in place of those of leaders.
 
+use scenario::{Plan, System};
 use sorted::Map;
-use state::{ClusterState, QueueState, queue_change};
+use state::{ClusterState, QueueState, Router, limit_name, queue_change};
 use trace::{Event, EventKind, Name, Phase, broker_id};
 
 use super::chart::{DepthChart, Sample};
+use super::primary::PrimaryLanes;
 use crate::report::lanes::{Lane, LaneBuilder};
 
 /// Queues beyond this many get no lanes.
 const MAX_QUEUES: usize = 16;
 
 /// The class, text and tooltip of a bar.
-type Bar = (String, String, String);
+pub(super) type Bar = (String, String, String);
 
 /// The lanes and totals of a run's queues.
 pub struct QueueLanes {
@@ -48,14 +51,20 @@ struct Builder {
     before_verify: Option<Map<Name, QueueState>>,
     queues: Map<Name, QueueBuilder>,
     metadata: Option<LaneBuilder>,
+    /// `None` on RabbitMQ.
+    primary: Option<PrimaryLanes>,
     /// By node and lane name.
     warnings: Map<(Name, String), LaneBuilder>,
 }
 
 impl QueueLanes {
     /// Builds the lanes in one pass over the trace.
-    pub fn of(events: &[Event]) -> QueueLanes {
+    pub fn of(plan: &Plan, events: &[Event]) -> QueueLanes {
         let mut builder = Builder::default();
+        if plan.system == System::ActiveMq {
+            builder.state.queueing.router = Router::of(plan).into();
+            builder.primary = Some(PrimaryLanes::default());
+        }
         events.iter().for_each(|event| builder.observe(event));
         builder.finish()
     }
@@ -64,12 +73,19 @@ impl QueueLanes {
 impl Builder {
     fn observe(&mut self, event: &Event) {
         self.state.apply(event);
+        // A change of primary empties queues without an event of their own.
+        if self.primary.as_mut().is_some_and(|lanes| lanes.observe(event, &self.state)) {
+            let names: Vec<Name> = self.queues.keys().copied().collect();
+            names.into_iter().for_each(|queue| self.sample(queue));
+        }
         match event.kind {
             EventKind::PhaseBegan { phase: Phase::Verify } => {
                 self.before_verify = Some(self.state.queueing.queues.clone())
             }
             EventKind::AlarmChanged { resource, active } => {
-                self.set_warning(event, format!("{resource} alarm"), active)
+                let text =
+                    if self.primary.is_some() { limit_name(resource).into() } else { format!("{resource} alarm") };
+                self.set_warning(event, text, active)
             }
             EventKind::PublisherBlocked { blocked } => self.set_warning(event, "blocked".into(), blocked),
             EventKind::RaftRoleChanged { group: 0, .. } => self.update_metadata_leader(),
@@ -128,13 +144,18 @@ impl Builder {
         let lane = |name: String, builder: LaneBuilder| Lane::of_bars(name, builder.finish(end));
         let mut lanes: Vec<Lane> =
             self.warnings.into_iter().map(|((node, text), builder)| lane(format!("{node} {text}"), builder)).collect();
+        let has_leaders = self.primary.is_none();
+        lanes.splice(0..0, self.primary.into_iter().flat_map(|primary| primary.finish(end)));
         let settled = self.before_verify.as_ref().unwrap_or(&self.state.queueing.queues);
         let (omitted, mut totals) = (self.queues.len().saturating_sub(MAX_QUEUES), Vec::new());
         for (nth, (name, builder)) in self.queues.into_iter().enumerate() {
             let chart = DepthChart::new(&builder.samples, end);
             totals.extend(settled.get(&name).map(|queue| QueueTotals {
                 queue: name,
-                queue_type: queue.queue_type.map(|it| it.to_string()).unwrap_or_default(),
+                queue_type: match has_leaders {
+                    true => queue.queue_type.map(|it| it.to_string()).unwrap_or_default(),
+                    false => self.state.destination_kind(name).into(),
+                },
                 enqueued: queue.enqueued,
                 peak: chart.peak(),
                 dead_letters: queue.dead_letters,
@@ -142,7 +163,7 @@ impl Builder {
             }));
             if nth < MAX_QUEUES {
                 lanes.push(Lane { name: format!("{name} depth"), segments: Vec::new(), chart: Some(chart) });
-                lanes.push(lane(format!("{name} leader"), builder.leader));
+                lanes.extend(has_leaders.then(|| lane(format!("{name} leader"), builder.leader)));
             }
         }
         lanes.extend(self.metadata.map(|builder| lane("metadata leader".into(), builder)));
@@ -153,6 +174,10 @@ impl Builder {
 fn leader_bar(subject: &str, leader: Option<Name>, term: u64) -> Bar {
     let Some(leader) = leader else { return ("down".into(), "no leader".into(), format!("{subject} has no leader")) };
     let term = if term == 0 { String::new() } else { format!(" (term {term})") };
-    let class = format!("broker{}", broker_id(leader).unwrap_or(0).rem_euclid(8));
-    (class, format!("{leader}{term}"), format!("{leader} leads {subject}{term}"))
+    (broker_class(leader), format!("{leader}{term}"), format!("{leader} leads {subject}{term}"))
+}
+
+/// The CSS class with a broker's colour.
+pub(super) fn broker_class(broker: Name) -> String {
+    format!("broker{}", broker_id(broker).unwrap_or(0).rem_euclid(8))
 }

@@ -2,10 +2,11 @@
 
 pub mod chart;
 mod lanes;
+mod primary;
 
 use maud::{Markup, html};
 use oracle::{MessageHistory, message_of};
-use scenario::Plan;
+use scenario::{Plan, System};
 use sim::RunRecord;
 use trace::{Event, EventKind, RemovalReason};
 
@@ -17,6 +18,7 @@ const MAX_STEPS: usize = 100;
 
 /// The content of a report on a queue broker.
 pub struct QueueReport {
+    system: System,
     /// Whether every publisher uses confirms.
     has_confirms: bool,
     /// Empty without a complete trace.
@@ -33,13 +35,14 @@ impl QueueReport {
         violation: Option<&Event>,
         lanes: Option<&mut super::lanes::Lanes>,
     ) -> QueueReport {
-        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(events);
+        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(plan, events);
         if let Some(lanes) = lanes {
             lanes.lanes.extend(own_lanes);
-            lanes.omitted_queues = omitted;
+            (lanes.omitted_queues, lanes.has_primary) = (omitted, plan.system == System::ActiveMq);
         }
-        let message = choose_message(events, violation);
+        let message = choose_message(plan.system, events, violation);
         QueueReport {
+            system: plan.system,
             has_confirms: plan.queueing.publishers.iter().all(|publisher| publisher.confirms),
             totals,
             message: message.map(|(reason, id)| (reason, MessageHistory::of(Some(plan), events, id))),
@@ -48,11 +51,18 @@ impl QueueReport {
 
     /// Renders the sections on messages.
     pub fn render(&self, record: &RunRecord) -> Markup {
-        let accepted = if self.has_confirms { "confirmed" } else { "confirmed, or sent without confirms" };
-        let counts = ["published", accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
+        let (sent, accepted, outage) = match (self.system, self.has_confirms) {
+            (System::ActiveMq, true) => ("sent", "accepted", "longest without an accepted message"),
+            (System::ActiveMq, false) => {
+                ("sent", "accepted, or sent without waiting", "longest without an accepted message")
+            }
+            (_, true) => ("published", "confirmed", "longest without a confirm"),
+            (_, false) => ("published", "confirmed, or sent without confirms", "longest without a confirm"),
+        };
+        let counts = [sent, accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
         html! {
             (section("Messages", html! {
-                (super::records(record, &counts, &["queue", "longest without a confirm"]))
+                (super::records(record, &counts, &["queue", outage]))
                 (super::fates(record, &["queue", "consumers", accepted, "fate"]))
                 @if !self.totals.is_empty() { (totals(&self.totals)) }
             }))
@@ -62,16 +72,20 @@ impl QueueReport {
 }
 
 /// Chooses the violation's message, or else the first one that left its normal way, or else the first one.
-fn choose_message(events: &[Event], violation: Option<&Event>) -> Option<(&'static str, u64)> {
+fn choose_message(system: System, events: &[Event], violation: Option<&Event>) -> Option<(&'static str, u64)> {
     let first = |is_wanted: fn(&EventKind) -> bool| events.iter().find(|event| is_wanted(&event.kind));
     let is_dropped =
         |kind: &EventKind| matches!(kind, EventKind::MessageRemoved { reason, .. } if *reason != RemovalReason::Acked);
     let is_repeated =
         |kind: &EventKind| matches!(kind, EventKind::MessageRequeued { .. } | EventKind::PublishFailed { .. });
+    let repeated = match system {
+        System::ActiveMq => "the first message that was delivered again or whose send failed",
+        _ => "the first message that was requeued or whose publish failed",
+    };
     let candidates = [
         ("the message of the main violation", violation),
         ("the first message that was dead-lettered or dropped", first(is_dropped)),
-        ("the first message that was requeued or whose publish failed", first(is_repeated)),
+        (repeated, first(is_repeated)),
         ("the first message", first(|kind| matches!(kind, EventKind::MessagePublished { .. }))),
     ];
     candidates.into_iter().find_map(|(reason, event)| Some((reason, message_of(events, event?)?)))
@@ -141,7 +155,7 @@ mod tests {
 
     #[test]
     fn a_crashed_leader_leaves_a_gap_and_a_repeated_change_counts_once() {
-        let QueueLanes { lanes, totals, .. } = QueueLanes::of(&events());
+        let QueueLanes { lanes, totals, .. } = QueueLanes::of(&crate::bench::score::tests::plan(), &events());
         let leaders = lanes.iter().find(|lane| lane.name == "<i>q leader").unwrap().segments.iter();
         let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.text.as_str())).collect();
         assert_eq!(leaders, [(2, "broker-1 (term 1)"), (5, "no leader"), (6, "broker-2 (term 2)")]);

@@ -46,7 +46,9 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
         Command::Step(stride, direction) => step(view, model, stride, direction),
         Command::Jump(target, direction) => {
             let found = model.next(target, view.focus.event, direction);
-            go_to_event(view, model, found, || format!("No {} {}.", direction_name(direction), jump_name(target)));
+            go_to_event(view, model, found, || {
+                format!("No {} {}.", direction_name(direction), jump_name(model, target))
+            });
         }
         Command::Find(direction) => {
             let found = view.filter.query.as_ref().and_then(|query| model.find(query, view.focus.event, direction));
@@ -372,10 +374,10 @@ fn direction_name(direction: Direction) -> &'static str {
     }
 }
 
-fn jump_name(jump: Jump) -> &'static str {
+fn jump_name(model: &Model, jump: Jump) -> &'static str {
     match jump {
         Jump::Violation => "violation",
-        Jump::LeaderChange => "leader change",
+        Jump::LeaderChange => model.terms().leader_change,
         Jump::Fault => "fault",
         Jump::Note => "note",
         Jump::Severe => "severe event",

@@ -136,6 +136,8 @@ fn show_side(
 fn is_significant(change: &Change) -> bool {
     let significant_fields = [
         "leader",
+        "primary",
+        "lock",
         "leader epoch",
         "ISR",
         "process",

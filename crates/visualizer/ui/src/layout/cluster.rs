@@ -153,7 +153,9 @@ pub fn cluster(model: &Model, state: &ClusterState, index: usize, width: f32, he
 /// `time`.
 pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, width: f32, height: f32) -> Ring {
     let mut ring = Ring { nodes: position_nodes(model, width, height), ..Ring::default() };
-    if model.has_queues() {
+    if model.is_activemq() {
+        super::queue::activemq::arrange_nodes(&mut ring.nodes, width, height);
+    } else if model.has_queues() {
         super::queue::cluster::spread_nodes(&mut ring.nodes, width, height);
     }
     ring.nodes.iter_mut().for_each(|node| apply_node_state(node, state));
@@ -197,7 +199,7 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
 fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
     let nodes = &model.outline().nodes;
     let count = |role: NodeRole| nodes.iter().filter(|node| node.role == role).count();
-    let mut seen = [0usize; 3];
+    let mut seen = [0usize; 4];
     let (centre_x, centre_y) = (width / 2.0, height / 2.0);
     let radius = (width.min(height) / 2.0 - 36.0).max(10.0);
     let x_scale = ((width / 2.0 - 40.0) / radius).clamp(1.0, 1.8);
@@ -209,7 +211,7 @@ fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
         let slots = role_count as f32;
         let (angle, ring) = match role {
             NodeRole::Broker => (-tau / 4.0 + tau * nth / slots, 0.5),
-            NodeRole::ZooKeeper => (-tau / 4.0 + tau * 0.36 * ((nth + 0.5) / slots - 0.5), 1.0),
+            NodeRole::ZooKeeper | NodeRole::Store => (-tau / 4.0 + tau * 0.36 * ((nth + 0.5) / slots - 0.5), 1.0),
             NodeRole::Client => (tau / 4.0 - tau * 0.44 * ((nth + 0.5) / slots - 0.5), 1.0),
         };
         let (mut x, mut y) = (radius * ring * angle.cos() * x_scale, radius * ring * angle.sin());
@@ -252,7 +254,8 @@ fn apply_node_state(node: &mut RingNode, state: &ClusterState) {
     }
     node.controller = is_controller(state, node.name);
     node.zk_leader = state.zookeeper_leader() == Some(node.name);
-    let Some(id) = broker_id(node.name) else { return };
+    // ActiveMQ's primary serves all queues, so their number tells nothing.
+    let Some(id) = broker_id(node.name).filter(|_| !state.queueing.store.is_in_use()) else { return };
     node.leads = state.partitions.values().filter(|partition| partition.leader == Some(id)).count()
         + state.queueing.queues.values().filter(|queue| queue.leader == Some(node.name)).count();
     let stale_leaderships = state.partitions.values().filter(|partition| {

@@ -29,6 +29,7 @@ pub use kafka::logs::{
 pub use kafka::partitions::{IsrLane, IsrSegment, LeaderBlock, LeaderLane, isr_lanes, leader_lanes};
 pub use kafka::transactions::{TransactionBlock, TransactionLane, transaction_lanes};
 pub use lanes::Lanes;
+pub(crate) use queue::activemq::{activemq_chip_limit, lock_label};
 pub use queue::cluster::{CHIP_HEIGHT, Chip, NAME_HEIGHT, chip_limit, chips};
 pub use queue::lanes::{DepthColumn, PeriodLane, QueueLane, QueueLanes, queue_lanes};
 pub use queue::table::{MemberRole, QueueDetails, QueueRow, queue_details, queue_rows};

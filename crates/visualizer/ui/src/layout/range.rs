@@ -37,7 +37,7 @@ pub fn range_summary(model: &Model, (from, to): (u64, u64)) -> RangeSummary {
     let counts = Counted::ALL.map(|counted| grouped(tallies.count(counted, &events) as u64));
     let mut facts: Vec<(String, String)> = names.map(str::to_owned).into_iter().zip(counts).collect();
     let latency = tallies.acknowledgement(&events).map_or("none".to_owned(), format_latency);
-    let measured = if model.has_queues() { "publish to confirm" } else { "send to ack" };
+    let measured = if model.has_queues() { model.terms().latency } else { "send to ack" };
     facts.push((format!("{measured}: p50 / p99 / max"), latency));
     facts.extend(model.services().work.keys().map(|service| {
         let waits = model.waits(*service);

@@ -53,9 +53,10 @@ pub fn describe_waits(waits: &[Wait]) -> String {
         Awaited::Acknowledgement => "no acknowledgement from",
         Awaited::Records => "no records from",
         Awaited::Confirm => "no confirm from",
+        Awaited::Acceptance => "no message accepted by",
         Awaited::Messages => "no messages from",
     };
-    let is_queue = matches!(longest.awaited, Awaited::Confirm | Awaited::Messages);
+    let is_queue = matches!(longest.awaited, Awaited::Confirm | Awaited::Acceptance | Awaited::Messages);
     let name = |partition: &Partition| if is_queue { partition.topic.to_string() } else { partition.to_string() };
     let plural = if is_queue { "queues" } else { "partitions" };
     let mut partitions: Vec<Partition> = waits.iter().map(|wait| wait.partition).collect();
@@ -105,7 +106,9 @@ pub fn service_lanes(model: &Model, view: &View, columns: usize) -> Vec<ServiceL
 /// Merges overlapping waits of the same kind into bars.
 fn bars(model: &Model, view: &View, waits: &[Wait]) -> Vec<WaitBar> {
     let mut bars = Vec::new();
-    for awaited in [Awaited::Acknowledgement, Awaited::Records, Awaited::Confirm, Awaited::Messages] {
+    for awaited in
+        [Awaited::Acknowledgement, Awaited::Records, Awaited::Confirm, Awaited::Acceptance, Awaited::Messages]
+    {
         let mut merged: Vec<(u64, Vec<Wait>)> = Vec::new();
         for wait in waits.iter().filter(|wait| wait.awaited == awaited) {
             match merged.last_mut().filter(|(until, _)| wait.from < *until) {

@@ -1,5 +1,6 @@
 //! Describes the selected node, partition, group, service, record, queue or message at an instant, for the inspector.
 
+use scenario::System;
 use state::ClusterState;
 use trace::{EventId, Name, Partition};
 
@@ -90,7 +91,11 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
         }
     };
     facts.push(fact("process", process_status));
-    facts.extend(if model.has_queues() { node_facts(state, node) } else { broker_facts(state, node) });
+    facts.extend(match model.system() {
+        System::Kafka => broker_facts(state, node),
+        System::RabbitMq => node_facts(state, node),
+        System::ActiveMq => super::queue::activemq::node_facts(state, node),
+    });
     if let Some(client) = state.clients.get(&node) {
         facts.extend(counts(model, service_of(node), std::iter::once(client)));
         if let Some(group) = client.membership.group {

@@ -140,7 +140,7 @@ impl Model {
         let plan = Plan::parse("plan.toml", &header.plan).ok();
         let (mut queues, mut state) = (Queues::default(), ClusterState::default());
         if let Some(plan) = plan.as_ref().filter(|plan| plan.system != System::Kafka) {
-            queues.is_used = true;
+            (queues.is_used, queues.is_activemq) = (true, plan.system == System::ActiveMq);
             state.queueing.router = Arc::new(Router::of(plan));
         }
         Model {
@@ -390,7 +390,8 @@ impl Model {
     /// The waits of a service, sorted by start.
     pub fn waits(&self, service: Name) -> Vec<Wait> {
         if self.has_queues() {
-            return self.queues.waits.of(service, self.last_state());
+            let response = if self.is_activemq() { Awaited::Acceptance } else { Awaited::Confirm };
+            return self.queues.waits.of(service, self.last_state(), response);
         }
         self.services.waits(service, self.last_state(), &self.transactions)
     }

@@ -1,6 +1,6 @@
 //! Collects the lists of the outline panel: violations, faults, nodes, topics and marks.
 
-use scenario::Plan;
+use scenario::{Plan, STORE_NODE, System};
 use trace::{Event, EventKind, Name};
 
 /// A violation in the outline.
@@ -50,6 +50,8 @@ pub enum NodeRole {
     ZooKeeper,
     /// A producer, a consumer, or the auditor that reads the logs at the end.
     Client,
+    /// The store that ActiveMQ's brokers share.
+    Store,
 }
 
 /// A node in the outline.
@@ -89,7 +91,7 @@ pub struct Outline {
     pub violations: Vec<ViolationItem>,
     /// Sorted by start.
     pub faults: Vec<FaultItem>,
-    /// Brokers, then the ensemble, then clients, each sorted by number.
+    /// Brokers, then the ensemble or the store, then clients, each sorted by number.
     pub nodes: Vec<NodeItem>,
     /// Sorted by name.
     pub topics: Vec<TopicItem>,
@@ -104,6 +106,9 @@ impl Outline {
     pub fn new(plan: Option<&Plan>) -> Outline {
         let mut outline = Outline::default();
         if let Some(plan) = plan {
+            if plan.system == System::ActiveMq {
+                outline.add_store(Name::new(STORE_NODE));
+            }
             plan.nodes().iter().for_each(|node| outline.add_node(Name::new(node)));
         }
         outline
@@ -116,6 +121,7 @@ impl Outline {
         }
         match &event.kind {
             EventKind::NodeStarted { .. } => self.add_node(event.node),
+            EventKind::StoreLockChanged { .. } => self.add_store(event.node),
             EventKind::Violation { oracle, signature, summary, .. } => {
                 let expected =
                     plan.is_some_and(|plan| plan.expect.violation.iter().any(|slug| slug == oracle.as_str()));
@@ -161,6 +167,12 @@ impl Outline {
         }
     }
 
+    /// A service may be called `store` too, so the name does not tell this role.
+    fn add_store(&mut self, name: Name) {
+        self.nodes.retain(|node| node.name != name);
+        self.insert_node(NodeItem { name, role: NodeRole::Store });
+    }
+
     fn add_node(&mut self, name: Name) {
         let is_numbered = |stem: &str| name.as_str().strip_prefix(stem).is_some_and(|id| id.parse::<u32>().is_ok());
         let role = match name.as_str() {
@@ -169,8 +181,13 @@ impl Outline {
             _ if is_numbered("zk-") || is_numbered("controller-") => NodeRole::ZooKeeper,
             _ => NodeRole::Client,
         };
-        let key = |item: &NodeItem| (item.role, natural_key(item.name.as_str()));
-        let item = NodeItem { name, role };
+        if !self.nodes.contains(&NodeItem { name, role: NodeRole::Store }) {
+            self.insert_node(NodeItem { name, role });
+        }
+    }
+
+    fn insert_node(&mut self, item: NodeItem) {
+        let key = |item: &NodeItem| (item.role == NodeRole::Client, item.role, natural_key(item.name.as_str()));
         if let Err(position) = self.nodes.binary_search_by_key(&key(&item), key) {
             self.nodes.insert(position, item);
         }

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use scenario::FaultType;
-use state::describe;
+use scenario::{FaultType, System};
+use state::describe_on;
 use trace::{DeadLetter, Event, EventId, EventKind, Name, Partition, QuorumRole, StopReason, ZabRole, message_id};
 
 use super::facts::{Class, Severity, classify, offsets_of};
@@ -332,12 +332,12 @@ impl<'a> Matcher<'a> {
         if !self.kinds[usize::from(model.index().kinds()[index])] {
             return false;
         }
-        self.by_kind || self.terms.iter().all(|term| term.matches(&model.events()[index]))
+        self.by_kind || self.terms.iter().all(|term| term.matches(model.system(), &model.events()[index]))
     }
 }
 
 impl Term {
-    fn matches(&self, event: &Event) -> bool {
+    fn matches(&self, system: System, event: &Event) -> bool {
         match self {
             Term::Kind(name) => event.kind.name().eq_ignore_ascii_case(name),
             Term::Node(node) => event.node == *node,
@@ -353,17 +353,17 @@ impl Term {
             Term::FaultKind(wanted) => {
                 matches!(&event.kind, EventKind::FaultBegan { kind, .. } if FaultType::parse(kind.as_str()) == Some(*wanted))
             }
-            Term::Text(text) => contains(event, text),
+            Term::Text(text) => contains(system, event, text),
         }
     }
 }
 
 /// Whether the node's name or the event's description contains `text`, which must be lowercase, or the event is about
 /// the message with that name.
-fn contains(event: &Event, text: &str) -> bool {
+fn contains(system: System, event: &Event, text: &str) -> bool {
     message_in(event).is_some_and(|id| id == message_id(text.as_bytes()))
         || event.node.as_str().contains(text)
-        || describe(&event.kind).to_lowercase().contains(text)
+        || describe_on(system, &event.kind).to_lowercase().contains(text)
 }
 
 struct Search<'a> {

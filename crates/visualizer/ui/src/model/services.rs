@@ -22,6 +22,8 @@ pub enum Awaited {
     Confirm,
     /// Messages were ready in the queue or on their way to it, and its consumers had none to work on.
     Messages,
+    /// A producer had messages for a queue of ActiveMQ, and the broker accepted none.
+    Acceptance,
 }
 
 /// A period of more than a second in which a service waited on a partition.

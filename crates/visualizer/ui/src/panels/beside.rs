@@ -1,7 +1,7 @@
 //! Paints the comparison of two traces: their first difference, and their differences at the focus.
 
 use egui::{RichText, Ui};
-use state::{Change, describe};
+use state::{Change, describe_on};
 
 use crate::app::command::Command;
 use crate::app::fonts;
@@ -31,7 +31,12 @@ pub fn first_difference(
                 let describe_side = |model: &Model, event: Option<usize>| {
                     event.map_or("nothing more".to_owned(), |event| {
                         let event = &model.events()[event];
-                        format!("{} at {}: {}", event.node, format_time(event.at), describe(&event.kind))
+                        format!(
+                            "{} at {}: {}",
+                            event.node,
+                            format_time(event.at),
+                            describe_on(model.system(), &event.kind)
+                        )
                     })
                 };
                 let sides = format!(

@@ -159,7 +159,7 @@ fn paint_flight(
     let across = Vec2::new(-along.y, along.x);
     // Draw the two directions of a link on opposite sides of the line.
     let at = to_screen(flight.x, flight.y) + across * 4.0;
-    let zookeeper = from.role == NodeRole::ZooKeeper || to.role == NodeRole::ZooKeeper;
+    let zookeeper = [from.role, to.role].iter().any(|role| matches!(role, NodeRole::ZooKeeper | NodeRole::Store));
     let colour = if zookeeper { tokens.zookeeper } else { tokens.kafka };
     match flight.fate {
         Fate::Dropped => {
@@ -205,7 +205,7 @@ fn paint_node(
     let (tokens, radius) = (scene.tokens, node.radius);
     let colour = match node.role {
         NodeRole::Broker => tokens.kafka,
-        NodeRole::ZooKeeper => tokens.zookeeper,
+        NodeRole::ZooKeeper | NodeRole::Store => tokens.zookeeper,
         NodeRole::Client => tokens.good,
     };
     if scene.view.focus.node == Some(node.name) {
@@ -215,7 +215,7 @@ fn paint_node(
     let faint = thin(colour, 0.25);
     let fill = if node.up && !node.paused { colour } else { faint };
     match node.role {
-        NodeRole::ZooKeeper => {
+        NodeRole::ZooKeeper | NodeRole::Store => {
             let corners = vec![
                 at + Vec2::new(0.0, -radius),
                 at + Vec2::new(radius, 0.0),
@@ -257,8 +257,8 @@ fn paint_node(
     if is_name_optional && (node.absent || !node.named) {
         return;
     }
-    // A broker's name goes below it, because the ensemble may be above.
-    let below = at.y >= middle.y || node.role == NodeRole::Broker;
+    // A broker's name goes below it, because the ensemble may be above. The store is at the upper edge.
+    let below = at.y >= middle.y || matches!(node.role, NodeRole::Broker | NodeRole::Store);
     let (anchor, dy) = if below {
         (egui::Align2::CENTER_TOP, radius + 3.0 + name_offset)
     } else {

@@ -58,7 +58,8 @@ fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         }
         response.on_hover_ui(|ui| {
             ui.label("An event must match every word. Examples:");
-            for example in if scene.model.has_queues() { queue::help::EXAMPLES } else { Query::examples() } {
+            for example in if scene.model.has_queues() { queue::help::examples(scene.model) } else { Query::examples() }
+            {
                 ui.monospace(*example);
             }
         });

@@ -47,7 +47,11 @@ fn show_keys(scene: &Scene, ui: &mut Ui) {
     ui.label(RichText::new("Keys").strong());
     egui::Grid::new("keys").num_columns(2).spacing([8.0, 1.0]).show(ui, |ui| {
         for (keys, action) in keys::TABLE {
-            let action = if scene.model.has_queues() { queue::help::key_action(keys, action) } else { Some(*action) };
+            let action = if scene.model.has_queues() {
+                queue::help::key_action(scene.model, keys, action)
+            } else {
+                Some(*action)
+            };
             let Some(action) = action else { continue };
             ui.label(RichText::new(*keys).font(egui::FontId::monospace(10.5)).color(scene.tokens.link));
             ui.label(RichText::new(action).font(small()));
@@ -59,7 +63,7 @@ fn show_keys(scene: &Scene, ui: &mut Ui) {
 fn show_legend(scene: &Scene, ui: &mut Ui) {
     let tokens = scene.tokens;
     if scene.model.has_queues() {
-        return show_signs(ui, &queue::help::legend(tokens));
+        return show_signs(ui, &queue::help::legend(scene.model, tokens));
     }
     let (rect, _) = ui.allocate_exact_size(Vec2::new(300.0, 40.0), egui::Sense::hover());
     let painter = ui.painter_at(rect);

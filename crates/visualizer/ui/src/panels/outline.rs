@@ -119,6 +119,8 @@ fn show_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 right = format!("ZooKeeper leader, {status}");
             } else if scene.state.metadata_leader() == Some(item.name) {
                 right = format!("metadata leader, {status}");
+            } else if let Some(role) = scene.state.broker_role(item.name) {
+                right = format!("{role}, {status}");
             }
             let shown = first_that_fits(ui, item.name.as_str(), [&right, status]);
             let mut text = egui::text::LayoutJob::default();

@@ -66,7 +66,8 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
     ];
     entries.extend(fixed.map(|(name, command)| (name.to_owned(), command)));
     if scene.model.has_queues() {
-        entries = entries.into_iter().filter_map(crate::panels::queue::help::palette_entry).collect();
+        entries =
+            entries.into_iter().filter_map(|it| crate::panels::queue::help::palette_entry(scene.model, it)).collect();
     }
     entries.extend(
         Preset::ALL.map(|preset| (format!("Layout {}", preset.name_for(scene.model)), Command::Layout(preset))),

@@ -34,7 +34,7 @@ pub fn show_search(
     *selected_row = (*selected_row + usize::from(down)).saturating_sub(usize::from(up)).min(last);
     let mut picked_record = enter.then(|| record_search.found().get(*selected_row).copied()).flatten();
     let (noun, prompt, hint) = match scene.model.has_queues() {
-        true => ("message", "name, body, exchange or routing key", "shop-0:17, or part of a body"),
+        true => ("message", scene.model.terms().searched, "shop-0:17, or part of a body"),
         false => ("record", "key, value, offset or partition", "orders/0 283, or part of a key or value"),
     };
     dialog(context, "record").show(context, |ui| {

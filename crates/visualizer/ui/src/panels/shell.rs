@@ -24,7 +24,7 @@ pub fn bar(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ui.separator();
         show_playback_controls(scene, ui, commands);
         ui.separator();
-        show_jump_buttons(ui, commands);
+        show_jump_buttons(scene, ui, commands);
         ui.separator();
         show_clock(scene, ui, commands);
         ui.separator();
@@ -93,10 +93,12 @@ fn show_playback_controls(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command
     ui.label(RichText::new(text).monospace().color(scene.tokens.muted));
 }
 
-fn show_jump_buttons(ui: &mut Ui, commands: &mut Vec<Command>) {
-    for (name, key, jump) in
-        [("violation", "V", Jump::Violation), ("leader change", "L", Jump::LeaderChange), ("fault", "X", Jump::Fault)]
-    {
+fn show_jump_buttons(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    for (name, key, jump) in [
+        ("violation", "V", Jump::Violation),
+        (scene.model.terms().leader_change, "L", Jump::LeaderChange),
+        ("fault", "X", Jump::Fault),
+    ] {
         if icon_button(ui, "\u{25c2}", &format!("Previous {name}"), &format!("Shift+{key}")) {
             commands.push(Command::Jump(jump, Direction::Backward));
         }

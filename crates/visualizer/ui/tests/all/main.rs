@@ -1,5 +1,6 @@
 //! UI tests that drive the app with clicks and keys, without a window.
 
+mod activemq;
 mod app;
 mod first_screen;
 mod gallery;

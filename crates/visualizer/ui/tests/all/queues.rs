@@ -15,7 +15,7 @@ fn transient() -> Model {
     load(&path).wait().expect("failed to load the trace").model
 }
 
-fn open(model: Model, focus: Option<&str>) -> Harness<'static, App> {
+pub fn open(model: Model, focus: Option<&str>) -> Harness<'static, App> {
     let start = Start { at: None, focus: focus.map(|focus| focus.parse().unwrap()) };
     let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, start);
     app.show(model, None);
@@ -23,12 +23,12 @@ fn open(model: Model, focus: Option<&str>) -> Harness<'static, App> {
 }
 
 /// All text on the screen, one line for each widget.
-fn screen(harness: &Harness<App>) -> String {
+pub fn screen(harness: &Harness<App>) -> String {
     let nodes = harness.root().children_recursive().map(|node| node.accesskit_node());
     nodes.filter_map(|node| node.label().or(node.value())).collect::<Vec<_>>().join("\n")
 }
 
-fn assert_shown(harness: &Harness<App>, texts: &[&str]) {
+pub fn assert_shown(harness: &Harness<App>, texts: &[&str]) {
     let screen = screen(harness);
     texts.iter().for_each(|text| assert!(screen.contains(text), "`{text}` is not in:\n{screen}"));
 }

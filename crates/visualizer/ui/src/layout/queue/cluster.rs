@@ -14,10 +14,10 @@ pub const CHIP_HEIGHT: f32 = 14.0;
 /// The height of a broker with its name and the badge of a fault, from its centre down, in points.
 pub const NAME_HEIGHT: f32 = 38.0;
 /// With more brokers than this, there is no room for chips.
-const MAX_BROKERS: usize = 7;
+pub(super) const MAX_BROKERS: usize = 7;
 const MAX_CHIPS: usize = 6;
 /// The height of the clients' row with their names.
-const CLIENTS_HEIGHT: f32 = 48.0;
+pub(super) const CLIENTS_HEIGHT: f32 = 48.0;
 /// The distance of the first broker from the top, which leaves room for a crown.
 const TOP_MARGIN: f32 = 26.0;
 
@@ -44,8 +44,7 @@ pub fn chip_limit(brokers: usize, height: f32) -> usize {
 
 /// Spreads the brokers over the map so that their chips fit, and puts the clients in a row below them.
 pub fn spread_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
-    let count = |role: NodeRole| nodes.iter().filter(|node| node.role == role).count();
-    let (brokers, clients) = (count(NodeRole::Broker), count(NodeRole::Client));
+    let brokers = nodes.iter().filter(|node| node.role == NodeRole::Broker).count();
     if brokers > MAX_BROKERS {
         return;
     }
@@ -56,13 +55,32 @@ pub fn spread_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
         node.x = width / 2.0 + angle(nth).sin() * width * 0.3;
         node.y = TOP_MARGIN + (1.0 - angle(nth).cos()) / deepest * (lowest - TOP_MARGIN).max(0.0);
     }
+    spread_clients(nodes, width, height);
+}
+
+pub(super) fn spread_clients(nodes: &mut [RingNode], width: f32, height: f32) {
+    let clients = nodes.iter().filter(|node| node.role == NodeRole::Client).count();
     for (nth, node) in nodes.iter_mut().filter(|node| node.role == NodeRole::Client).enumerate() {
         (node.x, node.y) = (width * (nth as f32 + 0.5) / clients as f32, height - CLIENTS_HEIGHT + 12.0);
     }
 }
 
-/// At most `limit` chips of a broker: its alarms, the selected queue, the queues that it leads, and the others.
+/// At most `limit` chips of a broker, the most important first.
 pub fn chips(state: &ClusterState, broker: Name, selected: Option<Name>, limit: usize) -> Vec<Chip> {
+    let mut chips = match state.queueing.store.is_in_use() {
+        true => super::activemq::chips(state, broker, selected),
+        false => member_chips(state, broker, selected),
+    };
+    if limit > 1 && chips.len() > limit {
+        let rest = chips.split_off(limit - 1).len();
+        chips.push(Chip { text: format!("and {rest} more"), member: None, is_warning: false });
+    }
+    chips.truncate(limit);
+    chips
+}
+
+/// A broker's alarms, the selected queue, the queues that it leads, and the others.
+fn member_chips(state: &ClusterState, broker: Name, selected: Option<Name>) -> Vec<Chip> {
     let mut chips: Vec<Chip> =
         warnings(state, broker).into_iter().map(|text| Chip { text, member: None, is_warning: true }).collect();
     let mut queues = Vec::new();
@@ -79,11 +97,6 @@ pub fn chips(state: &ClusterState, broker: Name, selected: Option<Name>, limit: 
     }
     queues.sort_by_key(|chip| chip.member.map(|(name, role)| (Some(name) != selected, role)));
     chips.extend(queues);
-    if limit > 1 && chips.len() > limit {
-        let rest = chips.split_off(limit - 1).len();
-        chips.push(Chip { text: format!("and {rest} more"), member: None, is_warning: false });
-    }
-    chips.truncate(limit);
     chips
 }
 

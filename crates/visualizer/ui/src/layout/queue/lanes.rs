@@ -17,6 +17,10 @@ const COLUMN_WIDTH: f32 = 2.0;
 pub struct QueueLanes {
     /// The leaders of the metadata store.
     pub metadata: PeriodLane,
+    /// The brokers that acted as ActiveMQ's primary.
+    pub primary: PeriodLane,
+    /// The brokers that held the lock of ActiveMQ's store.
+    pub lock: PeriodLane,
     /// The brokers' alarms by resource.
     pub alarms: Vec<(Name, PeriodLane)>,
     /// The publishers that an alarm blocks. `None` if the run has none.
@@ -87,6 +91,8 @@ pub fn queue_lanes(model: &Model, view: &View, selected: Option<Name>) -> QueueL
     let periods = |periods: &Periods| period_lane(model, view, periods, &[]);
     QueueLanes {
         metadata: periods(&queues.metadata_leaders),
+        primary: periods(&queues.primaries),
+        lock: periods(&queues.lock_holders),
         alarms: queues.alarms.iter().map(|(resource, alarms)| (*resource, periods(alarms))).collect(),
         blocked: Some(&queues.blocked_publishers).filter(|blocked| !blocked.all().is_empty()).map(periods),
         queues: names.iter().map(lane).collect(),
@@ -106,7 +112,8 @@ fn depth_column(depths: &[Depth], from: usize, to: usize) -> DepthColumn {
 }
 
 pub(super) fn leader_lane(model: &Model, view: &View, history: &QueueHistory) -> PeriodLane {
-    period_lane(model, view, &history.leaders, &history.deletions)
+    let leaders = if model.is_activemq() { &model.queues().primaries } else { &history.leaders };
+    period_lane(model, view, leaders, &history.deletions)
 }
 
 /// A gap ends at the first of `deletions` in it, because a deleted queue does not lack a leader.

@@ -13,8 +13,9 @@ use crate::model::{Model, text_of};
 /// The names of a service's counts, in the order of `ClientState`'s fields. `None` in a trace of Kafka.
 pub fn count_names(model: &Model, service: Option<Name>) -> Option<[&'static str; 6]> {
     let has_confirms = service.is_none_or(|service| !model.queues().unconfirmed.contains(&service));
-    let accepted = if has_confirms { "confirmed" } else { "sent without confirms" };
-    model.has_queues().then_some(["published", accepted, "failed", "of unknown outcome", "received", "processed"])
+    let terms = model.terms();
+    let accepted = if has_confirms { terms.confirmed } else { terms.unconfirmed };
+    model.has_queues().then_some([terms.published, accepted, "failed", "of unknown outcome", "received", "processed"])
 }
 
 /// Lists a broker's roles and problems, or the queues that a client consumes.
@@ -44,14 +45,17 @@ pub fn node_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
 }
 
 pub fn describe_queue(model: &Model, state: &ClusterState, name: Name) -> Subject {
-    let title = format!("queue {name}");
+    let (title, leader) = (format!("{} {name}", state.destination_kind(name)), model.terms().leader);
     let Some((row, queue)) = queue_row(state, name).zip(state.queueing.queues.get(&name)) else {
-        return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
+        return Subject { title, facts: vec![fact(leader, "does not exist at this time")], ..Subject::default() };
     };
     let durability = if queue.durable { "durable" } else { "transient" };
-    let mut facts: Vec<_> = queue.queue_type.iter().map(|it| fact("type", format!("{it}, {durability}"))).collect();
+    let mut facts: Vec<_> = match model.is_activemq() {
+        true => state.topic_of(name).iter().map(|topic| fact("topic", *topic)).collect(),
+        false => queue.queue_type.iter().map(|it| fact("type", format!("{it}, {durability}"))).collect(),
+    };
     facts.extend([
-        fact("leader", row.leader),
+        fact(leader, row.leader),
         fact("ready", grouped(row.ready)),
         fact("unacknowledged", grouped(row.unacked)),
         fact("consumers", format_list(queue.consumers.values().map(|consumer| consumer.client))),
@@ -96,8 +100,14 @@ pub fn result_rows(model: &Model) -> Vec<ResultRow> {
         let did: Vec<String> = counts.map(|(label, count)| format!("{label} {}", grouped(count))).collect();
         let gaps = leader_lane(model, &whole, model.queues().all.get(name)?).gaps;
         let longest = gaps.iter().map(|gap| gap.lasted).max();
-        let waited = longest.map_or(String::new(), |lasted| format!("no leader for {:.1} s", lasted as f64 / 1e9));
-        Some(ResultRow { thing: Thing::Queue(*name), name: format!("queue {name}"), did: did.join(", "), waited })
+        let waited = longest
+            .map_or(String::new(), |lasted| format!("no {} for {:.1} s", model.terms().leader, lasted as f64 / 1e9));
+        Some(ResultRow {
+            thing: Thing::Queue(*name),
+            name: format!("{} {name}", state.destination_kind(*name)),
+            did: did.join(", "),
+            waited,
+        })
     };
     state.queueing.queues.iter().filter_map(row).collect()
 }

@@ -20,7 +20,7 @@ const MAX_CHANGES: usize = 1_000;
 pub struct QueueRow {
     /// The queue's name.
     pub queue: Name,
-    /// The way in which the queue is stored; empty if the trace lacks its declaration.
+    /// The way in which the queue is stored, or on ActiveMQ the kind of destination; empty if the trace lacks its declaration.
     pub queue_type: String,
     /// The leader, or how long there has been none: `none for 3.0 s`.
     pub leader: String,
@@ -50,7 +50,10 @@ impl QueueRow {
         };
         QueueRow {
             queue: name,
-            queue_type: queue.queue_type.map(|it| it.to_string()).unwrap_or_default(),
+            queue_type: match queue.queue_type {
+                Some(QueueType::Shared) => state.destination_kind(name).into(),
+                other => other.map(|it| it.to_string()).unwrap_or_default(),
+            },
             leader,
             ready: queue.ready(),
             unacked: queue.unacked(),
@@ -63,8 +66,13 @@ impl QueueRow {
 
     /// Describes the leader and the counts, for tooltips and screen readers.
     pub fn sentence(&self) -> String {
+        self.sentence_with("leader")
+    }
+
+    /// Like [`QueueRow::sentence`], with another word for the leader.
+    pub(crate) fn sentence_with(&self, leader: &str) -> String {
         let [ready, unacked, dead_letters] = [self.ready, self.unacked, self.dead_letters].map(grouped);
-        format!("leader {}, {ready} ready, {unacked} unacknowledged, {dead_letters} dead-lettered", self.leader)
+        format!("{leader} {}, {ready} ready, {unacked} unacknowledged, {dead_letters} dead-lettered", self.leader)
     }
 }
 
@@ -141,7 +149,7 @@ pub fn queue_details(model: &Model, state: &ClusterState, index: usize, name: Na
     let group = state.queueing.raft.get(&queue.index).filter(|group| group.name == name);
     let member = |(node, role): (Name, MemberRole)| match group.and_then(|group| group.members.get(&node)) {
         Some(it) => (node, format!("{}, term {}, applied {}", role.label(), it.term, grouped(it.applied))),
-        None => (node, role.label().to_owned()),
+        None => (node, state.broker_role(node).unwrap_or(role.label()).to_owned()),
     };
     let consumers = queue.consumers.iter().map(|(id, consumer)| {
         let held = queue.copy().map_or(0, |copy| copy.unacked.values().filter(|holder| *holder == id).count());

@@ -11,6 +11,8 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
         EventKind::RaftRoleChanged { .. } | EventKind::RaftApplied { .. } => Class::Raft,
         EventKind::PeerStatusChanged { .. }
         | EventKind::AlarmChanged { .. }
+        | EventKind::PrimaryChanged { .. }
+        | EventKind::StoreLockChanged { .. }
         | EventKind::MinorityPauseChanged { .. } => Class::Node,
         kind if kind.is_client_event() => Class::Client,
         _ => Class::Queue,
@@ -26,7 +28,10 @@ fn severity(kind: &EventKind) -> Severity {
         | K::MessageRefused { is_dead_letter: true, .. }
         | K::MinorityPauseChanged { paused: true } => Severity::Error,
         K::RaftRoleChanged { role: QuorumRole::Follower | QuorumRole::Leader, .. } => Severity::Notice,
-        K::MessageRemoved { reason: RemovalReason::Acked, .. } | K::RaftApplied { .. } => Severity::Trace,
+        K::MessageRemoved { reason: RemovalReason::Acked, .. } | K::RaftApplied { .. } | K::StoreWritten { .. } => {
+            Severity::Trace
+        }
+        K::StoreLockChanged { reason, .. } if reason.as_str() == "lease-expired" => Severity::Warning,
         K::PublishFailed { .. }
         | K::PublisherBlocked { blocked: true }
         | K::MessageProcessed { succeeded: false, .. }
@@ -48,6 +53,8 @@ fn severity(kind: &EventKind) -> Severity {
         | K::QueueDeleted { .. }
         | K::QueueLeaderStarted { .. }
         | K::QueueRecovered { .. }
+        | K::PrimaryChanged { .. }
+        | K::StoreLockChanged { .. }
         | K::PeerStatusChanged { .. }
         | K::AlarmChanged { .. }
         | K::MinorityPauseChanged { .. } => Severity::Notice,
@@ -73,6 +80,7 @@ pub fn queue_of(kind: &EventKind) -> Option<Name> {
         | K::QueueRecovered { queue, .. }
         | K::ConsumerAdded { queue, .. }
         | K::ConsumerRemoved { queue, .. }
+        | K::DuplicateSuppressed { queue, .. }
         | K::RaftRoleChanged { name: queue, group: 1.., .. }
         | K::RaftApplied { name: queue, group: 1.., .. } => Some(queue),
         K::MessageRefused { queue, reason, .. } => (reason.as_str() != "unroutable").then_some(queue),

@@ -3,6 +3,7 @@
 mod facts;
 mod messages;
 mod periods;
+mod terms;
 mod waits;
 
 #[cfg(test)]
@@ -10,6 +11,7 @@ pub(crate) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use scenario::System;
 use state::{ClusterState, QueueState, queue_change};
 use trace::{Event, EventKind, Name, QuorumRole};
 
@@ -17,6 +19,7 @@ pub use facts::queue_of;
 pub(super) use facts::{classify, message_in};
 pub(super) use messages::matches_word;
 pub use periods::{Period, Periods};
+use terms::Terms;
 use waits::Waits;
 
 use super::{Model, service_of};
@@ -52,6 +55,10 @@ pub struct Queues {
     pub all: BTreeMap<Name, QueueHistory>,
     /// The leaders of the metadata store.
     pub metadata_leaders: Periods,
+    /// The brokers that acted as ActiveMQ's primary.
+    pub primaries: Periods,
+    /// The brokers that held the lock of ActiveMQ's store.
+    pub lock_holders: Periods,
     /// The brokers' alarms, by resource.
     pub alarms: BTreeMap<Name, Periods>,
     /// The periods in which an alarm blocked a publisher's connection.
@@ -63,6 +70,8 @@ pub struct Queues {
     pub(super) waits: Waits,
     /// Whether the plan or an event belongs to a queue broker.
     pub(super) is_used: bool,
+    /// Whether that broker is ActiveMQ.
+    pub(super) is_activemq: bool,
 }
 
 impl Queues {
@@ -76,6 +85,7 @@ impl Queues {
 
     /// Indexes a new event. `state` must already include it.
     fn push(&mut self, index: usize, event: &Event, state: &ClusterState) {
+        self.is_activemq |= state.queueing.store.is_in_use();
         self.waits.push(event, state);
         self.push_periods(index, event);
         match event.kind {
@@ -86,6 +96,11 @@ impl Queues {
             | EventKind::QueueRecovered { queue, .. }
             | EventKind::QueueLeaderStarted { queue, .. }
             | EventKind::QueueLeaderStopped { queue } => self.push_depth(index, queue, state),
+            // A change of primary empties queues without an event of their own.
+            _ if state.queueing.store.primary_event == event.id => {
+                let names: Vec<Name> = self.all.keys().copied().collect();
+                names.into_iter().for_each(|queue| self.push_depth(index, queue, state));
+            }
             ref kind => queue_change(kind).into_iter().for_each(|(queue, _)| self.push_depth(index, queue, state)),
         }
     }
@@ -112,13 +127,19 @@ impl Queues {
                 self.metadata_leaders.begin(node, term, index);
             }
             EventKind::RaftRoleChanged { group: 0, .. } => self.metadata_leaders.end(node, index),
+            EventKind::PrimaryChanged { is_primary } => self.primaries.set(node, is_primary, index),
+            EventKind::StoreLockChanged { holder, held, .. } => self.lock_holders.set(holder, held, index),
             EventKind::AlarmChanged { resource, active } => {
                 self.alarms.entry(resource).or_default().set(node, active, index);
             }
             EventKind::PublisherBlocked { blocked } => self.blocked_publishers.set(node, blocked, index),
             EventKind::NodeStopped { .. } => {
                 let leaders = self.all.values_mut().map(|history| &mut history.leaders);
-                let others = self.alarms.values_mut().chain([&mut self.metadata_leaders, &mut self.blocked_publishers]);
+                let others = self.alarms.values_mut().chain([
+                    &mut self.metadata_leaders,
+                    &mut self.primaries,
+                    &mut self.blocked_publishers,
+                ]);
                 leaders.chain(others).for_each(|periods| periods.end(node, index));
             }
             _ => {}
@@ -144,8 +165,12 @@ impl Model {
     pub(super) fn push_queue(&mut self, index: usize, event: &Event) {
         match event.kind {
             EventKind::QueueLeaderStarted { queue, .. }
-                if self.queues.all.get(&queue).is_some_and(|history| !history.leaders.all().is_empty()) =>
+                if !self.is_activemq()
+                    && self.queues.all.get(&queue).is_some_and(|history| !history.leaders.all().is_empty()) =>
             {
+                self.history.leader_changes.push(index as u32);
+            }
+            EventKind::PrimaryChanged { is_primary: true } if !self.queues.primaries.all().is_empty() => {
                 self.history.leader_changes.push(index as u32);
             }
             EventKind::MessageConfirmed { message } => {
@@ -160,6 +185,24 @@ impl Model {
     /// Whether the trace is of a queue broker, and not of Kafka.
     pub fn has_queues(&self) -> bool {
         self.queues.is_used
+    }
+
+    /// Whether the trace is of ActiveMQ.
+    pub fn is_activemq(&self) -> bool {
+        self.queues.is_activemq
+    }
+
+    /// The kind of broker that recorded the trace.
+    pub fn system(&self) -> System {
+        match (self.is_activemq(), self.has_queues()) {
+            (true, _) => System::ActiveMq,
+            (false, true) => System::RabbitMq,
+            (false, false) => System::Kafka,
+        }
+    }
+
+    pub(crate) fn terms(&self) -> &'static Terms {
+        if self.is_activemq() { &terms::ACTIVEMQ } else { &terms::RABBITMQ }
     }
 
     /// The queues over time.

@@ -59,7 +59,7 @@ impl Waits {
                     reader.unprocessed.remove(&node);
                 }
             }
-            EventKind::RaftApplied { .. } => return,
+            EventKind::RaftApplied { .. } | EventKind::StoreWritten { .. } => return,
             EventKind::PhaseBegan { .. } | trace::queue_events!() => {}
             _ => return,
         }
@@ -89,7 +89,8 @@ impl Waits {
     }
 
     /// The waits of a service, including those that are open in `last`, the state at the end of the trace.
-    pub fn of(&self, service: Name, last: &ClusterState) -> Vec<Wait> {
+    /// A publisher's waits are for `response`.
+    pub fn of(&self, service: Name, last: &ClusterState, response: Awaited) -> Vec<Wait> {
         let ended = self.ends.iter().filter(|((of, ..), _)| *of == service);
         let mut ends: BTreeMap<_, _> =
             ended.map(|((_, from, queue, awaited), to)| ((*from, *queue, *awaited), *to)).collect();
@@ -101,7 +102,10 @@ impl Waits {
             let since = since.filter(|from| is_noticeable(*from, last.at));
             ends.extend(since.map(|from| ((from, *name, Awaited::Messages), last.at)));
         }
-        let wait = |((from, topic, awaited), to)| Wait { partition: Partition { topic, index: 0 }, awaited, from, to };
+        let wait = |((from, topic, awaited), to)| {
+            let awaited = if awaited == Awaited::Confirm { response } else { awaited };
+            Wait { partition: Partition { topic, index: 0 }, awaited, from, to }
+        };
         ends.into_iter().map(wait).collect()
     }
 }

@@ -1,10 +1,12 @@
-//! Paints a queue broker's part of the cluster map: the crown of the metadata leader, and each broker's chips.
+//! Paints a queue broker's part of the cluster map: the crown of the metadata leader or primary, the store's lock, and each broker's chips.
 
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{Pos2, Rect, Stroke, StrokeKind, Ui, Vec2};
 
 use crate::app::command::Command;
-use crate::layout::{CHIP_HEIGHT, Chip, MemberRole, NAME_HEIGHT, Ring, chip_limit, chips};
+use crate::layout::{
+    CHIP_HEIGHT, Chip, MemberRole, NAME_HEIGHT, Ring, activemq_chip_limit, chip_limit, chips, lock_label,
+};
 use crate::model::NodeRole;
 use crate::panels::{Scene, crown, mark, small};
 use crate::theme::Tokens;
@@ -13,25 +15,58 @@ use crate::theme::Tokens;
 pub fn ui(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec<Command>) {
     let painter = ui.painter_at(map);
     let brokers = ring.nodes.iter().filter(|node| node.role == NodeRole::Broker);
-    let limit = chip_limit(brokers.clone().count(), map.height());
+    let count = brokers.clone().count();
+    let (crowned, title, limit, max_width) = match scene.model.is_activemq() {
+        true => (
+            scene.state.primary(),
+            "primary",
+            activemq_chip_limit(count, map.height()),
+            map.width() * 0.9 / count.max(1) as f32,
+        ),
+        false => {
+            (scene.state.metadata_leader(), "metadata leader", chip_limit(count, map.height()), map.width() * 0.42)
+        }
+    };
+    paint_lock(scene, ui, ring, map, commands);
     for node in brokers.filter(|node| !scene.view.hidden.contains(&node.name)) {
         let centre = map.min + Vec2::new(node.x, node.y);
-        if scene.state.metadata_leader() == Some(node.name) {
+        if crowned == Some(node.name) {
             let at = centre - Vec2::Y * (node.radius + 6.0);
             crown(&painter, at, 11.0, true, scene.tokens.text);
-            let label = format!("{} is the metadata leader", node.name);
-            mark(ui, Rect::from_center_size(at, Vec2::splat(11.0)), "metadata leader", &label).on_hover_text(label);
+            let label = format!("{} is the {title}", node.name);
+            mark(ui, Rect::from_center_size(at, Vec2::splat(11.0)), title, &label).on_hover_text(label);
         }
         // The line of a fault's badge is free while the broker has none.
         let top = centre.y + NAME_HEIGHT - if node.badges.is_empty() { 11.0 } else { 0.0 };
         for (row, chip) in chips(&scene.state, node.name, scene.view.focus.queue, limit).iter().enumerate() {
             let at = Pos2::new(centre.x, top + (row as f32 + 0.5) * CHIP_HEIGHT);
-            let rect = paint_chip(scene.tokens, &painter, chip, at, map.width() * 0.42);
+            let rect = paint_chip(scene.tokens, &painter, chip, at, max_width);
             let label = format!("on {}: {}", node.name, chip.text);
             if mark(ui, rect, ("chip", node.name, row), &label).on_hover_text(&label).clicked() {
                 commands.push(chip.member.map_or(Command::Node(node.name), |(queue, _)| Command::Queue(queue)));
             }
         }
+    }
+}
+
+/// Names the holder of the lock beside ActiveMQ's store, and joins the two with a line.
+fn paint_lock(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec<Command>) {
+    let mut shown = ring.nodes.iter().filter(|node| !scene.view.hidden.contains(&node.name));
+    let Some(store) = shown.clone().find(|node| node.role == NodeRole::Store) else { return };
+    let (painter, centre) = (ui.painter_at(map), map.min + Vec2::new(store.x, store.y));
+    let holder = shown.find(|node| Some(node.name) == scene.state.queueing.store.lock_holder);
+    if let Some(holder) = holder {
+        let end = map.min + Vec2::new(holder.x, holder.y);
+        let margin = (end - centre).normalized() * (store.radius + 5.0);
+        painter.line_segment([centre + margin, end - margin], Stroke::new(2.0, scene.tokens.zookeeper));
+    }
+    let chip = Chip { text: lock_label(&scene.state), member: None, is_warning: false };
+    let width = painter.layout_no_wrap(chip.text.clone(), small(), scene.tokens.text).size().x;
+    let at = centre + Vec2::new(store.radius + 10.0 + width / 2.0, -6.0);
+    let rect = paint_chip(scene.tokens, &painter, &chip, at, f32::INFINITY);
+    let label = format!("on {}: {}", store.name, chip.text);
+    if mark(ui, rect, "lock", &label).on_hover_text(&label).clicked() {
+        commands.push(Command::Node(store.name));
     }
 }
 

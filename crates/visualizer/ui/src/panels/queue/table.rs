@@ -21,13 +21,14 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ui.label(RichText::new("There is no queue at this time.").color(scene.tokens.muted));
         return;
     }
+    let leader = scene.model.terms().leader;
     let headers = match ui.available_width() >= WIDE {
-        true => ["queue", "type", "leader", "ready", "unacknowledged", "dead-lettered", "consumers"].as_slice(),
-        false => &["queue", "type", "leader", "ready", "unacked", "dead"],
+        true => vec!["queue", "type", leader, "ready", "unacknowledged", "dead-lettered", "consumers"],
+        false => vec!["queue", "type", leader, "ready", "unacked", "dead"],
     };
     egui::ScrollArea::both().auto_shrink(false).show(ui, |ui| {
         egui::Grid::new("queues").striped(true).spacing([12.0, 1.0]).min_col_width(24.0).show(ui, |ui| {
-            for header in headers {
+            for header in &headers {
                 ui.label(RichText::new(*header).small().color(scene.tokens.muted));
             }
             ui.end_row();
@@ -65,7 +66,7 @@ fn name_with_glyph(scene: &Scene, row: &QueueRow) -> RichText {
 fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, columns: usize, commands: &mut Vec<Command>) {
     let selected = scene.view.focus.queue == Some(row.queue);
     let response = ui.selectable_label(selected, name_with_glyph(scene, row));
-    let label = format!("row of queue {}: {}", row.queue, row.sentence());
+    let label = format!("row of queue {}: {}", row.queue, row.sentence_with(scene.model.terms().leader));
     response.widget_info(|| WidgetInfo::selected(Role::Button, true, selected, &label));
     if response.clicked() {
         commands.push(Command::Queue(row.queue));
@@ -88,7 +89,7 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
     let caption = |ui: &mut Ui, text: &str| {
         ui.label(RichText::new(format!("{text} of {}", row.queue)).small().color(scene.tokens.muted));
     };
-    for (title, nodes) in [("members", &details.members), ("consumers", &details.consumers)] {
+    for (title, nodes) in [(scene.model.terms().members, &details.members), ("consumers", &details.consumers)] {
         if !nodes.is_empty() {
             caption(ui, title);
         }
@@ -117,17 +118,17 @@ fn show_line(ui: &mut Ui, selected: bool, name: &str, colour: Color32, text: &st
 
 /// Lists the queues in the outline, the unhealthy ones first.
 pub(in crate::panels) fn show_outline(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let rows = matching_rows(scene);
-    section(ui, "Queues", rows.len(), true, |ui| {
+    let (rows, terms) = (matching_rows(scene), scene.model.terms());
+    section(ui, terms.queues, rows.len(), true, |ui| {
         for row in rows.iter().take(MAX_QUEUES) {
             let depth = grouped(row.ready + row.unacked);
             let [long, short] = match row.severity {
                 Severity::Trace => ["deleted".to_owned(), String::new()],
-                Severity::Error => [format!("no leader, depth {depth}"), "no leader".to_owned()],
+                Severity::Error => [format!("no {}, depth {depth}", terms.leader), format!("no {}", terms.leader)],
                 _ => [format!("{}, depth {depth}", row.leader), format!("depth {depth}")],
             };
             let shown = first_that_fits(ui, row.queue.as_str(), [&long, &short]);
-            let (selected, sentence) = (scene.view.focus.queue == Some(row.queue), row.sentence());
+            let (selected, sentence) = (scene.view.focus.queue == Some(row.queue), row.sentence_with(terms.leader));
             let response =
                 line(ui, selected, name_with_glyph(scene, row), shown, &format!("queue {}: {long}", row.queue));
             if response.on_hover_text(sentence).clicked() {

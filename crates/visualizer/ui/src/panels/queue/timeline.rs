@@ -4,7 +4,7 @@ use egui::epaint::Mesh;
 use egui::{Stroke, StrokeKind};
 
 use crate::app::command::Command;
-use crate::layout::{PeriodLane, QueueLane, Span, View, grouped};
+use crate::layout::{PeriodLane, QueueLane, QueueLanes, Span, View, grouped};
 use crate::model::Period;
 use crate::panels::timeline::frame::{Block, Frame, LANE_HEIGHT, paint_gap};
 use crate::panels::{Scene, mark, quad, small};
@@ -19,26 +19,34 @@ const STRIP_HEIGHT: f32 = 3.0;
 /// The least depth that fills a chart, so that a few messages in transit do not look like a backlog.
 const MIN_SCALE: u64 = 10;
 
-/// Paints the alarms, each queue's depth and leaders, and the leaders of the metadata store.
+/// Paints the alarms, each queue's depth and leaders, and the leaders of the metadata store. ActiveMQ's queues have no
+/// lanes of leaders, since its primary serves them all.
 pub fn ui(scene: &Scene, frame: &Frame, view: &View, mut top: f32, commands: &mut Vec<Command>) -> f32 {
     let lanes = scene.view.queue_lanes(scene.model, *view);
+    let is_activemq = scene.model.is_activemq();
+    if is_activemq {
+        top = paint_primary(frame, &lanes, top, commands);
+    }
     for (resource, lane) in &lanes.alarms {
-        top = paint_warnings(frame, &format!("{resource} alarm"), lane, top, commands);
+        let name = if is_activemq { state::limit_name(*resource).to_owned() } else { format!("{resource} alarm") };
+        top = paint_warnings(frame, &name, lane, top, commands);
     }
     if let Some(lane) = &lanes.blocked {
-        top = paint_warnings(frame, "blocked publishers", lane, top, commands);
+        top = paint_warnings(frame, &format!("blocked {}", scene.model.terms().publishers), lane, top, commands);
     }
     let height = if lanes.queues.len() > MAX_TALL_CHARTS { LANE_HEIGHT + STRIP_HEIGHT } else { DEPTH_HEIGHT };
+    let leaders_height = if is_activemq { 0.0 } else { LANE_HEIGHT };
     for lane in &lanes.queues {
-        if frame.is_visible(top, height + LANE_HEIGHT) {
-            let names = [(top, height, "depth"), (top + height, LANE_HEIGHT, "leader")];
-            let clicks =
-                names.map(|(top, height, noun)| frame.paint_name(top, height, &format!("{} {noun}", lane.queue)));
-            commands.extend(clicks.contains(&true).then_some(Command::Queue(lane.queue)));
+        if frame.is_visible(top, height + leaders_height) {
+            let mut is_clicked = frame.paint_name(top, height, &format!("{} depth", lane.queue));
             paint_depth(frame, lane, top, height);
-            paint_leaders(frame, lane.queue.as_str(), &lane.leaders, top + height, commands);
+            if !is_activemq {
+                is_clicked |= frame.paint_name(top + height, LANE_HEIGHT, &format!("{} leader", lane.queue));
+                paint_leaders(frame, lane.queue.as_str(), &lane.leaders, top + height, commands);
+            }
+            commands.extend(is_clicked.then_some(Command::Queue(lane.queue)));
         }
-        top += height + LANE_HEIGHT + 2.0;
+        top += height + leaders_height + 2.0;
     }
     if lanes.omitted > 0 {
         frame.paint_name(top, LANE_HEIGHT, &format!("{} more queues", lanes.omitted));
@@ -85,10 +93,35 @@ fn paint_depth(frame: &Frame, lane: &QueueLane, top: f32, height: f32) {
     }
 }
 
+/// The texts of a lane that shows which broker had a role.
+struct RoleLabels<'a> {
+    /// The texts in a gap and in an overlap.
+    short: [&'a str; 2],
+    /// The beginnings of the tooltips of a gap, of a broker's period, and of an overlap.
+    long: [&'a str; 3],
+}
+
+/// Paints ActiveMQ's primaries, and the holders of the store's lock.
+fn paint_primary(frame: &Frame, lanes: &QueueLanes, top: f32, commands: &mut Vec<Command>) -> f32 {
+    frame.paint_name(top, LANE_HEIGHT, "primary");
+    let long = ["there is no primary", "the primary is", "two brokers act as the primary"];
+    paint_roles(frame, &RoleLabels { short: ["no primary", "two primaries"], long }, &lanes.primary, top, commands);
+    frame.paint_name(top + LANE_HEIGHT, LANE_HEIGHT, "store's lock");
+    let long = ["the lock is free", "the lock is held by", "the lock has two holders"];
+    paint_roles(frame, &RoleLabels { short: ["free", "two holders"], long }, &lanes.lock, top + LANE_HEIGHT, commands);
+    top + 2.0 * LANE_HEIGHT + 2.0
+}
+
 fn paint_leaders(frame: &Frame, subject: &str, lane: &PeriodLane, top: f32, commands: &mut Vec<Command>) {
+    let long = ["without a leader", "led by", "has two leaders"].map(|text| format!("{subject} {text}"));
+    let labels = RoleLabels { short: ["no leader", "two leaders"], long: long.each_ref().map(String::as_str) };
+    paint_roles(frame, &labels, lane, top, commands);
+}
+
+fn paint_roles(frame: &Frame, labels: &RoleLabels, lane: &PeriodLane, top: f32, commands: &mut Vec<Command>) {
+    let RoleLabels { short: [none, two], long: [without, with, with_two] } = labels;
     for gap in &lane.gaps {
-        let label = format!("{subject} without a leader for {}", seconds(gap));
-        paint_gap(frame, gap, top, &["no leader", ""], &label, commands);
+        paint_gap(frame, gap, top, &[none, ""], &format!("{without} for {}", seconds(gap)), commands);
     }
     let with_term = |period: &Period, separator: &str| match period.term {
         0 => period.node.to_string(),
@@ -101,17 +134,13 @@ fn paint_leaders(frame: &Frame, subject: &str, lane: &PeriodLane, top: f32, comm
     };
     frame.paint_blocks(top, &lane.blocks.iter().map(block).collect::<Vec<_>>(), &lane.overlaps);
     for (period, span) in &lane.blocks {
-        mark_span(frame, span, top, &format!("{subject} led by {}", with_term(period, " in ")), commands);
+        mark_span(frame, span, top, &format!("{with} {}", with_term(period, " in ")), commands);
     }
     for overlap in &lane.overlaps {
         let rect = frame.rect(overlap.x, overlap.width, top, LANE_HEIGHT - 1.0);
         frame.painter.rect_stroke(rect, 0.0, Stroke::new(1.5, frame.tokens.waiting), StrokeKind::Inside);
-        frame.paint_label(
-            rect,
-            &[&format!("two leaders {}", seconds(overlap)), "two leaders", "two"],
-            frame.tokens.text,
-        );
-        mark_span(frame, overlap, top, &format!("{subject} has two leaders for {}", seconds(overlap)), commands);
+        frame.paint_label(rect, &[&format!("{two} {}", seconds(overlap)), two, "two"], frame.tokens.text);
+        mark_span(frame, overlap, top, &format!("{with_two} for {}", seconds(overlap)), commands);
     }
 }
 

@@ -76,7 +76,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 fn shown_nodes(scene: &Scene) -> Vec<Name> {
     let nodes = scene.model.outline().nodes.iter();
-    let cluster_nodes = nodes.filter(|node| matches!(node.role, NodeRole::Broker | NodeRole::ZooKeeper));
+    let cluster_nodes = nodes.filter(|node| node.role != NodeRole::Client);
     cluster_nodes.map(|node| node.name).filter(|name| !scene.view.hidden.contains(name)).collect()
 }
 

@@ -1,12 +1,12 @@
 //! Compares the flows of a run with the real measurements, and checks that a page shows both.
 //!
-//! `UPDATE_DOCS=1 cargo test -p odradek-tests rabbitmq::` writes the rows of the pages.
+//! `UPDATE_DOCS=1 cargo test -p odradek-tests rabbitmq::` writes the rows of RabbitMQ's pages, and `activemq::` those of ActiveMQ's.
 
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 
 use super::flow::Flow;
-use super::load::{Load, Run};
+use super::load::{RATE, Run};
 use crate::support::file;
 
 type Range = RangeInclusive<f64>;
@@ -14,7 +14,7 @@ type Range = RangeInclusive<f64>;
 type Values = fn(&Flow) -> Vec<f64>;
 
 /// Differences below this many seconds were noise on the real clusters.
-const NOISE: f64 = 1.0;
+pub const NOISE: f64 = 1.0;
 
 /// A quantity, and the range that it had on the real cluster.
 pub struct Measure {
@@ -47,6 +47,11 @@ impl Measure {
             noise: 0.0,
             ..Measure::seconds(label, f64::from(*real.start())..=f64::from(*real.end()), values)
         }
+    }
+
+    /// Accepts a count that is off by the messages of [`NOISE`], since it follows from the length of an outage.
+    pub fn noisy(self) -> Measure {
+        Measure { noise: if *self.real.end() == 0.0 { 0.0 } else { NOISE * f64::from(RATE) }, ..self }
     }
 
     /// Accepts the range of the quantity's mechanism, which the page shows in brackets.
@@ -120,7 +125,8 @@ pub fn assert_rows(page: &str, situation: &str, run: &Run, rows: Vec<Row>) {
     assert_on_page(page, situation, lines);
 }
 
-fn assert_on_page(page: &str, situation: &str, rows: Vec<String>) {
+/// Asserts that the table in `page` has these rows, of which the first begins with `situation`.
+pub fn assert_on_page(page: &str, situation: &str, rows: Vec<String>) {
     static PAGES: Mutex<()> = Mutex::new(());
     let _guard = PAGES.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
     let text = std::fs::read_to_string(file(page)).unwrap();
@@ -181,10 +187,8 @@ pub fn nacked_out_of_order(percent: RangeInclusive<u32>) -> Measure {
     })
 }
 
-/// The nacked messages. Their number follows from the length of an outage, so its noise is the messages of one second.
 pub fn nacked(real: RangeInclusive<u32>) -> Measure {
-    let noise = if *real.end() == 0 { 0.0 } else { NOISE * f64::from(Load::default().rate) };
-    Measure { noise, ..Measure::count("nacked", real, |flow| vec![flow.nacked as f64]) }
+    Measure::count("nacked", real, |flow| vec![flow.nacked as f64]).noisy()
 }
 
 pub fn nacked_but_arrived(real: RangeInclusive<u32>) -> Measure {

@@ -1,0 +1,50 @@
+//! Prints ActiveMQ's primary, the store's lock, and its destinations for `odradek show --at`.
+
+use std::io::{self, Write};
+
+use state::{ClusterState, QueueState, limit_name};
+use trace::Name;
+
+use super::state::print_clients;
+
+/// Prints the roles of the brokers, and the holder of the lock.
+pub fn print_primary(out: &mut impl Write, state: &ClusterState) -> io::Result<()> {
+    let [primary, holder] =
+        [state.primary(), state.queueing.store.lock_holder].map(|it| it.map_or("none", Name::as_str));
+    let standbys = list(state.standbys().into_iter().map(Name::as_str).collect());
+    writeln!(out, "primary {primary}; standby {standbys}; holder of the store's lock {holder}")?;
+    for node in state.queueing.store.primaries.iter().filter(|node| node.as_str() != holder) {
+        writeln!(out, "{node} still acts as the primary, without the lock")?;
+    }
+    Ok(())
+}
+
+/// Prints the limits that are reached, each topic, queue and subscription, and the counts of the clients.
+pub fn print_destinations(out: &mut impl Write, state: &ClusterState) -> io::Result<()> {
+    for (broker, view) in &state.queueing.brokers {
+        view.alarms.iter().try_for_each(|resource| writeln!(out, "{broker} is at its {}", limit_name(*resource)))?;
+    }
+    for (topic, queues) in state.topics_with_queues() {
+        writeln!(out, "\n{topic}  topic, copied to: {}", list(queues))?;
+    }
+    for (name, queue) in state.queueing.queues.iter().filter(|(_, it)| it.queue_type.is_some() && !it.deleted) {
+        print_queue(out, *name, queue, state)?;
+    }
+    print_clients(out, state, ["sent", "accepted"])
+}
+
+fn print_queue(out: &mut impl Write, name: Name, queue: &QueueState, state: &ClusterState) -> io::Result<()> {
+    let (kind, ready, unacked, dead_letters) =
+        (state.destination_kind(name), queue.ready(), queue.unacked(), queue.dead_letters);
+    writeln!(out, "\n{name}  {kind}: {ready} ready, {unacked} unacknowledged, {dead_letters} dead-lettered")?;
+    for (id, consumer) in &queue.consumers {
+        let copy = queue.copy_of(consumer.broker, 0);
+        let held = copy.map_or(0, |copy| copy.unacked.values().filter(|holder| *holder == id).count());
+        writeln!(out, "   {} consumes through {}, holds {held}", consumer.client, consumer.broker)?;
+    }
+    Ok(())
+}
+
+fn list(names: Vec<&str>) -> String {
+    if names.is_empty() { "none".into() } else { names.join(", ") }
+}

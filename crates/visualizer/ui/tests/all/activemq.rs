@@ -1,0 +1,77 @@
+//! Tests of the app on a trace of ActiveMQ, whose primary crashes at 5 s. The standby takes over after 8 s.
+
+use egui_kittest::Harness;
+use trace::Header;
+use visualizer_ui::app::App;
+use visualizer_ui::app::command::Command;
+use visualizer_ui::model::{Direction, Jump, Model, load};
+
+use crate::queues::{assert_shown, open, screen};
+use crate::support::{focus, model, run};
+
+fn failover() -> Model {
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/failover/trace.jsonl.zst");
+    load(&path).wait().expect("failed to load the trace").model
+}
+
+fn go_to(harness: &mut Harness<App>, time: &str) {
+    run(harness, Command::GoTo(time.parse().unwrap()));
+}
+
+#[test]
+fn the_map_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_plan() {
+    let planned = failover();
+    let header = Header { plan: String::new(), ..planned.header().clone() };
+    let served = Model::new(header, planned.events().to_vec(), None);
+    for trace in [planned, served] {
+        let mut harness = open(trace, None);
+        go_to(&mut harness, "4s");
+        assert_shown(&harness, &["broker-1 is the primary", "on broker-2: standby", "on store-1: lock: broker-1"]);
+        assert_shown(&harness, &["on broker-1: topic orders", "on broker-1: stock-0:orders: ", "durable subscription"]);
+        go_to(&mut harness, "6s");
+        assert_shown(&harness, &["on store-1: lock: free", "row of queue stock-0:orders: primary none for"]);
+        assert_shown(
+            &harness,
+            &["there is no primary for 3.", "the primary is broker-2", "the lock is held by broker-2"],
+        );
+        run(&mut harness, Command::Jump(Jump::LeaderChange, Direction::Forward));
+        assert_eq!(model(&harness).kind_name(focus(&harness)), "PrimaryChanged");
+        assert_shown(&harness, &["broker-2 is the primary", "on store-1: lock: broker-2"]);
+    }
+}
+
+#[test]
+fn no_panel_has_a_word_of_another_broker() {
+    let mut harness = open(failover(), Some("shop-0:12"));
+    assert_shown(&harness, &["in stock-0:orders: processed once"]);
+    let subjects = ["broker-1", "store-1", "shop-0"].map(|node| Command::Node(node.into()));
+    let others =
+        [Command::Queue("stock-0:orders".into()), Command::Help, Command::Palette, Command::FindRecord("shop".into())];
+    for command in [Command::GoTo("6s".parse().unwrap())].into_iter().chain(subjects).chain(others) {
+        run(&mut harness, command);
+        let screen = screen(&harness).to_lowercase();
+        for word in ["kafka", "partition", "record", "leader", "follower", "member", "exchange", "confirm", "publish"] {
+            // An event's kind has one name for all brokers.
+            let is_foreign =
+                |line: &&str| line.replace("messagepublished", "").replace("messageconfirmed", "").contains(word);
+            assert_eq!(screen.lines().find(is_foreign), None);
+        }
+        run(&mut harness, Command::Clear);
+    }
+}
+
+#[test]
+fn zz_scratch() {
+    let Ok(list) = std::env::var("SHOTS") else { return };
+    for shot in list.split(';') {
+        let p: Vec<&str> = shot.split(',').collect();
+        let start = visualizer_ui::app::Start {
+            at: p[1].parse().ok(),
+            focus: (!p[2].is_empty()).then(|| p[2].parse().unwrap()),
+        };
+        let mut app = App::new(visualizer_ui::app::Settings { tour_seen: true, ..Default::default() }, start);
+        app.show(load(&std::path::Path::new(p[0]).join("trace.jsonl.zst")).wait().unwrap().model, None);
+        let picture = visualizer_ui::headless::picture(&mut app, 1500, 860, 1.0);
+        visualizer_ui::headless::save(&picture, std::path::Path::new(p[3])).unwrap();
+    }
+}

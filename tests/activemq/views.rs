@@ -1,0 +1,59 @@
+//! Tests what the commands show of a run on ActiveMQ.
+
+use crate::support::{Folder, odradek};
+
+/// The words of other brokers. `partition` is also the name of a fault.
+const FOREIGN_WORDS: [&str; 8] = ["quorum", "exchange", "raft", "confirm", " nack", "leader", "publish", "alarm"];
+
+/// Runs a command that must succeed, and returns its output.
+fn output(folder: &Folder, arguments: &[&str]) -> String {
+    let output = odradek(&folder.0, arguments);
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+fn assert_shown(output: &str, texts: &[&str]) {
+    texts.iter().for_each(|text| assert!(output.contains(text), "`{text}` is not in:\n{output}"));
+    let has_foreign_word = |line: &&str| FOREIGN_WORDS.iter().any(|word| line.contains(word));
+    // The bodies of messages are random letters.
+    assert_eq!(output.lines().filter(|line| !line.contains("shop-0/")).find(has_foreign_word), None);
+}
+
+#[test]
+fn a_failover_is_shown_in_the_words_of_activemq() {
+    let folder = Folder::new("activemq-views");
+    let screen = output(&folder, &["run", "activemq/amqp-or-jms", "--variant", "jms", "--out", "run"]);
+    assert_shown(&screen, &["queue  accepted  failed"]);
+    let show = |options: &[&str]| output(&folder, &[&["show", "run"], options].concat());
+    assert_shown(&show(&["--at", "8s"]), &["primary none; standby broker-2; holder of the store's lock none"]);
+    assert_shown(&show(&["--at", "14s"]), &["primary broker-2;", "ActiveMQ.DLQ  queue: 5 ready"]);
+    assert_shown(&show(&["--from", "0s"]), &["becomes the primary", "is accepted"]);
+    let causes = show(&["--why", "mark:dead-lettered"]);
+    assert_shown(&causes, &["suppresses a duplicate", "fault primary-crash"]);
+    assert!(!causes.contains("gives message"), "other messages of the prefetch are no causes:\n{causes}");
+    let export = |format| output(&folder, &["export", "run", "--format", format, "--from", "10s", "--to", "11s"]);
+    assert_shown(&export("perfetto"), &["locked by broker-2", "to ActiveMQ.DLQ"]);
+    assert_shown(&export("csv"), &["to ActiveMQ.DLQ"]);
+    let report = output(&folder, &["report", "run", "--out", "/dev/stdout"]);
+    let (report, _) = report.split_once("How to repeat").expect("the plan follows this heading");
+    assert_shown(report, &["no primary", "broker-2 is the primary", "broker-2 holds the store's lock"]);
+}
+
+#[test]
+fn a_processed_message_in_the_dead_letter_queue_is_not_listed_as_unprocessed() {
+    let folder = Folder::new("activemq-variants");
+    let screen = output(&folder, &["run", "activemq/amqp-or-jms", "--trace", "none"]);
+    assert_shown(&screen, &["variant  accepted  failed  lost  not processed  done twice"]);
+    let row = |variant| screen.lines().find_map(|line| line.strip_prefix(variant)).expect("each variant has a row");
+    let counts = |variant| row(variant).split_whitespace().skip(3).take(2).collect::<Vec<_>>();
+    assert_eq!([counts("amqp "), counts("jms ")], [["0", "5"], ["0", "0"]], "{screen}");
+}
+
+#[test]
+fn the_state_lists_a_topic_with_the_subscriptions_that_exist() {
+    let folder = Folder::new("activemq-topics");
+    output(&folder, &["run", "activemq/durable-subscription", "--out", "run"]);
+    let state = |at| output(&folder, &["show", "run", "--at", at]);
+    assert_shown(&state("6s"), &["copied to: stock-0:orders, screen-0:orders", "screen-0:orders  subscription:"]);
+    assert_shown(&state("16s"), &["copied to: stock-0:orders\n", "stock-0:orders  durable subscription: 44 ready"]);
+}
