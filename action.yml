@@ -1,5 +1,5 @@
 name: Odradek
-description: Sweep Kafka scenarios under seeded faults, with a job summary and the failing runs as an artifact.
+description: Sweep scenarios for Kafka, RabbitMQ or ActiveMQ under seeded faults, with a job summary and the failing runs as an artifact.
 
 inputs:
   scenarios:
