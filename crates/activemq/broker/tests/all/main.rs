@@ -5,6 +5,7 @@ mod failover;
 mod limits;
 mod links;
 mod load;
+mod mutations;
 mod queues;
 mod store;
 mod support;
