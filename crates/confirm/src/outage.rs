@@ -10,14 +10,17 @@ pub type Interval = (u64, u64);
 /// The maximum delay, relative to a producer, with which the observer sees that a broker is serving, in nanoseconds.
 const OBSERVER_DELAY: u64 = 2_000_000_000;
 
-/// The longest broker startup during an outage, in seconds. A startup lasts until the broker's first event that `is_serving`
-/// accepts.
+/// The longest broker startup during an outage, in seconds. A startup begins with the broker's process, or when a standby gets the
+/// lock of a shared store. It lasts until the broker's first event that `is_serving` accepts.
 pub fn startup_seconds(events: &[Event], outage: Option<Interval>, is_serving: fn(&EventKind) -> bool) -> f64 {
     let Some((from, to)) = outage else { return 0.0 };
     let (mut starting, mut longest) = (Map::new(), 0);
     for event in events.iter().filter(|event| (from..=to + OBSERVER_DELAY).contains(&event.at)) {
         match event.kind {
             EventKind::NodeStarted { .. } => _ = starting.insert(event.node, event.at),
+            EventKind::StoreLockChanged { holder, held: true, .. } if !starting.contains_key(&holder) => {
+                starting.insert(holder, event.at);
+            }
             ref kind if is_serving(kind) => {
                 let started = starting.remove(&event.node).unwrap_or(to);
                 longest = longest.max(event.at.min(to).saturating_sub(started));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use scenario::{Duration, Fault, FaultKind, Keep, Latency, Plan, Selector, Trigger};
 use sim::Skipped;
-use sorted::Set;
+use sorted::{Map, Set};
 use trace::{Event, Name};
 
 use crate::installation::Installation;
@@ -52,6 +52,7 @@ pub struct RealPlan {
     pub(crate) fsync_shim: Option<PathBuf>,
     pub(crate) internal_topics: Vec<InternalTopic>,
     pub(crate) clean_exits: Set<(Name, u32)>,
+    pub(crate) first_starts: Map<Name, u64>,
 }
 
 impl RealPlan {
@@ -95,6 +96,7 @@ impl RealPlan {
             fsync_shim: shim.ok().flatten(),
             internal_topics: Vec::new(),
             clean_exits: simulation::clean_exits(simulated),
+            first_starts: simulation::first_starts(simulated),
         };
         let unobservable = remove_unobservable_checks(&mut real.plan);
         match installation {

@@ -104,7 +104,7 @@ impl Cluster {
         let Cluster { real, data, machines, network } = self;
         let plan = real.plan.clone();
         let outcome = sim::run_plan_on(&plan, options, &data, move |world| {
-            system_of(&real.plan).start_observer(world, &machines, &real.plan);
+            system_of(&real.plan).start_observer(world, &machines, &real);
             let targets = Rc::new(FaultTargets { real, machines, network });
             world.attach(targets.clone());
             machine_runner(world.clone(), targets)

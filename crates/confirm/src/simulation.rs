@@ -24,6 +24,12 @@ pub fn warmup(events: &[Event]) -> &[Event] {
     events.split(|event| event.kind == EventKind::PhaseBegan { phase: Phase::Chaos }).next().unwrap_or_default()
 }
 
+/// The time at which each node first started, in nanoseconds.
+pub fn first_starts(events: &[Event]) -> Map<Name, u64> {
+    let starts = events.iter().filter(|event| event.kind == EventKind::NodeStarted { incarnation: 0 });
+    starts.map(|event| (event.node, event.at)).collect()
+}
+
 /// The nodes and incarnations that exited by themselves, as a broker does at the end of a shutdown.
 pub fn clean_exits(events: &[Event]) -> Set<(Name, u32)> {
     let (mut incarnations, mut exits) = (Map::new(), Set::new());

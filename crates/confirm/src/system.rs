@@ -8,13 +8,13 @@ use sim::{Outcome, ViolationRecord};
 
 use crate::compare::Row;
 use crate::machines::Machines;
-use crate::plan::Obstacle;
+use crate::plan::{Obstacle, RealPlan};
 use crate::{activemq, kafka, rabbitmq};
 
 /// Observes and measures the real runs of one kind of broker.
 pub trait System {
     /// Starts the tasks that record the state of the processes as events, until the run ends.
-    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, plan: &Plan);
+    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, real: &RealPlan);
 
     /// The reason why this kind of broker cannot have a fault that real processes otherwise support, if any.
     fn unsupported_reason(&self, _: &Plan, _: &Fault) -> Option<String> {

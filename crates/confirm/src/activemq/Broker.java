@@ -1,5 +1,7 @@
 import java.io.File;
+import java.net.Socket;
 import java.net.URI;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -15,6 +17,10 @@ import org.apache.activemq.broker.region.policy.PolicyMap;
 import org.apache.activemq.store.SharedFileLocker;
 import org.apache.activemq.store.kahadb.KahaDBPersistenceAdapter;
 import org.apache.activemq.usage.Usage;
+import org.apache.qpid.proton.Proton;
+import org.apache.qpid.proton.amqp.messaging.Source;
+import org.apache.qpid.proton.amqp.messaging.Target;
+import org.apache.qpid.proton.engine.EndpointState;
 
 /**
  * Runs one ActiveMQ broker in its machine's folder, and reports its role in the file that status.rs reads.
@@ -22,6 +28,7 @@ import org.apache.activemq.usage.Usage;
  * Arguments: the shared KahaDB folder, a file that must exist before the first try for the lock, and settings as KEY=VALUE.
  */
 public class Broker extends SharedFileLocker {
+    private static final int AMQP_PORT = 5672;
     private static final long STATUS_INTERVAL_MS = 100;
     private static final long START_POLL_INTERVAL_MS = 10;
 
@@ -32,7 +39,8 @@ public class Broker extends SharedFileLocker {
     private final ConstantPendingMessageLimitStrategy pendingLimit = new ConstantPendingMessageLimitStrategy();
     private final Map<Usage<?>, Long> limits = new LinkedHashMap<>();
     private final Path startFile;
-    private String uri = "amqp://0.0.0.0:5672";
+    private String uri = "amqp://0.0.0.0:" + AMQP_PORT;
+    private boolean isFirstPrimary;
 
     public static void main(String[] arguments) {
         try {
@@ -103,9 +111,45 @@ public class Broker extends SharedFileLocker {
                 throw new IllegalStateException("this machine has no room for the limit of " + limit + " bytes: " + usage);
             }
         });
+        if (isFirstPrimary) {
+            warmUp();
+        }
         while (!service.isStopped()) {
             writeStatus("primary\n" + queueDepths());
             Thread.sleep(STATUS_INTERVAL_MS);
+        }
+    }
+
+    /** Attaches one link. A JVM needs up to seconds for its first, which would delay the services and lower their counts. */
+    private static void warmUp() throws Exception {
+        var transport = Proton.transport();
+        transport.sasl().client();
+        transport.sasl().setMechanisms("ANONYMOUS");
+        var connection = Proton.connection();
+        connection.setContainer("warm-up");
+        transport.bind(connection);
+        var session = connection.session();
+        var link = session.sender("warm-up");
+        var target = new Target();
+        target.setAddress("topic://odradek.warm-up");
+        link.setSource(new Source());
+        link.setTarget(target);
+        List.of(connection, session, link).forEach(it -> it.open());
+        try (var socket = new Socket("127.0.0.1", AMQP_PORT)) {
+            var output = Channels.newChannel(socket.getOutputStream());
+            var input = Channels.newChannel(socket.getInputStream());
+            while (connection.getRemoteState() != EndpointState.CLOSED) {
+                if (link.getRemoteState() != EndpointState.UNINITIALIZED) {
+                    connection.close();
+                }
+                while (transport.pending() > 0) {
+                    transport.pop(output.write(transport.head()));
+                }
+                if (input.read(transport.tail()) < 0) {
+                    break;
+                }
+                transport.process();
+            }
         }
     }
 
@@ -117,6 +161,8 @@ public class Broker extends SharedFileLocker {
             Thread.sleep(START_POLL_INTERVAL_MS);
         }
         super.doStart();
+        isFirstPrimary = !new File(store.getDirectory(), "db.data").exists();
+        writeStatus("recovering\n");
     }
 
     private String queueDepths() {

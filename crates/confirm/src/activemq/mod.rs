@@ -19,20 +19,31 @@ use sim::Outcome;
 
 use crate::compare::Row;
 use crate::machines::Machines;
-use crate::plan::Obstacle;
+use crate::plan::{Obstacle, RealPlan};
 use crate::queue::{self, Labels};
 use crate::system::System;
 
-const LABELS: Labels =
-    Labels { confirmed: "accepted", confirms: "accepted sends", nacked: "rejected by the broker", process: "a broker" };
+const LABELS: Labels = Labels {
+    confirmed: "accepted",
+    confirms: "accepted sends",
+    nacked: "rejected by the broker",
+    process: "a broker",
+    slow_start_advice: "an idle machine shortens it",
+};
 
 /// Real runs on ActiveMQ.
 pub struct ActiveMqSystem;
 
 impl System for ActiveMqSystem {
-    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
+    fn start_observer(
+        &self,
+        world: &RealWorld,
+        machines: &Arc<Machines>,
+        RealPlan { plan, first_starts, .. }: &RealPlan,
+    ) {
         for standby in (2..=plan.cluster.brokers as i32).map(trace::broker_name) {
-            world.spawn(startup::release_standby(world.clone(), machines.clone(), standby));
+            let at = first_starts.get(&standby).copied().unwrap_or(0);
+            world.spawn(startup::release_standby(world.clone(), machines.clone(), standby, at));
         }
         observer::start(world, machines, plan);
     }
@@ -58,6 +69,7 @@ impl System for ActiveMqSystem {
     fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
         let late_broker = takeovers::late_broker(&real.events);
         let mut differences = queue::differences::slow_machine(plan, simulated, real, late_broker, &LABELS);
+        differences.extend(support::long_cuts(plan, &simulated.events));
         // The time of a takeover explains no loss.
         if queue::differences::has_same_losses(simulated, real) {
             differences.extend(takeovers::random_difference(plan, &simulated.events, &real.events));

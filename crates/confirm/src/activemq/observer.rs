@@ -10,7 +10,7 @@ use scenario::{Plan, Queue, STORE_NODE};
 use sorted::Map;
 use trace::{BrokerList, EventId, EventKind, Name, QueueType, broker_name};
 
-use super::status::Status;
+use super::status::{Role, Status};
 use crate::machines::Machines;
 use crate::queue::observable::needs_depth;
 
@@ -59,15 +59,17 @@ impl Observer {
         };
         let (mut events, mut before) = (Vec::new(), self.previous.remove(&broker));
         let ended = before.take_if(|before| status.as_ref().is_none_or(|now| now.process != before.process));
-        events.extend(ended.filter(|it| it.is_primary).map(|_| lock(false, "released")));
+        events.extend(ended.filter(Status::has_lock).map(|_| lock(false, "released")));
         let Some(now) = status else { return events };
-        if before.as_ref().is_none_or(|before| before.is_primary != now.is_primary) {
-            events.extend(now.is_primary.then(|| lock(true, "acquired")));
-            // For a standby, this marks the end of the broker's start.
-            events.push((broker, EventKind::PrimaryChanged { is_primary: now.is_primary }));
+        if now.has_lock() && !before.as_ref().is_some_and(Status::has_lock) {
+            events.push(lock(true, "acquired"));
         }
-        if now.is_primary {
-            let before = before.as_ref().filter(|before| before.is_primary);
+        if now.role != Role::Recovering && before.as_ref().is_none_or(|before| before.role != now.role) {
+            // For a standby, this marks the end of the broker's start.
+            events.push((broker, EventKind::PrimaryChanged { is_primary: now.is_primary() }));
+        }
+        if now.is_primary() {
+            let before = before.as_ref().filter(|before| before.is_primary());
             let of_queues = self.queues.iter().flat_map(|queue| self.queue_events(queue, before, &now));
             events.extend(of_queues.map(|kind| (broker, kind)));
         }

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use host::real::RealWorld;
 use trace::Name;
@@ -15,8 +14,6 @@ use crate::machines::{Machines, write_new};
 use crate::network::Network;
 use crate::plan::RealPlan;
 use crate::startup::Startup;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Starts all brokers, and waits until the first is the primary. The others wait for [`release_standby`].
 ///
@@ -42,19 +39,17 @@ pub fn start(
     write_new(&machines.folder(first).join(START_FILE), "")?;
     brokers.iter().try_for_each(|name| machines.start(name))?;
     startup.wait_for_running("starting", &brokers, |name| {
-        Status::read(&machines, name).is_some_and(|status| status.is_primary || name != first)
+        Status::read(&machines, name).is_some_and(|status| status.is_primary() || name != first)
     })?;
     startup.finish(&brokers)?;
     Ok((machines, network))
 }
 
-/// Lets a standby make its first try for the lock when the run starts its node, as in the simulation. The times of all later tries
-/// follow from the first, and decide the length of a failover.
-pub async fn release_standby(world: RealWorld, machines: Arc<Machines>, standby: Name) {
-    // The nodes are registered after this task is spawned.
-    while !(world.nodes().contains(&standby) && world.is_up(standby)) {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+/// Lets a standby make its first try for the lock at the time `at` of the run, as it did in the simulation. The times of all later
+/// tries follow from the first, and decide the length of a failover. The start of the standby's node would be seconds too late,
+/// because it waits for the first responses of a new JVM.
+pub async fn release_standby(world: RealWorld, machines: Arc<Machines>, standby: Name, at: u64) {
+    world.sleep_until(at).await;
     let result = write_new(&machines.folder(standby.as_str()).join(START_FILE), "");
     result.unwrap_or_else(|error| panic!("cannot write to the folder of {standby}: {error}"));
 }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! process 17       the broker's process id
-//! primary          or `standby`
+//! primary          or `standby`, or `recovering`
 //! queue 12 mail    a queue of the primary: its depth, and its name
 //! ```
 
@@ -10,11 +10,23 @@ use std::collections::BTreeMap;
 
 use crate::machines::Machines;
 
+/// The steps of a broker's start, in their order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Role {
+    /// The broker waits for the store's lock.
+    #[default]
+    Standby,
+    /// The broker has the lock, and reads the journal.
+    Recovering,
+    /// The broker serves clients.
+    Primary,
+}
+
 /// One broker's report.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Status {
     pub process: u32,
-    pub is_primary: bool,
+    pub role: Role,
     /// The number of messages in each queue that exists.
     pub depths: BTreeMap<String, usize>,
 }
@@ -27,13 +39,22 @@ impl Status {
         (machines.process_id(name) == Some(status.process)).then_some(status)
     }
 
+    pub fn has_lock(&self) -> bool {
+        self.role != Role::Standby
+    }
+
+    pub fn is_primary(&self) -> bool {
+        self.role == Role::Primary
+    }
+
     pub fn parse(text: &str) -> Option<Status> {
         let mut status = Status::default();
         for line in text.lines() {
             match line.splitn(3, ' ').collect::<Vec<_>>()[..] {
                 ["process", id] => status.process = id.parse().ok()?,
-                ["primary"] => status.is_primary = true,
-                ["standby"] => status.is_primary = false,
+                ["standby"] => status.role = Role::Standby,
+                ["recovering"] => status.role = Role::Recovering,
+                ["primary"] => status.role = Role::Primary,
                 ["queue", depth, name] => _ = status.depths.insert(name.to_owned(), depth.parse().ok()?),
                 _ => return None,
             }
@@ -48,7 +69,7 @@ mod tests {
 
     #[test]
     fn a_status_with_an_unknown_or_malformed_line_is_refused() {
-        let expected = Status { process: 7, is_primary: true, depths: [("old mail".to_owned(), 12)].into() };
+        let expected = Status { process: 7, role: Role::Primary, depths: [("old mail".to_owned(), 12)].into() };
         assert_eq!(Status::parse("process 7\nprimary\nqueue 12 old mail\n"), Some(expected));
         for line in ["master", "process x", "queue mail 12", "queue 12"] {
             assert_eq!(Status::parse(line), None, "{line}");

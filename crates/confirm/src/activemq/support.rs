@@ -1,13 +1,16 @@
 //! Lists the parts of a plan that real ActiveMQ over a local folder cannot follow.
 
-use scenario::{ClientKind, FaultKind, Plan, STORE_NODE, Selector};
-use trace::BrokerList;
+use scenario::{ClientKind, Fault, FaultKind, Plan, STORE_NODE, Selector};
+use trace::{BrokerList, Event, EventKind};
 
 use super::release::ActiveMq;
 use crate::error::ConfirmError;
 use crate::plan::{Obstacle, may_select};
 
 const NO_STORE_NODE: &str = "the real brokers share a local folder, which cannot fail or be cut off";
+
+/// The longest cut after which Linux repeats a segment within the tolerance for times, in nanoseconds. The next repetition is at 12.6 s.
+const SHORT_CUT: u64 = 6_000_000_000;
 
 /// Checks that events can list the plan's brokers.
 ///
@@ -57,6 +60,28 @@ fn always_selects_store(selector: &Selector) -> bool {
         Selector::List(parts) => parts.iter().any(always_selects_store),
         _ => false,
     }
+}
+
+/// The cuts that were long enough for TCP's timers to matter. The services of a real run have no network namespace, so their frames are
+/// held back rather than dropped.
+pub fn long_cuts(plan: &Plan, simulated: &[Event]) -> Vec<Obstacle> {
+    let is_long_cut = |it: &&Fault| {
+        use FaultKind::{Flap, Isolate, Partition, Swizzle};
+        matches!(it.kind, Partition { .. } | Isolate { .. } | Flap { .. } | Swizzle { .. })
+            && duration(&it.id, simulated).is_some_and(|it| it > SHORT_CUT)
+    };
+    let reason = "the simulated TCP waits longer and longer during a cut, while the real run resumes as soon as it ends, and \
+        breaks a connection after 15 s; a cut of up to 6 s is alike in both";
+    let obstacle = |it: &Fault| Obstacle::new(format!("fault {} ({})", it.id, it.kind.name()), reason);
+    plan.faults.iter().filter(is_long_cut).map(obstacle).collect()
+}
+
+/// The nanoseconds from the beginning of a fault to its end, or to that of the run.
+fn duration(id: &str, events: &[Event]) -> Option<u64> {
+    let began =
+        events.iter().find(|it| matches!(it.kind, EventKind::FaultBegan { fault, .. } if fault.as_str() == id))?;
+    let ended = events.iter().rfind(|it| matches!(it.kind, EventKind::FaultEnded { fault } if fault.as_str() == id));
+    Some(ended.or(events.last())?.at - began.at)
 }
 
 /// Changes the plan to one that the release can run, and returns the parts that are left out.

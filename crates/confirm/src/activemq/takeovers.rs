@@ -15,7 +15,7 @@ struct Takeover {
     broker: Name,
     /// Whether the broker's process was not its first.
     is_restarted: bool,
-    /// The nanoseconds since the earlier primary stopped, if this process already ran then.
+    /// The nanoseconds for which the lock had been free, if this process already ran when it became free.
     standby_wait: Option<u64>,
 }
 
@@ -25,14 +25,15 @@ fn takeovers(events: &[Event]) -> Vec<Takeover> {
         let EventKind::PrimaryChanged { is_primary: true } = event.kind else { continue };
         let is_start = |it: &Event| it.node == event.node && matches!(it.kind, EventKind::NodeStarted { .. });
         let since_start = &events[events[..index].iter().rposition(is_start).unwrap_or(0)..index];
-        let earlier = takeovers.last().map(|it| it.broker);
-        let is_end = |it: &Event| Some(it.node) == earlier && matches!(it.kind, EventKind::NodeStopped { .. });
+        let last_change = |to: bool| {
+            since_start.iter().rfind(|it| matches!(it.kind, EventKind::StoreLockChanged { held, .. } if held == to))
+        };
         takeovers.push(Takeover {
             broker: event.node,
             is_restarted: since_start
                 .first()
                 .is_some_and(|it| matches!(it.kind, EventKind::NodeStarted { incarnation: 1.. })),
-            standby_wait: since_start.iter().find(|it| is_end(it)).map(|end| event.at - end.at),
+            standby_wait: last_change(false).zip(last_change(true)).map(|(free, held)| held.at.saturating_sub(free.at)),
         });
     }
     takeovers
@@ -57,7 +58,8 @@ pub fn random_difference(plan: &Plan, simulated: &[Event], real: &[Event]) -> Op
     let reason = takeovers(simulated).iter().zip(takeovers(real)).skip(1).find_map(|(ours, theirs)| {
         let (our_broker, broker) = (ours.broker, theirs.broker);
         if our_broker != broker {
-            let was_race = ours.is_restarted || plan.cluster.brokers > 2;
+            let was_close = ours.standby_wait.is_some_and(|wait| wait < CLOSE_TRY);
+            let was_race = ours.is_restarted || was_close || plan.cluster.brokers > 2;
             return was_race
                 .then(|| format!("{our_broker} got it first in the simulation, and {broker} in the real run"));
         }

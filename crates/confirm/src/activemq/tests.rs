@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use scenario::{ClientKind, Plan, System};
+use scenario::{ClientKind, Plan, STORE_NODE, System};
 use sim::Outcome;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, StopReason, broker_name};
@@ -77,6 +77,20 @@ fn each_broker_gets_its_own_settings_and_the_launcher_knows_every_one() {
     }
 }
 
+#[test]
+fn only_a_cut_of_more_than_6_s_is_named_as_a_possible_cause_of_a_difference() {
+    let cut = |id, at, time| {
+        format!("[[fault]]\nid = '{id}'\nat = '{at}'\nkind = 'isolate'\nnode = 'shop'\nfor = '{time}'\n")
+    };
+    let mut plan = activemq_plan("", &(cut("short", "1s", "6s") + &cut("long", "10s", "7s")));
+    let outcome = crate::simulate(&mut plan).expect("the simulated run failed");
+    let real = RealPlan::with_shim(&plan, &outcome.events, &Installation::ActiveMq(activemq("6.3.3")), Ok(None));
+    let mut shorter = outcome.clone();
+    *shorter.record.blocked_seconds.get_mut("mail").unwrap() = 7.0;
+    let obstacles = Comparison::new(&real, &outcome, &shorter).obstacles;
+    assert_eq!(obstacles.iter().map(|it| it.what.as_str()).collect::<Vec<_>>(), ["fault long (isolate)"]);
+}
+
 /// An observer, and the state that its events are folded into.
 struct Fold(Observer, ClusterState);
 
@@ -106,6 +120,8 @@ fn the_observed_state_follows_a_change_of_primary() {
     assert_eq!(fold.report(1, Some("process 1;primary;queue 4 mail")), (Some(first), 4, true));
     fold.apply(first, EventKind::NodeStopped { reason: StopReason::Crash });
     assert_eq!((fold.report(1, None), fold.1.queueing.store.lock_holder), ((None, 4, false), None));
+    let recovering = fold.report(2, Some("process 2;recovering"));
+    assert_eq!((recovering, fold.1.queueing.store.lock_holder), ((None, 4, false), Some(second)));
     assert_eq!(fold.report(2, Some("process 2;primary;queue 3 mail")), (Some(second), 3, false));
     fold.apply(first, EventKind::NodeStarted { incarnation: 1 });
     assert_eq!(fold.report(1, Some("process 3;standby")), (Some(second), 3, true));
@@ -150,11 +166,34 @@ fn a_missing_takeover_is_a_difference() {
     assert_eq!((comparison.answer(), comparison.rows[0].agrees), (Answer::Differs, false), "{comparison:?}");
 }
 
+#[test]
+fn a_real_standby_gets_the_start_time_of_the_simulated_one() {
+    let real = RealPlan::with_shim(&RUN.0, &RUN.1.events, &Installation::ActiveMq(activemq("6.3.3")), Ok(None));
+    assert!((1..1_000_000_000).contains(&real.first_starts[&broker_name(2)]), "{:?}", real.first_starts);
+}
+
+#[test]
+fn the_recovery_of_the_journal_counts_as_the_start_of_a_broker() {
+    let lock = EventKind::StoreLockChanged { holder: broker_name(2), held: true, reason: Name::new("acquired") };
+    let events =
+        [(4, Name::new(STORE_NODE), lock), (7, broker_name(2), EventKind::PrimaryChanged { is_primary: true })].map(
+            |(second, node, kind)| Event {
+                id: EventId(second),
+                at: second * 1_000_000_000,
+                node,
+                cause: EventId::ROOT,
+                kind,
+            },
+        );
+    let is_serving = |kind: &EventKind| matches!(kind, EventKind::PrimaryChanged { .. });
+    assert_eq!(crate::outage::startup_seconds(&events, Some((0, 8_000_000_000)), is_serving), 3.0);
+}
+
 /// Compares after the takeover with this index has come 8 s later and prolonged the outage.
 fn compare_with_late_takeover(index: usize, lost: u64) -> Comparison {
     compare_after(|run| {
         let mut takeovers =
-            run.events.iter_mut().filter(|it| it.kind == EventKind::PrimaryChanged { is_primary: true });
+            run.events.iter_mut().filter(|it| matches!(it.kind, EventKind::StoreLockChanged { held: true, .. }));
         takeovers.nth(index).unwrap().at += 8_000_000_000;
         *run.record.blocked_seconds.get_mut("mail").unwrap() += 8.0;
         run.record.records.lost = lost;

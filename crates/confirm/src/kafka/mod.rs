@@ -23,7 +23,7 @@ use trace::EventKind;
 use crate::compare::Row;
 use crate::machines::Machines;
 use crate::outage::late_broker;
-use crate::plan::Obstacle;
+use crate::plan::{Obstacle, RealPlan};
 use crate::simulation::warmup;
 use crate::system::System;
 
@@ -31,7 +31,7 @@ use crate::system::System;
 pub struct KafkaSystem;
 
 impl System for KafkaSystem {
-    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
+    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, RealPlan { plan, .. }: &RealPlan) {
         observer::start(world, machines, plan);
     }
 

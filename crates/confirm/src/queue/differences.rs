@@ -56,8 +56,8 @@ fn slow_start(plan: &Plan, simulated: &Outcome, real: &Outcome, labels: &Labels)
     let pauses = pauses(plan, simulated, real, labels);
     let prolonged = pauses.iter().find(|pause| pause.is_prolonged_by_startup(labels))?;
     let reason = format!(
-        "it made an outage {:.1} s longer, which changes the counts: a longer `down` makes that matter less",
-        prolonged.startup
+        "it made an outage {:.1} s longer, which changes the counts: {}",
+        prolonged.startup, labels.slow_start_advice
     );
     let explains_all = has_same_losses(simulated, real) && pauses.iter().all(|pause| pause.row(labels).agrees);
     explains_all.then(|| Obstacle::new(format!("start of {}", labels.process), reason))

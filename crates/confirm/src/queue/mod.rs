@@ -17,4 +17,6 @@ pub struct Labels {
     pub nacked: &'static str,
     /// A broker's process, with its article.
     pub process: &'static str,
+    /// The advice for an outage that the start of that process has made longer.
+    pub slow_start_advice: &'static str,
 }

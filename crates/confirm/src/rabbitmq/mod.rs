@@ -16,11 +16,17 @@ use sim::Outcome;
 
 use crate::compare::Row;
 use crate::machines::Machines;
-use crate::plan::Obstacle;
+use crate::plan::{Obstacle, RealPlan};
 use crate::queue::{self, Labels};
 use crate::system::System;
 
-const LABELS: Labels = Labels { confirmed: "confirmed", confirms: "confirms", nacked: "nacked", process: "a node" };
+const LABELS: Labels = Labels {
+    confirmed: "confirmed",
+    confirms: "confirms",
+    nacked: "nacked",
+    process: "a node",
+    slow_start_advice: "a longer `down` makes that matter less",
+};
 /// The marks that the observer's and the services' events show.
 const MARKS: [&str; 5] = ["leader-changed", "redelivered", "publish-nacked", "publish-returned", "retried"];
 
@@ -28,7 +34,7 @@ const MARKS: [&str; 5] = ["leader-changed", "redelivered", "publish-nacked", "pu
 pub struct RabbitMqSystem;
 
 impl System for RabbitMqSystem {
-    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
+    fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, RealPlan { plan, .. }: &RealPlan) {
         observer::start(world, machines, plan);
     }
 
