@@ -1,9 +1,14 @@
 """Sends, receives, releases and rejects AMQP 1.0 messages with Qpid Proton."""
 
+import os
+
 from amqp10_brokers import check_both_brokers
 from checks import check, equal
 from proton import Delivery, Message, Timeout
 from proton.utils import BlockingConnection
+
+# No check uses TLS, but each connection would load the system's certificates, which takes longer than the checks.
+os.environ["SSL_CERT_FILE"] = os.devnull
 
 
 def assert_empty(receiver):
