@@ -1,5 +1,6 @@
 //! A broker's life: a standby, then the primary, and a standby again if it loses the lock.
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::future::{Future, pending};
 use std::rc::Rc;
@@ -120,12 +121,14 @@ async fn serve(
         primary.apply_destination_outputs();
         primary.cause
     });
+    let stop_cause = Cell::new(None);
     let serving = async {
         let cause = tokio::select! {
             biased;
             cause = stop => cause,
             never = accept_clients(&handle, listener) => match never {},
         };
+        stop_cause.set(Some(cause));
         handle.on(cause, |primary| primary.is_stopping = true);
         host.sleep(SHUTDOWN_TIME).await;
         cause
@@ -141,6 +144,11 @@ async fn serve(
         Err(error) = write_journal(host, config, &mut journal, &handle) => termination_of(error, config, journal.store.cause),
         cause = serving => Termination::Stopped(cause),
         () = scanning => unreachable!("the scan has no end"),
+    };
+    // A primary that finds its lock lost during a shutdown exits all the same. `stop` has completed, and must not be polled again.
+    let termination = match (termination, stop_cause.get()) {
+        (Termination::LockLost(_), Some(cause)) => Termination::Stopped(cause),
+        (other, _) => other,
     };
     handle.on(if let Termination::Stopped(cause) = termination { cause } else { journal.store.cause }, Primary::stop);
     termination
