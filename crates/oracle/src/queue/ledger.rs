@@ -6,6 +6,7 @@ use sorted::Map;
 use state::{ClusterState, Table, queue_change};
 use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
 
+use super::activemq::async_sends::AsyncSends;
 use super::{MessageLife, MessageStep, QueueContext, StepKind, Visibility};
 
 /// The folded state, and the history of messages, queues and nodes.
@@ -25,6 +26,8 @@ pub(super) struct Ledger {
     pub takeovers: Vec<Occurrence>,
     /// The first write to ActiveMQ's store by a broker without its lock.
     pub overlapping_write: Option<Occurrence>,
+    /// The progress of ActiveMQ's brokers through the messages that are sent without waiting for a response.
+    pub async_sends: AsyncSends,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
     reported_entries: BTreeSet<(Name, u64)>,
     /// The state when the final read began.
@@ -81,6 +84,7 @@ impl Ledger {
             connections,
             takeovers: Vec::new(),
             overlapping_write: None,
+            async_sends: AsyncSends::default(),
             reported_entries: BTreeSet::new(),
             before_verify: None,
         }
@@ -125,6 +129,9 @@ impl Ledger {
         }
         life.steps.push(step);
         if self.context.is_activemq() {
+            if step.is_handling() {
+                self.async_sends.on_handled(life);
+            }
             self.record_storage(id, step, event);
         }
     }
@@ -154,6 +161,9 @@ impl Ledger {
     }
 
     fn record_other(&mut self, event: &Event) {
+        if self.context.is_activemq() && self.context.visibility == Visibility::All {
+            self.async_sends.observe(event);
+        }
         let occurrence = |name| Occurrence { event: event.id, at: event.at, name };
         let end_subscription = |history: &mut QueueHistory| {
             if let Some(last) = history.subscriptions.get_mut(&event.node).and_then(|all| all.last_mut()) {

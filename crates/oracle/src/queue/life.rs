@@ -124,6 +124,12 @@ impl MessageStep {
         matches!(self.kind, StepKind::Received { .. })
     }
 
+    /// Whether a broker took a decision about the sent message with this step.
+    pub(super) fn is_handling(&self) -> bool {
+        matches!(self.kind, StepKind::Enqueued | StepKind::Refused(_) | StepKind::Suppressed)
+            && trace::broker_id(self.node).is_some()
+    }
+
     /// Whether a client received the message as new: neither redelivered nor dead-lettered.
     pub(super) fn is_unmarked_receipt(&self) -> bool {
         matches!(self.kind, StepKind::Received { redelivered: false, deaths: 0, .. })

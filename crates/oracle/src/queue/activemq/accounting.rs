@@ -1,7 +1,7 @@
 //! Decides, for each accepted message and each queue or subscription that it should reach, whether it is safe or lost.
 
 use scenario::FaultType;
-use trace::{DeadLetter, Name, RemovalReason};
+use trace::{DeadLetter, Name, RemovalReason, broker_id};
 
 use super::{dead_letter_queue, loss};
 use crate::queue::accounting::{Account, Disposition, is_acknowledgement, is_left, is_readable};
@@ -38,10 +38,12 @@ pub fn was_read_as_dead_letter(life: &MessageLife) -> bool {
 fn is_member(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
     let subscription = ledger.context.topic_subscription(queue).filter(|_| life.steps_in(queue).next().is_none());
     let Some(subscription) = subscription else { return true };
+    let last_start = ledger.subscription(queue, Name::new(&subscription.node), life.steps[0].event).map(|it| it.began);
     let is_removal = |fault: &state::FaultState| {
         fault.kind.as_str() == FaultType::RemoveMember.name()
             && fault.target.as_str() == subscription.node
             && life.acceptance().is_some_and(|accepted| fault.event < accepted.event)
+            && last_start.is_none_or(|start| start < fault.event)
     };
     let was_removed = !subscription.durable && ledger.state.faults.values().any(is_removal);
     !was_removed && (!subscription.is_added || has_subscribed(ledger, life, queue))
@@ -122,14 +124,15 @@ fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -
     let is_moved = ledger.context.is_persistent(life)
         && queue != dead_letter_queue()
         && !(is_non_durable && reason == RemovalReason::Rejected);
-    // A wall clock that is ahead expires a message early, and the dead letter is safe all the same.
-    let is_skewed = || {
-        reason == RemovalReason::Expired
-            && rules.permit(reason, u64::MAX / 2, 0)
-            && ledger.state.faults.values().any(|fault| fault.kind.as_str() == FaultType::Clock.name())
-    };
-    if !(permits(rules, removal, reason) || (is_moved && is_skewed())) {
-        return lost(removed_without_rule(rules, removal, reason));
+    if !permits(rules, removal, reason) {
+        let is_early = reason == RemovalReason::Expired && rules.permit(reason, u64::MAX / 2, 0);
+        if is_early && !has_clock_fault(ledger, life, removal) {
+            return lost(loss::expired_without_clock_fault(removal));
+        }
+        // A dead letter is safe even if a clock made it expire early.
+        if !(is_early && is_moved) {
+            return lost(removed_without_rule(rules, removal, reason));
+        }
     }
     match (is_moved, reason) {
         (false, RemovalReason::MaxLength) => lost(loss::over_pending_limit(removal)),
@@ -141,6 +144,13 @@ fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -
             _ => Disposition::DeadLettered(reason),
         },
     }
+}
+
+/// Whether a fault had moved the clock of a node that handled the message, or of any broker, before the removal.
+fn has_clock_fault(ledger: &Ledger, life: &MessageLife, removal: &MessageStep) -> bool {
+    let is_involved = |node: Name| broker_id(node).is_some() || life.steps.iter().any(|step| step.node == node);
+    let mut faults = ledger.state.faults.values().filter(|fault| fault.kind.as_str() == FaultType::Clock.name());
+    faults.any(|it| it.event < removal.event && it.target.as_str().split(", ").map(Name::new).any(is_involved))
 }
 
 /// The steps that prove a copy of the message in the queue.

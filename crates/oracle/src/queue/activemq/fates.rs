@@ -17,11 +17,11 @@ pub fn fate(ledger: &Ledger, account: &Account) -> Option<(Fate, String)> {
     let (fate, why) = match (account.disposition.as_ref()?, life.count(queue, StepKind::Processed)) {
         (Disposition::Lost(_) | Disposition::Unreadable(_), _) => return None,
         (_, 2..) => (Fate::ProcessedAgain, repetition_reason(ledger, life, queue)),
-        (_, 1) if !account.is_dead_letter && is_also_dead_letter(life, queue) => {
+        (_, 1) if !account.is_dead_letter && is_also_dead_letter(ledger, life, queue) => {
             let is_expired =
                 life.steps_in(queue).any(|it| matches!(it.kind, StepKind::Removed(RemovalReason::Expired, _)));
             let why = if is_expired {
-                "their acknowledgement was lost, and then their time to live passed"
+                "the queue still had them, or a second copy, when their time to live passed"
             } else {
                 SUPPRESSED
             };
@@ -45,16 +45,21 @@ pub fn fate(ledger: &Ledger, account: &Account) -> Option<(Fate, String)> {
 }
 
 /// Whether `ActiveMQ.DLQ` has the copy of this queue, although a consumer processed that copy.
-fn is_also_dead_letter(life: &MessageLife, queue: Name) -> bool {
+fn is_also_dead_letter(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
     let is_given_up = |kind| matches!(kind, StepKind::Suppressed | StepKind::Removed(RemovalReason::Expired, _));
-    let has_failed = life.count(queue, StepKind::ProcessingFailed) > 0;
+    // The real Java client does not tell its application of a duplicate that it rejects.
+    let is_presumed = !ledger.context.sees_brokers()
+        && life.queues.len() == 1
+        && life.count(queue, StepKind::ProcessingFailed) == 0
+        && life.steps_in(queue).any(|step| step.is_receipt() && ledger.context.is_jms(step.node));
     queue != dead_letter_queue()
         && was_read_as_dead_letter(life)
-        && (life.steps_in(queue).any(|step| is_given_up(step.kind)) || (life.queues.len() == 1 && !has_failed))
+        && (life.steps_in(queue).any(|step| is_given_up(step.kind)) || is_presumed)
 }
 
 fn left(ledger: &Ledger, life: &MessageLife, account: &Account) -> Option<(Fate, String)> {
-    let was_processed = |queue: &Name| life.count(*queue, StepKind::Processed) > 0 && is_also_dead_letter(life, *queue);
+    let was_processed =
+        |queue: &Name| life.count(*queue, StepKind::Processed) > 0 && is_also_dead_letter(ledger, life, *queue);
     let consumers = ledger.running_consumers(account.queue);
     if account.is_dead_letter
         && ledger.context.consumers_of(account.queue).is_empty()

@@ -12,6 +12,11 @@ pub fn over_pending_limit(removal: &MessageStep) -> Loss {
     Loss::at_step("pending-limit", why, removal)
 }
 
+pub fn expired_without_clock_fault(removal: &MessageStep) -> Loss {
+    let why = "the queue expired it before its time to live had passed, although no fault had moved a clock";
+    Loss::at_step("removed/expired", why, removal)
+}
+
 pub fn not_durable(queue: Name, event: (EventId, u64)) -> Loss {
     let why =
         format!("the subscription {queue} is not durable, and keeps no messages while its consumer is not attached");
@@ -22,10 +27,8 @@ pub fn not_durable(queue: Name, event: (EventId, u64)) -> Loss {
 /// still in a subscription that ended only because the run did.
 pub fn missing(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss> {
     let accepted = life.acceptance().expect("only an accepted message can be lost");
-    let is_sent_in_vain = accepted.kind == StepKind::SentUnconfirmed && !life.steps.iter().any(is_handling);
-    if is_sent_in_vain && ledger.context.sees_brokers() {
-        let why = "the jms client sends a message that is not persistent without waiting for a response, and no primary got it";
-        return Some(Loss::at_step("async-send", why, accepted));
+    if let Some(loss) = sent_in_vain(ledger, life, accepted) {
+        return Some(loss);
     }
     match life.steps_in(queue).rfind(|step| matches!(step.kind, StepKind::Enqueued | StepKind::Recovered)) {
         Some(enqueued) => vanished(ledger, life, queue, enqueued),
@@ -34,10 +37,19 @@ pub fn missing(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss>
     }
 }
 
-/// Whether a broker took a decision about the sent message with this step.
-fn is_handling(step: &MessageStep) -> bool {
-    broker_id(step.node).is_some()
-        && matches!(step.kind, StepKind::Enqueued | StepKind::Refused(_) | StepKind::Suppressed)
+/// The loss of a message that was sent without waiting for a response, and that no primary got or had space for.
+fn sent_in_vain(ledger: &Ledger, life: &MessageLife, accepted: &MessageStep) -> Option<Loss> {
+    if accepted.kind != StepKind::SentUnconfirmed || !ledger.context.sees_brokers() {
+        return None;
+    }
+    let outcome = match life.steps.iter().find(|step| step.is_handling()) {
+        None if !ledger.async_sends.has_arrived(accepted) => "no primary got it",
+        Some(MessageStep { kind: StepKind::Refused(_), queue: Some(_), .. }) => "the primary had no space for it",
+        _ => return None,
+    };
+    let why =
+        format!("the jms client sends a message that is not persistent without waiting for a response, and {outcome}");
+    Some(Loss::at_step("async-send", why, accepted))
 }
 
 /// The loss of a message that was in its queue at the step `enqueued`.
@@ -84,25 +96,39 @@ fn takeover_before(ledger: &Ledger, step: &MessageStep) -> EventId {
 }
 
 fn never_enqueued(ledger: &Ledger, life: &MessageLife, queue: Name, accepted: &MessageStep) -> Loss {
-    let handlings = || life.steps.iter().filter(|step| is_handling(step));
-    if let Some(step) = handlings().find(|step| life.queues.contains(&queue) && !existed(ledger, life, queue, step)) {
-        match ledger.context.topic_subscription(queue) {
-            Some(subscription) if !subscription.durable => return not_durable(queue, absence(ledger, queue, step)),
-            None if !life.exchange.as_str().is_empty() => {
-                return no_consumer_queue(queue, absence(ledger, queue, step));
-            }
-            _ => {}
-        }
+    if let Some(loss) = routed_without(ledger, life, queue) {
+        return loss;
     }
-    let change = handlings().next().and_then(|step| end_of_service(ledger, step));
-    match change.filter(|_| !ledger.context.is_persistent(life)) {
-        Some(change) => transient(change),
-        None if handlings().any(|step| step.kind == StepKind::Suppressed) => Loss::at_step(
+    match life.steps.iter().any(|step| step.is_handling() && step.kind == StepKind::Suppressed) {
+        true => Loss::at_step(
             "accepted/taken-for-duplicate",
             "the broker took it for a duplicate, but had never stored it",
             accepted,
         ),
-        None => Loss::at_step("accepted/never-enqueued", format!("it never entered {queue}"), accepted),
+        false => Loss::at_step("accepted/never-enqueued", format!("it never entered {queue}"), accepted),
+    }
+}
+
+/// The loss of a topic's message, if the queue can have been absent each time that a primary routed the message.
+fn routed_without(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss> {
+    let is_routing = |step: &&MessageStep| match (step.kind, step.queue) {
+        (StepKind::Enqueued, Some(target)) => life.queues.contains(&target),
+        (kind, target) => matches!(kind, StepKind::Refused(_)) && target.is_none(),
+    };
+    let mut routings = life.steps.iter().filter(is_routing);
+    let first =
+        routings.clone().next().filter(|_| life.queues.contains(&queue) && !life.exchange.as_str().is_empty())?;
+    if routings.any(|step| existed(ledger, life, queue, step)) {
+        return None;
+    }
+    match ledger.context.topic_subscription(queue) {
+        None => Some(no_consumer_queue(queue, absence(ledger, queue, first))),
+        Some(subscription) if !subscription.durable => Some(not_durable(queue, absence(ledger, queue, first))),
+        // A primary that has lost the lock does not know the durable subscriptions that its successor has made.
+        Some(_) => {
+            let change = end_of_service(ledger, first).filter(|change| change.event < first.event);
+            change.filter(|_| !ledger.context.is_persistent(life)).map(transient)
+        }
     }
 }
 
@@ -114,13 +140,16 @@ fn no_consumer_queue(queue: Name, event: (EventId, u64)) -> Loss {
     Loss { kind: "no-consumer-queue", why, event }
 }
 
-/// Whether the step's broker must have had the queue for all the time in which the message can have arrived.
+/// Whether the step's broker must have had the queue when it routed the message.
 fn existed(ledger: &Ledger, life: &MessageLife, queue: Name, step: &MessageStep) -> bool {
     let Some(history) = ledger.history(queue) else { return false };
     let takeover = takeover_before(ledger, step);
+    // A persistent message is routed before it is stored, and enqueued afterwards.
+    let has_waited = step.kind == StepKind::Enqueued && ledger.context.is_persistent(life);
+    let earliest_routing = if has_waited { life.steps[0].event } else { step.event };
     let is_open = |opening: &Occurrence| {
         let is_deleted = history.deletions.iter().any(|it| (opening.event..step.event).contains(&it.event));
-        opening.name == step.node && (takeover..life.steps[0].event).contains(&opening.event) && !is_deleted
+        opening.name == step.node && (takeover..earliest_routing).contains(&opening.event) && !is_deleted
     };
     history.stored.is_some_and(|stored| stored < takeover) || history.leaders.iter().any(|(it, _)| is_open(it))
 }
@@ -137,9 +166,10 @@ fn unseen_by_clients(ledger: &Ledger, life: &MessageLife, queue: Name, accepted:
     let (context, history) = (&ledger.context, ledger.history(queue));
     let mut stops = ledger.stops.iter().copied().filter(|stop| broker_id(stop.name).is_some());
     if context.is_non_durable_subscription(queue) {
-        let subscriptions = history.into_iter().flat_map(|it| it.subscriptions.values()).flatten();
-        let is_interrupted = subscriptions.filter_map(|it| it.ended).any(|ended| ended < ledger.settled().last);
-        return is_interrupted.then(|| not_durable(queue, (accepted.event, accepted.at)));
+        let mut subscriptions = history.into_iter().flat_map(|it| it.subscriptions.values()).flatten();
+        let was_attached =
+            subscriptions.any(|it| it.began < life.steps[0].event && it.is_open_at(ledger.settled().last));
+        return (!was_attached).then(|| not_durable(queue, (accepted.event, accepted.at)));
     }
     let is_copied = !life.exchange.as_str().is_empty() && context.topic_subscription(queue).is_none();
     let is_before_storing =

@@ -4,10 +4,12 @@
 //! `loss` why it is not, and `fates` describes the outcome.
 
 pub(super) mod accounting;
+pub(super) mod async_sends;
 pub(super) mod clients;
 pub(super) mod fates;
 pub(super) mod liveness;
 mod loss;
+pub(super) mod removals;
 pub(super) mod steps;
 
 use scenario::{DEAD_LETTER_QUEUE, Plan};

@@ -2,20 +2,23 @@
 //!
 //! - `two-consumers`: another consumer still holds the message.
 //! - `not-in-queue`: the queue has removed the message, or never accepted it.
+//! - `recovered-after-removal`: a primary of ActiveMQ recovers a message whose removal an earlier one had stored.
 //! - `clients`: two clients hold the message at once. Reported only if the scenario names this oracle.
 //!
 //! Sources: AMQP 0-9-1, section 3.1.7.
 //! Legal: a client that is cut off still works on a message that the queue has given to another; a classic queue
-//! recovers a message whose acknowledgement was not on disk; each side of a split brain has its own copy.
+//! recovers a message whose acknowledgement was not on disk; each side of a split brain has its own copy; a primary of
+//! ActiveMQ recovers a message whose removal was not stored yet.
 
 use scenario::{Ack, QueueOracleId};
 use state::Table;
 use trace::{Event, EventId, EventKind, Name};
 
 use crate::finding::{Findings, ViolationDraft};
-use crate::queue::StepKind;
+use crate::queue::activemq::removals::StoredRemovals;
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::ledger::Ledger;
+use crate::queue::{StepKind, Visibility};
 
 /// The queue, the broker of a copy without Raft, and the entry.
 type EntryKey = (Name, Option<Name>, u64);
@@ -24,11 +27,27 @@ type EntryKey = (Name, Option<Name>, u64);
 pub(super) struct OneHolder {
     /// The entries that are in a queue, with the consumer that holds each and the event that assigned it.
     entries: Table<EntryKey, Option<(u64, EventId)>>,
+    /// Empty on RabbitMQ.
+    removals: StoredRemovals,
+}
+
+impl OneHolder {
+    /// Reports the first of the recovered entries whose removal was stored.
+    fn check_recovery(&self, event: &Event, queue: Name, entries: &[(u64, u64)], findings: &mut Findings) {
+        let mut removed =
+            entries.iter().filter_map(|(entry, message)| Some((message, self.removals.find(queue, *entry)?)));
+        let Some((message, removal)) = removed.next() else { return };
+        let summary = format!("{queue}: {} recovers message {message}, although its removal was stored", event.node);
+        findings.raise(ViolationDraft::at(event, None, "recovered-after-removal", summary).with_evidence([removal]));
+    }
 }
 
 impl QueueOracle for OneHolder {
     fn observe(&mut self, event: &Event, ledger: &Ledger, findings: &mut Findings) {
         let key = |queue, entry, change: u64| (queue, (change == 0).then_some(event.node), entry);
+        if ledger.context.is_activemq() && ledger.context.visibility == Visibility::All {
+            self.removals.observe(event, ledger);
+        }
         match event.kind {
             EventKind::MessageEnqueued { queue, entry, change, .. } => {
                 self.entries.insert(key(queue, entry, change), None);
@@ -43,6 +62,7 @@ impl QueueOracle for OneHolder {
                 self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));
             }
             EventKind::QueueRecovered { queue, ref entries } => {
+                self.check_recovery(event, queue, entries, findings);
                 self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));
                 self.entries.extend(entries.iter().map(|(entry, _)| (key(queue, *entry, 0), None)));
             }

@@ -149,9 +149,53 @@ fn a_removal_that_the_next_primary_undoes_does_not_account_for_a_message() {
         run
     };
     expired(5).drain(&[(DLQ, 0)]).assert_passes("lost-write").assert_passes("delivery");
-    expired(1).drain(&[(DLQ, 0)]).assert_fires("lost-write/expired-early");
+    expired(1).drain(&[(DLQ, 0)]).assert_fires("lost-write/removed/expired");
     expired(5).drain(&[]).assert_fires("lost-write/accepted/unexplained");
     expired(5).restart().open("broker-1", &[0]).drain(&[]).assert_fires("lost-write/accepted/unexplained");
+}
+
+#[test]
+fn only_an_earlier_fault_of_a_clock_that_matters_explains_an_early_expiry() {
+    for (node, signature) in [("broker-1", "lost-write/expired-early"), ("store-1", "lost-write/removed/expired")] {
+        let mut run = start(MAIL, "expiration = '5s'\npersistent = false", "");
+        run.store(0).fault("clock", node).remove(0, RemovalReason::Expired, DeadLetter::No);
+        run.drain(&[]).assert_fires(signature);
+    }
+    let mut run = start(MAIL, "expiration = '5s'", "");
+    run.store(0).fault("clock", "broker-1").move_to_dead_letters(0, RemovalReason::Expired);
+    run.drain(&[(DLQ, 0)]).assert_passes("lost-write");
+    let mut run = start(MAIL, "expiration = '5s'", "");
+    run.store(0).move_to_dead_letters(0, RemovalReason::Expired).fault("clock", "broker-1");
+    run.drain(&[(DLQ, 0)]).assert_fires("lost-write/removed/expired");
+}
+
+#[test]
+fn a_new_primary_may_undo_a_removal_only_if_no_later_message_was_stored() {
+    let mut run = start(MAIL, "", "");
+    run.store(0)
+        .publish(1)
+        .consume(0, false)
+        .enqueue(1)
+        .restart()
+        .open("broker-1", &[0, 1])
+        .assert_passes("one-holder");
+    let mut run = start(MAIL, "", "");
+    run.store(0).consume(0, false).store(1).restart().open("broker-1", &[0, 1]);
+    run.assert_fires("one-holder/recovered-after-removal");
+}
+
+#[test]
+fn a_later_change_of_primary_does_not_explain_a_message_that_never_entered_its_queue() {
+    let mut run = start(DURABLE, "persistent = false", "");
+    run.accept_unrouted(0).restart().drain(&[]).assert_fires("lost-write/accepted/never-enqueued");
+}
+
+#[test]
+fn without_the_brokers_events_only_a_later_interruption_explains_a_gap_in_a_subscription() {
+    let mut run = start(NOT_DURABLE, "", "");
+    run.store(0).subscribe("mailer-0", 2).drain(&[]).hide_brokers().assert_fires("lost-write/not-durable");
+    let mut run = start(NOT_DURABLE, "", "");
+    run.subscribe("mailer-0", 2).store(0).drain(&[]).hide_brokers().assert_fires("unseen/left-in-queue");
 }
 
 #[test]
@@ -242,6 +286,25 @@ fn a_send_that_no_primary_got_is_lost_if_asynchronous_and_otherwise_must_get_a_r
         .drain(&[])
         .assert_fires("lost-write/async-send");
     start(MAIL, "", "").publish(0).drain(&[]).assert_fires("liveness/unanswered");
+}
+
+#[test]
+fn an_asynchronous_send_is_excused_only_if_no_later_one_arrived_on_its_link() {
+    let connect = || K::ConnectionOpened { connection: 1, peer: Name::new("broker-1") };
+    let first_sent = || {
+        let mut run = start(MAIL, "client = 'jms'\npersistent = false", "");
+        run.emit("shop-0", connect()).publish(0).emit("shop-0", K::MessageSentUnconfirmed { message: 0 });
+        run
+    };
+    let assert_loss = |run: &mut TestRun, signature| {
+        run.publish(1).emit("shop-0", K::MessageSentUnconfirmed { message: 1 }).enqueue(1);
+        run.drain(&[("mail", 1)]).assert_fires(signature);
+    };
+    assert_loss(&mut first_sent(), "lost-write/accepted/never-enqueued");
+    assert_loss(first_sent().emit("shop-0", connect()), "lost-write/async-send");
+    let (queue, reason) = (Name::new("mail"), Name::new("queue-full"));
+    let refusal = K::MessageRefused { queue, message: 0, reason, is_dead_letter: false };
+    assert_loss(first_sent().emit("broker-1", refusal), "lost-write/async-send");
 }
 
 #[test]
