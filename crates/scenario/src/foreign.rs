@@ -29,12 +29,15 @@ impl Section {
         }
     }
 
-    /// Replaces the help of a problem about the unknown `name`, if only another system has that name.
+    /// Replaces the help of a problem about the unknown `name`, if only another system has that name, or if it is one
+    /// from ActiveMQ's own configuration.
     pub(crate) fn explain(self, system: System, name: &str, problem: Problem) -> Problem {
-        match owner(system, |it| self.has(it.catalogue(), name)) {
-            Some(owner) => Problem { help: Some(name_help(system, owner, name)), ..problem },
-            None => problem,
-        }
+        let help = match (owner(system, |it| self.has(it.catalogue(), name)), system, self) {
+            (Some(owner), ..) => Some(name_help(system, owner, name)),
+            (None, System::ActiveMq, Section::Settings | Section::Marks) => own_name_help(name),
+            _ => None,
+        };
+        Problem { help: help.or(problem.help), ..problem }
     }
 }
 
@@ -52,6 +55,10 @@ fn name_help(system: System, owner: System, name: &str) -> String {
     }
 }
 
+fn own_name_help(name: &str) -> Option<String> {
+    activemq::equivalents::own_name_advice(name).map(str::to_owned)
+}
+
 fn advise(owner: System, name: &str, advice: &str) -> String {
     format!("`{name}` is for {}: {advice}", owner.title())
 }
@@ -65,6 +72,7 @@ pub(crate) fn key_help(system: System, table: &str, entry: &Entry) -> Option<Str
         System::RabbitMq => rabbitmq::equivalents::key_help(table, entry)
             .or_else(|| owner(system, has_key).map(|owner| name_help(system, owner, &entry.key))),
         System::ActiveMq => owner(system, has_key)
-            .map(|owner| advise(owner, &entry.key, activemq::equivalents::key_advice(table, &entry.key))),
+            .map(|owner| advise(owner, &entry.key, activemq::equivalents::key_advice(table, &entry.key)))
+            .or_else(|| own_name_help(&entry.key)),
     }
 }

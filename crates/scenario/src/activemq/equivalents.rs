@@ -1,4 +1,4 @@
-//! Names the ActiveMQ equivalent of a key, setting, selector or function of Kafka or RabbitMQ.
+//! Names the equivalent in an ActiveMQ scenario of a key or name of Kafka, RabbitMQ, JMS or `activemq.xml`.
 
 const ONE_STORE: &str = "leave it out: the brokers share one store, the node store-1";
 const SHARED_QUEUE: &str = "leave it out: all consumers of a queue share its messages, and a [[topic]] makes copies";
@@ -56,6 +56,27 @@ const NAMES: &[(&[&str], &str)] = &[
     (&["OffsetCommit", "basic.ack", "basic.nack", "basic.reject"], "write `disposition`"),
     (&["basic.consume"], "write `attach`"),
 ];
+
+/// Names from JMS and `activemq.xml` for which a scenario has another name, in lower case and without `_` or `-`.
+#[rustfmt::skip] // one row per line
+const OWN_NAMES: &[(&[&str], &str)] = &[
+    (&["ttl", "timetolive"], "write `expiration` in [[producer]]"),
+    (&["deliverymode", "persistent"], "write persistent = true or false in [[producer]]"),
+    (&["acknowledgemode", "ackmode"], "write `ack` in [[consumer]]"),
+    (&["redeliverypolicy", "maximumredeliveries", "initialredeliverydelay"], "write `max_redeliveries` and `redelivery_delay` in a [[consumer]] with client = \"jms\""),
+    (&["queueprefetch", "topicprefetch", "prefetchsize"], "write `prefetch` in [[consumer]]"),
+    (&["clientid", "subscription", "subscriptionname"], "leave it out: each node of a consumer of `topics` has its own subscription"),
+    (&["dlq", "deadletterstrategy"], "leave it out: the dead letters of all queues go to ActiveMQ.DLQ"),
+    (&["memorylimit"], "a limit for one queue is not simulated: write `memoryUsage.limit` for the whole broker"),
+    (&["lockkeepaliveperiod"], "leave it out: a primary learns of a lost lock at its next write to the store"),
+    (&["failover", "primarychanged"], "write `leader-changed`, the mark for a change of primary"),
+];
+
+/// Advice for a name that users of ActiveMQ know from its own configuration.
+pub(crate) fn own_name_advice(name: &str) -> Option<&'static str> {
+    let name = name.to_lowercase().replace(['_', '-'], "");
+    OWN_NAMES.iter().find(|(names, _)| names.contains(&name.as_str())).map(|(_, advice)| *advice)
+}
 
 /// Advice for a name that only another system has.
 pub(crate) fn name_advice(name: &str) -> &'static str {

@@ -41,7 +41,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("producer", "template", "\"order {n} of {key}\"", "The template of the body."),
     key("producer", "fields", "{ to = \"{key}@example.org\" }", "A JSON body with these fields."),
     key("producer", "persistent", "false", "Whether the broker writes each message to the store; default: true. The \"jms\" client sends other messages without waiting for an answer."),
-    key("producer", "resends", "false", "Whether the service sends a message again that was rejected, or unanswered when its connection ended; default: true."),
+    key("producer", "resends", "false", "Whether the service sends a message again that was rejected, or unanswered when its connection ended; default: true. The \"jms\" client repeats an unanswered persistent message in any case."),
     key("producer", "headers", "{ region = \"eu\" }", "The string properties of each message, for selectors. A value may contain `{k}`."),
     key("producer", "expiration", "\"5s\"", "The time to live of each message; default: none. An expired persistent message goes to ActiveMQ.DLQ."),
     key("producer", "brokers", "[2, 1]", BROKERS),

@@ -48,6 +48,8 @@ fn destinations(reader: &mut Reader, root: &mut Table<'_>, kind: &'static str) -
             reader.record_location(format!("{kind}.{name}"), span);
             match kind {
                 "queue" => _ = reader.names.queues.insert(name.clone()),
+                // The name stays the queue's, so that its users get no errors of their own.
+                _ if reader.names.queues.contains(&name) => {}
                 _ => _ = reader.names.topics.insert(name.clone(), 0),
             }
             names.push(name);

@@ -1,4 +1,4 @@
-//! Warns about messages that reach no consumer, and about options of consumers that cannot have their effect.
+//! Warns about messages that reach no consumer, services that miss a failover, and options without an effect.
 
 use std::collections::BTreeMap;
 
@@ -20,6 +20,13 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for producer in &plan.producers {
         if let Some(problem) = no_subscription(plan, producer) {
             warnings.add(&[format!("producer.{}", producer.name)], problem);
+        }
+    }
+    let publishers = queueing.publishers.iter().map(|it| ("producer", &it.name, &it.brokers));
+    let subscribers = queueing.subscribers.iter().map(|it| ("consumer", &it.name, &it.brokers));
+    for (table, name, brokers) in publishers.chain(subscribers) {
+        if let Some(problem) = untried_broker(plan, name, brokers) {
+            warnings.add(&[format!("{table}.{name}.brokers"), format!("{table}.{name}")], problem);
         }
     }
     for consumer in &plan.consumers {
@@ -50,6 +57,13 @@ fn no_subscription(plan: &Plan, producer: &Producer) -> Option<Problem> {
         };
         Problem::with_help(message, help)
     })
+}
+
+/// An empty list stands for all brokers.
+fn untried_broker(plan: &Plan, service: &str, brokers: &[u32]) -> Option<Problem> {
+    let untried = (1..=plan.cluster.brokers).find(|id| !brokers.is_empty() && !brokers.contains(id))?;
+    let message = format!("`{service}` has no connection while broker-{untried} is the primary");
+    Some(Problem::with_help(message, "a standby accepts no connections: list every broker, or leave `brokers` out"))
 }
 
 fn selects_nothing(plan: &Plan, consumer: &Consumer, receiver: &Receiver) -> Option<Problem> {

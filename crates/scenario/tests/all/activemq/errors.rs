@@ -32,6 +32,20 @@ fn a_key_of_another_broker_is_answered_with_its_equivalent() {
 }
 
 #[test]
+fn a_name_from_jms_or_activemq_xml_is_answered_with_the_name_in_a_scenario() {
+    for (set, part) in [
+        ("producer.shop.timeToLive=5000", "write `expiration`"),
+        ("producer.shop.delivery_mode=2", "write persistent = true or false"),
+        ("queue.mail.dlq=dead", "go to ActiveMQ.DLQ"),
+        ("cluster.config.memoryLimit='1MB'", "write `memoryUsage.limit`"),
+        ("expect.sometimes=['failover']", "write `leader-changed`"),
+        ("expect.never=['failover']", "write `leader-changed`"),
+    ] {
+        assert_refused("", &[set], part);
+    }
+}
+
+#[test]
 fn a_name_of_activemq_in_another_scenario_is_attributed_to_activemq() {
     let names = [
         "consumer.0.selector=a",

@@ -17,6 +17,13 @@ fn a_topic_without_a_subscription_and_a_consumer_queue_without_its_topic_are_nam
 }
 
 #[test]
+fn a_list_of_brokers_that_omits_a_possible_primary_is_reported() {
+    assert_warns("", &["producer.shop.brokers=[1]"], "`shop` has no connection while broker-2 is the primary");
+    assert_warns("", &["consumer.mailer.brokers=[2]"], "`mailer` has no connection while broker-1 is the primary");
+    assert_eq!(plan("", &["producer.shop.brokers=[2, 1]"]).warnings(), []);
+}
+
+#[test]
 fn a_selector_that_matches_no_message_is_explained() {
     assert_warns("", &["consumer.mailer.selector=\"regio = 'eu'\""], "no producer sets `regio`");
     assert_warns("", &["consumer.mailer.selector=\"region = 1\""], "a header is a string");
