@@ -139,7 +139,7 @@ fn assert_current(page: &str) -> String {
 #[test]
 fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
     assert_eq!(blocks(&assert_current("glossary.md")).len(), 1);
-    assert_eq!(blocks(&assert_current("oracles.md")).len(), 6);
+    assert_eq!(blocks(&assert_current("oracles.md")).len(), 9);
 }
 
 #[test]
@@ -175,6 +175,10 @@ fn every_complete_scenario_in_the_docs_resolves_without_warnings() {
     assert!(!complete_scenarios.is_empty());
     for example in complete_scenarios {
         let scenario = Scenario::parse("docs/scenario.md", example).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!(scenario.resolve(1, None).expect("1 is a seed").warnings(), []);
+        let variant = |it: &scenario::Variant| scenario.with_variant(&it.name).expect("the variant is valid");
+        let variants: Vec<Scenario> = scenario.variants.iter().map(variant).collect();
+        for runnable in variants.iter().chain([&scenario]).filter(|it| !it.needs_variant()) {
+            assert_eq!(runnable.resolve(1, None).expect("1 is a seed").warnings(), []);
+        }
     }
 }

@@ -78,8 +78,12 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
             assert_eq!(warnings, [""; 0], "{file}");
         }
         assert!(text.starts_with("# Intent: "), "{file} opens with its intent");
-        // RabbitMQ's random faults, and the recovery from them, must outlast the net tick.
-        let seconds = if plan.name == "rabbitmq-chaos" { 320 } else { 120 };
+        // Random faults, and the recovery from them, must outlast RabbitMQ's net tick and the lease of ActiveMQ's lock.
+        let seconds = match plan.name.as_str() {
+            "rabbitmq-chaos" => 320,
+            "activemq-chaos" => 425,
+            _ => 120,
+        };
         assert!(plan.phases.end().nanos() <= seconds * 1_000_000_000, "{file} takes {}", plan.phases.end());
     }
 }
@@ -93,7 +97,7 @@ fn every_hazard_and_flaw_has_a_control_run_that_expects_no_violation() {
         assert!(control.cluster.flaws.is_empty() && control.expect.violation.is_empty(), "{file}");
         if !flawed.expect.violation.is_empty() {
             let setup = |plan: &Plan| {
-                let clients = (plan.producers.clone(), plan.consumers.clone());
+                let clients = (plan.producers.clone(), plan.consumers.clone(), plan.queueing.receivers.clone());
                 (plan.cluster.clone(), plan.topics.clone(), clients, plan.faults.clone())
             };
             assert_ne!(setup(&flawed), setup(&control), "{file}: the control is another run");
