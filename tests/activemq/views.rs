@@ -57,3 +57,11 @@ fn the_state_lists_a_topic_with_the_subscriptions_that_exist() {
     assert_shown(&state("6s"), &["copied to: stock-0:orders, screen-0:orders", "screen-0:orders  subscription:"]);
     assert_shown(&state("16s"), &["copied to: stock-0:orders\n", "stock-0:orders  durable subscription: 44 ready"]);
 }
+
+#[test]
+fn the_story_of_a_limit_that_is_reached_twice_ends_with_its_clearing() {
+    let folder = Folder::new("activemq-limit");
+    let screen = output(&folder, &["run", "activemq/flow-control", "--variant", "blocks", "--trace", "none"]);
+    let last = |text| screen.rfind(text).unwrap_or_else(|| panic!("`{text}` is not in:\n{screen}"));
+    assert!(last("broker-1 reached its") < last("broker-1 is below its"), "{screen}");
+}

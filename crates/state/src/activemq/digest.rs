@@ -16,7 +16,7 @@ pub(crate) struct ActiveMqChanges {
     primary: Timeline<Option<Name>>,
     /// The queue and id of the duplicates that a client has suppressed, until the broker removes them.
     suppressed: BTreeSet<(Name, u64)>,
-    /// The time of the first occurrence, and the number of occurrences.
+    /// The time of the first occurrence, or of the last one for a cleared limit, and the number of occurrences.
     incidents: Map<Incident, (u64, u64)>,
 }
 
@@ -43,7 +43,12 @@ impl ActiveMqChanges {
     pub fn observe(&mut self, event: &Event, state: &ClusterState) {
         self.primary.set(event.at, state.primary());
         if let Some(incident) = self.incident_of(event, state) {
-            self.incidents.entry(incident).or_insert((event.at, 0)).1 += 1;
+            let (at, count) = self.incidents.entry(incident).or_insert((event.at, 0));
+            *count += 1;
+            // With the first time, a limit that was reached again and then cleared would seem to last.
+            if matches!(incident, Incident::Limit { is_cleared: true, .. }) {
+                *at = event.at;
+            }
         }
     }
 
