@@ -59,19 +59,3 @@ fn no_panel_has_a_word_of_another_broker() {
         run(&mut harness, Command::Clear);
     }
 }
-
-#[test]
-fn zz_scratch() {
-    let Ok(list) = std::env::var("SHOTS") else { return };
-    for shot in list.split(';') {
-        let p: Vec<&str> = shot.split(',').collect();
-        let start = visualizer_ui::app::Start {
-            at: p[1].parse().ok(),
-            focus: (!p[2].is_empty()).then(|| p[2].parse().unwrap()),
-        };
-        let mut app = App::new(visualizer_ui::app::Settings { tour_seen: true, ..Default::default() }, start);
-        app.show(load(&std::path::Path::new(p[0]).join("trace.jsonl.zst")).wait().unwrap().model, None);
-        let picture = visualizer_ui::headless::picture(&mut app, 1500, 860, 1.0);
-        visualizer_ui::headless::save(&picture, std::path::Path::new(p[3])).unwrap();
-    }
-}

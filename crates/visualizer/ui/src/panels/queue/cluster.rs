@@ -58,7 +58,10 @@ fn paint_lock(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec
     if let Some(holder) = holder {
         let end = map.min + Vec2::new(holder.x, holder.y);
         let margin = (end - centre).normalized() * (store.radius + 5.0);
-        painter.line_segment([centre + margin, end - margin], Stroke::new(2.0, scene.tokens.zookeeper));
+        // A line straight down begins below the store's name.
+        let name_height = if (holder.x - store.x).abs() < 1.0 { CHIP_HEIGHT } else { 0.0 };
+        let start = centre + margin + Vec2::Y * name_height;
+        painter.line_segment([start, end - margin], Stroke::new(2.0, scene.tokens.zookeeper));
     }
     let chip = Chip { text: lock_label(&scene.state), member: None, is_warning: false };
     let width = painter.layout_no_wrap(chip.text.clone(), small(), scene.tokens.text).size().x;
