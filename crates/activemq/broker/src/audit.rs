@@ -2,6 +2,9 @@
 
 use std::collections::VecDeque;
 
+/// `maxProducersToAudit` of a destination.
+pub const CURSOR_AUDIT_PRODUCERS: usize = 64;
+
 /// OpenWire's id of a message.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ProducerSequence {

@@ -59,9 +59,10 @@ async fn serve(host: Host, handle: Handle, Connection { sender, mut receiver, pe
         primary.clients.insert(id, client);
     });
     let writing = async {
-        while let Some((cause, frame)) = outbox.recv().await {
-            // The receiving half reports the end of the connection.
-            let _ = sender.send(cause, frame).await;
+        // As in ActiveMQ, a failed write ends the connection, and the frames that wait in its socket are never read.
+        while let Some((cause, frame)) = outbox.recv().await
+            && sender.send(cause, frame).await.is_ok()
+        {
             if unsent.replace(unsent.get() - 1) > MAX_UNSENT_FRAMES {
                 resumed.notify_one();
             }

@@ -16,7 +16,7 @@ use trace::{EventKind, Name};
 pub use self::address::{DEAD_LETTER_QUEUE, Destination};
 pub use self::consumers::{ConsumerOptions, Departure, Outcome};
 use self::usage::Usage;
-use crate::audit::{ProducerAudit, ProducerSequence};
+use crate::audit::{CURSOR_AUDIT_PRODUCERS, ProducerAudit, ProducerSequence};
 use crate::config::Config;
 use crate::journal::{Record, StoredQueue};
 use crate::message::Message;
@@ -122,6 +122,8 @@ pub struct Destinations {
     /// The sends that wait for space.
     blocked: Vec<(ConnectionId, Destination, Rc<Message>)>,
     audit: ProducerAudit,
+    /// The audit of the store's cursors. It knows only the messages that this primary has queued, also after their removal.
+    cursor_audit: ProducerAudit,
     /// The number of queued copies of each persistent OpenWire message.
     stored_copies: BTreeMap<ProducerSequence, usize>,
     usage: Usage,
@@ -153,6 +155,7 @@ impl Destinations {
             storing: BTreeMap::new(),
             blocked: Vec::new(),
             audit,
+            cursor_audit: ProducerAudit::new(CURSOR_AUDIT_PRODUCERS),
             stored_copies: BTreeMap::new(),
             usage: Usage::default(),
             outputs: VecDeque::from([Output::Event(EventKind::PrimaryChanged { is_primary: true })]),

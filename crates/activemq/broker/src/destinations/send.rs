@@ -71,7 +71,7 @@ impl Destinations {
             .filter(|_| message.is_persistent && !self.config.flaws.has(Flaw::NoProducerAudit))?;
         match self.audit.is_duplicate(id) {
             true => Some("producer-audit"),
-            false => self.stored_copies.contains_key(id).then_some("store"),
+            false => (self.cursor_audit.is_duplicate(id) || self.stored_copies.contains_key(id)).then_some("store"),
         }
     }
 

@@ -35,6 +35,7 @@ impl Destinations {
             self.usage.temp = self.usage.temp.max(self.spilled_bytes());
         } else if let Some(id) = &message.producer {
             *self.stored_copies.entry(id.clone()).or_default() += 1;
+            self.cursor_audit.record(id);
         }
     }
 

@@ -147,6 +147,23 @@ fn only_an_openwire_clients_repeated_message_is_suppressed_and_only_without_the_
 }
 
 #[test]
+fn without_the_producer_audit_a_repeated_message_is_caught_unless_an_earlier_primary_removed_it() {
+    with_settings(&[("maxFailoverProducersToTrack", "0")], async |cluster| {
+        let send = async || {
+            let connection = cluster.connect_with(openwire()).await;
+            let sender = connection.sender("out", "q".into(), ROOT).await.unwrap();
+            assert_eq!(rejection(&sender, with_sequence(77)).await, None);
+            connection.close(ROOT).await;
+            cluster.take("q").await.len()
+        };
+        assert_eq!([send().await, send().await], [1, 0]);
+        cluster.sleep(1.0).await;
+        cluster.fail_over().await;
+        assert_eq!(send().await, 1);
+    });
+}
+
+#[test]
 fn a_silent_openwire_client_is_given_up_after_64_s() {
     on_pair(async |cluster| {
         let connection = cluster.connect_with(openwire()).await;
