@@ -12,6 +12,8 @@ pub struct Flow {
     pub lost: usize,
     /// Delivered more than once.
     pub twice: usize,
+    /// Passed to the service more than once. A delivery that is still in the prefetch when its connection ends does not count.
+    pub processed_twice: usize,
     /// Later deliveries of a message that lack the flag `redelivered`.
     pub unmarked: usize,
     /// First deliveries that have the flag `redelivered`.
@@ -62,6 +64,8 @@ struct Messages {
     nacked: BTreeSet<u64>,
     returned: BTreeSet<u64>,
     deliveries: BTreeMap<u64, usize>,
+    processed: BTreeSet<u64>,
+    processed_twice: BTreeSet<u64>,
     drained: BTreeSet<u64>,
     highest_delivered: u64,
     confirm_times: Vec<f64>,
@@ -100,6 +104,7 @@ impl Flow {
             confirmed: confirmed.len(),
             lost: confirmed.iter().filter(|id| !has_arrived(id)).count(),
             twice: deliveries.values().filter(|count| **count > 1).count(),
+            processed_twice: messages.processed_twice.len(),
             nacked: nacked.len(),
             nacked_but_arrived: nacked.iter().filter(|id| has_arrived(id)).count(),
             returned: returned.len(),
@@ -136,6 +141,9 @@ impl Flow {
                 } else {
                     self.unmarked += usize::from(!redelivered);
                 }
+            }
+            EventKind::MessageProcessed { message, .. } => {
+                messages.processed_twice.extend(messages.processed.replace(*message));
             }
             EventKind::SubscriptionStarted { .. } => self.subscriptions.push(time),
             EventKind::SubscriptionEnded { reason, .. } if reason.as_str() == "cancelled" => self.cancels.push(time),

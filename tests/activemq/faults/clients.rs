@@ -100,9 +100,10 @@ fn with_the_flaw_prefetched_messages_go_to_the_dead_letter_queue_unprocessed() {
 }
 
 #[test]
-fn without_the_producer_audit_the_store_catches_a_message_that_is_still_queued() {
+fn without_the_producer_audit_the_store_catches_a_repeated_message() {
     let faults = "fault = [{ at = '1s', kind = 'partition', from = 'primary', to = 'clients', direction = 'outbound', for = '1s' },\n\
-                  { at = '1500ms', kind = 'crash', node = 'primary', down = '1s' }]";
+                  { at = '1500ms', kind = 'power-loss', node = 'primary', down = '1s' },\n\
+                  { at = '3s', kind = 'reset-connections', from = 'clients', to = 'brokers' }]";
     let outcome = run_mail("config = { maxFailoverProducersToTrack = 0 }", "8s", (JMS, JMS), faults);
     let copies = suppressed_by(&outcome, "store");
     assert_eq!((copies.len(), processed(&outcome, copies[0], true).len()), (1, 1));

@@ -30,16 +30,23 @@ fn the_final_read_drains_each_durable_subscription_with_its_selector() {
         ]
         expect = { always = ["delivery", "lost-write"] }"#;
     let outcome = run_passing(&scenario("", "2s", tables), 1);
-    let by_billing = events(&outcome, |kind| {
-        matches!(kind, EventKind::MessageProcessed { queue, .. } | EventKind::MessageDrained { queue, .. } if queue.as_str() == "billing-0:orders")
-    });
+    let by_billing = events(
+        &outcome,
+        |kind| matches!(kind, EventKind::MessageProcessed { queue, .. } | EventKind::MessageDrained { queue, .. } if queue.as_str() == "billing-0:orders"),
+    );
     let stored = |name: &str| {
-        events(&outcome, |kind| matches!(kind, EventKind::MessageEnqueued { queue, .. } if queue.as_str() == name)).len()
+        events(&outcome, |kind| matches!(kind, EventKind::MessageEnqueued { queue, .. } if queue.as_str() == name))
+            .len()
     };
     assert!(!left_in(&outcome, "billing-0:orders").is_empty() && !left_in(&outcome, "billing-0:refunds").is_empty());
     assert!(by_billing.len() == stored("billing-0:orders") && by_billing.len() < stored("screen-0:orders"));
-    let missing = events(&outcome, |kind| matches!(kind, EventKind::QueueDrained { outcome, .. } if *outcome != DrainOutcome::Complete));
-    assert!(matches!(missing[..], [event] if event.kind == EventKind::QueueDrained { queue: "screen-0:orders".into(), outcome: DrainOutcome::Missing }));
+    let missing = events(
+        &outcome,
+        |kind| matches!(kind, EventKind::QueueDrained { outcome, .. } if *outcome != DrainOutcome::Complete),
+    );
+    assert!(
+        matches!(missing[..], [event] if event.kind == EventKind::QueueDrained { queue: "screen-0:orders".into(), outcome: DrainOutcome::Missing })
+    );
 }
 
 #[test]
@@ -74,9 +81,13 @@ fn each_fault_of_the_store_stops_the_producers_and_loses_nothing() {
 
 #[test]
 fn a_run_has_the_same_fingerprint_with_and_without_a_trace() {
-    let plan = plan(&scenario("", "12s", &format!("{MAIL}\nfault = [{{ at = '1s', kind = 'crash', node = 'leader(mail)', down = '10s' }}]")));
-    let [traced, batched] =
-        [Mode::Full, Mode::None].map(|trace| sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap().record);
+    let plan = plan(&scenario(
+        "",
+        "12s",
+        &format!("{MAIL}\nfault = [{{ at = '1s', kind = 'crash', node = 'leader(mail)', down = '10s' }}]"),
+    ));
+    let [traced, batched] = [Mode::Full, Mode::None]
+        .map(|trace| sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap().record);
     assert_eq!((&traced.fingerprint, &traced.marks), (&batched.fingerprint, &batched.marks));
     assert!(traced.marks.contains_key("leader-changed"), "{traced:?}");
 }

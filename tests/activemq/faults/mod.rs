@@ -1,6 +1,7 @@
 //! Runs scenarios for the situations in which ActiveMQ 6.3.3 and its clients were measured. docs/activemq.md shows both results.
 
 mod clients;
+mod flow_control;
 mod harness;
 mod prefetch;
 mod situations;
@@ -43,8 +44,6 @@ fn suppressed_by(outcome: &Outcome, check: &str) -> Vec<u64> {
 
 /// The times in seconds at which a service succeeded, or failed, on a message.
 fn processed(outcome: &Outcome, id: u64, success: bool) -> Vec<f64> {
-    let is_it = |kind: &EventKind| {
-        matches!(*kind, EventKind::MessageProcessed { message, succeeded, .. } if message == id && succeeded == success)
-    };
+    let is_it = |kind: &EventKind| matches!(*kind, EventKind::MessageProcessed { message, succeeded, .. } if message == id && succeeded == success);
     events(outcome, is_it).iter().map(|event| event.at as f64 / 1e9).collect()
 }

@@ -12,8 +12,11 @@ const SLOW_RATE: f64 = 10.0;
 /// Returns the share of the slow consumer, and the seconds from its start until all messages are processed.
 fn run(prefetch: usize, are_waiting: bool) -> (usize, f64) {
     // The consumers join 100 ms apart, and the real producer needed 1.1 s for its messages.
-    let (join_ms, send_ms) = if are_waiting { (2000, 300) } else { (300, 500) };
-    let down = |node: &str, ms: u32| format!("{{ at = '0s', kind = 'kill-client', node = '{node}', down = '{ms}ms' }}");
+    let (join_ms, send_ms) = if are_waiting { (2500, 600) } else { (600, 800) };
+    // These faults only delay the start of a service, so they may be over before the first message.
+    let down = |node: &str, ms: u32| {
+        format!("{{ at = '0s', kind = 'kill-client', node = '{node}', down = '{ms}ms', optional = true }}")
+    };
     let faults = [down("slow", join_ms), down("fast", join_ms + 100), down("shop", send_ms)].join(", ");
     let scenario = format!(
         r#"

@@ -106,7 +106,7 @@ impl Service<'_> {
         let receiver = connection.attach_receiver(Attach { snd_settle_mode, ..attach }, cause).await?;
         if self.kind == ClientKind::Jms {
             // After a failover, the Java client takes no message before its listener has returned.
-            worker.wait_until_idle().await;
+            worker.wait_for_current_job().await;
         }
         if source.topic.is_some() {
             state.created_topics.borrow_mut().insert(source.queue.into());

@@ -25,7 +25,7 @@ use crate::system::System;
 
 /// The size of a socket's buffers, in bytes. ActiveMQ and its Java client request 64 KiB, which Linux doubles. The rest makes up for
 /// the larger frames of AMQP, so that a dead connection takes as many messages of 200 bytes as with OpenWire.
-const SOCKET_BUFFER: usize = 168 << 10;
+const SOCKET_BUFFER: usize = 160 << 10;
 
 /// ActiveMQ brokers over one store.
 pub(crate) struct ActiveMq;

@@ -72,7 +72,7 @@ pub struct Worker<'a> {
     is_busy: Cell<bool>,
     /// Wakes the worker.
     changed: Notify,
-    became_idle: Notify,
+    job_ended: Notify,
 }
 
 impl<'a> Worker<'a> {
@@ -82,8 +82,8 @@ impl<'a> Worker<'a> {
         subscriber: &'a Subscriber,
         processing_time: Duration,
     ) -> Worker<'a> {
-        let (jobs, is_finishing, is_busy, changed, became_idle) = Default::default();
-        Worker { host, state, subscriber, processing_time, jobs, is_finishing, is_busy, changed, became_idle }
+        let (jobs, is_finishing, is_busy, changed, job_ended) = Default::default();
+        Worker { host, state, subscriber, processing_time, jobs, is_finishing, is_busy, changed, job_ended }
     }
 
     /// Records a delivery, and queues it for processing.
@@ -114,10 +114,10 @@ impl<'a> Worker<'a> {
         self.changed.notify_one();
     }
 
-    /// Waits until no delivery is being processed.
-    pub async fn wait_until_idle(&self) {
-        while self.is_busy.get() {
-            self.became_idle.notified().await;
+    /// Waits for the end of the delivery that is being processed, if there is one.
+    pub async fn wait_for_current_job(&self) {
+        if self.is_busy.get() {
+            self.job_ended.notified().await;
         }
     }
 
@@ -130,7 +130,7 @@ impl<'a> Worker<'a> {
                 return Exit::Crashed(failure);
             }
             self.is_busy.set(false);
-            self.became_idle.notify_waiters();
+            self.job_ended.notify_waiters();
         }
         Exit::Finished
     }
