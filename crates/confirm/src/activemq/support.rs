@@ -9,8 +9,8 @@ use crate::plan::{Obstacle, may_select};
 
 const NO_STORE_NODE: &str = "the real brokers share a local folder, which cannot fail or be cut off";
 
-/// The longest cut after which Linux repeats a segment within the tolerance for times, in nanoseconds. The next repetition is at 12.6 s.
-const SHORT_CUT: u64 = 6_000_000_000;
+/// The time of Linux's fifth retransmission, in nanoseconds. The sixth is at 12.6 s, which exceeds the tolerance for times.
+const SHORT_CUT: u64 = 6_200_000_000;
 
 /// Checks that events can list the plan's brokers.
 ///
