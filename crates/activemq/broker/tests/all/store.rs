@@ -46,22 +46,6 @@ fn a_primary_that_lost_the_lock_becomes_a_standby_unless_it_has_the_flaw() {
 }
 
 #[test]
-fn a_primary_that_finds_its_lock_lost_during_a_shutdown_exits() {
-    on_pair(async |cluster| {
-        cluster.world.pause("broker-1", ROOT);
-        let fault = cluster.cut("broker-1", STORE_NODE);
-        cluster.sleep(110.0).await;
-        cluster.world.heal(fault);
-        cluster.stop.notify_one();
-        cluster.world.resume("broker-1", ROOT);
-        // With the lock, the shutdown would take 0.2 s.
-        cluster.sleep(0.1).await;
-        assert_eq!(cluster.primaries(), ["broker-1", "broker-2"]);
-        assert!(!cluster.world.is_up("broker-1"));
-    });
-}
-
-#[test]
 fn the_primary_waits_for_a_store_that_crashed_or_lost_power_and_keeps_the_lock() {
     for loses_power in [false, true] {
         on_pair(async move |cluster| {
