@@ -1,8 +1,10 @@
 //! Tests variants that differ in system on the command line: the table, its JSON, and default variants.
+//!
+//! `UPDATE_DOCS=1 ODRADEK_ALL_SEEDS=1 cargo test -p odradek-tests systems::` writes the tables of README.md and docs/three-brokers.md.
 
 use serde_json::Value;
 
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, file, odradek, runs_all_seeds};
 
 const SYSTEMS: [&str; 3] = ["kafka", "rabbitmq", "activemq"];
 
@@ -63,7 +65,7 @@ fn json(lines: &str) -> Vec<Value> {
 fn assert_table_fits(screen: &str) {
     let table: Vec<&str> = screen.lines().take_while(|line| !line.contains("odradek")).collect();
     assert!(table.iter().all(|line| line.chars().count() <= 100), "{screen}");
-    assert!(table.iter().any(|line| line.contains("of senders  without mail  read again")), "{screen}");
+    assert!(table.iter().any(|line| line.contains("of senders  without mail     mail  read again")), "{screen}");
 }
 
 #[test]
@@ -128,4 +130,34 @@ fn plan_shows_every_variant_and_wants_one_for_toml() {
     let refused = odradek(&folder.0, &["plan", "small.toml", "--toml"]);
     assert_eq!(refused.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refused.stderr).contains("choose one of kafka, rabbitmq, activemq"));
+}
+
+/// Asserts that each page has a block with the command, and below it the table that the command prints.
+fn assert_table_on_pages(command: &str, pages: &[&str]) {
+    let folder = Folder::new("systems-pages");
+    let output = odradek(&folder.0, &command.split(' ').collect::<Vec<_>>());
+    let screen = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.success(), "{screen}");
+    let rows = screen.lines().skip_while(|line| !line.contains("longest wait")).take_while(|line| !line.is_empty());
+    let table: String = rows.map(|line| format!("{line}\n")).collect();
+    assert!(SYSTEMS.iter().all(|system| table.contains(system)), "{screen}");
+    let prompt = format!("$ odradek {command}\n");
+    for page in pages {
+        let text = std::fs::read_to_string(file(page)).unwrap();
+        let (before, rest) = text.split_once(&prompt).unwrap_or_else(|| panic!("{page} lacks {prompt}"));
+        let (shown, after) = rest.split_once("```").unwrap();
+        if std::env::var_os("UPDATE_DOCS").is_some() {
+            std::fs::write(file(page), format!("{before}{prompt}{table}```{after}")).unwrap();
+        } else {
+            assert!(shown == table, "write this table to {page} with UPDATE_DOCS=1:\n{table}");
+        }
+    }
+}
+
+#[test]
+fn the_pages_show_the_current_table_of_three_brokers() {
+    assert_table_on_pages("run mail-on-three-brokers", &["README.md", "docs/three-brokers.md"]);
+    if runs_all_seeds() {
+        assert_table_on_pages("sweep mail-on-three-brokers --seeds 20", &["docs/three-brokers.md"]);
+    }
 }

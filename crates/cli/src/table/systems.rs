@@ -62,49 +62,49 @@ const COLUMNS: [Column; 8] = [
         header: ["", "accepted"],
         cell: |it| &it.accepted,
         is_time: false,
-        meaning: "messages that their sender counts as delivered to the broker; one that blocks sends fewer",
+        meaning: "taken by the broker, or sent without asking for its answer",
     },
     Column {
         header: ["", "lost"],
         cell: |it| &it.lost,
         is_time: false,
-        meaning: "accepted, but never processed by a service that reads them, and no longer waiting for it",
+        meaning: "accepted, but never processed, and no longer waiting to be",
     },
     Column {
         header: ["sent", "twice"],
         cell: |it| &it.sent_twice,
         is_time: false,
-        meaning: "processed more than once by one service, so that the same mail went out again",
+        meaning: "processed more than once by one service",
     },
     Column {
         header: ["out of", "order"],
         cell: |it| &it.out_of_order,
         is_time: false,
-        meaning: "first processed after a later message with the same sender and key",
+        meaning: "processed after a later message with the same sender and key",
     },
     Column {
         header: ["longest wait", "of senders"],
         cell: |it| &it.longest_sender_wait_ms,
         is_time: true,
-        meaning: "from the first attempt to send until it was accepted or given up",
+        meaning: "from sending a message until it was accepted or given up",
     },
     Column {
         header: ["longest time", "without mail"],
         cell: |it| &it.longest_without_mail_ms,
         is_time: true,
-        meaning: "a service processed no new message, although one was under way",
+        meaning: "a service processed no new message, although one had been sent",
     },
     Column {
         header: ["slowest", "mail"],
         cell: |it| &it.slowest_mail_ms,
         is_time: true,
-        meaning: "the longest time from the first attempt to send a message until it was processed",
+        meaning: "from sending a message until it was processed",
     },
     Column {
         header: ["can be", "read again"],
         cell: |it| &it.readable_again,
         is_time: false,
-        meaning: "processed messages that a new reader still got from the broker at the end",
+        meaning: "processed, and still there for a new reader at the end",
     },
 ];
 
@@ -178,7 +178,7 @@ fn notes(rows: &[&Row]) -> String {
             text += &wrap(&format!("{}: {} messages{runs} {label}", row.variant, cell.total));
         }
     }
-    COLUMNS.iter().fold(text, |text, it| text + &wrap(&format!("{}: {}", it.header.join(" ").trim(), it.meaning)))
+    COLUMNS.iter().fold(text, |text, it| text + &format!("{:<27}{}\n", it.header.join(" ").trim(), it.meaning))
 }
 
 /// Leaves room for the indentation of a sweep's summary.
