@@ -143,7 +143,8 @@ fn time_without_mail_counts_only_while_a_message_is_under_way() {
 #[test]
 fn a_message_that_others_overtake_is_the_slowest_although_mail_keeps_going_out() {
     let others = (1..6).flat_map(|number| [(number, Send, number), (number + 1, Process(0), number)]);
-    let steps: Vec<_> = [(1, Send, 0)].into_iter().chain(others).chain([(7, Process(1), 0), (9, Process(1), 0)]).collect();
+    let steps: Vec<_> =
+        [(1, Send, 0)].into_iter().chain(others).chain([(7, Process(1), 0), (9, Process(1), 0)]).collect();
     let measures = measure(&steps, &[]);
     assert_eq!((measures.longest_without_mail_ms, measures.slowest_mail_ms), (1_000, 6_000));
 }
