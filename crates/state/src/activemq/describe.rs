@@ -62,7 +62,7 @@ fn describe_broker(kind: &EventKind) -> Option<String> {
             format!("{destination} gets the messages of topic {exchange}")
         }
         K::QueueRecovered { queue, entries } => {
-            format!("{queue} starts with {} messages from the store", entries.len())
+            format!("{queue} starts from the store; messages: {}", entries.len())
         }
         // The broker knows only a link's credit, which changes all the time.
         K::ConsumerAdded { queue, consumer, client, auto_ack: false, .. } => {

@@ -82,6 +82,11 @@ fn follow(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
             return disposition;
         }
     }
+    // A primary does not store such a message, so the next one cannot take the acknowledgement of work that was under way.
+    let is_stored = ledger.context.is_persistent(life) && !ledger.context.is_non_durable_subscription(queue);
+    if !is_stored && life.count(queue, StepKind::Processed) > 0 {
+        return Disposition::Consumed;
+    }
     loss::missing(ledger, life, queue).map_or(Disposition::Left, lost)
 }
 

@@ -142,6 +142,17 @@ fn a_change_of_primary_may_lose_only_messages_that_are_not_persistent() {
 }
 
 #[test]
+fn a_message_that_is_not_persistent_is_not_lost_if_its_processing_ends_after_a_change_of_primary() {
+    let run = |producer| {
+        let mut run = start(MAIL, producer, "");
+        run.store(0).deliver(0, false).restart().process(0).drain(&[]);
+        run
+    };
+    run("persistent = false").assert_passes("lost-write");
+    run("").assert_fires("lost-write/accepted/after-failover");
+}
+
+#[test]
 fn a_removal_that_the_next_primary_undoes_does_not_account_for_a_message() {
     let expired = |seconds| {
         let mut run = start(MAIL, "expiration = '5s'", "");
