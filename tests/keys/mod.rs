@@ -154,7 +154,8 @@ fn assert_foreign_keys_are_refused(system: System) {
         };
         let is_own = |name: &str| {
             let is_listed = keys.iter().any(|it| it.name == name && [section, shared].contains(&it.section));
-            is_listed || (key.table.is_empty() && tables.contains(name))
+            // A variant may hold the file's tables.
+            is_listed || (matches!(key.table, "" | "variant") && tables.contains(name))
         };
         let foreign: Vec<&str> = names.iter().copied().filter(|name| !is_own(name)).collect();
         // The parser reports at most 100 errors.

@@ -23,7 +23,9 @@ pub fn similar_names(name: &str) -> Vec<&'static str> {
     };
     let mut suggestions: Vec<(f64, &str)> =
         all().map(|(known, _)| (similarity(known), known)).filter(|(score, _)| *score > 0.85).collect();
-    suggestions.sort_by(|(left, a), (right, b)| right.total_cmp(left).then(a.cmp(b)));
+    suggestions.sort_by(|(left, a), (right, b)| {
+        right.total_cmp(left).then(a.contains('/').cmp(&b.contains('/'))).then(a.cmp(b))
+    });
     suggestions.into_iter().take(MAX_SUGGESTIONS).map(|(_, known)| known).collect()
 }
 
@@ -34,7 +36,8 @@ mod tests {
     #[test]
     fn a_misspelled_name_gets_similar_suggestions() {
         assert_eq!(similar_names("mial"), ["mail", "activemq/mail", "rabbitmq/mail"]);
-        assert_eq!(similar_names("scenarios/mail.toml"), ["mail", "activemq/mail", "rabbitmq/mail"]);
+        let with_mail = ["mail", "mail-on-three-brokers", "activemq/mail", "rabbitmq/mail"];
+        assert_eq!(similar_names("scenarios/mail.toml"), with_mail);
         assert_eq!(similar_names("min-insync"), ["hazards/min-insync-one"]);
         assert_eq!(similar_names("no-such-thing-at-all"), [""; 0]);
         assert!(text("mail").is_some_and(|text| text.contains("name   = \"mail\"")) && text("mial").is_none());

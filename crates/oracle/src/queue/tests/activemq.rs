@@ -145,7 +145,8 @@ fn a_change_of_primary_may_lose_only_messages_that_are_not_persistent() {
 fn a_message_that_is_not_persistent_is_not_lost_if_its_processing_ends_after_a_change_of_primary() {
     let run = |producer| {
         let mut run = start(MAIL, producer, "");
-        run.store(0).deliver(0, false).restart().process(0).drain(&[]);
+        let ended = K::SubscriptionEnded { queue: run.queue, reason: Name::new("connection-lost") };
+        run.store(0).deliver(0, false).restart().emit("mailer-0", ended).process(0).drain(&[]);
         run
     };
     run("persistent = false").assert_passes("lost-write");
