@@ -109,3 +109,19 @@ fn without_the_producer_audit_the_store_catches_a_repeated_message() {
     assert_eq!((copies.len(), processed(&outcome, copies[0], true).len()), (1, 1));
     assert!(!left_in(&outcome, DEAD_LETTER_QUEUE).contains(&copies[0]));
 }
+
+#[test]
+fn an_amqp_client_without_a_heartbeat_never_notices_a_power_loss_during_its_handshake() {
+    let signatures = |heartbeat: &str| {
+        let tables = format!(
+            "queue = [{{ name = 'mail' }}]\nproducer = [{{ name = 'shop', queue = 'mail', rate = '2/s'{heartbeat} }}]\n\
+             fault = [{{ at = '1s', kind = 'pause', node = 'broker-1', for = '3s' }},\n\
+             {{ at = '1100ms', kind = 'kill-client', node = 'shop', down = '100ms' }},\n\
+             {{ at = '3s', kind = 'power-loss', node = 'broker-1', down = '1s' }}]\nexpect = {{ always = ['default'] }}"
+        );
+        let scenario = scenario::Scenario::parse("it.toml", &scenario("", "20s", &tables)).unwrap();
+        sim::run_plan(&scenario.resolve(1, None).unwrap(), &sim::RunOptions::default()).unwrap().signature()
+    };
+    assert_eq!(signatures(""), ["liveness/unanswered"]);
+    assert_eq!(signatures(", heartbeat = '2s'"), [""; 0]);
+}
