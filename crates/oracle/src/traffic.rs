@@ -94,6 +94,7 @@ impl EventClass {
             | EventKind::ZabProposed { .. }
             | EventKind::Mark { .. }
             | EventKind::Did { .. }
+            | trace::program_events!()
             | EventKind::NoteShown { .. }
             | EventKind::Violation { .. } => EventClass::Ignored,
             EventKind::PhaseBegan { .. }

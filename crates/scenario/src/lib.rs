@@ -32,6 +32,7 @@ mod oracles;
 mod overrides;
 mod pattern;
 mod plan;
+mod program;
 mod quantity;
 mod queue;
 mod rabbitmq;
@@ -85,6 +86,7 @@ pub use oracles::{
     ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, QUEUE_ALLOWANCES, QUEUE_ORACLES, QueueOracleId, oracle,
 };
 pub use plan::{Plan, SEED_LIMIT};
+pub use program::{Flow, FlowEnd, FlowKey, Program, Stub, StubRoute, Times};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
 pub use queue::{
     Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,

@@ -38,6 +38,12 @@ pub struct Plan {
     pub producers: Vec<Producer>,
     /// The services that read, including processors.
     pub consumers: Vec<Consumer>,
+    /// The user's programs that run in place of some of the producers and consumers.
+    pub programs: Vec<crate::Program>,
+    /// The HTTP servers that programs can call.
+    pub stubs: Vec<crate::Stub>,
+    /// The entries of `expect.flows`.
+    pub flows: Vec<crate::Flow>,
     /// The default properties of links.
     pub network: Network,
     /// The default properties of disks.

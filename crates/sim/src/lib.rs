@@ -17,6 +17,7 @@ mod measures;
 mod options;
 mod outcome;
 mod phases;
+mod program;
 mod progress;
 mod queue;
 mod rabbitmq;

@@ -127,6 +127,7 @@ impl Change {
             | K::RequestTimedOut { .. }
             | K::Mark { .. }
             | K::Did { .. }
+            | trace::program_events!()
             | K::NoteShown { .. }
             | K::Violation { .. }
             | K::TransactionStored { .. }

@@ -68,6 +68,13 @@ pub fn describe(kind: &EventKind) -> String {
         K::RequestTimedOut { peer, api, correlation } => format!("{api} request #{correlation} to {peer} timed out"),
         K::Mark { mark } => format!("mark {mark}"),
         K::Did { what, id } => format!("{what} {}", truncate_text(id)),
+        K::ProgramPrinted { line, .. } => format!("prints {}", truncate_text(line)),
+        K::ProgramExited { status, .. } => format!("ends with {status}"),
+        K::ProgramWarned { problem, subject } => format!("{problem}: {subject}"),
+        K::ProgramFailed { message, .. } => message.to_string(),
+        K::HttpRequested { client, method, path, status } => {
+            format!("{method} {} from {client}: {status}", truncate_text(path))
+        }
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
         trace::queue_events!() => queue::describe(kind),

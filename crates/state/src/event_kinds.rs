@@ -115,6 +115,7 @@ macro_rules! non_kafka_events {
             | trace::EventKind::RequestTimedOut { .. }
             | trace::EventKind::Mark { .. }
             | trace::EventKind::Did { .. }
+            | trace::program_events!()
             | trace::EventKind::NoteShown { .. }
             | trace::EventKind::Violation { .. }
     };

@@ -114,6 +114,7 @@ impl EventKind {
             | K::RequestTimedOut { .. }
             | K::Mark { .. }
             | K::Did { .. }
+            | crate::program_events!()
             | K::NoteShown { .. }
             | K::Violation { .. }
             | K::TransactionStored { .. }
@@ -244,6 +245,7 @@ impl EventKind {
             | K::RequestTimedOut { .. }
             | K::Mark { .. }
             | K::Did { .. }
+            | crate::program_events!()
             | K::NoteShown { .. }
             | K::Violation { .. }
             | K::TransactionMarked { .. }
@@ -251,4 +253,16 @@ impl EventKind {
             | crate::queue_broker_events!() => Source::Other,
         }
     }
+}
+
+/// A pattern that matches every kind of event that only runs with programs or stubs have.
+#[macro_export]
+macro_rules! program_events {
+    () => {
+        $crate::EventKind::ProgramPrinted { .. }
+            | $crate::EventKind::ProgramExited { .. }
+            | $crate::EventKind::ProgramWarned { .. }
+            | $crate::EventKind::ProgramFailed { .. }
+            | $crate::EventKind::HttpRequested { .. }
+    };
 }

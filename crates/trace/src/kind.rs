@@ -55,6 +55,8 @@ pub enum Protocol {
     Distribution,
     /// The protocol between ActiveMQ's brokers and their shared store, in place of a network file system.
     Store,
+    /// HTTP/1.1, between a program and a stub.
+    Http,
 }
 
 /// The metadata of a frame (one request or response) that is known without decoding its body.
@@ -1525,6 +1527,47 @@ pub enum EventKind {
         message: u64,
         /// The check that found it: `producer-audit`, `store` or `consumer-audit`.
         by: Name,
+    },
+
+    // ---- programs
+    /// A program wrote a line of output.
+    ProgramPrinted {
+        /// Whether the line went to standard error and not to standard output.
+        is_stderr: bool,
+        /// The line, without its line break.
+        line: Box<str>,
+    },
+    /// A program ended by itself or after SIGTERM. The node's `NodeStopped` follows.
+    ProgramExited {
+        /// The way in which it ended, such as `exit status 1` or `signal 6`.
+        status: Name,
+        /// Whether the program had got SIGTERM.
+        was_requested: bool,
+    },
+    /// A program used something that the simulation does not provide, and continues.
+    ProgramWarned {
+        /// The kind of problem, such as `address-refused` or `unknown-call`.
+        problem: Name,
+        /// The address, system call or file.
+        subject: Name,
+    },
+    /// A program cannot be run or judged, which decides the run's verdict.
+    ProgramFailed {
+        /// The kind of problem, such as `not-found`, `spins` or `crash-loop`.
+        problem: Name,
+        /// The problem and its remedy, as text.
+        message: Box<str>,
+    },
+    /// A stub received an HTTP request.
+    HttpRequested {
+        /// The node that sent the request.
+        client: Name,
+        /// The request's method.
+        method: Name,
+        /// The request's path and query.
+        path: Box<str>,
+        /// The status code of the response.
+        status: u16,
     },
 }
 

@@ -159,6 +159,7 @@ impl Value for Protocol {
             "amqp" => Protocol::Amqp,
             "distribution" => Protocol::Distribution,
             "store" => Protocol::Store,
+            "http" => Protocol::Http,
             _ => return None,
         })
     }

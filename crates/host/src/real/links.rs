@@ -20,7 +20,9 @@ use crate::sim::{Latency, LatencyTable, WorldOptions};
 pub(super) fn user_timeout(protocol: Protocol) -> Duration {
     let options = match protocol {
         Protocol::Amqp | Protocol::Distribution | Protocol::Store => WorldOptions::default().with_linux_tcp_timeouts(),
-        Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Other => WorldOptions::default(),
+        Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Http | Protocol::Other => {
+            WorldOptions::default()
+        }
     };
     Duration::from_nanos(options.user_timeout_ns)
 }

@@ -113,7 +113,7 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
     use Severity as S;
     match kind {
         K::PhaseBegan { .. } | K::RunEnded | K::Mark { .. } | K::NoteShown { .. } => (Class::World, S::Notice),
-        K::Did { .. } => (Class::Client, S::Notice),
+        K::Did { .. } | trace::program_events!() => (Class::Client, S::Notice),
         K::Violation { .. } => (Class::World, S::Violation),
         K::FaultBegan { .. } => (Class::Fault, S::Error),
         K::FaultEnded { .. } => (Class::Fault, S::Notice),

@@ -1,0 +1,109 @@
+//! Models the user's own programs, the HTTP stubs that they call, and the flows by which their work is judged.
+
+use indexmap::IndexMap;
+
+use crate::Duration;
+
+/// An unmodified program that runs in place of a built-in producer, consumer or processor.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Program {
+    /// The name of its entry in the plan's producers or consumers.
+    pub service: String,
+    /// The program and its arguments, with placeholders.
+    pub command: Vec<String>,
+    /// The environment variables in addition to the default ones, with placeholders.
+    pub env: IndexMap<String, String>,
+    /// The folder with the program's files. A relative one is relative to the file that holds the scenario or the plan.
+    pub dir: String,
+    /// The regular expression for each kind of fact. Its first group is the id of the fact that a line of output reports.
+    pub facts: IndexMap<String, String>,
+    /// The delay before a program that has exited is started again.
+    pub restart: Duration,
+    /// The time between SIGTERM and SIGKILL.
+    pub grace: Duration,
+    /// The hash of each of the program's files at the time of a run, by path. Only the plan in a run's folder has them.
+    pub hashes: IndexMap<String, String>,
+}
+
+/// An HTTP server with fixed responses, which is a node of its own.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Stub {
+    /// The name of the node, which is also its host name.
+    pub name: String,
+    /// The TCP port.
+    pub port: u16,
+    /// The responses. The first route that matches a request applies.
+    pub routes: Vec<StubRoute>,
+}
+
+/// The response of a [`Stub`] to some requests.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct StubRoute {
+    /// The request's method in upper case, or `None` for any.
+    pub method: Option<String>,
+    /// The request's path without its query. `*` matches any text.
+    pub path: String,
+    /// The response's status code.
+    pub status: u16,
+    /// The response's body.
+    pub body: String,
+    /// The time between the request and the response.
+    pub latency: Duration,
+    /// The name of the fact that each request reports.
+    pub fact: String,
+}
+
+/// An expectation that each item of one place appears in another.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Flow {
+    /// The place of the inputs.
+    pub from: FlowEnd,
+    /// The place of the outputs.
+    pub to: FlowEnd,
+    /// The part of an item by which an output is matched with its input.
+    pub by: FlowKey,
+    /// The number of outputs that each input must have.
+    pub times: Times,
+}
+
+/// One end of a [`Flow`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FlowEnd {
+    /// The records of a topic, or the messages of a queue.
+    Messages(String),
+    /// The facts with this name.
+    Facts(String),
+}
+
+/// The part of an item that a [`Flow`] compares.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FlowKey {
+    /// The key.
+    Key,
+    /// The whole value or body.
+    Value,
+    /// A field of a JSON value, given by the names on its path.
+    Field(Vec<String>),
+}
+
+/// The number of outputs that a [`Flow`] requires for each input.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Times {
+    /// One or more.
+    AtLeastOnce,
+    /// One.
+    ExactlyOnce,
+    /// None or one.
+    AtMostOnce,
+}
+
+impl crate::Plan {
+    /// The program that runs in place of this producer or consumer, if any.
+    pub fn program(&self, service: &str) -> Option<&Program> {
+        self.programs.iter().find(|program| program.service == service)
+    }
+}

@@ -1,0 +1,48 @@
+//! Derives the events of a client from the frames that a program exchanges with a broker.
+
+use bytes::Bytes;
+use host::Host;
+use trace::{EventId, Name};
+
+use crate::run_state::RunContext;
+
+/// Reads the frames of one process of a program, on all its connections to brokers. Connections are identified by
+/// `host::Connection::id`. Each method records the events that a built-in client would, and returns the latest or `cause`.
+pub(crate) trait Observer {
+    /// Notes a new connection.
+    fn on_opened(&mut self, connection: u32, broker: Name, cause: EventId) -> EventId;
+
+    /// Reads a frame just before it is sent.
+    fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId;
+
+    /// Reads a frame just before the program gets it.
+    fn on_received(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId;
+
+    /// Notes that either side has ended a connection.
+    fn on_closed(&mut self, connection: u32, cause: EventId) -> EventId;
+}
+
+/// Creates the observer for a process of a program.
+pub(crate) fn observer(_run: &RunContext, _host: &Host) -> Box<dyn Observer> {
+    Box::new(Silent)
+}
+
+struct Silent;
+
+impl Observer for Silent {
+    fn on_opened(&mut self, _: u32, _: Name, cause: EventId) -> EventId {
+        cause
+    }
+
+    fn on_sent(&mut self, _: u32, _: &Bytes, cause: EventId) -> EventId {
+        cause
+    }
+
+    fn on_received(&mut self, _: u32, _: &Bytes, cause: EventId) -> EventId {
+        cause
+    }
+
+    fn on_closed(&mut self, _: u32, cause: EventId) -> EventId {
+        cause
+    }
+}

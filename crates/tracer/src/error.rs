@@ -1,0 +1,40 @@
+//! Defines the reasons why a program cannot be started or continued.
+
+use std::io;
+use std::time::Duration;
+
+/// A reason why a program cannot be started or continued. A program that exits or crashes is not an error.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// This is not Linux on x86-64.
+    #[error("programs run in simulated time only on x86-64 Linux")]
+    Unsupported,
+    /// No executable file has the command's name.
+    #[error("the program `{0}` was not found")]
+    NotFound(String),
+    /// The operating system refused to execute the file.
+    #[error("the program `{program}` cannot be executed: {source}")]
+    NotExecutable {
+        /// The command's first word.
+        program: String,
+        /// The error of `execve`.
+        source: io::Error,
+    },
+    /// The machine does not let a process trace its own child.
+    #[error("this machine forbids {feature}: {source}")]
+    Forbidden {
+        /// `ptrace` or `seccomp`.
+        feature: &'static str,
+        /// The operating system's error.
+        source: io::Error,
+    },
+    /// A thread computed for this much CPU time without waiting or reading the clock.
+    #[error("the program used {} s of CPU time without waiting or reading the clock", .0.as_secs_f64())]
+    Spins(Duration),
+    /// A thread waits in the kernel for something that the simulation does not know of, such as a file lock.
+    #[error("the program waits in the system call `{0}` for something outside the simulation")]
+    Blocked(String),
+    /// A call of the tracer failed, for example because another process killed the program.
+    #[error("cannot trace the program: {0}")]
+    System(#[from] io::Error),
+}

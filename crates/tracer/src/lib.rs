@@ -1,0 +1,25 @@
+//! Runs an unmodified program in simulated time, so that a seed and the caller's inputs decide its run.
+//!
+//! [`Program`] traces its own child with ptrace and seccomp. One thread runs at a time, in seeded order. Clocks, randomness, ids
+//! and addresses are simulated, and each TCP connection ends at the caller. The crate knows nothing of brokers or protocols.
+
+// This crate starts processes and reads their files, outside the simulation.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)]
+#![deny(unsafe_code, clippy::undocumented_unsafe_blocks)]
+
+mod error;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod linux;
+mod types;
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+mod unsupported;
+
+pub use error::Error;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub use linux::Program;
+pub use types::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Options, Output, Step, Stream};
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+pub use unsupported::Program;
+
+/// Whether this build can run programs, which needs Linux on x86-64.
+pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));

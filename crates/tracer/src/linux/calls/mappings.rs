@@ -1,0 +1,90 @@
+//! Chooses the addresses of new memory, which the kernel would choose at random.
+
+use std::io;
+
+use syscalls::Sysno;
+
+use super::{Call, Response, failure};
+use crate::linux::Program;
+use crate::linux::layout::{HEAP, MAPPINGS, PAGE_SIZE};
+use crate::linux::thread::Id;
+
+/// The distance to skip when an address is in use because the program has chosen it itself.
+const SKIP: u64 = 1 << 30;
+const IN_USE: i64 = -libc::EEXIST as i64;
+
+impl Program {
+    pub(super) fn map(&mut self, call: Call) -> io::Result<Response> {
+        let [hint, length, ..] = call.arguments;
+        if call.int(3) & (libc::MAP_FIXED_NOREPLACE | libc::MAP_32BIT) != 0 {
+            return Ok(Response::Execute);
+        }
+        let hint = hint - hint % PAGE_SIZE;
+        if hint > 0 && hint.saturating_add(length) <= MAPPINGS.end {
+            let result = self.map_at(call.thread, hint, call.arguments)?;
+            if result >= 0 {
+                return Ok(Response::Return(result));
+            }
+        }
+        self.map_anywhere(call.thread, call.arguments).map(Response::Return)
+    }
+
+    /// Runs `mmap` at an address, unless that is in use.
+    fn map_at(&mut self, id: Id, address: u64, mut arguments: [u64; 6]) -> io::Result<i64> {
+        (arguments[0], arguments[3]) = (address, arguments[3] | libc::MAP_FIXED_NOREPLACE as u64);
+        self.inject(id, Sysno::mmap, &arguments)
+    }
+
+    fn map_anywhere(&mut self, id: Id, arguments: [u64; 6]) -> io::Result<i64> {
+        let mut address = self.process_of(id).memory.next_mapping;
+        while arguments[1] < MAPPINGS.end.saturating_sub(address) {
+            let result = self.map_at(id, address, arguments)?;
+            if result >= 0 {
+                self.process_of(id).memory.next_mapping = address + arguments[1].next_multiple_of(PAGE_SIZE);
+            }
+            if result != IN_USE {
+                return Ok(result);
+            }
+            address += SKIP;
+        }
+        Ok(-i64::from(libc::ENOMEM))
+    }
+
+    pub(super) fn remap(&mut self, call: Call) -> io::Result<Response> {
+        let [old, old_length, length, ..] = call.arguments;
+        if call.int(3) != libc::MREMAP_MAYMOVE || length <= old_length {
+            return Ok(Response::Execute);
+        }
+        // The move replaces a placeholder, which has found a free range.
+        let target = self.map_anywhere(call.thread, anonymous(length, libc::PROT_NONE))?;
+        if target < 0 {
+            return Ok(failure(libc::ENOMEM));
+        }
+        let flags = (libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) as u64;
+        self.inject(call.thread, Sysno::mremap, &[old, old_length, length, flags, target as u64]).map(Response::Return)
+    }
+
+    /// Simulates `brk`, which returns the end of the heap whether or not it could move it.
+    pub(super) fn set_heap_end(&mut self, call: Call) -> io::Result<Response> {
+        let (old, new) = (self.process_of(call.thread).memory.heap_end, call.arguments[0]);
+        if !(HEAP..MAPPINGS.start).contains(&new) {
+            return Ok(Response::Return(old as i64));
+        }
+        let (from, to) = (old.next_multiple_of(PAGE_SIZE), new.next_multiple_of(PAGE_SIZE));
+        let result = match to.cmp(&from) {
+            std::cmp::Ordering::Greater => {
+                self.map_at(call.thread, from, anonymous(to - from, libc::PROT_READ | libc::PROT_WRITE))?
+            }
+            std::cmp::Ordering::Less => self.inject(call.thread, Sysno::munmap, &[to, from - to])?,
+            std::cmp::Ordering::Equal => 0,
+        };
+        let end = if result < 0 { old } else { new };
+        self.process_of(call.thread).memory.heap_end = end;
+        Ok(Response::Return(end as i64))
+    }
+}
+
+/// The arguments of `mmap` for private, zeroed memory.
+fn anonymous(length: u64, protection: i32) -> [u64; 6] {
+    [0, length, protection as u64, (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as u64, u64::MAX, 0]
+}

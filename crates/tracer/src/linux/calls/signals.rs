@@ -1,0 +1,193 @@
+//! Passes signals between a program's threads, and interrupts the calls in which they wait.
+//!
+//! Signals are the kernel's. One for a stopped thread stays pending until that thread's next turn.
+
+use std::io;
+
+use syscalls::Sysno::{self, *};
+
+use super::{Call, Response, SUCCESS, failure};
+use crate::linux::Program;
+use crate::linux::layout::SCRATCH;
+use crate::linux::memory::Fraction;
+use crate::linux::sys::tracee::Tracee;
+use crate::linux::thread::{Id, Wait};
+
+const fn bit(signal: i32) -> u64 {
+    1 << (signal - 1)
+}
+
+/// The signals that stop a process. They are dropped, because only the tracer stops threads.
+const STOP_SIGNALS: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SIGTTIN) | bit(libc::SIGTTOU);
+/// The signals that have no effect without a handler.
+const IGNORED_BY_DEFAULT: u64 =
+    bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH) | STOP_SIGNALS;
+/// The calls that SA_RESTART restarts, unless they have a timeout.
+const RESTARTABLE: &[Sysno] =
+    &[read, readv, recvfrom, recvmsg, write, writev, sendto, sendmsg, accept, accept4, wait4, waitid, futex];
+/// The offsets of `si_code` and `si_pid` in a `siginfo_t`.
+const CODE: usize = 8;
+const SENDER: usize = 16;
+
+/// Returns the lowest pending signal that would run a handler or end the process, from the text of `/proc/TID/status`.
+fn deliverable_signal(status: &str, blocked: Option<u64>) -> Option<i32> {
+    let set = |name| {
+        let text = status.lines().find_map(|line| line.strip_prefix(name));
+        text.and_then(|text| u64::from_str_radix(text.trim(), 16).ok()).unwrap_or(0)
+    };
+    let has_effect = set("SigCgt:") | !(set("SigIgn:") | IGNORED_BY_DEFAULT);
+    let signals = (set("SigPnd:") | set("ShdPnd:")) & !blocked.unwrap_or_else(|| set("SigBlk:")) & has_effect;
+    (signals != 0).then(|| signals.trailing_zeros() as i32 + 1)
+}
+
+impl Program {
+    /// Sends a signal within the program. No other process can be reached.
+    pub(super) fn kill(&mut self, call: Call) -> io::Result<Response> {
+        let index = usize::from(call.is(tgkill));
+        let (target, signal) = (call.int(index), call.int(index + 1));
+        let processes: Vec<Id> = match self.threads.get(&target) {
+            Some(thread) => vec![thread.process],
+            None if call.is(kill) => self.processes.keys().copied().filter(|id| target <= 0 || *id == target).collect(),
+            None => Vec::new(),
+        };
+        if processes.is_empty() || !(0..=64).contains(&signal) {
+            return Ok(failure(if processes.is_empty() { libc::ESRCH } else { libc::EINVAL }));
+        }
+        if signal == 0 || bit(signal) & STOP_SIGNALS != 0 {
+            return Ok(SUCCESS);
+        }
+        // The signal may end the caller.
+        self.thread(call.thread).complete(0);
+        if call.is(kill) || signal == libc::SIGKILL {
+            processes.into_iter().try_for_each(|process| self.signal_process(process, signal))?;
+        } else {
+            self.signal_thread(target, signal)?;
+        }
+        Ok(Response::Handled)
+    }
+
+    /// Sends a signal to the first thread of a process that does not block it, or else leaves it pending for the process.
+    pub(in crate::linux) fn signal_process(&mut self, id: Id, signal: i32) -> io::Result<()> {
+        let Some(leader) =
+            self.processes.get(&id).filter(|process| process.exit.is_none()).map(|process| process.leader)
+        else {
+            return Ok(());
+        };
+        if signal == libc::SIGKILL {
+            return leader.signal_process(signal).and_then(|()| self.reap_process(id, None));
+        }
+        let accepts = |tracee: Tracee| tracee.signal_mask().is_ok_and(|mask| mask & bit(signal) == 0);
+        match self.threads.iter().find(|(_, thread)| thread.process == id && accepts(thread.tracee)) {
+            Some((thread, _)) => self.signal_thread(*thread, signal),
+            None => leader.signal_process(signal).map(|()| self.check_signals(id)),
+        }
+    }
+
+    fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
+        let thread = self.thread(id);
+        thread.may_have_signal = true;
+        thread.retry();
+        thread.tracee.signal_thread(signal)
+    }
+
+    /// Makes all threads of a process look for a pending signal.
+    pub(super) fn check_signals(&mut self, process: Id) {
+        for thread in self.threads.values_mut().filter(|thread| thread.process == process) {
+            thread.may_have_signal = true;
+            thread.retry();
+        }
+    }
+
+    /// Returns the signal to deliver for one at which a thread has stopped, and replaces the real id of its sender.
+    pub(in crate::linux) fn prepare_signal(&mut self, id: Id, signal: i32) -> io::Result<i32> {
+        let (tracee, own_process) = (self.thread(id).tracee, self.thread(id).process);
+        let mut info = tracee.signal_info()?;
+        let field =
+            |offset: usize| i32::from_le_bytes(*info[offset..].first_chunk().expect("the field is in the structure"));
+        if signal == libc::SIGCHLD || field(CODE) <= 0 {
+            let sender = self.processes.iter().find(|(_, process)| process.leader.0 == field(SENDER));
+            let sender = sender.map_or(own_process, |(id, _)| *id);
+            info[SENDER..SENDER + 4].copy_from_slice(&sender.to_le_bytes());
+            tracee.set_signal_info(&info)?;
+        }
+        Ok(if bit(signal) & STOP_SIGNALS == 0 { signal } else { 0 })
+    }
+
+    /// Ends a call that is about to wait, if a signal is pending. Returns whether it did.
+    pub(in crate::linux) fn interrupt(&mut self, call: Call, wait: &Wait) -> io::Result<bool> {
+        if !std::mem::take(&mut self.thread(call.thread).may_have_signal) && wait.signal_mask.is_none() {
+            return Ok(false);
+        }
+        let status = std::fs::read(format!("/proc/{}/status", call.tracee.0))?;
+        let Some(signal) = deliverable_signal(&String::from_utf8_lossy(&status), wait.signal_mask) else {
+            return Ok(false);
+        };
+        if wait.signal_mask.is_some() {
+            // The kernel runs the call, which sets the mask, delivers the signal and returns at once.
+            return Ok(true);
+        }
+        self.store_remaining_time(call, wait.deadline);
+        let written = self.thread(call.thread).attempt.written;
+        let is_restartable = wait.deadline.is_none() && call.name.is_some_and(|name| RESTARTABLE.contains(&name));
+        if written > 0 {
+            self.thread(call.thread).complete(written as i64);
+        } else if is_restartable && self.restarts_calls(call, signal)? {
+            // The thread returns to its `syscall` instruction, which has two bytes.
+            let thread = self.thread(call.thread);
+            thread.complete(call.number as i64);
+            thread.registers.rip -= 2;
+        } else {
+            self.thread(call.thread).complete(-i64::from(libc::EINTR));
+        }
+        Ok(true)
+    }
+
+    /// Whether the signal's handler has SA_RESTART.
+    fn restarts_calls(&mut self, call: Call, signal: i32) -> io::Result<bool> {
+        self.inject(call.thread, rt_sigaction, &[signal as u64, 0, SCRATCH, 8])?;
+        let [_handler, flags] = call.tracee.read_words(SCRATCH)?;
+        Ok(flags & libc::SA_RESTART as u64 != 0)
+    }
+
+    /// Handles `pause` and `rt_sigsuspend`, which only a signal ends.
+    pub(super) fn suspend(&mut self, call: Call) -> io::Result<Response> {
+        let mask = call.is(rt_sigsuspend).then(|| call.tracee.read_words(call.arguments[0])).transpose()?;
+        Ok(Response::Wait(Wait { signal_mask: mask.map(|[mask]| mask), ..Wait::default() }))
+    }
+
+    pub(super) fn wait_for_signal(&mut self, call: Call) -> io::Result<Response> {
+        let [set, info, timeout, size, ..] = call.arguments;
+        call.tracee.write(SCRATCH, &[0; size_of::<libc::timespec>()])?;
+        let result = self.inject(call.thread, rt_sigtimedwait, &[set, info, SCRATCH, size])?;
+        if result != -i64::from(libc::EAGAIN) {
+            if result > 0 && info != 0 {
+                call.tracee.write(info + SENDER as u64, &self.thread(call.thread).process.to_le_bytes())?;
+            }
+            return Ok(Response::Return(result));
+        }
+        let deadline = self.deadline(call, call.tracee.read_timeout(timeout, Fraction::Nanoseconds)?);
+        Ok(self.wait_or(Wait::until(deadline), result))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn status(pending: u64, blocked: u64, caught: u64) -> String {
+        format!(
+            "SigPnd:\t{:016x}\nShdPnd:\t{pending:016x}\nSigBlk:\t{blocked:016x}\nSigIgn:\t0\nSigCgt:\t{caught:016x}\n",
+            0
+        )
+    }
+
+    #[test]
+    fn only_an_unblocked_signal_with_an_effect_interrupts_a_call() {
+        let (child, term) = (bit(libc::SIGCHLD), bit(libc::SIGTERM));
+        assert_eq!(deliverable_signal(&status(child, 0, 0), None), None);
+        assert_eq!(deliverable_signal(&status(child, 0, child), None), Some(libc::SIGCHLD));
+        assert_eq!(deliverable_signal(&status(term, 0, 0), None), Some(libc::SIGTERM));
+        assert_eq!(deliverable_signal(&status(term, term, 0), None), None);
+        assert_eq!(deliverable_signal(&status(term, term, 0), Some(0)), Some(libc::SIGTERM));
+    }
+}

@@ -1,0 +1,134 @@
+//! Makes a Unix socket pair look like a TCP socket. No socket of a program reaches a real network.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::fd::OwnedFd;
+use std::rc::Rc;
+
+use rustix::event::PollFlags;
+use syscalls::Sysno;
+
+use super::{Call, Response, SUCCESS, failure};
+use crate::linux::Program;
+use crate::linux::descriptors::{Descriptor, is_blocking};
+use crate::linux::layout::SCRATCH;
+use crate::linux::network::{Kind, SocketState};
+use crate::linux::thread::Wait;
+use crate::{ConnectionId, Output};
+
+/// The longest value of a socket option, in bytes.
+const MAX_OPTION: usize = 256;
+/// The C library tries this socket of the name service cache for each lookup.
+const NAME_SERVICE_CACHE: &str = "/nscd/socket";
+
+fn read_address(call: Call, address: u64) -> io::Result<SocketAddrV4> {
+    let [_, _, high, low, a, b, c, d] = call.tracee.read(address)?;
+    Ok(SocketAddrV4::new(Ipv4Addr::new(a, b, c, d), u16::from_be_bytes([high, low])))
+}
+
+/// Returns a `sockaddr_in` from `getsockname` or `getpeername`.
+fn return_address(call: Call, address: SocketAddrV4) -> io::Result<Response> {
+    let parts =
+        [&(libc::AF_INET as u16).to_le_bytes()[..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]];
+    call.tracee.write_sized(call.arguments[1], call.arguments[2], &parts.concat()).map(|()| SUCCESS)
+}
+
+impl Program {
+    pub(super) fn create_socket(&mut self, call: Call) -> io::Result<Response> {
+        let flags = call.int(1) & (libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC);
+        let kind = match (call.int(0), call.int(1) & !flags) {
+            (libc::AF_INET, libc::SOCK_STREAM) => Kind::Tcp,
+            (libc::AF_INET, libc::SOCK_DGRAM) => Kind::Udp,
+            (libc::AF_UNIX, _) => Kind::Unix,
+            _ => return Ok(failure(libc::EAFNOSUPPORT)),
+        };
+        let arguments = [libc::AF_UNIX as u64, (libc::SOCK_STREAM | flags) as u64, 0, SCRATCH];
+        if let error @ ..0 = self.inject(call.thread, Sysno::socketpair, &arguments)? {
+            return Ok(Response::Return(error));
+        }
+        let (fd, other) = (call.tracee.read_int(SCRATCH)?, call.tracee.read_int(SCRATCH + 4)?);
+        let (program_end, tracer_end) =
+            (self.copy_descriptor(call.thread, fd)?, self.copy_descriptor(call.thread, other)?);
+        self.inject(call.thread, Sysno::close, &[other as u64])?;
+        let id = self.network.add(kind, &program_end, tracer_end)?;
+        self.process_of(call.thread).descriptors.insert(fd, Descriptor::Socket(id, Rc::new(program_end)));
+        Ok(Response::Return(fd.into()))
+    }
+
+    pub(super) fn use_socket(&mut self, call: Call) -> io::Result<Response> {
+        let Some(Descriptor::Socket(id, copy)) = self.descriptor(call.thread, call.int(0))? else {
+            // The program's own socket pairs are real, but must not be connected to anything else.
+            let leaves_pair = matches!(call.name, Some(Sysno::connect | Sysno::bind));
+            return Ok(if leaves_pair { failure(libc::EINVAL) } else { Response::Execute });
+        };
+        let socket = self.network.socket(id);
+        match call.name.expect("the call is known") {
+            Sysno::connect => self.connect(call, id, copy),
+            // A program may listen, but no client ever connects.
+            Sysno::bind if socket.kind != Kind::Unix => read_address(call, call.arguments[1]).map(|address| {
+                socket.bind(address);
+                SUCCESS
+            }),
+            Sysno::bind | Sysno::listen => Ok(SUCCESS),
+            Sysno::accept | Sysno::accept4 if is_blocking(&copy)? => Ok(Response::Wait(Wait::default())),
+            Sysno::accept | Sysno::accept4 => Ok(Response::Nothing(-i64::from(libc::EAGAIN))),
+            Sysno::shutdown => {
+                self.network.shut_down(id, call.int(1), &mut self.outputs);
+                Ok(SUCCESS)
+            }
+            Sysno::getsockname if socket.kind == Kind::Unix => Ok(Response::Execute),
+            Sysno::getsockname => return_address(call, socket.local),
+            Sysno::getpeername => match socket.peer.filter(|_| socket.state == SocketState::Open) {
+                Some(peer) => return_address(call, peer),
+                None => Ok(failure(libc::ENOTCONN)),
+            },
+            Sysno::setsockopt => {
+                let value = call.tracee.read_bytes(call.arguments[3], (call.int(4) as usize).min(MAX_OPTION))?;
+                socket.set_option(call.int(1), call.int(2), value);
+                Ok(SUCCESS)
+            }
+            _ => {
+                let size = (call.tracee.read_int(call.arguments[4])? as usize).min(MAX_OPTION);
+                let value = socket.option(call.int(1), call.int(2)).unwrap_or_else(|| vec![0; size]);
+                call.tracee.write_sized(call.arguments[3], call.arguments[4], &value).map(|()| SUCCESS)
+            }
+        }
+    }
+
+    fn connect(&mut self, call: Call, id: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
+        let was_new = self.network.socket(id).state == SocketState::New;
+        if self.network.socket(id).kind == Kind::Unix {
+            let path = call.tracee.read_bytes(call.arguments[1] + 2, (call.int(2) - 2).clamp(0, 108) as usize)?;
+            let path = String::from_utf8_lossy(&path);
+            let path = path.split('\0').find(|part| !part.is_empty()).unwrap_or_default();
+            if !path.ends_with(NAME_SERVICE_CACHE) {
+                self.report_once(Output::Unreachable, format!("{path} (Unix socket)"));
+            }
+            return Ok(failure(libc::ENOENT));
+        }
+        if was_new || self.network.socket(id).kind == Kind::Udp {
+            self.network.connect(id, read_address(call, call.arguments[1])?, &mut self.outputs)?;
+        }
+        let socket = self.network.socket(id);
+        Ok(match socket.state {
+            SocketState::Connecting if is_blocking(&copy)? => self.wait_until_ready(call, copy, PollFlags::OUT, None),
+            SocketState::Connecting => failure(if was_new { libc::EINPROGRESS } else { libc::EALREADY }),
+            SocketState::Open if was_new || call.is_retry || socket.kind == Kind::Udp => SUCCESS,
+            SocketState::Open => failure(libc::EISCONN),
+            SocketState::New | SocketState::Broken => failure(socket.take_error().unwrap_or(libc::ECONNABORTED)),
+        })
+    }
+
+    /// Reports the destination of a datagram, which is lost.
+    pub(super) fn drop_datagram(&mut self, call: Call, id: ConnectionId, length: u64) -> io::Result<Response> {
+        let [address] = match call.name {
+            Some(Sysno::sendto) => [call.arguments[4]],
+            Some(Sysno::sendmsg) => call.tracee.read_words(call.arguments[1])?,
+            _ => [0],
+        };
+        let to = if address == 0 { self.network.socket(id).peer } else { Some(read_address(call, address)?) };
+        let Some(to) = to else { return Ok(failure(libc::EDESTADDRREQ)) };
+        self.report_once(Output::Unreachable, format!("{}:{} (UDP)", self.network.names.name_of(*to.ip()), to.port()));
+        Ok(Response::Return(length as i64))
+    }
+}

@@ -1,0 +1,166 @@
+//! Handles reading and writing. A call that would block waits in the tracer instead.
+
+use std::io;
+use std::os::fd::OwnedFd;
+use std::rc::Rc;
+
+use rand::Rng;
+use rustix::event::PollFlags;
+use syscalls::Sysno;
+
+use super::{Call, Response, failure};
+use crate::linux::Program;
+use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
+use crate::linux::network::Writability;
+use crate::linux::thread::Wait;
+use crate::{ConnectionId, Output};
+
+/// The number of bytes that a writable pipe takes without blocking.
+const PIPE_BUF: u64 = 4096;
+/// The most bytes that the tracer copies at once.
+const MAX_CHUNK: u64 = 1 << 20;
+const WOULD_BLOCK: i64 = -libc::EAGAIN as i64;
+
+/// The buffers of a call, as pairs of an address and a length.
+struct Buffers(Vec<(u64, u64)>);
+
+impl Buffers {
+    fn of(call: Call) -> io::Result<Buffers> {
+        let [_, address, length, ..] = call.arguments;
+        Ok(Buffers(match call.name {
+            Some(Sysno::readv | Sysno::writev) => call.tracee.read_buffers(address, length)?,
+            Some(Sysno::recvmsg | Sysno::sendmsg) => {
+                let [_, _, buffers, count] = call.tracee.read_words(address)?;
+                call.tracee.read_buffers(buffers, count)?
+            }
+            _ => vec![(address, length)],
+        }))
+    }
+
+    fn length(&self) -> u64 {
+        self.0.iter().fold(0, |sum, (_, length)| sum.saturating_add(*length))
+    }
+
+    /// Reads at most `limit` bytes, after the first `skip`.
+    fn read(&self, call: Call, mut skip: u64, limit: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        for (address, length) in &self.0 {
+            let (start, skipped) = (bytes.len(), skip.min(*length));
+            skip -= skipped;
+            bytes.resize(start + (length - skipped).min(limit - start as u64) as usize, 0);
+            if bytes.len() > start {
+                call.tracee.read_into(address.wrapping_add(skipped), &mut bytes[start..])?;
+            }
+        }
+        Ok(bytes)
+    }
+}
+
+/// Whether the call waits if the descriptor is not ready.
+fn may_wait(call: Call, copy: &OwnedFd) -> io::Result<bool> {
+    let flags = match call.name {
+        Some(Sysno::recvfrom | Sysno::sendto) => call.int(3),
+        Some(Sysno::recvmsg | Sysno::sendmsg) => call.int(2),
+        _ => 0,
+    };
+    Ok(flags & libc::MSG_DONTWAIT == 0 && is_blocking(copy)?)
+}
+
+impl Program {
+    pub(super) fn read(&mut self, call: Call) -> io::Result<Response> {
+        let (copy, timeout) = match self.descriptor(call.thread, call.int(0))? {
+            Some(Descriptor::Random) => {
+                let (address, length) = Buffers::of(call)?.0.first().copied().unwrap_or_default();
+                return self.write_random(call, address, length);
+            }
+            Some(Descriptor::Socket(id, copy)) => (copy, self.network.socket(id).timeout(libc::SO_RCVTIMEO)),
+            Some(Descriptor::Waitable(copy)) => (copy, None),
+            Some(Descriptor::File | Descriptor::Output(_)) | None => return Ok(Response::Execute),
+        };
+        if !may_wait(call, &copy)? || !ready_events(&copy, PollFlags::IN)?.is_empty() {
+            return Ok(Response::Execute);
+        }
+        Ok(self.wait_until_ready(call, copy, PollFlags::IN, timeout))
+    }
+
+    /// Fills a buffer of the program with seeded bytes, and returns their number.
+    pub(super) fn write_random(&mut self, call: Call, address: u64, length: u64) -> io::Result<Response> {
+        let mut bytes = vec![0; length.min(MAX_CHUNK) as usize];
+        self.random.fill_bytes(&mut bytes);
+        call.tracee.write(address, &bytes).map(|()| Response::Return(bytes.len() as i64))
+    }
+
+    pub(super) fn write(&mut self, call: Call) -> io::Result<Response> {
+        self.thread(call.thread).empty_polls = 0;
+        match self.descriptor(call.thread, call.int(0))? {
+            Some(Descriptor::Output(stream)) => {
+                let bytes = Buffers::of(call)?.read(call, 0, MAX_CHUNK)?;
+                let length = bytes.len() as i64;
+                self.outputs.push(Output::Printed(stream, bytes));
+                Ok(Response::Return(length))
+            }
+            Some(Descriptor::Socket(id, copy)) => self.write_to_socket(call, id, copy),
+            Some(Descriptor::Waitable(copy)) if may_wait(call, &copy)? => self.write_blocking(call, copy),
+            _ => Ok(Response::Execute),
+        }
+    }
+
+    fn write_to_socket(&mut self, call: Call, id: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
+        let buffers = Buffers::of(call)?;
+        loop {
+            let written = self.thread(call.thread).attempt.written;
+            match self.network.socket(id).writability(&copy)? {
+                Writability::Ready if written < buffers.length() => {
+                    let bytes = buffers.read(call, written, MAX_CHUNK)?;
+                    self.thread(call.thread).attempt.written += bytes.len() as u64;
+                    self.network.write(id, bytes, &mut self.outputs);
+                }
+                Writability::Ready => return Ok(Response::Return(written as i64)),
+                Writability::Datagrams => return self.drop_datagram(call, id, buffers.length()),
+                Writability::Full if written < buffers.length() && may_wait(call, &copy)? => {
+                    let timeout = self.network.socket(id).timeout(libc::SO_SNDTIMEO);
+                    return Ok(self.wait_until_ready(call, copy, PollFlags::OUT, timeout));
+                }
+                _ if written > 0 => return Ok(Response::Return(written as i64)),
+                Writability::Full => return Ok(Response::Nothing(WOULD_BLOCK)),
+                Writability::NotConnected => return Ok(failure(libc::ENOTCONN)),
+                Writability::ShutDown => return Ok(failure(libc::EPIPE)),
+                // The kernel returns EPIPE, and raises SIGPIPE unless the call declines it.
+                Writability::Broken => return Ok(Response::Execute),
+            }
+        }
+    }
+
+    /// Writes to a pipe or a socket pair. The kernel would block on more bytes than fit, so the tracer writes those in pieces.
+    fn write_blocking(&mut self, call: Call, copy: Rc<OwnedFd>) -> io::Result<Response> {
+        let buffers = Buffers::of(call)?;
+        loop {
+            let (written, events) = (self.thread(call.thread).attempt.written, ready_events(&copy, PollFlags::OUT)?);
+            let is_broken = events.intersects(PollFlags::ERR | PollFlags::HUP);
+            if written > 0 && (is_broken || written == buffers.length()) {
+                return Ok(Response::Return(written as i64));
+            } else if events.is_empty() {
+                return Ok(self.wait_until_ready(call, copy, PollFlags::OUT, None));
+            } else if is_broken || buffers.length() <= PIPE_BUF {
+                return Ok(Response::Execute);
+            }
+            match rustix::io::write(&copy, &buffers.read(call, written, PIPE_BUF)?) {
+                Ok(count) => self.thread(call.thread).attempt.written += count as u64,
+                Err(error) => return Ok(failure(error.raw_os_error())),
+            }
+        }
+    }
+
+    /// Waits for a descriptor. At the timeout, the call returns the number of bytes written so far, or else `EAGAIN`.
+    pub(super) fn wait_until_ready(
+        &mut self,
+        call: Call,
+        copy: Rc<OwnedFd>,
+        events: PollFlags,
+        timeout: Option<i64>,
+    ) -> Response {
+        let wait = Wait { descriptors: vec![(copy, events)], ..Wait::until(self.deadline(call, timeout)) };
+        let written = self.thread(call.thread).attempt.written;
+        self.wait_or(wait, if written > 0 { written as i64 } else { WOULD_BLOCK })
+    }
+}

@@ -1,0 +1,73 @@
+//! Emulates the instructions that would show the real clock or the real processor, and therefore fault in a program.
+
+use std::arch::x86_64::{__cpuid_count, CpuidResult};
+use std::io;
+
+use super::Program;
+use super::clock::READING_NS;
+use super::thread::Id;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Instruction {
+    Cpuid,
+    Rdtsc,
+    Rdtscp,
+}
+
+impl Instruction {
+    /// Decodes an instruction, and reads no byte beyond its end.
+    pub fn decode(byte: impl Fn(usize) -> Option<u8>) -> Option<Instruction> {
+        match byte(0).filter(|first| *first == 0x0f).and_then(|_| byte(1))? {
+            0xa2 => Some(Instruction::Cpuid),
+            0x31 => Some(Instruction::Rdtsc),
+            0x01 if byte(2)? == 0xf9 => Some(Instruction::Rdtscp),
+            _ => None,
+        }
+    }
+
+    fn length(self) -> u64 {
+        if self == Instruction::Rdtscp { 3 } else { 2 }
+    }
+}
+
+/// Removes the core's number, and the features whose results cannot be repeated.
+fn mask_cpuid(leaf: u32, subleaf: u32, mut result: CpuidResult) -> CpuidResult {
+    const RDRAND: u32 = 1 << 30;
+    const RDSEED_AND_RTM: u32 = 1 << 18 | 1 << 11;
+    const RDPID: u32 = 1 << 22;
+    match (leaf, subleaf) {
+        (1, _) => (result.ebx, result.ecx) = (result.ebx & 0x00ff_ffff, result.ecx & !RDRAND),
+        (7, 0) => (result.ebx, result.ecx) = (result.ebx & !RDSEED_AND_RTM, result.ecx & !RDPID),
+        (0xb | 0x1f | 0x8000_0026, _) => result.edx = 0,
+        (0x8000_001e, _) => (result.eax, result.ebx, result.ecx) = (0, 0, 0),
+        _ => {}
+    }
+    result
+}
+
+impl Program {
+    /// Emulates the instruction at which a thread got SIGSEGV, or returns `None` if it is not one of ours.
+    pub(super) fn emulate_instruction(&mut self, id: Id) -> io::Result<Option<Instruction>> {
+        let tracee = self.thread(id).tracee;
+        let mut registers = tracee.registers()?;
+        let byte = |index| tracee.read::<1>(registers.rip + index as u64).ok().map(|[byte]| byte);
+        let Some(instruction) = Instruction::decode(byte) else { return Ok(None) };
+        if instruction == Instruction::Cpuid {
+            let (leaf, subleaf) = (registers.rax as u32, registers.rcx as u32);
+            let CpuidResult { eax, ebx, ecx, edx } = mask_cpuid(leaf, subleaf, __cpuid_count(leaf, subleaf));
+            (registers.rax, registers.rbx, registers.rcx, registers.rdx) =
+                (eax.into(), ebx.into(), ecx.into(), edx.into());
+        } else {
+            // The counter runs at 1 GHz.
+            self.clock.advance(READING_NS);
+            let ticks = self.clock.now() as u64;
+            (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+            if instruction == Instruction::Rdtscp {
+                registers.rcx = 0;
+            }
+        }
+        registers.rip += instruction.length();
+        tracee.set_registers(&registers)?;
+        Ok(Some(instruction))
+    }
+}

@@ -1,0 +1,66 @@
+//! Describes the machine that every program sees, in place of the real one.
+
+use super::clock::SECOND;
+use super::memory::words;
+
+pub const PROCESSORS: u32 = 2;
+const MEMORY_KIB: u64 = 4 << 20;
+const FREE_MEMORY_KIB: u64 = 3 << 20;
+
+/// The replacement for a file that the program opens.
+#[derive(PartialEq, Eq, Debug)]
+pub enum Replacement {
+    Content(Vec<u8>),
+    /// The list of host names, which the network provides.
+    Hosts,
+    /// The process's auxiliary vector.
+    AuxiliaryVector,
+    Missing,
+}
+
+/// Returns the replacement for a file that would describe the real machine, or `None` if the real file is used.
+pub fn replacement(path: &str) -> Option<Replacement> {
+    let for_each_processor = |line: fn(u32) -> String| (0..PROCESSORS).map(line).collect::<String>();
+    let content = match path {
+        "/etc/hosts" => return Some(Replacement::Hosts),
+        "/proc/self/auxv" => return Some(Replacement::AuxiliaryVector),
+        "/etc/nsswitch.conf" => "hosts: files dns\npasswd: files\ngroup: files\n".to_owned(),
+        // With `use-vc`, queries use TCP.
+        "/etc/resolv.conf" => "nameserver 127.0.0.53\noptions use-vc\n".to_owned(),
+        "/etc/host.conf" | "/etc/gai.conf" => String::new(),
+        "/proc/meminfo" => {
+            format!("MemTotal: {MEMORY_KIB} kB\nMemFree: {FREE_MEMORY_KIB} kB\nMemAvailable: {FREE_MEMORY_KIB} kB\n")
+        }
+        "/proc/cpuinfo" => for_each_processor(|index| format!("processor\t: {index}\nmodel name\t: Simulated\n\n")),
+        "/proc/stat" => format!(
+            "cpu  1 0 1 1 0 0 0 0 0 0\n{}",
+            for_each_processor(|index| format!("cpu{index} 1 0 1 1 0 0 0 0 0 0\n"))
+        ),
+        "/proc/loadavg" => "0.00 0.00 0.00 1/1 1\n".to_owned(),
+        "/proc/self/stat" => format!("1 (program) R{}\n", " 1".repeat(49)),
+        "/proc/self/statm" => "1 1 1 1 0 1 0\n".to_owned(),
+        "/sys/devices/system/cpu/online" | "/sys/devices/system/cpu/possible" => format!("0-{}\n", PROCESSORS - 1),
+        "/proc/self/maps" | "/proc/self/exe" => return None,
+        _ if path.starts_with("/proc/self/fd") => return None,
+        // All JVMs of a user share the folder of performance counters, and name their files by process id.
+        _ if ["/proc/", "/sys/", "/tmp/hsperfdata_"].iter().any(|prefix| path.starts_with(prefix)) => {
+            return Some(Replacement::Missing);
+        }
+        // A program must not take input from the user's terminal.
+        "/dev/tty" => return Some(Replacement::Missing),
+        _ => return None,
+    };
+    Some(Replacement::Content(content.into_bytes()))
+}
+
+/// The bytes of a `struct utsname`.
+pub fn system_name(host_name: &str) -> Vec<u8> {
+    let field = |text: &str| text.bytes().take(64).chain(std::iter::repeat(0)).take(65).collect::<Vec<u8>>();
+    ["Linux", host_name, "6.1.0", "#1", "x86_64", "(none)"].into_iter().flat_map(field).collect()
+}
+
+/// The bytes of a `struct sysinfo`.
+pub fn system_info(now_ns: i64) -> Vec<u8> {
+    // The uptime, three loads, total and free memory, four unused sizes, the processes, two unused sizes, and the sizes' unit.
+    words(&[(now_ns / SECOND) as u64, 0, 0, 0, MEMORY_KIB << 10, FREE_MEMORY_KIB << 10, 0, 0, 0, 0, 1, 0, 0, 1])
+}

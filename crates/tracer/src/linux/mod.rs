@@ -1,0 +1,140 @@
+//! Runs programs on x86-64 Linux.
+
+mod calls;
+mod clock;
+mod descriptors;
+mod filter;
+mod initial_stack;
+mod inject;
+mod instructions;
+mod layout;
+mod loader;
+mod machine;
+mod memory;
+mod network;
+mod scheduler;
+mod start;
+mod sys;
+mod thread;
+mod vdso;
+mod watchdog;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::os::fd::OwnedFd;
+use std::path::PathBuf;
+use std::rc::Rc;
+
+use rand_chacha::ChaCha8Rng;
+
+use self::clock::{SimulatedClock, UPTIME_NS};
+use self::network::Network;
+use self::sys::core::Core;
+use self::sys::wait::{Group, Stop};
+use self::thread::{FIRST_ID, Id, Process, Thread};
+use self::watchdog::Watchdog;
+use crate::{Clock, Error, Exit, Input, Next, Output, Step, Stream};
+
+/// A program with all its threads and processes, which run only during [`Program::run`]. Dropping it kills them, and so does
+/// the end of the thread that started it.
+///
+/// While a program exists, no other thread of this process should start a process. That process would briefly hold the
+/// program's descriptors open, which can change a run.
+pub struct Program {
+    /// Declared before `group`, so that it has ended when the group's id becomes free.
+    watchdog: Watchdog,
+    group: Group,
+    core: Rc<Core>,
+    clock: SimulatedClock,
+    threads: BTreeMap<Id, Thread>,
+    processes: BTreeMap<Id, Process>,
+    next_id: Id,
+    /// The thread that had the latest turn.
+    last_thread: Id,
+    /// Chooses the next thread.
+    schedule: ChaCha8Rng,
+    /// The source of the program's random bytes.
+    random: ChaCha8Rng,
+    futex_waits: u64,
+    network: Network,
+    /// The tracer's end of the socket for copies of descriptors.
+    control: OwnedFd,
+    /// The inodes of the pipes that stand for the output streams.
+    streams: [(Stream, u64); 2],
+    /// The reading ends of those pipes. Nothing is written to them, but without a reader they would report an error.
+    _stream_readers: [OwnedFd; 2],
+    inputs: Vec<Input>,
+    outputs: Vec<Output>,
+    /// The unknown calls and unreachable addresses that have been reported.
+    reported: BTreeSet<String>,
+    /// The paths that have been reported, and whether they were opened for writing.
+    opened: BTreeSet<(PathBuf, bool)>,
+    /// Set when the first process has ended.
+    exit: Option<Exit>,
+}
+
+impl Program {
+    /// Queues an event, which the program notices in its next step.
+    pub fn input(&mut self, input: Input) {
+        self.inputs.push(input);
+    }
+
+    /// Runs the program until all its threads wait, or for about 1 ms of simulated time.
+    ///
+    /// # Errors
+    /// If the program spins, waits for something outside the simulation, or cannot be traced any more. It is dead then.
+    pub fn run(&mut self, clock: Clock) -> Result<Step, Error> {
+        let next = self.apply_inputs(clock).and_then(|()| self.run_threads());
+        self.watchdog.end_turn();
+        if !matches!(next, Ok(Next::At(_) | Next::Input)) {
+            self.exit.get_or_insert(Exit::Signal(libc::SIGKILL));
+            self.threads.clear();
+            self.group.kill();
+            self.watchdog.take_verdict().map_or(Ok(()), Err)?;
+        }
+        let until_ns = (self.clock.now() - UPTIME_NS) as u64;
+        Ok(Step { next: next?, until_ns, outputs: std::mem::take(&mut self.outputs) })
+    }
+
+    fn apply_inputs(&mut self, clock: Clock) -> io::Result<()> {
+        if self.clock.set(clock) {
+            // Deadlines on the wall clock have moved.
+            self.threads.values_mut().for_each(Thread::retry);
+        }
+        for input in std::mem::take(&mut self.inputs) {
+            match input {
+                Input::Terminate => self.signal_process(FIRST_ID, libc::SIGTERM)?,
+                other => self.network.apply(other)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn thread(&mut self, id: Id) -> &mut Thread {
+        self.threads.get_mut(&id).expect("the thread is alive")
+    }
+
+    fn process_of(&mut self, thread: Id) -> &mut Process {
+        let id = self.thread(thread).process;
+        self.processes.get_mut(&id).expect("a thread has a process")
+    }
+
+    /// Waits until a resumed thread stops or ends.
+    fn wait(&mut self, id: Id) -> io::Result<Stop> {
+        let Thread { tracee, process, .. } = *self.thread(id);
+        self.group.wait(tracee, id == process)
+    }
+
+    /// Outputs `subject` unless it has been reported before.
+    fn report_once(&mut self, output: fn(String) -> Output, subject: String) {
+        if self.reported.insert(subject.clone()) {
+            self.outputs.push(output(subject));
+        }
+    }
+
+    fn report_opened(&mut self, path: PathBuf, for_writing: bool) {
+        if self.opened.insert((path.clone(), for_writing)) {
+            self.outputs.push(Output::Opened { path, for_writing });
+        }
+    }
+}

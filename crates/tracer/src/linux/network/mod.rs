@@ -1,0 +1,136 @@
+//! Connects a program's sockets with the caller's inputs and outputs.
+
+mod dns;
+mod names;
+mod socket;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::fd::OwnedFd;
+
+use self::names::Names;
+pub use self::socket::{Kind, Socket, SocketState, Writability};
+use crate::{ConnectError, ConnectionId, Input, Output};
+
+/// The name server in the program's `/etc/resolv.conf`, which the tracer simulates.
+const NAME_SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 53), 53);
+
+pub struct Network {
+    pub names: Names,
+    sockets: BTreeMap<ConnectionId, Socket>,
+    /// The broken sockets, which need no updates. They stay, because the tracer does not notice when they are closed.
+    broken: BTreeMap<ConnectionId, Socket>,
+    /// The unanswered bytes of each connection to the name server.
+    queries: BTreeMap<ConnectionId, Vec<u8>>,
+    next_id: u32,
+    /// Whether the program may have closed a socket since the last update.
+    expects_close: bool,
+}
+
+impl Network {
+    pub fn new(own_name: &str, hosts: &[String]) -> Network {
+        let (sockets, broken, queries) = Default::default();
+        Network { names: Names::new(own_name, hosts), sockets, broken, queries, next_id: 0, expects_close: false }
+    }
+
+    pub fn add(&mut self, kind: Kind, program_end: &OwnedFd, tracer_end: OwnedFd) -> io::Result<ConnectionId> {
+        let id = ConnectionId(self.next_id);
+        self.next_id += 1;
+        self.sockets.insert(id, Socket::new(id, kind, program_end, tracer_end)?);
+        Ok(id)
+    }
+
+    /// Finds a socket by its inode, which all descriptors for it share.
+    pub fn find(&self, inode: u64) -> Option<ConnectionId> {
+        self.sockets.iter().chain(&self.broken).find(|(_, socket)| socket.inode == inode).map(|(id, _)| *id)
+    }
+
+    /// A socket for which the program has a descriptor.
+    pub fn socket(&mut self, id: ConnectionId) -> &mut Socket {
+        let socket = self.sockets.get_mut(&id).or_else(|| self.broken.get_mut(&id));
+        socket.expect("a socket stays until its descriptors are closed")
+    }
+
+    pub fn connect(&mut self, id: ConnectionId, to: SocketAddrV4, outputs: &mut Vec<Output>) -> io::Result<()> {
+        let host = self.names.name_of(*to.ip());
+        let socket = self.socket(id);
+        socket.begin_connecting(to);
+        if socket.kind == Kind::Udp {
+            return socket.open();
+        }
+        if to == NAME_SERVER {
+            self.queries.insert(id, Vec::new());
+            return self.socket(id).open();
+        }
+        socket.is_bridged = true;
+        outputs.push(Output::Connect { id, host, port: to.port() });
+        Ok(())
+    }
+
+    pub fn write(&mut self, id: ConnectionId, bytes: Vec<u8>, outputs: &mut Vec<Output>) {
+        let socket = self.sockets.get_mut(&id).expect("only an open socket is writable");
+        match self.queries.get_mut(&id) {
+            Some(buffered) => {
+                buffered.extend(bytes);
+                socket.receive(&dns::respond(buffered, |name| self.names.address_of(name)));
+            }
+            None => {
+                socket.add_untaken(bytes.len());
+                outputs.push(Output::Wrote(id, bytes));
+            }
+        }
+    }
+
+    /// Simulates `shutdown`. The kernel's would look like a close at the tracer's end.
+    pub fn shut_down(&mut self, id: ConnectionId, how: i32, outputs: &mut Vec<Output>) {
+        let socket = self.socket(id);
+        if matches!(how, libc::SHUT_RD | libc::SHUT_RDWR) {
+            socket.receive_end();
+        }
+        if matches!(how, libc::SHUT_WR | libc::SHUT_RDWR) && socket.stop_writing() && socket.is_bridged {
+            outputs.push(Output::HalfClosed(id));
+        }
+    }
+
+    pub fn apply(&mut self, input: Input) -> io::Result<()> {
+        let (Input::Connected(id)
+        | Input::ConnectFailed(id, _)
+        | Input::Received(id, _)
+        | Input::Taken(id, _)
+        | Input::PeerClosed(id)
+        | Input::Reset(id)) = input
+        else {
+            return Ok(());
+        };
+        let Some(socket) = self.sockets.get_mut(&id).filter(|socket| socket.is_bridged) else { return Ok(()) };
+        match input {
+            Input::Connected(_) => socket.open()?,
+            Input::ConnectFailed(_, ConnectError::Refused) => socket.fail(libc::ECONNREFUSED)?,
+            Input::ConnectFailed(_, ConnectError::TimedOut) => socket.fail(libc::ETIMEDOUT)?,
+            Input::Received(_, bytes) => socket.receive(&bytes),
+            Input::Taken(_, count) => socket.remove_untaken(count)?,
+            Input::PeerClosed(_) => socket.receive_end(),
+            Input::Reset(_) => socket.fail(libc::ECONNRESET)?,
+            Input::Terminate => {}
+        }
+        self.broken.extend(self.sockets.extract_if(id..=id, |_, socket| socket.state == SocketState::Broken));
+        Ok(())
+    }
+
+    /// Notes that descriptors are being closed.
+    pub fn expect_close(&mut self) {
+        self.expects_close = true;
+    }
+
+    /// Passes received bytes to the program, and reports the connections that it has closed.
+    pub fn update(&mut self, outputs: &mut Vec<Output>) -> io::Result<()> {
+        if std::mem::take(&mut self.expects_close) {
+            for (id, socket) in self.sockets.extract_if(.., |_, socket| socket.is_closed()) {
+                self.queries.remove(&id);
+                outputs.extend(socket.is_bridged.then_some(Output::Closed(id)));
+            }
+        }
+        self.sockets.values_mut().try_for_each(Socket::deliver)
+    }
+}

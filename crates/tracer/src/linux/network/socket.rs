@@ -1,0 +1,235 @@
+//! Simulates one socket with a Unix socket pair, whose one end the program has.
+//!
+//! Received bytes are written to the pair, so the kernel's `read`, `poll` and epoll work unchanged. Written bytes are copied from the
+//! program's memory instead. That leaves the other direction of the pair free for signalling:
+//!
+//! - Filler makes the program's end unwritable, as a socket is while it connects or its buffer is full.
+//! - One byte always stays unread, so that closing the tracer's end makes the kernel report `ECONNRESET`.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::fd::OwnedFd;
+
+use rustix::event::PollFlags;
+use rustix::fs::fstat;
+use rustix::io::Errno;
+use rustix::net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown, sockopt};
+
+use crate::ConnectionId;
+use crate::linux::clock::SECOND;
+use crate::linux::descriptors::ready_events;
+use crate::linux::memory::parse_words;
+
+/// The number of written bytes that the caller has not taken, at which a socket is full.
+const SEND_BUFFER: usize = 256 << 10;
+/// The buffer size that is set for received bytes. The kernel doubles it, to Linux's default limit.
+const RECEIVE_BUFFER: usize = 106_496;
+/// A Unix socket is unwritable while a quarter of its buffer is in use. The program's end has a buffer of twice this size.
+const FILLER: [u8; 8192] = [0; 8192];
+const FIRST_LOCAL_PORT: u32 = 32_768;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    Tcp,
+    /// Drops all datagrams, and receives none.
+    Udp,
+    /// Never connects.
+    Unix,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum SocketState {
+    New,
+    Connecting,
+    Open,
+    /// The attempt to connect failed, or the connection was reset.
+    Broken,
+}
+
+/// The effect that a write would have.
+pub enum Writability {
+    Ready,
+    Full,
+    NotConnected,
+    ShutDown,
+    Broken,
+    Datagrams,
+}
+
+pub struct Socket {
+    pub kind: Kind,
+    pub state: SocketState,
+    pub inode: u64,
+    pub local: SocketAddrV4,
+    pub peer: Option<SocketAddrV4>,
+    /// Whether the caller knows the connection.
+    pub is_bridged: bool,
+    /// `None` once the socket is broken.
+    tracer_end: Option<OwnedFd>,
+    is_filled: bool,
+    has_stopped_writing: bool,
+    untaken: usize,
+    /// Received bytes that do not fit into the pair yet.
+    undelivered: VecDeque<u8>,
+    /// Whether the end of the stream follows `undelivered`.
+    is_end_pending: bool,
+    error: Option<i32>,
+    options: BTreeMap<(i32, i32), Vec<u8>>,
+}
+
+impl Socket {
+    pub fn new(id: ConnectionId, kind: Kind, program_end: &OwnedFd, tracer_end: OwnedFd) -> io::Result<Socket> {
+        sockopt::set_socket_send_buffer_size(program_end, FILLER.len())?;
+        sockopt::set_socket_send_buffer_size(&tracer_end, RECEIVE_BUFFER)?;
+        let mut socket = Socket {
+            kind,
+            state: SocketState::New,
+            inode: fstat(program_end)?.st_ino,
+            local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, (FIRST_LOCAL_PORT + id.0 % 28_000) as u16),
+            peer: None,
+            is_bridged: false,
+            tracer_end: Some(tracer_end),
+            is_filled: false,
+            has_stopped_writing: false,
+            untaken: 0,
+            undelivered: VecDeque::new(),
+            is_end_pending: false,
+            error: None,
+            options: BTreeMap::new(),
+        };
+        if kind == Kind::Tcp {
+            socket.fill(program_end)?;
+        }
+        Ok(socket)
+    }
+
+    fn fill(&mut self, program_end: &OwnedFd) -> io::Result<()> {
+        if !std::mem::replace(&mut self.is_filled, true) {
+            // The byte that stays unread needs a message of its own, because the kernel frees whole messages.
+            for message in [&FILLER[..], &[0]] {
+                send(program_end, message, SendFlags::DONTWAIT | SendFlags::NOSIGNAL)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn unfill(&mut self) -> io::Result<()> {
+        if let (true, Some(end)) = (std::mem::take(&mut self.is_filled), &self.tracer_end) {
+            let mut filler = vec![0; rustix::io::ioctl_fionread(end)?.saturating_sub(1) as usize];
+            recv(end, &mut filler[..], RecvFlags::DONTWAIT)?;
+        }
+        Ok(())
+    }
+
+    /// Sets the local address. Port 0 keeps the one that the socket was given.
+    pub fn bind(&mut self, address: SocketAddrV4) {
+        self.local =
+            SocketAddrV4::new(*address.ip(), if address.port() == 0 { self.local.port() } else { address.port() });
+    }
+
+    pub fn begin_connecting(&mut self, to: SocketAddrV4) {
+        (self.state, self.peer) = (SocketState::Connecting, Some(to));
+        self.local.set_ip(Ipv4Addr::LOCALHOST);
+    }
+
+    pub fn open(&mut self) -> io::Result<()> {
+        assert_eq!(self.state, SocketState::Connecting, "only an attempt to connect can succeed");
+        self.state = SocketState::Open;
+        self.unfill()
+    }
+
+    /// Breaks the socket. The program can still read the bytes that fit into the pair.
+    pub fn fail(&mut self, errno: i32) -> io::Result<()> {
+        self.deliver()?;
+        (self.state, self.error, self.tracer_end) = (SocketState::Broken, Some(errno), None);
+        Ok(())
+    }
+
+    pub fn take_error(&mut self) -> Option<i32> {
+        self.error.take()
+    }
+
+    /// Returns whether the socket was open for writing until now.
+    pub fn stop_writing(&mut self) -> bool {
+        !std::mem::replace(&mut self.has_stopped_writing, true) && self.state == SocketState::Open
+    }
+
+    pub fn writability(&mut self, program_end: &OwnedFd) -> io::Result<Writability> {
+        Ok(match self.state {
+            _ if self.kind == Kind::Udp => Writability::Datagrams,
+            SocketState::New => Writability::NotConnected,
+            SocketState::Broken => Writability::Broken,
+            _ if self.has_stopped_writing => Writability::ShutDown,
+            SocketState::Open if self.untaken < SEND_BUFFER => Writability::Ready,
+            SocketState::Open | SocketState::Connecting => self.fill(program_end).map(|()| Writability::Full)?,
+        })
+    }
+
+    pub fn add_untaken(&mut self, count: usize) {
+        self.untaken += count;
+    }
+
+    pub fn remove_untaken(&mut self, count: usize) -> io::Result<()> {
+        self.untaken = self.untaken.checked_sub(count).expect("only written bytes can be taken");
+        if self.state == SocketState::Open && self.untaken < SEND_BUFFER { self.unfill() } else { Ok(()) }
+    }
+
+    pub fn receive(&mut self, bytes: &[u8]) {
+        self.undelivered.extend(bytes);
+    }
+
+    pub fn receive_end(&mut self) {
+        self.is_end_pending = true;
+    }
+
+    /// Moves as many received bytes into the pair as fit.
+    pub fn deliver(&mut self) -> io::Result<()> {
+        let Some(end) = &self.tracer_end else { return Ok(()) };
+        if !self.undelivered.is_empty() {
+            match send(end, self.undelivered.make_contiguous(), SendFlags::DONTWAIT | SendFlags::NOSIGNAL) {
+                Ok(count) => drop(self.undelivered.drain(..count)),
+                Err(Errno::AGAIN) => {}
+                // The program has shut the socket down for reading, or is closing it.
+                Err(Errno::PIPE | Errno::CONNRESET) => self.undelivered.clear(),
+                Err(other) => return Err(other.into()),
+            }
+        }
+        if self.undelivered.is_empty() && std::mem::take(&mut self.is_end_pending) {
+            shutdown(end, Shutdown::Write)?;
+        }
+        Ok(())
+    }
+
+    /// Whether no process has a descriptor for the socket any more. Unknown, and false, for a broken socket.
+    pub fn is_closed(&self) -> bool {
+        let has_hung_up =
+            |end| ready_events(end, PollFlags::empty()).is_ok_and(|events| events.contains(PollFlags::HUP));
+        self.tracer_end.as_ref().is_some_and(has_hung_up)
+    }
+
+    pub fn set_option(&mut self, level: i32, name: i32, value: Vec<u8>) {
+        self.options.insert((level, name), value);
+    }
+
+    /// The value of an option, or `None` if it is zero.
+    pub fn option(&mut self, level: i32, name: i32) -> Option<Vec<u8>> {
+        let number = match (level, name) {
+            (libc::SOL_SOCKET, libc::SO_ERROR) => self.take_error()?,
+            (libc::SOL_SOCKET, libc::SO_TYPE) if self.kind == Kind::Udp => libc::SOCK_DGRAM,
+            (libc::SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) if self.kind == Kind::Unix => libc::AF_UNIX,
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
+            (libc::SOL_SOCKET, libc::SO_SNDBUF | libc::SO_RCVBUF) => 2 * RECEIVE_BUFFER as i32,
+            _ => return self.options.get(&(level, name)).cloned(),
+        };
+        Some(number.to_le_bytes().to_vec())
+    }
+
+    /// The value of `SO_RCVTIMEO` or `SO_SNDTIMEO` in nanoseconds, if one is set.
+    pub fn timeout(&self, name: i32) -> Option<i64> {
+        let mut fields = parse_words(self.options.get(&(libc::SOL_SOCKET, name))?).map(|field| field as i64);
+        let timeout = fields.next()?.saturating_mul(SECOND).saturating_add(fields.next()?.saturating_mul(1000));
+        (timeout > 0).then_some(timeout)
+    }
+}

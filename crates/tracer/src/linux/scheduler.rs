@@ -1,0 +1,177 @@
+//! Runs one thread at a time, in an order that the seed decides.
+
+use std::io;
+
+use rand::RngExt;
+use rustix::event::PollFd;
+
+use super::Program;
+use super::calls::{Call, Response};
+use super::clock::{UPTIME_NS, call_time};
+use super::descriptors::poll_now;
+use super::inject::unexpected;
+use super::instructions::Instruction;
+use super::sys::wait::Stop;
+use super::thread::{Attempt, Id, State, Thread, Wait};
+use crate::Next;
+
+/// The simulated time after which a busy program returns control, so that it does not run far ahead of its peers.
+const MAX_STEP_NS: i64 = 1_000_000;
+/// The number of calls after which a thread's turn ends. Only calls that take time count.
+const CALLS_PER_TURN: u32 = 64;
+/// A thread that never waits pays twice as much for a call after each this many calls, so that its run still ends.
+const CALLS_PER_LEVEL: u32 = 20_000;
+
+fn wait_of(thread: &Thread) -> Option<&Wait> {
+    match &thread.state {
+        State::Waiting(wait) => Some(wait),
+        _ => None,
+    }
+}
+
+impl Program {
+    /// Gives turns to threads until all wait, or the step has lasted long enough.
+    pub(super) fn run_threads(&mut self) -> io::Result<Next> {
+        let limit = self.clock.now() + MAX_STEP_NS;
+        let at = |time: i64| Next::At((time - UPTIME_NS) as u64);
+        loop {
+            if let Some(exit) = self.exit {
+                return Ok(Next::Exited(exit));
+            }
+            self.network.update(&mut self.outputs)?;
+            self.fire_timers()?;
+            self.wake_threads()?;
+            match self.choose_thread() {
+                None => return Ok(self.next_deadline().map_or(Next::Input, at)),
+                Some(_) if self.clock.now() >= limit => return Ok(at(self.clock.now())),
+                Some(id) => self.run_turn(id)?,
+            }
+        }
+    }
+
+    /// Lets the threads retry whose deadline has passed, or one of whose descriptors is ready.
+    fn wake_threads(&mut self) -> io::Result<()> {
+        let waits = || self.threads.iter().filter_map(|(id, thread)| Some((*id, wait_of(thread)?)));
+        let descriptors = waits().flat_map(|(_, wait)| &wait.descriptors);
+        let mut entries: Vec<PollFd<'_>> = descriptors.map(|(copy, events)| PollFd::new(&**copy, *events)).collect();
+        if !entries.is_empty() {
+            poll_now(&mut entries)?;
+        }
+        let (now, mut results) = (self.clock.now(), entries.iter());
+        let is_due = |(_, wait): &(Id, &Wait)| {
+            let ready =
+                results.by_ref().take(wait.descriptors.len()).filter(|entry| !entry.revents().is_empty()).count();
+            ready > 0 || wait.deadline.is_some_and(|deadline| deadline <= now)
+        };
+        let due: Vec<Id> = waits().filter(is_due).map(|(id, _)| id).collect();
+        due.into_iter().for_each(|id| self.thread(id).retry());
+        Ok(())
+    }
+
+    fn next_deadline(&self) -> Option<i64> {
+        let deadlines = self.threads.values().filter_map(|thread| wait_of(thread)?.deadline);
+        deadlines.chain(self.next_timer()).min()
+    }
+
+    /// Draws one of the threads that can run. The thread that ran last is chosen only if no other can.
+    fn choose_thread(&mut self) -> Option<Id> {
+        let can_run = self.threads.iter().filter(|(_, thread)| matches!(thread.state, State::Runnable | State::AtCall));
+        let mut candidates: Vec<Id> = can_run.map(|(id, _)| *id).collect();
+        if candidates.len() > 1 {
+            candidates.retain(|id| *id != self.last_thread);
+        }
+        match candidates[..] {
+            [] => None,
+            [only] => Some(only),
+            _ => Some(candidates[self.schedule.random_range(0..candidates.len())]),
+        }
+    }
+
+    /// Runs a thread until it waits, yields, ends or has used up its turn.
+    fn run_turn(&mut self, id: Id) -> io::Result<()> {
+        let tracee = self.thread(id).tracee;
+        self.last_thread = id;
+        self.watchdog.begin_turn(tracee);
+        self.clock.begin_turn();
+        let mut calls = 0;
+        loop {
+            match self.threads.get(&id).map(|thread| &thread.state) {
+                Some(State::Runnable) => self.run_until_call(id, &mut calls)?,
+                // A turn ends before a call is examined, because the kernel must run it at once if it is let through.
+                Some(State::AtCall) if calls < CALLS_PER_TURN => {
+                    if self.attempt_call(id, &mut calls)? {
+                        return Ok(());
+                    }
+                }
+                _ => return Ok(()),
+            }
+            if calls >= 2 * CALLS_PER_TURN {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Resumes a thread until it stops at a call, reads the time stamp counter, or ends.
+    fn run_until_call(&mut self, id: Id, calls: &mut u32) -> io::Result<()> {
+        let tracee = self.thread(id).tracee;
+        let mut signal = 0;
+        loop {
+            self.core.match_settings();
+            self.thread(id).store_registers()?;
+            tracee.resume(std::mem::take(&mut signal))?;
+            match self.wait(id)? {
+                Stop::Call => {
+                    let thread = self.thread(id);
+                    (thread.registers, thread.attempt) = (tracee.registers()?, Attempt::default());
+                    thread.state = State::AtCall;
+                    return Ok(());
+                }
+                Stop::Signal(libc::SIGSEGV) => match self.emulate_instruction(id)? {
+                    Some(Instruction::Cpuid) => {}
+                    Some(Instruction::Rdtsc | Instruction::Rdtscp) => {
+                        *calls += 1;
+                        return Ok(());
+                    }
+                    None => signal = libc::SIGSEGV,
+                },
+                Stop::Signal(pending) => signal = self.prepare_signal(id, pending)?,
+                Stop::Executed => self.on_executed(id)?,
+                Stop::Ended(exit) => return self.on_thread_killed(id, exit),
+                other @ (Stop::CallReturned | Stop::Created { .. }) => return Err(unexpected(other)),
+            }
+        }
+    }
+
+    /// Attempts the call at which a thread has stopped. Returns whether the thread yields.
+    fn attempt_call(&mut self, id: Id, calls: &mut u32) -> io::Result<bool> {
+        let call = Call::of(id, self.thread(id));
+        if self.takes_time(call)? {
+            *calls += 1;
+            let thread = self.thread(id);
+            thread.calls_without_wait = thread.calls_without_wait.saturating_add(1);
+            let level = thread.calls_without_wait / CALLS_PER_LEVEL;
+            self.clock.advance(call_time(level));
+        }
+        self.thread(id).state = State::Runnable;
+        match self.respond(call)? {
+            Response::Execute | Response::Handled => {}
+            Response::Return(result) => self.thread(id).complete(result),
+            Response::Nothing(result) if call.is_retry => self.thread(id).complete(result),
+            Response::Nothing(result) => {
+                let thread = self.thread(id);
+                thread.complete(result);
+                thread.empty_polls = thread.empty_polls.saturating_add(1);
+                let level = thread.empty_polls / 2;
+                self.clock.advance(call_time(level));
+                return Ok(true);
+            }
+            Response::Wait(wait) if self.interrupt(call, &wait)? => {}
+            Response::Wait(wait) => {
+                let thread = self.thread(id);
+                (thread.attempt.is_retry, thread.empty_polls, thread.calls_without_wait) = (true, 0, 0);
+                thread.state = State::Waiting(wait);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,156 @@
+//! Starts a program, and leaves it stopped before its first instruction.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::{CString, OsStr};
+use std::fs::File;
+use std::io;
+use std::os::fd::AsFd;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
+use rustix::fs::{Access, MemfdFlags, fstat, memfd_create};
+use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
+use rustix::pipe::{PipeFlags, pipe_with};
+
+use super::clock::SimulatedClock;
+use super::inject::{STUB_CODE, unexpected};
+use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
+use super::network::Network;
+use super::sys::core::Core;
+use super::sys::shared::{Page, SharedPage};
+use super::sys::spawn::{Child, FailedStep, spawn};
+use super::sys::wait::{Group, Stop};
+use super::thread::{AddressSpace, FIRST_ID, Process, Thread};
+use super::watchdog::Watchdog;
+use super::{Program, filter, vdso};
+use crate::{Error, Exit, Options, Stream};
+
+impl Program {
+    /// Starts a program. It does nothing until [`Program::run`].
+    ///
+    /// # Errors
+    /// If the program is missing or cannot be executed, or if the machine forbids tracing.
+    pub fn start(options: &Options) -> Result<Program, Error> {
+        let name = options.command.first().map_or(OsStr::new(""), |name| name);
+        let path = find_program(name, options).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
+        let mut program = Program::fork(&path, options)?;
+        program.watchdog.begin_turn(program.group.leader());
+        match run_until_executed(&mut program.group)? {
+            Ok(()) => program.adopt_first_process()?,
+            Err(exit) => return Err(start_error(exit, &program.clock.0, name)),
+        }
+        program.watchdog.end_turn();
+        Ok(program)
+    }
+
+    fn fork(path: &Path, options: &Options) -> io::Result<Program> {
+        let memory = shared_memory()?;
+        let page = SharedPage::map(memory.as_fd(), CLOCK_PAGE - SHARED)?;
+        let (control, their_control) = socketpair(AddressFamily::UNIX, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
+        let (stdin, stdout, stderr) =
+            (File::open("/dev/null")?, pipe_with(PipeFlags::CLOEXEC)?, pipe_with(PipeFlags::CLOEXEC)?);
+        let variables = options.env.iter().map(|(name, value)| [name.as_bytes(), value.as_bytes()].join(&b'='));
+        let child = Child {
+            path: CString::new(path.as_os_str().as_bytes())?,
+            arguments: options.command.iter().map(|word| CString::new(word.as_bytes())).collect::<Result<_, _>>()?,
+            env: variables.map(CString::new).collect::<Result<_, _>>()?,
+            dir: CString::new(options.dir.as_os_str().as_bytes())?,
+            streams: [stdin.as_fd(), stdout.1.as_fd(), stderr.1.as_fd()],
+            control: their_control.as_fd(),
+            memory: memory.as_fd(),
+            filter: filter::filter(),
+        };
+        // The child inherits the core.
+        let core = Core::of_this_thread();
+        let group = Group::new(spawn(&child, &page)?);
+        let random_stream = |stream| {
+            let mut generator = ChaCha8Rng::seed_from_u64(options.seed);
+            generator.set_stream(stream);
+            generator
+        };
+        Ok(Program {
+            watchdog: Watchdog::start(group.leader(), options.spin_limit)?,
+            group,
+            core,
+            clock: SimulatedClock(page),
+            threads: BTreeMap::new(),
+            processes: BTreeMap::new(),
+            next_id: FIRST_ID + 1,
+            last_thread: FIRST_ID,
+            schedule: random_stream(0),
+            random: random_stream(1),
+            futex_waits: 0,
+            network: Network::new(&options.host_name, &options.hosts),
+            control,
+            streams: [(Stream::Stdout, fstat(&stdout.0)?.st_ino), (Stream::Stderr, fstat(&stderr.0)?.st_ino)],
+            _stream_readers: [stdout.0, stderr.0],
+            inputs: Vec::new(),
+            outputs: Vec::new(),
+            reported: BTreeSet::new(),
+            opened: BTreeSet::new(),
+            exit: None,
+        })
+    }
+
+    fn adopt_first_process(&mut self) -> io::Result<()> {
+        let leader = self.group.leader();
+        self.threads.insert(FIRST_ID, Thread::new(leader, FIRST_ID)?);
+        self.processes.insert(FIRST_ID, Process::new(leader, 1, AddressSpace::default()));
+        self.load(FIRST_ID)
+    }
+}
+
+/// Finds the file to execute, as a shell would.
+fn find_program(name: &OsStr, options: &Options) -> Option<PathBuf> {
+    if name.as_bytes().contains(&b'/') {
+        return options.dir.join(name).exists().then(|| name.into());
+    }
+    let (_, search_path) = options.env.iter().find(|(variable, _)| variable == "PATH")?;
+    let is_executable = |path: PathBuf| path.is_file() && rustix::fs::access(&path, Access::EXEC_OK).is_ok();
+    std::env::split_paths(search_path).map(|dir| dir.join(name)).find(|path| is_executable(options.dir.join(path)))
+}
+
+fn shared_memory() -> io::Result<File> {
+    let memory = File::from(memfd_create("odradek", MemfdFlags::CLOEXEC)?);
+    memory.set_len(SHARED_SIZE)?;
+    memory.write_all_at(&vdso::image(), 0)?;
+    memory.write_all_at(&STUB_CODE, RETURN_STUB - SHARED)?;
+    Ok(memory)
+}
+
+/// Lets the forked child run until it has executed the program. Returns its exit if it could not.
+fn run_until_executed(group: &mut Group) -> io::Result<Result<(), Exit>> {
+    let leader = group.leader();
+    loop {
+        match group.wait(leader, true)? {
+            Stop::Executed => return Ok(Ok(())),
+            Stop::Ended(exit) => return Ok(Err(exit)),
+            Stop::Signal(libc::SIGSTOP) => leader.set_options()?,
+            Stop::Call => {}
+            other => return Err(unexpected(other)),
+        }
+        leader.resume(0)?;
+    }
+}
+
+fn start_error(exit: Exit, page: &Page, program: &OsStr) -> Error {
+    let source = io::Error::from_raw_os_error(page.start_error.load(Ordering::Relaxed));
+    let failed_at = |step| exit == Exit::Status(step as i32);
+    if failed_at(FailedStep::Execute) {
+        Error::NotExecutable { program: program.display().to_string(), source }
+    } else if failed_at(FailedStep::Ptrace) {
+        Error::Forbidden { feature: "ptrace", source }
+    } else if failed_at(FailedStep::Seccomp) {
+        Error::Forbidden { feature: "seccomp", source }
+    } else if failed_at(FailedStep::Setup) {
+        let message = format!("cannot set its working directory or raise its limit of open files to 1026: {source}");
+        Error::System(io::Error::new(source.kind(), message))
+    } else {
+        // A container's filter may kill the caller of a forbidden call.
+        Error::Forbidden { feature: "ptrace", source: io::Error::other(format!("the attempt ended with {exit}")) }
+    }
+}

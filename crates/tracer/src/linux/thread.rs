@@ -1,0 +1,161 @@
+//! Defines the tracer's state of a thread and of a process.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::os::fd::OwnedFd;
+use std::rc::Rc;
+
+use rustix::event::PollFlags;
+
+use super::calls::timers::Timer;
+use super::descriptors::Descriptor;
+use super::sys::tracee::{Registers, Tracee};
+use crate::Exit;
+
+/// The id that the program sees for a thread. A process has the id of its first thread.
+pub type Id = i32;
+
+/// The id of the first thread. It is above the kernel's limit, so a simulated id never names a real process.
+pub const FIRST_ID: Id = 5_000_000;
+
+pub struct Thread {
+    pub tracee: Tracee,
+    pub process: Id,
+    pub state: State,
+    /// The registers at the latest call.
+    pub registers: Registers,
+    /// Whether `registers` differ from those in the kernel.
+    pub has_new_registers: bool,
+    /// The progress of the latest call.
+    pub attempt: Attempt,
+    /// Whether a signal may be pending that ends a wait.
+    pub may_have_signal: bool,
+    /// The futex that the kernel clears when the thread ends, or 0.
+    pub exit_futex: u64,
+    /// The number of calls that found nothing to do, since the thread last waited or wrote.
+    pub empty_polls: u32,
+    /// The number of calls that took time, since the thread last waited.
+    pub calls_without_wait: u32,
+}
+
+/// The state of a thread that does not run.
+pub enum State {
+    /// The thread continues when it is resumed.
+    Runnable,
+    /// The thread has stopped at a call that is to be attempted at its next turn.
+    AtCall,
+    /// The thread's call cannot complete yet.
+    Waiting(Wait),
+    /// The thread sleeps in `vfork` until this process executes a program or ends.
+    InVfork(Id),
+}
+
+/// The progress of a call that may be attempted several times.
+#[derive(Default)]
+pub struct Attempt {
+    /// Whether the call has waited.
+    pub is_retry: bool,
+    /// The end of a relative timeout, on the monotonic clock.
+    pub deadline: Option<i64>,
+    /// The bytes of a blocking write that have been written.
+    pub written: u64,
+}
+
+/// The conditions on which a waiting call is attempted again. Another attempt is harmless at any time.
+#[derive(Default)]
+pub struct Wait {
+    /// The time on the monotonic clock.
+    pub deadline: Option<i64>,
+    /// The tracer's copies of descriptors, with the events of interest.
+    pub descriptors: Vec<(Rc<OwnedFd>, PollFlags)>,
+    pub futex: Option<FutexWait>,
+    /// The signal mask that the call sets while it waits.
+    pub signal_mask: Option<u64>,
+}
+
+impl Wait {
+    pub fn until(deadline: Option<i64>) -> Wait {
+        Wait { deadline, ..Wait::default() }
+    }
+}
+
+pub struct FutexWait {
+    pub address: u64,
+    pub bitset: u32,
+    /// Waiters are woken in the order of this number.
+    pub sequence: u64,
+}
+
+impl Thread {
+    /// Adopts a stopped thread.
+    pub fn new(tracee: Tracee, process: Id) -> io::Result<Thread> {
+        Ok(Thread {
+            tracee,
+            process,
+            state: State::Runnable,
+            registers: tracee.registers()?,
+            has_new_registers: false,
+            attempt: Attempt::default(),
+            may_have_signal: false,
+            exit_futex: 0,
+            empty_polls: 0,
+            calls_without_wait: 0,
+        })
+    }
+
+    /// Completes the thread's call with this result, in place of the kernel.
+    pub fn complete(&mut self, result: i64) {
+        (self.registers.orig_rax, self.registers.rax) = (u64::MAX, result as u64);
+        (self.has_new_registers, self.state) = (true, State::Runnable);
+    }
+
+    /// Makes a waiting thread attempt its call again.
+    pub fn retry(&mut self) {
+        if matches!(self.state, State::Waiting(_)) {
+            self.state = State::AtCall;
+        }
+    }
+
+    /// Passes changed registers to the kernel. Must precede resuming the thread.
+    pub fn store_registers(&mut self) -> io::Result<()> {
+        match std::mem::take(&mut self.has_new_registers) {
+            true => self.tracee.set_registers(&self.registers),
+            false => Ok(()),
+        }
+    }
+}
+
+pub struct Process {
+    /// The first thread, whose real id is that of the process.
+    pub leader: Tracee,
+    pub parent: Id,
+    /// Set when the process has ended. The entry stays until its parent has waited for it.
+    pub exit: Option<Exit>,
+    pub memory: AddressSpace,
+    /// The descriptors that have been used in a stopped call.
+    pub descriptors: BTreeMap<i32, Descriptor>,
+    /// The timers of `timerfd_create`, by descriptor, with the tracer's copy.
+    pub timer_descriptors: BTreeMap<i32, (Timer, Rc<OwnedFd>)>,
+    /// The timer of `alarm` and `setitimer`.
+    pub alarm: Timer,
+}
+
+impl Process {
+    pub fn new(leader: Tracee, parent: Id, memory: AddressSpace) -> Process {
+        let (descriptors, timer_descriptors) = Default::default();
+        Process { leader, parent, exit: None, memory, descriptors, timer_descriptors, alarm: Timer::default() }
+    }
+}
+
+/// The state of a process's memory, which a child inherits.
+#[derive(Clone, Default)]
+pub struct AddressSpace {
+    /// The end of the heap, as `brk` reports it.
+    pub heap_end: u64,
+    /// The address of the next mapping.
+    pub next_mapping: u64,
+    /// The auxiliary vector that the program was started with.
+    pub auxiliary_vector: Vec<u8>,
+    /// The address and the original code of the C library's `getpid`, if it has been replaced.
+    pub getpid_code: Option<(u64, [u8; 8])>,
+}

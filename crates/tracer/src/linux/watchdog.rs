@@ -1,0 +1,119 @@
+//! Kills a program whose running thread never returns control, because it spins or sleeps in the kernel.
+//!
+//! Spinning is judged by CPU time and sleeping by the thread's state, so load on the machine triggers neither.
+
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use syscalls::Sysno;
+
+use super::sys::tracee::Tracee;
+use super::sys::wait::kill_group;
+use crate::Error;
+
+const INTERVAL: Duration = Duration::from_millis(200);
+/// The unit of the times in `/proc/PID/stat`, which is fixed on x86-64.
+const TICK: Duration = Duration::from_millis(10);
+
+#[derive(Default)]
+struct Shared {
+    /// The number of the turn in the upper half, and the real id of the running thread in the lower. 0 between turns.
+    turn: AtomicU64,
+    verdict: Mutex<Option<Error>>,
+}
+
+pub struct Watchdog {
+    shared: Arc<Shared>,
+    turns: u32,
+    /// Dropping the sender ends the thread.
+    thread: Option<(Sender<()>, JoinHandle<()>)>,
+}
+
+impl Watchdog {
+    /// Starts to watch the process group of `leader`.
+    pub fn start(leader: Tracee, limit: Duration) -> io::Result<Watchdog> {
+        let (shared, (sender, stopped)) = (Arc::new(Shared::default()), channel());
+        let state = shared.clone();
+        let thread = std::thread::Builder::new().name("watchdog".into()).spawn(move || {
+            let mut observed = Observation::default();
+            while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                if let Some(error) = observed.update(state.turn.load(Relaxed), limit) {
+                    *state.verdict.lock().expect("the lock is not poisoned") = Some(error);
+                    return kill_group(leader);
+                }
+            }
+        })?;
+        Ok(Watchdog { shared, turns: 0, thread: Some((sender, thread)) })
+    }
+
+    pub fn begin_turn(&mut self, thread: Tracee) {
+        self.turns = self.turns.wrapping_add(1);
+        self.shared.turn.store(u64::from(self.turns) << 32 | thread.0 as u64, Relaxed);
+    }
+
+    pub fn end_turn(&self) {
+        self.shared.turn.store(0, Relaxed);
+    }
+
+    /// The reason why the watchdog killed the program, if it did.
+    pub fn take_verdict(&self) -> Option<Error> {
+        self.shared.verdict.lock().expect("the lock is not poisoned").take()
+    }
+}
+
+impl Drop for Watchdog {
+    fn drop(&mut self) {
+        if let Some((sender, thread)) = self.thread.take() {
+            drop(sender);
+            let _ = thread.join();
+        }
+    }
+}
+
+/// The watchdog's knowledge of one turn.
+#[derive(Default)]
+struct Observation {
+    turn: u64,
+    first_cpu_time: Option<Duration>,
+    asleep: Duration,
+}
+
+impl Observation {
+    fn update(&mut self, turn: u64, limit: Duration) -> Option<Error> {
+        if turn == 0 || turn != self.turn {
+            *self = Observation { turn, ..Observation::default() };
+            return None;
+        }
+        let read = |file| std::fs::read_to_string(format!("/proc/{}/{file}", turn as u32)).ok();
+        let (is_asleep, cpu_time) = parse_stat(&read("stat")?)?;
+        self.asleep = if is_asleep { self.asleep + INTERVAL } else { Duration::ZERO };
+        if self.asleep >= limit {
+            let call = read("syscall").and_then(|text| Sysno::new(text.split(' ').next()?.parse().ok()?));
+            return Some(Error::Blocked(call.map_or("unknown", |call| call.name()).to_owned()));
+        }
+        (cpu_time.saturating_sub(*self.first_cpu_time.get_or_insert(cpu_time)) >= limit).then_some(Error::Spins(limit))
+    }
+}
+
+/// Returns whether the thread sleeps, and the CPU time of its process.
+fn parse_stat(stat: &str) -> Option<(bool, Duration)> {
+    // The thread's name may contain spaces and parentheses.
+    let fields: Vec<&str> = stat.rsplit_once(") ")?.1.split(' ').collect();
+    let ticks = |index: usize| fields.get(index)?.parse::<u32>().ok();
+    Some((fields[0] == "S", TICK * ticks(11)?.saturating_add(ticks(12)?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thread_name_with_parentheses_does_not_shift_the_fields() {
+        let stat = "7 (a) S (b) R 1 7 7 0 -1 4194304 90 0 0 0 250 50 0 0 20 0 1 0";
+        assert_eq!(parse_stat(stat), Some((false, Duration::from_secs(3))));
+    }
+}

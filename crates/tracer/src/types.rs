@@ -1,0 +1,148 @@
+//! Defines the values that pass between a [`Program`](crate::Program) and its caller.
+
+use std::ffi::OsString;
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Describes the program to start.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The program and its arguments. A name without a slash is looked up in the `PATH` of `env`, and any other in `dir`.
+    pub command: Vec<OsString>,
+    /// The whole environment.
+    pub env: Vec<(OsString, OsString)>,
+    /// The working directory.
+    pub dir: PathBuf,
+    /// The name of the machine that the program sees.
+    pub host_name: String,
+    /// The names to list in `/etc/hosts`. Other names resolve too, but only with resolvers that honour `options use-vc`.
+    pub hosts: Vec<String>,
+    /// Decides the order of threads and all random bytes.
+    pub seed: u64,
+    /// The CPU time after which a thread that neither waits nor reads the clock is [`Error::Spins`](crate::Error::Spins).
+    pub spin_limit: Duration,
+}
+
+/// A reading of the caller's clocks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Clock {
+    /// The monotonic time, in nanoseconds.
+    pub now_ns: u64,
+    /// The wall clock's time since the Unix epoch minus the monotonic time, in nanoseconds.
+    pub wall_offset_ns: i64,
+}
+
+/// Identifies one of a program's connections. Ids are not reused.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ConnectionId(pub u32);
+
+/// The reason why a connection attempt failed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ConnectError {
+    /// `ECONNREFUSED`.
+    Refused,
+    /// `ETIMEDOUT`.
+    TimedOut,
+}
+
+/// An event for the program. One for a connection that the program has closed is ignored.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Input {
+    /// The attempt of an [`Output::Connect`] succeeded.
+    Connected(ConnectionId),
+    /// The attempt of an [`Output::Connect`] failed.
+    ConnectFailed(ConnectionId, ConnectError),
+    /// Bytes arrived from the peer.
+    Received(ConnectionId, Vec<u8>),
+    /// The caller has taken this many bytes of [`Output::Wrote`]. A program cannot write while 256 KiB are not taken.
+    Taken(ConnectionId, usize),
+    /// The peer sent FIN. The program reads the end of the stream after the bytes that it has received.
+    PeerClosed(ConnectionId),
+    /// The connection broke. The program gets `ECONNRESET`.
+    Reset(ConnectionId),
+    /// Sends SIGTERM to the program's first process.
+    Terminate,
+}
+
+/// One of the two output streams.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Stream {
+    /// Standard output.
+    Stdout,
+    /// Standard error.
+    Stderr,
+}
+
+/// An action of the program.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Output {
+    /// The program wrote to an output stream. The bytes need not be whole lines.
+    Printed(Stream, Vec<u8>),
+    /// The program began to open a TCP connection, and waits for [`Input::Connected`] or [`Input::ConnectFailed`].
+    Connect {
+        /// The new connection.
+        id: ConnectionId,
+        /// The name that the program resolved, in lower case; `localhost` for its own machine; otherwise an IP address.
+        host: String,
+        /// The TCP port.
+        port: u16,
+    },
+    /// The program wrote to a connection.
+    Wrote(ConnectionId, Vec<u8>),
+    /// The program sent FIN, and may still read.
+    HalfClosed(ConnectionId),
+    /// The program closed a connection or gave up its attempt.
+    Closed(ConnectionId),
+    /// The program used an address that cannot be bridged, such as `statsd:8125 (UDP)` or a Unix socket. Reported once.
+    Unreachable(String),
+    /// The program made a system call that is not simulated, and got `ENOSYS`. Reported once for each name.
+    UnknownCall(String),
+    /// The program executed or tried to open a path, which is absolute but not canonical. Reported once for each mode.
+    Opened {
+        /// The file or directory, which may not exist.
+        path: PathBuf,
+        /// Whether the program may change the file.
+        for_writing: bool,
+    },
+}
+
+/// The way in which a process ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Exit {
+    /// The process exited with this status.
+    Status(i32),
+    /// This signal ended the process.
+    Signal(i32),
+}
+
+impl fmt::Display for Exit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Exit::Status(status) => write!(f, "exit status {status}"),
+            Exit::Signal(signal) => write!(f, "signal {signal}"),
+        }
+    }
+}
+
+/// The condition on which the program continues after a [`Step`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Next {
+    /// At this monotonic time in nanoseconds, or at an earlier [`Input`].
+    At(u64),
+    /// At the next [`Input`].
+    Input,
+    /// Never: the first process has ended, and all others were killed.
+    Exited(Exit),
+}
+
+/// The result of running a program until all its threads wait, or for about 1 ms of simulated time.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Step {
+    /// The program's actions, in order.
+    pub outputs: Vec<Output>,
+    /// The monotonic time in nanoseconds that the program's clock has reached. The outputs take effect then.
+    pub until_ns: u64,
+    /// The condition on which the program continues.
+    pub next: Next,
+}

@@ -1,0 +1,104 @@
+//! Compiles program.c, and runs its functions with scripted inputs.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+use tempfile::TempDir;
+use tracer::{Clock, Error, Exit, Input, Next, Options, Output, Program};
+
+pub const SECOND: u64 = 1_000_000_000;
+/// The wall clock at the start, in seconds.
+pub const EPOCH: i64 = 1_700_000_000;
+
+/// No thread may start a process while another runs a program.
+pub fn exclusive() -> MutexGuard<'static, ()> {
+    static LOCK: Mutex<()> = Mutex::new(());
+    LOCK.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn executable() -> &'static Path {
+    static PATH: OnceLock<PathBuf> = OnceLock::new();
+    PATH.get_or_init(|| {
+        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("traced-program");
+        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/all/program.c");
+        assert!(Command::new("cc").args(["-O1", "-pthread", source, "-o"]).arg(&path).status().unwrap().success());
+        path
+    })
+}
+
+pub fn options(command: &[&str], dir: &Path) -> Options {
+    Options {
+        command: command.iter().map(Into::into).collect(),
+        env: vec![("PATH".into(), "/usr/bin:/bin".into())],
+        dir: dir.to_owned(),
+        host_name: "test".into(),
+        hosts: vec!["listed".into()],
+        seed: 1,
+        spin_limit: Duration::from_millis(400),
+    }
+}
+
+/// One run of a function of program.c.
+pub struct Run {
+    pub program: Program,
+    pub clock: Clock,
+    pub printed: String,
+    /// All outputs but printed text and opened files.
+    pub outputs: Vec<Output>,
+    /// The files that were opened for writing.
+    pub written: Vec<PathBuf>,
+    pub exit: Option<Exit>,
+    pub dir: TempDir,
+    _exclusive: MutexGuard<'static, ()>,
+}
+
+impl Run {
+    pub fn start(function: &str, seed: u64) -> Run {
+        let (_exclusive, dir) = (exclusive(), tempfile::tempdir().unwrap());
+        let options = Options { seed, ..options(&[executable().to_str().unwrap(), function], dir.path()) };
+        let (program, clock) =
+            (Program::start(&options).unwrap(), Clock { now_ns: 0, wall_offset_ns: EPOCH * SECOND as i64 });
+        let (printed, outputs, written) = Default::default();
+        Run { program, clock, printed, outputs, written, exit: None, dir, _exclusive }
+    }
+
+    /// Runs the program until it ends, or up to a time in seconds.
+    pub fn until(&mut self, seconds: u64) -> Result<(), Error> {
+        while self.exit.is_none() {
+            let step = self.program.run(self.clock)?;
+            for output in step.outputs {
+                match output {
+                    Output::Printed(_, bytes) => self.printed += &String::from_utf8(bytes).unwrap(),
+                    Output::Opened { path, for_writing } => self.written.extend(for_writing.then_some(path)),
+                    other => self.outputs.push(other),
+                }
+            }
+            match step.next {
+                Next::Exited(exit) => self.exit = Some(exit),
+                Next::At(time) if time < seconds * SECOND => self.clock.now_ns = time,
+                Next::At(_) | Next::Input => break,
+            }
+        }
+        self.clock.now_ns = seconds * SECOND;
+        Ok(())
+    }
+
+    /// Gives the program an input at a time in seconds.
+    pub fn input_at(&mut self, seconds: u64, input: Input) {
+        self.until(seconds).unwrap();
+        self.program.input(input);
+    }
+
+    /// Runs the program to its successful end, and returns what it printed.
+    pub fn finish(&mut self) -> String {
+        self.until(10_000).unwrap();
+        assert_eq!(self.exit, Some(Exit::Status(0)), "{}", self.printed);
+        self.printed.clone()
+    }
+}
+
+pub fn printed_by(function: &str, seed: u64) -> String {
+    Run::start(function, seed).finish()
+}

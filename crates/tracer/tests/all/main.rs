@@ -1,0 +1,10 @@
+//! Traces a C program, and compares what it sees with what Linux would do.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)]
+
+mod bad_input;
+mod harness;
+mod processes;
+mod sockets;
+mod time;

@@ -1,0 +1,52 @@
+//! Tests threads, child processes, signals and files.
+
+use std::path::Path;
+
+use tracer::{Exit, Input};
+
+use crate::harness::{Run, printed_by};
+
+#[test]
+fn a_child_writes_more_than_a_pipe_holds_and_its_status_reaches_the_parent() {
+    assert_eq!(printed_by("child", 1), "1048576 1 3 4\n");
+}
+
+#[test]
+fn a_process_continues_after_its_first_thread_has_exited() {
+    assert_eq!(printed_by("first_thread_exits", 1), "5\n");
+}
+
+#[test]
+fn a_fatal_signal_ends_all_threads() {
+    let mut run = Run::start("crash", 1);
+    run.until(10).unwrap();
+    assert_eq!((run.exit, run.printed.as_str()), (Some(Exit::Signal(6)), ""));
+}
+
+#[test]
+fn signals_interrupt_or_restart_calls_as_on_linux_and_sigterm_ends_the_program() {
+    let mut run = Run::start("signals", 1);
+    run.input_at(20, Input::Terminate);
+    run.until(30).unwrap();
+    assert_eq!(run.printed, "signal 14 at 2\n9 left\nsignal 14 at 4\nsignal 14 at 5\n");
+    assert_eq!(run.exit, Some(Exit::Signal(15)));
+}
+
+#[test]
+fn dropping_a_program_kills_a_child_that_has_left_its_session() {
+    let mut run = Run::start("orphans", 1);
+    run.until(1).unwrap();
+    let ids: Vec<String> = run.printed.lines().map(str::to_owned).collect();
+    // A zombie has no executable.
+    let count_running = || ids.iter().filter(|id| Path::new(&format!("/proc/{id}/exe")).exists()).count();
+    assert_eq!(count_running(), 2);
+    drop(run);
+    assert_eq!(count_running(), 0);
+}
+
+#[test]
+fn the_machine_is_hidden_and_written_files_are_reported_after_all_descriptors_were_closed() {
+    let mut run = Run::start("files", 1);
+    assert_eq!(run.finish(), "-1 3\n");
+    assert_eq!(run.written, [run.dir.path().canonicalize().unwrap().join("state")]);
+}

@@ -1,0 +1,237 @@
+/* The program that the tests trace. Its argument names the function to run. */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/timerfd.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include <x86intrin.h>
+
+static long milliseconds(clockid_t clock) {
+    struct timespec time;
+    clock_gettime(clock, &time);
+    return time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+
+static long start;
+
+/* Whole seconds since the program started. */
+static long elapsed(void) { return (milliseconds(CLOCK_MONOTONIC) - start) / 1000; }
+
+static int connect_to(const char *host, int flags, int *error) {
+    struct addrinfo *address, hints = {.ai_socktype = SOCK_STREAM};
+    if (getaddrinfo(host, "7", &hints, &address)) exit(9);
+    int fd = socket(AF_INET, SOCK_STREAM | flags, 0);
+    *error = connect(fd, address->ai_addr, address->ai_addrlen) ? errno : 0;
+    return fd;
+}
+
+static void clocks(void) {
+    printf("%ld\n", (long)time(0));
+    sleep(3600);
+    printf("%ld %ld\n", elapsed(), milliseconds(CLOCK_REALTIME) / 1000);
+    while (elapsed() < 3601) {}
+    printf("%ld\n", elapsed());
+}
+
+static void wall_deadline(void) {
+    struct timespec deadline = {time(0) + 100};
+    clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &deadline, 0);
+    printf("%ld\n", elapsed());
+}
+
+static void randomness(void) {
+    uint64_t from_call, from_device;
+    if (getrandom(&from_call, 8, 0) != 8 || read(open("/dev/urandom", O_RDONLY), &from_device, 8) != 8) exit(9);
+    printf("%lx %lx\n", from_call, from_device);
+}
+
+static void identity(void) {
+    int local;
+    void *large = realloc(malloc(1 << 20), 1 << 24);
+    printf("%p %p %p %p %p ", (void *)identity, (void *)printf, (void *)&local, malloc(1), large);
+    printf("%d %ld %llu %ld\n", getpid(), syscall(SYS_gettid), __rdtsc(), sysconf(_SC_NPROCESSORS_ONLN));
+}
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static void *print_letter(void *letter) {
+    for (int i = 0; i < 3; i++) {
+        pthread_mutex_lock(&mutex);
+        printf("%s", (char *)letter);
+        usleep(1000);
+        pthread_mutex_unlock(&mutex);
+        sched_yield();
+    }
+    return 0;
+}
+
+static void threads(void) {
+    pthread_t ids[4];
+    char *letters[] = {"a", "b", "c", "d"};
+    for (int i = 0; i < 4; i++) pthread_create(&ids[i], 0, print_letter, letters[i]);
+    for (int i = 0; i < 4; i++) pthread_join(ids[i], 0);
+}
+
+static void *print_later(void *unused) {
+    sleep(5);
+    printf("%ld\n", elapsed());
+    return unused;
+}
+
+static void first_thread_exits(void) {
+    pthread_t id;
+    pthread_create(&id, 0, print_later, 0);
+    pthread_exit(0);
+}
+
+static void crash(void) {
+    pthread_t id;
+    pthread_create(&id, 0, print_later, 0);
+    abort();
+}
+
+static void child(void) {
+    static char bytes[1 << 20];
+    int ends[2], status;
+    long total = 0;
+    getpid();
+    if (pipe(ends)) exit(9);
+    int id = fork();
+    if (id == 0) _exit(getpid() != getppid() && write(ends[1], bytes, sizeof bytes) == sizeof bytes ? 3 : 9);
+    close(ends[1]);
+    for (long count; (count = read(ends[0], bytes, 1000)) > 0;) total += count;
+    int waited = wait(&status);
+    printf("%ld %d %d ", total, waited == id, WEXITSTATUS(status));
+    printf("%d\n", WEXITSTATUS(system("sleep 7; exit 4")));
+}
+
+static void orphans(void) {
+    if (fork() == 0) setsid();
+    char real_id[32] = {0};
+    if (readlink("/proc/self", real_id, 31) < 0) exit(9);
+    printf("%s\n", real_id);
+    pause();
+}
+
+static void on_signal(int signal) { printf("signal %d at %ld\n", signal, elapsed()); }
+
+static void signals(void) {
+    int ends[2];
+    sigset_t blocked, none;
+    if (pipe(ends)) exit(9);
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_signal, .sa_flags = SA_RESTART}, 0);
+    alarm(2);
+    printf("%d left\n", sleep(10) + 1);
+    sigemptyset(&none);
+    sigemptyset(&blocked);
+    sigaddset(&blocked, SIGALRM);
+    sigprocmask(SIG_BLOCK, &blocked, 0);
+    alarm(1);
+    sleep(2);
+    sigsuspend(&none);
+    sigprocmask(SIG_UNBLOCK, &blocked, 0);
+    alarm(1);
+    /* SA_RESTART continues this call, which only SIGTERM ends. */
+    printf("%ld\n", (long)read(ends[0], ends, 1));
+}
+
+static void timers(void) {
+    int timer = timerfd_create(CLOCK_MONOTONIC, 0), epoll = epoll_create1(0);
+    struct epoll_event event = {EPOLLIN, {.u64 = 42}};
+    uint64_t count;
+    fd_set set;
+    timerfd_settime(timer, 0, &(struct itimerspec){{2}, {5}}, 0);
+    epoll_ctl(epoll, EPOLL_CTL_ADD, timer, &event);
+    printf("%d ", epoll_wait(epoll, &event, 1, 1000));
+    event.data.u64 = 0;
+    epoll_wait(epoll, &event, 1, -1);
+    printf("%ld at %ld, ", event.data.u64, elapsed());
+    sleep(5);
+    if (read(timer, &count, 8) != 8) exit(9);
+    FD_ZERO(&set);
+    FD_SET(timer, &set);
+    select(timer + 1, &set, 0, 0, 0);
+    printf("%ld times, %d at %ld\n", count, FD_ISSET(timer, &set), elapsed());
+}
+
+/* Sends a request, and prints the response and the way in which the connection ends. */
+static void request(void) {
+    char bytes[64];
+    int error, fd = connect_to("DB.example.org", 0, &error);
+    if (error) {
+        printf("%s\n", strerror(error));
+        return;
+    }
+    if (write(fd, "ping", 4) != 4) exit(9);
+    shutdown(fd, SHUT_WR);
+    long count;
+    while ((count = read(fd, bytes, sizeof bytes)) > 0) printf("%.*s ", (int)count, bytes);
+    printf("%s\n", count ? strerror(errno) : "end");
+    close(fd);
+    sleep(1);
+}
+
+static void nonblocking(void) {
+    static char bytes[1 << 16];
+    int error, fd = connect_to("listed", SOCK_NONBLOCK, &error), total = 0;
+    struct pollfd entry = {fd, POLLOUT};
+    printf("%d %d, ", error == EINPROGRESS, poll(&entry, 1, 0));
+    poll(&entry, 1, -1);
+    getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){4});
+    printf("%d at %ld, ", error, elapsed());
+    while (!error && write(fd, bytes, sizeof bytes) > 0) total += sizeof bytes;
+    poll(&entry, 1, -1);
+    printf("%d at %ld\n", total, elapsed());
+}
+
+static void unsupported(void) {
+    struct sockaddr_un path = {AF_UNIX, "/nonexistent/db.sock"};
+    struct sockaddr_in statsd = {AF_INET, htons(8125), {htonl(INADDR_LOOPBACK)}};
+    for (int i = 0; i < 2; i++) {
+        if (syscall(SYS_msgget, 0, 0) != -1 || errno != ENOSYS) exit(9);
+        if (connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&path, sizeof path) != -1) exit(9);
+        if (sendto(socket(AF_INET, SOCK_DGRAM, 0), "x", 1, 0, (void *)&statsd, sizeof statsd) != 1) exit(9);
+    }
+    if (syscall(SYS_nanosleep, 8, 0) != -1 || errno != EFAULT || kill(1, 0) != -1 || errno != ESRCH) exit(9);
+}
+
+static void files(void) {
+    for (int fd = 3; fd < 2000; fd++) close(fd);
+    close(open("state", O_CREAT | O_WRONLY, 0600));
+    printf("%d %d\n", open("/proc/version", O_RDONLY), open("/etc/hosts", O_RDONLY));
+}
+
+static void spin(void) {
+    for (volatile int forever = 1; forever;) {}
+}
+
+static void lock_twice(void) {
+    for (int i = 0; i < 2; i++) flock(open("lock", O_CREAT | O_WRONLY, 0600), LOCK_EX);
+}
+
+int main(int count, char **arguments) {
+    setbuf(stdout, 0);
+    start = milliseconds(CLOCK_MONOTONIC);
+#define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
+    CASE(clocks) CASE(wall_deadline) CASE(randomness) CASE(identity) CASE(threads) CASE(first_thread_exits) CASE(crash)
+    CASE(child) CASE(orphans) CASE(signals) CASE(timers) CASE(request) CASE(nonblocking) CASE(unsupported) CASE(files)
+    CASE(spin) CASE(lock_twice)
+    return 9;
+}
