@@ -17,6 +17,8 @@ pub struct Source {
     /// The name used in error messages.
     name: String,
     text: String,
+    /// The folder to which the `dir` of a program is relative.
+    folder: PathBuf,
 }
 
 impl Source {
@@ -30,11 +32,11 @@ impl Source {
             return standard_input();
         }
         if let Some(file) = on_disk(path) {
-            return Ok(Source { name: file.display().to_string(), text: input::text(&file)? });
+            return Ok(Source { name: file.display().to_string(), text: input::text(&file)?, folder: folder_of(&file) });
         }
         let name = path.display().to_string();
         if let Some(text) = builtin::text(&name) {
-            return Ok(Source { name, text: text.to_owned() });
+            return Ok(Source { name, text: text.to_owned(), folder: current_folder() });
         }
         // Read the path anyway, to get the operating system's error.
         let text = input::text(path).map_err(|error| match builtin::similar_names(&name).as_slice() {
@@ -44,13 +46,23 @@ impl Source {
                 suggestions.join(", ")
             )),
         })?;
-        Ok(Source { name, text })
+        Ok(Source { name, text, folder: folder_of(path) })
     }
 
     /// Parses the scenario and applies `options`.
     pub fn parse(&self, options: &Options) -> Result<Scenario, ScenarioError> {
-        Scenario::parse_with(&self.name, &self.text, options)
+        Ok(Scenario::parse_with(&self.name, &self.text, options)?.in_folder(&self.folder))
     }
+}
+
+/// Returns the canonical folder of a file, or the current folder for a pipe.
+fn folder_of(file: &Path) -> PathBuf {
+    let file = file.canonicalize().ok().filter(|file| file.is_file());
+    file.and_then(|file| Some(file.parent()?.to_owned())).unwrap_or_else(current_folder)
+}
+
+fn current_folder() -> PathBuf {
+    std::env::current_dir().unwrap_or_else(|_| ".".into())
 }
 
 /// Returns the file that a path or a scenario name refers to.
@@ -77,5 +89,5 @@ fn standard_input() -> Result<Source, CliError> {
         return Err(CliError::input(format!("error: {name} is empty")));
     }
     let text = encoding::decode(&bytes).map_err(|reason| CliError::input(format!("error: {name}: {reason}")))?;
-    Ok(Source { name: name.into(), text })
+    Ok(Source { name: name.into(), text, folder: current_folder() })
 }

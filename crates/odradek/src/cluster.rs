@@ -274,6 +274,15 @@ impl Cluster {
     pub(crate) fn plan(&self, seed: u64) -> Plan {
         let file = self.file.display().to_string();
         let plan = self.scenario().resolve(seed, None).unwrap_or_else(|error| panic_with(&error));
+        // A program is traced by the process that started it, and the tests of a package share one process.
+        if let Some(program) = plan.programs.first() {
+            panic_with(&format!(
+                "{file}: `{}` has a `command`, and this library runs only services that are functions\n\
+                 help: run the scenario with `odradek sweep {file} --seeds 50`, or remove `command` and pass the \
+                 service to `Cluster::service`",
+                program.service
+            ));
+        }
         for name in self.user_services.services.keys() {
             let known: Vec<&str> = plan.clients().map(|(client, _)| client).collect();
             let available = known.join(", ");

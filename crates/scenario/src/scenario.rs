@@ -1,5 +1,7 @@
 //! Defines a parsed scenario, and resolves it to a plan for a seed.
 
+use std::path::{Component, Path, PathBuf};
+
 use crate::diagnostic::ScenarioError;
 use crate::plan::SEED_LIMIT;
 use crate::variants::Layout;
@@ -42,6 +44,26 @@ impl Scenario {
 pub(crate) struct Source {
     pub(crate) text: String,
     pub(crate) options: Options,
+    /// See [`Scenario::in_folder`].
+    pub(crate) folder: Option<PathBuf>,
+}
+
+impl Source {
+    /// Makes the `dir` of each program absolute, if the folder of the text is known.
+    fn locate_programs(&self, plan: &mut Plan) {
+        let Some(folder) = &self.folder else { return };
+        for program in &mut plan.programs {
+            let (mut dir, mut rest) = (folder.clone(), Path::new(&program.dir).components().peekable());
+            // Only a leading `..` can be removed, since any other may follow a symbolic link.
+            while let Some(part) = rest.next_if(|part| matches!(part, Component::CurDir | Component::ParentDir)) {
+                if part == Component::ParentDir {
+                    dir.pop();
+                }
+            }
+            dir.extend(rest);
+            program.dir = dir.display().to_string();
+        }
+    }
 }
 
 /// Changes that the command line makes to a scenario before it is checked.
@@ -72,6 +94,14 @@ impl Scenario {
         crate::read::scenario(file, text, options)
     }
 
+    /// Names the folder of the scenario's file, by its canonical path. In the scenario's plans, the `dir` of each program is then
+    /// absolute.
+    #[must_use]
+    pub fn in_folder(mut self, folder: &Path) -> Scenario {
+        self.source.folder = Some(folder.to_owned());
+        self
+    }
+
     /// The scenario's name.
     pub fn name(&self) -> &str {
         &self.draft.name
@@ -98,7 +128,9 @@ impl Scenario {
     /// As [`Scenario::parse_with`].
     pub fn with_variant(&self, name: &str) -> Result<Scenario, ScenarioError> {
         let options = Options { variant: Some(name.to_owned()), ..self.source.options.clone() };
-        Scenario::parse_with(&self.draft.origin.file, &self.source.text, &options)
+        let mut scenario = Scenario::parse_with(&self.draft.origin.file, &self.source.text, &options)?;
+        scenario.source.folder.clone_from(&self.source.folder);
+        Ok(scenario)
     }
 
     /// Whether a variant has tables of its own, besides `set`.
@@ -147,11 +179,13 @@ impl Scenario {
         }
         let Some(chaos) = &self.chaos else {
             let mut plan = Plan { seed, schedule_seed, ..self.draft.clone() };
+            self.source.locate_programs(&mut plan);
             crate::chaos::draw_core(&mut plan);
             return Ok(plan);
         };
         let varied = self.draft_with(&crate::chaos::draw_settings(chaos, seed))?;
         let mut plan = Plan { seed, schedule_seed, ..varied };
+        self.source.locate_programs(&mut plan);
         crate::chaos::draw_core(&mut plan);
         crate::chaos::draw_faults(chaos, &mut plan);
         Ok(plan)

@@ -67,7 +67,7 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
         return Err(report.into_error());
     }
     let scenario = scenario.expect("a scenario without errors was read");
-    let scenario = Scenario { source: Source { text: text.into(), options: options.clone() }, ..scenario };
+    let scenario = Scenario { source: Source { text: text.into(), options: options.clone(), folder: None }, ..scenario };
     if let Some(chaos) = &scenario.chaos {
         // Validate both ends of every range now, rather than when some seed draws one.
         for settings in crate::chaos::extremes(chaos) {
