@@ -1,0 +1,37 @@
+"""Writes an invoice for each order, and commits an order only after its invoice is stored."""
+
+import json
+import os
+
+from confluent_kafka import Consumer, KafkaException, Producer
+
+
+def check_delivery(error, _invoice):
+    if error:
+        raise KafkaException(error)
+
+
+cluster = {"bootstrap.servers": os.environ.get("KAFKA_BOOTSTRAP", "localhost:9092")}
+producer = Producer({**cluster, "enable.idempotence": True})
+consumer = Consumer({
+    **cluster,
+    "group.id": "billing",
+    "auto.offset.reset": "earliest",
+    "session.timeout.ms": 6000,
+    "heartbeat.interval.ms": 1000,
+    "auto.commit.interval.ms": 1000,
+    "enable.auto.offset.store": False,
+})
+consumer.subscribe(["orders"])
+
+while True:
+    order = consumer.poll(1.0)
+    if order is None:
+        continue
+    if order.error():
+        print("cannot read orders:", order.error())
+        continue
+    invoice = json.dumps({**json.loads(order.value()), "due_days": 30})
+    producer.produce("invoices", invoice, order.key(), on_delivery=check_delivery)
+    producer.flush()
+    consumer.store_offsets(order)
