@@ -35,6 +35,11 @@ pub(crate) const fn key(table: &'static str, name: &'static str, example: &'stat
     Key { table, name, meaning, example }
 }
 
+/// The name under which the grammar lists the keys of a program. They are written in one of [`SERVICE_TABLES`].
+pub(crate) const PROGRAM_TABLE: &str = "program";
+/// The tables that describe a service.
+pub(crate) const SERVICE_TABLES: [&str; 3] = ["producer", "consumer", "processor"];
+
 /// Every table of a Kafka scenario, in the usual order of a scenario file.
 #[rustfmt::skip] // one row per line
 pub static TABLES: &[TableForm] = &[
@@ -45,6 +50,9 @@ pub static TABLES: &[TableForm] = &[
     table("producer", "[[producer]]", "A service that writes records until halfway through settle."),
     table("consumer", "[[consumer]]", "A service that reads records."),
     table("processor", "[[processor]]", "A service that reads, transforms and writes records."),
+    table("program", "a service with `command`", "Your own program, which runs unmodified in place of a built-in service. The service's groups, topics and queues describe what the program does, and configure nothing. Its other keys are errors."),
+    table("stub", "[[stub]]", "An HTTP server that programs can call. A stub is a node, so faults can name it."),
+    table("stub.routes", "routes = [{ ... }]", "A response of a stub. The first route that matches a request applies."),
     table("network", "[network]", "The properties of all links, unless a fault overrides them."),
     table("disk", "[disk]", "The properties of all disks, unless a fault overrides them."),
     table("phases", "[phases]", "The duration of each phase of a run."),
@@ -53,6 +61,7 @@ pub static TABLES: &[TableForm] = &[
     table("note", "[[note]]", "An explanation, shown in the story, the report and the visualizer."),
     table("expect", "[expect]", "The expectations by which a run passes or fails."),
     table("expect.eventually", "eventually = [{ ... }]", "A condition that must become true after healing."),
+    table("expect.flows", "flows = [{ ... }]", "A comparison of inputs and outputs at the end of the run, which judges the services between them."),
     table("variant", "[[variant]]", "The same scenario with different settings, or on another system. A variant can also hold any other table, which is merged into the file's. `odradek run` runs all variants and compares them in one table."),
     table("control", "[control]", "The control run, which must have no violations. `--without-flaws` applies this table, and drops `cluster.flaws` and `expect.violation`."),
     table("chaos", "[chaos]", "Faults and settings that each seed draws, for `odradek sweep`."),
@@ -94,6 +103,22 @@ static KEYS: &[Key] = &[
     key("processor", "restart", "\"1s\"", "The delay before a process that exited, such as a fenced one, is restarted; default: 1s."),
     key("processor", "consumer", "{ auto.offset.reset = \"earliest\" }", "Settings of the processor's consumer. With `exactly_once`, `isolation.level` defaults to read_committed."),
     key("processor", "producer", "{ transaction.timeout.ms = \"10s\" }", "Settings of the processor's producer. `transactional.id` defaults to the node's name."),
+    key("program", "command", "[\"python\", \"billing.py\"]", "The program and its arguments, which may contain the placeholders of `env`. No shell reads them."),
+    key("program", "env", "{ KAFKA_BOOTSTRAP = \"{bootstrap}\" }", "Environment variables. `{bootstrap}` is the brokers as a list of HOST:PORT, `{url}` the AMQP URL of broker-1, `{urls}` those of all brokers, `{url:STUB}` a stub's URL, `{node}` the node's name and `{instance}` its number, from 0."),
+    key("program", "dir", "\"../billing\"", "The folder with the program's files, relative to the scenario's file; default: the scenario's folder."),
+    key("program", "facts", "{ invoiced = 'invoiced (\\S+)' }", "A regular expression for each kind of fact. Each line of output that matches is a fact, whose id is the first group."),
+    key("program", "restart", "\"5s\"", "The delay before a program that exited is started again; default: 2s."),
+    key("program", "grace", "\"30s\"", "The time between SIGTERM and SIGKILL when a fault shuts the program down; default: 10s."),
+    key("program", "hashes", "{ \"billing.py\" = \"9f86d081884c7d65\" }", "In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a change."),
+    key("stub", "name", "\"payments\"", "The name of the node, which is also its host name."),
+    key("stub", "port", "8080", "The TCP port; default: 80. `localhost` with this port leads to the stub too, unless another stub has the same port."),
+    key("stub", "routes", "[{ method = \"POST\", path = \"/charge\", fact = \"charged\" }]", "The responses; default: status 200 for every request. A request that matches no route gets 404."),
+    key("stub.routes", "method", "\"POST\"", "The request's method; default: any."),
+    key("stub.routes", "path", "\"/orders/*\"", "The request's path without its query, in which `*` matches any text; default: any."),
+    key("stub.routes", "status", "503", "The response's status code; default: 200."),
+    key("stub.routes", "body", "'{\"ok\":true}'", "The response's body; default: empty."),
+    key("stub.routes", "latency", "\"20ms\"", "The time between the request and the response; default: 0s."),
+    key("stub.routes", "fact", "\"charged\"", "The name of the fact that each request reports; default: the stub's name. The fact's id is the request's body, or its path if it has none."),
     key("network", "latency", "{ p50 = \"1ms\", p99 = \"10ms\" }", "The latency of a frame, as median and 99th percentile. The example shows the defaults."),
     key("network", "bandwidth", "\"100Mbit/s\"", "The capacity of a link; default: unlimited."),
     key("network", "loss", "\"0.1%\"", "The share of frames that is lost and retransmitted; default: none."),
@@ -120,6 +145,11 @@ static KEYS: &[Key] = &[
     key("expect", "allow", "[\"redelivery\"]", "Anomalies that this configuration legally permits. Each entry is an anomaly, an oracle, or a prefix of a violation's signature."),
     key("expect", "eventually", "[{ that = \"isr(orders/*) == 3\", within = \"30s\" }]", "Conditions that must become true after healing."),
     key("expect", "violation", "[\"lost-write\"]", "Violations that must all be found; any other fails the run."),
+    key("expect", "flows", "[{ from = \"orders\", to = \"invoices\", by = \"key\" }]", "The outputs that each input must have."),
+    key("expect.flows", "from", "\"orders\"", "The inputs: a topic of Kafka, a queue, or `fact(NAME)`."),
+    key("expect.flows", "to", "\"invoices\"", "The outputs: a topic of Kafka, a queue, or `fact(NAME)`."),
+    key("expect.flows", "by", "\"order.id\"", "The part that an input and its output share: \"key\" (only in Kafka), \"value\", or the path of a JSON field. Write \".key\" for a field named `key`. A fact's id is compared as it is, or by that field if it is a JSON object."),
+    key("expect.flows", "times", "\"exactly-once\"", "The number of outputs for each input: \"at-least-once\", the default, \"exactly-once\" or \"at-most-once\"."),
     key("expect.eventually", "that", "\"lag(mail) == 0\"", "The condition that must become true."),
     key("expect.eventually", "within", "\"30s\"", "The deadline, from the start of settle."),
     key("variant", "name", "\"acks-1\"", "The variant's name."),

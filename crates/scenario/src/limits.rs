@@ -25,6 +25,20 @@ pub const QUEUES: usize = 1_000;
 pub const ROUTING_KEY_BYTES: usize = 255;
 /// Bytes of the headers of a message or a binding.
 pub const HEADER_BYTES: usize = 2_048;
+/// Nodes of one program, each of which is a process.
+pub const PROGRAM_NODES: u32 = 32;
+/// Bytes of an argument or an environment variable of a program. Linux allows 128 KiB, also after placeholders are replaced.
+pub const ARGUMENT_BYTES: usize = 64 << 10;
+/// Kinds of fact of one program. Each line of output is matched against all of them.
+pub const FACTS: usize = 100;
+/// Bytes of a regular expression.
+pub const PATTERN_BYTES: usize = 1_000;
+/// Stubs in a scenario.
+pub const STUBS: usize = 100;
+/// Routes of one stub.
+pub const ROUTES: usize = 1_000;
+/// Entries of `expect.flows`.
+pub const FLOWS: usize = 100;
 /// Records per second, for each node of a producer.
 pub const RATE: u64 = 10_000_000;
 /// Bytes of a record's value.
@@ -72,6 +86,13 @@ pub fn table() -> Vec<(String, String)> {
         row("settings in a properties file", &PROPERTIES),
         row("`brokers`, `zookeepers`, `controllers`", &NODES),
         row("`count` of a service", &CLIENT_NODES),
+        row("nodes of a program", &PROGRAM_NODES),
+        row("size of an argument or an environment variable of a program", &Size(ARGUMENT_BYTES as u64)),
+        row("`facts` of a program", &FACTS),
+        row("bytes of a regular expression", &PATTERN_BYTES),
+        row("stubs", &STUBS),
+        row("`routes` of a stub", &ROUTES),
+        row("`flows`", &FLOWS),
         row("partitions of a `[[topic]]`", &PARTITIONS),
         row(internal, &INTERNAL_PARTITIONS),
         row("queues, exchanges or bindings; topics or subscriptions of ActiveMQ", &QUEUES),

@@ -42,6 +42,9 @@ pub(crate) struct Names {
     pub(crate) owner_spans: Map<String, Span>,
     /// Whether a queue broker's metadata store has a leader.
     pub(crate) has_metadata_leader: bool,
+    pub(crate) stubs: Set<String>,
+    /// The facts that programs and stubs report.
+    pub(crate) facts: Set<String>,
 }
 
 impl Names {
@@ -120,6 +123,12 @@ impl Names {
                 return Err(Problem::with_help(format!("unknown node `{name}`: brokers are the controllers"), help));
             }
             "controller" if self.controllers > 0 => (1, self.controllers),
+            _ if self.stubs.contains(stem) => {
+                return Err(Problem::with_help(
+                    format!("unknown node `{name}`"),
+                    format!("a stub is one node: write `{stem}`"),
+                ));
+            }
             _ => match self.clients.get(stem) {
                 Some(count) => (0, *count),
                 None => return Err(self.unknown_node("node", name, self.node_group_names())),
@@ -140,7 +149,7 @@ impl Names {
         let zookeepers = (self.system == System::Kafka).then_some("zookeepers");
         let store = (self.system == System::ActiveMq).then_some(STORE);
         let groups = ["brokers"].into_iter().chain(store).chain(zookeepers).chain(controllers).chain(["clients"]);
-        groups.chain(self.clients.keys().map(String::as_str)).collect()
+        groups.chain(self.clients.keys().chain(&self.stubs).map(String::as_str)).collect()
     }
 
     fn check_node_group(&self, name: &str) -> Result<(), Problem> {

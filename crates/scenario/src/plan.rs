@@ -131,14 +131,19 @@ impl Plan {
         partition_counts.fold(topic.partitions, u32::max)
     }
 
-    /// The names of all nodes: brokers, metadata nodes or the store, then clients in the scenario's order.
+    /// The names of all nodes: brokers, metadata nodes or the store, clients in the scenario's order, then stubs.
     pub fn nodes(&self) -> Vec<String> {
         let metadata_nodes = self.group(self.cluster.metadata_nodes().group).filter(|_| !self.cluster.combined);
         let store = (self.system == System::ActiveMq).then(|| vec![STORE_NODE.into()]);
-        [self.group("brokers"), metadata_nodes, store, self.group("clients")].into_iter().flatten().flatten().collect()
+        let stubs = self.stubs.iter().map(|stub| stub.name.clone()).collect();
+        [self.group("brokers"), metadata_nodes, store, self.group("clients"), Some(stubs)]
+            .into_iter()
+            .flatten()
+            .flatten()
+            .collect()
     }
 
-    /// The nodes of `brokers`, `zookeepers`, `controllers`, `store`, `clients` or a client's name; `None` if there is no such group.
+    /// The nodes of `brokers`, `zookeepers`, `controllers`, `store`, `clients`, or the name of a client or a stub; `None` if there is no such group.
     pub fn group(&self, name: &str) -> Option<Vec<String>> {
         let numbered_nodes = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
         match name {
@@ -151,6 +156,7 @@ impl Plan {
                 Some(numbered_nodes(metadata_nodes.stem, metadata_nodes.count))
             }
             "clients" => Some(self.clients().flat_map(|(name, count)| client_nodes(name, count)).collect()),
+            _ if self.stub(name).is_some() => Some(vec![name.to_owned()]),
             _ => self.clients().find(|(client, _)| *client == name).map(|(name, count)| client_nodes(name, count)),
         }
     }

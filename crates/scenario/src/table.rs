@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use crate::diagnostic::{nearest, suggest};
 use crate::document::{Entry, Item, Node};
+use crate::grammar::{PROGRAM_TABLE, SERVICE_TABLES};
 use crate::report::{Report, Span};
 use crate::{
-    Bandwidth, Condition, Distribution, Duration, FAULTS, Latency, Problem, Range, Rate, Ratio, Selector, Size, System,
-    foreign, misplaced,
+    Bandwidth, Condition, Distribution, Duration, FAULTS, Key, Latency, Problem, Range, Rate, Ratio, Selector, Size,
+    System, foreign, misplaced,
 };
 
 /// A table being read.
@@ -138,7 +139,13 @@ impl<'d> Table<'d> {
 }
 
 impl Table<'_> {
-    /// Whether the grammar has `key` in this table; a fault also has the parameters of its kind.
+    /// The keys that the grammar lists for this table.
+    pub(crate) fn grammar(&self, system: System) -> impl Iterator<Item = &'static Key> {
+        self.path.iter().flat_map(move |path| system.keys_of(path))
+    }
+
+    /// Whether the grammar has `key` in this table. A fault also has the parameters of its kind, and a service the keys
+    /// of a program.
     fn is_in_grammar(&self, system: System, key: &str) -> bool {
         let has_table = |path: &str| system.has_table(path);
         let Some(path) = self.path.as_deref().filter(|path| has_table(path)) else { return true };
@@ -146,6 +153,7 @@ impl Table<'_> {
         system.keys_of(path).any(|known| known.name == key)
             || has_table(&child_path(path, key))
             || (path == "fault" && is_parameter())
+            || (SERVICE_TABLES.contains(&path) && system.keys_of(PROGRAM_TABLE).any(|known| known.name == key))
     }
 
     /// Help for an unknown key. In order of preference: the table of a misplaced setting, the equivalent of another

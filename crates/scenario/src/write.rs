@@ -6,8 +6,8 @@ use std::fmt::{Display, Write};
 use crate::document::{Item, Node};
 use crate::fault::ParameterValue;
 use crate::{
-    Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, Producer, SCHEMA, Selector, System,
-    Trigger, Value,
+    Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, Producer, Program, SCHEMA,
+    Selector, System, Trigger, Value,
 };
 
 pub(crate) fn plan(plan: &Plan) -> String {
@@ -29,6 +29,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
         System::RabbitMq => crate::queue::write::deployment(&mut out, plan),
         System::ActiveMq => crate::activemq::write::deployment(&mut out, plan),
     }
+    plan.stubs.iter().for_each(|stub| out.stub(stub));
     out.header("[network]");
     out.key("latency", latency(&plan.network.latency));
     if let Some(bandwidth) = plan.network.bandwidth {
@@ -179,6 +180,10 @@ impl Writer {
                 Some(consumer) => self.key("direct", text(consumer)),
                 None => self.key("topic", text(&producer.topic)),
             }
+            if let Some(program) = plan.program(&producer.name) {
+                self.program(program);
+                continue;
+            }
             self.workload(producer);
             if let Some(transactions) = producer.transactions {
                 self.key("transaction", transactions.records);
@@ -201,6 +206,10 @@ impl Writer {
                 None if consumer.topics.is_empty() => {}
                 None => self.key("topics", string_array(&consumer.topics)),
             }
+            if let Some(program) = plan.program(&consumer.name) {
+                self.program(program);
+                continue;
+            }
             self.key("process", quoted(consumer.process));
             let commit = Commit::NAMES.iter().find(|(_, commit)| *commit == consumer.commit);
             self.key("commit", quoted(commit.expect("every mode has a name").0));
@@ -211,7 +220,7 @@ impl Writer {
         }
         for consumer in &plan.consumers {
             if let Some(output) = &consumer.output {
-                self.processor(consumer, output);
+                self.processor(consumer, output, plan.program(&consumer.name));
             }
         }
     }
@@ -232,7 +241,7 @@ impl Writer {
         }
     }
 
-    fn processor(&mut self, processor: &Consumer, output: &Output) {
+    fn processor(&mut self, processor: &Consumer, output: &Output, program: Option<&Program>) {
         self.header("[[processor]]");
         self.key("name", text(&processor.name));
         self.key("count", processor.count);
@@ -241,6 +250,9 @@ impl Writer {
         }
         self.key("from", string_array(&processor.topics));
         self.key("to", text(&output.to));
+        if let Some(program) = program {
+            return self.program(program);
+        }
         self.key("exactly_once", output.exactly_once);
         self.key("process", quoted(processor.process));
         self.key("restart", quoted(processor.restart.unwrap_or(Consumer::RESTART)));
@@ -288,6 +300,7 @@ impl Writer {
             .collect();
         self.key("eventually", format!("[{}]", eventually.join(", ")));
         self.key("violation", string_array(&expect.violation));
+        self.flows(&plan.flows);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::queue::write::{connection, headers, processing};
 use crate::write::{Writer, quoted, string_array, text};
-use crate::{ClientKind, Consumer, Plan, Producer, Queueing};
+use crate::{ClientKind, Consumer, Plan, Producer, Program, Queueing};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
@@ -15,16 +15,19 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
         out.header("[[topic]]");
         out.key("name", text(&topic.name));
     }
-    plan.producers.iter().for_each(|it| producer(out, it, queueing));
-    plan.consumers.iter().for_each(|it| consumer(out, it, queueing));
+    plan.producers.iter().for_each(|it| producer(out, it, queueing, plan.program(&it.name)));
+    plan.consumers.iter().for_each(|it| consumer(out, it, queueing, plan.program(&it.name)));
 }
 
-fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing) {
+fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing, program: Option<&Program>) {
     let publisher = queueing.publisher(&producer.name).expect("every producer has a publisher");
     out.header("[[producer]]");
     out.key("name", text(&producer.name));
     out.key("count", producer.count);
     out.key(if publisher.exchange.is_empty() { "queue" } else { "topic" }, text(&producer.topic));
+    if let Some(program) = program {
+        return out.program(program);
+    }
     out.key("client", text(queueing.client_kind(&producer.name).name()));
     out.workload(producer);
     out.key("persistent", publisher.persistent);
@@ -34,7 +37,7 @@ fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing) {
     connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
-fn consumer(out: &mut Writer, consumer: &Consumer, queueing: &Queueing) {
+fn consumer(out: &mut Writer, consumer: &Consumer, queueing: &Queueing, program: Option<&Program>) {
     let subscriber = queueing.subscriber(&consumer.name).expect("every consumer has a subscriber");
     let receiver = queueing.receiver(&consumer.name).expect("every consumer has a receiver");
     let client = queueing.client_kind(&consumer.name);
@@ -42,13 +45,16 @@ fn consumer(out: &mut Writer, consumer: &Consumer, queueing: &Queueing) {
     out.key("name", text(&consumer.name));
     out.key("count", consumer.count);
     if receiver.topics.is_empty() {
-        out.key("queues", string_array(&consumer.topics));
+        out.optional("queues", (!consumer.topics.is_empty()).then(|| string_array(&consumer.topics)));
     } else {
         out.key("topics", string_array(&receiver.topics));
         out.key("durable", receiver.durable);
     }
-    out.key("client", text(client.name()));
+    out.optional("client", program.is_none().then(|| text(client.name())));
     out.optional("selector", receiver.selector.as_ref().map(|it| text(it.text())));
+    if let Some(program) = program {
+        return out.program(program);
+    }
     processing(out, consumer, subscriber);
     if client == ClientKind::Jms {
         out.key("max_redeliveries", receiver.redelivery.max_redeliveries.map_or(-1, i64::from));

@@ -1,7 +1,15 @@
 //! Models the user's own programs, the HTTP stubs that they call, and the flows by which their work is judged.
 
+mod placeholders;
+pub(crate) mod read;
+mod words;
+mod write;
+
+use std::fmt;
+
 use indexmap::IndexMap;
 
+pub use self::words::split_command;
 use crate::Duration;
 
 /// An unmodified program that runs in place of a built-in producer, consumer or processor.
@@ -101,7 +109,58 @@ pub enum Times {
     AtMostOnce,
 }
 
+impl Program {
+    /// The default of [`Program::restart`].
+    pub const RESTART: Duration = Duration::from_secs(2);
+    /// The default of [`Program::grace`], as in Docker.
+    pub const GRACE: Duration = Duration::from_secs(10);
+}
+
+impl Times {
+    /// Every number with its name.
+    pub const NAMES: [(&'static str, Times); 3] = [
+        ("at-least-once", Times::AtLeastOnce),
+        ("exactly-once", Times::ExactlyOnce),
+        ("at-most-once", Times::AtMostOnce),
+    ];
+}
+
+impl fmt::Display for Times {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(Times::NAMES[*self as usize].0)
+    }
+}
+
+/// Prints the value of `from` or `to`.
+impl fmt::Display for FlowEnd {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            FlowEnd::Messages(name) => f.write_str(name),
+            FlowEnd::Facts(name) => write!(f, "fact({name})"),
+        }
+    }
+}
+
+/// Prints the value of `by`.
+impl fmt::Display for FlowKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            FlowKey::Key => f.write_str("key"),
+            FlowKey::Value => f.write_str("value"),
+            FlowKey::Field(names) => match names.join(".") {
+                path if path == "key" || path == "value" || path.starts_with("$.") => write!(f, ".{path}"),
+                path => f.write_str(&path),
+            },
+        }
+    }
+}
+
 impl crate::Plan {
+    /// The stub with this name, if any.
+    pub fn stub(&self, name: &str) -> Option<&Stub> {
+        self.stubs.iter().find(|stub| stub.name == name)
+    }
+
     /// The program that runs in place of this producer or consumer, if any.
     pub fn program(&self, service: &str) -> Option<&Program> {
         self.programs.iter().find(|program| program.service == service)

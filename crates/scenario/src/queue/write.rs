@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::write::{Writer, inline_table, key, quoted, string_array, text};
-use crate::{Binding, Consumer, Duration, Failures, Plan, Producer, Publisher, Queue, Subscriber, Value};
+use crate::{Binding, Consumer, Duration, Failures, Plan, Producer, Program, Publisher, Queue, Subscriber, Value};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
@@ -17,10 +17,20 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
     queueing.queues.iter().for_each(|it| queue(out, it));
     queueing.bindings.iter().for_each(|it| binding(out, it));
     for it in &plan.producers {
-        producer(out, it, queueing.publisher(&it.name).expect("every producer has a publisher"));
+        producer(
+            out,
+            it,
+            queueing.publisher(&it.name).expect("every producer has a publisher"),
+            plan.program(&it.name),
+        );
     }
     for it in &plan.consumers {
-        consumer(out, it, queueing.subscriber(&it.name).expect("every consumer has a subscriber"));
+        consumer(
+            out,
+            it,
+            queueing.subscriber(&it.name).expect("every consumer has a subscriber"),
+            plan.program(&it.name),
+        );
     }
 }
 
@@ -50,7 +60,7 @@ fn binding(out: &mut Writer, binding: &Binding) {
     headers(out, &binding.headers);
 }
 
-fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher) {
+fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher, program: Option<&Program>) {
     out.header("[[producer]]");
     out.key("name", text(&producer.name));
     out.key("count", producer.count);
@@ -59,6 +69,9 @@ fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher) {
     } else {
         out.key("exchange", text(&publisher.exchange));
         out.key("routing_key", text(&publisher.routing_key));
+    }
+    if let Some(program) = program {
+        return out.program(program);
     }
     out.workload(producer);
     out.key("confirms", publisher.confirms);
@@ -71,11 +84,14 @@ fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher) {
     connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
-fn consumer(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber) {
+fn consumer(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber, program: Option<&Program>) {
     out.header("[[consumer]]");
     out.key("name", text(&consumer.name));
     out.key("count", consumer.count);
-    out.key("queues", string_array(&consumer.topics));
+    out.optional("queues", (!consumer.topics.is_empty()).then(|| string_array(&consumer.topics)));
+    if let Some(program) = program {
+        return out.program(program);
+    }
     processing(out, consumer, subscriber);
     out.optional("priority", subscriber.priority);
     connection(out, &subscriber.brokers, subscriber.heartbeat);

@@ -18,6 +18,8 @@ use crate::{Commit, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio,
 
 /// The size of a value if a producer sets no `value`, `template` or `fields`.
 const DEFAULT_VALUE: Size = Size(100);
+/// The rate in the entry of a program, whose real rate is unknown. The lowest rate adds nothing to estimates of volume.
+const PROGRAM_RATE: Rate = Rate { count: 1, per: Duration::from_secs(3_600) };
 /// The names that may appear in braces in a producer's templates.
 const PLACEHOLDERS: [&str; 4] = ["n", "k", "key", "client"];
 
@@ -40,7 +42,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), Problem> {
     }
 }
 
-/// Reads a client's name and node count, and declares the client.
+/// Reads a client's name, its node count and its program, and declares the client.
 pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
     let given = table.required::<Spanned<String>>("name", &mut reader.report);
     let count = table.optional::<Spanned<u32>>("count", &mut reader.report);
@@ -48,26 +50,40 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
         reader.report.error(count.span, Problem::new(format!("`count` must be from 1 to {}", limits::CLIENT_NODES)));
     }
     let count = count.map_or(1, |count| count.value.min(limits::CLIENT_NODES));
-    let Some(Spanned { value, span }) = given else { return (String::new(), count) };
-    reader.report.check(span, check_name(&value));
+    let name = given.map(|name| declare_client(reader, name, count)).unwrap_or_default();
+    crate::program::read::program(reader, table, &name);
+    (name, count)
+}
+
+fn declare_client(reader: &mut Reader, Spanned { value: name, span }: Spanned<String>, count: u32) -> String {
+    reader.report.check(span, check_name(&name));
+    reader.report.check(span, check_selectable(reader.names.system, &name));
+    let added_nodes = reader.names.added_nodes.get(&name).copied().unwrap_or(0);
+    if reader.names.clients.insert(name.clone(), count + added_nodes).is_some() {
+        reader.report.error(span, Problem::new(format!("duplicate client `{name}`")));
+    } else if reader.names.stubs.contains(&name) {
+        reader.report.error(span, Problem::new(format!("`{name}` is the name of a stub too")));
+    }
+    name
+}
+
+/// Checks that a selector with the name of a client or a stub has no other meaning.
+pub(crate) fn check_selectable(system: System, name: &str) -> Result<(), Problem> {
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
-    let numbered = value.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
-    let of_system: &[&str] = match reader.names.system {
+    let numbered = name.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
+    let of_system: &[&str] = match system {
         System::Kafka => &[],
         System::RabbitMq => &["metadata-leader"],
         System::ActiveMq => &["primary", "standby", "store"],
     };
-    if reserved.iter().chain(of_system).any(|word| *word == value) {
-        reader.report.error(span, Problem::new(format!("`{value}` is a reserved word in selectors")));
+    if reserved.iter().chain(of_system).any(|word| *word == name) {
+        Err(Problem::new(format!("`{name}` is a reserved word in selectors")))
     } else if numbered {
         let help = "a client's nodes are numbered anyway: NAME-0, NAME-1, ...";
-        reader.report.error(span, Problem::with_help(format!("`{value}` looks like the name of a node"), help));
+        Err(Problem::with_help(format!("`{name}` looks like the name of a node"), help))
+    } else {
+        Ok(())
     }
-    let added_nodes = reader.names.added_nodes.get(&value).copied().unwrap_or(0);
-    if reader.names.clients.insert(value.clone(), count + added_nodes).is_some() {
-        reader.report.error(span, Problem::new(format!("duplicate client `{value}`")));
-    }
-    (value, count)
 }
 
 pub(crate) fn check_topic(reader: &mut Reader, topic: &Spanned<String>) {
@@ -138,7 +154,10 @@ pub(crate) struct Workload {
 }
 
 pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str) -> Option<Workload> {
-    let rate = table.required::<Rate>("rate", &mut reader.report);
+    let rate = match table.has("command") {
+        true => table.optional("rate", &mut reader.report).or(Some(PROGRAM_RATE)),
+        false => table.required::<Rate>("rate", &mut reader.report),
+    };
     reader.record_location(format!("producer.{name}.rate"), table.value_span("rate"));
     if rate.is_some_and(|rate| rate.count / (rate.per.millis() / 1_000) > limits::RATE) {
         reader
@@ -239,6 +258,9 @@ pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consum
         if !consumers.iter().any(|consumer| consumer.name == called) {
             let known = consumers.iter().map(|consumer| consumer.name.as_str());
             reader.report.error(span, unknown("consumer", &called, known));
+        } else if reader.program(&called).is_some() {
+            let message = format!("`{called}` is a program, which cannot be called directly");
+            reader.report.error(span, Problem::with_help(message, "write `topic` instead of `direct`"));
         }
     }
     consumers
@@ -256,13 +278,14 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
             reader.names.readers.insert(name.clone());
         }
     }
-    let is_only_called_directly = reader.names.direct_targets.contains_key(&name)
-        && !table.all().iter().any(|entry| matches!(entry.key.as_str(), "topics" | "pattern"));
-    let (topics, pattern) =
-        if is_only_called_directly { Default::default() } else { subscription(reader, &mut table, group.is_some()) };
+    let needs_topics = !reader.names.direct_targets.contains_key(&name) && !table.has("command");
+    let (topics, pattern) = match needs_topics || table.has("topics") || table.has("pattern") {
+        true => subscription(reader, &mut table, group.is_some()),
+        false => Default::default(),
+    };
     let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
     let commit = commit(reader, &mut table, group.is_some());
-    let restart = restart(reader, &mut table, group.is_some());
+    let restart = reader.program(&name).map(|it| it.restart).or_else(|| restart(reader, &mut table, group.is_some()));
     let mut config = config(&mut table, "config", Scope::Consumer, &mut reader.report);
     apply_library_defaults(reader, &mut table, &mut config, false);
     apply_version_defaults(reader, &mut config);

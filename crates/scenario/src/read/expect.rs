@@ -9,9 +9,9 @@ use crate::foreign::Section;
 use crate::names::check_mark;
 use crate::overrides::flatten;
 use crate::table::{Spanned, Table};
-use crate::{Condition, Duration, Eventually, Expect, Phases, Problem, System, Variant, write};
+use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant, write};
 
-pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> Expect {
+pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> (Expect, Vec<Flow>) {
     let mut expect = Expect {
         always: vec!["default".to_string()],
         never: Vec::new(),
@@ -20,7 +20,8 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         eventually: Vec::new(),
         violation: Vec::new(),
     };
-    let Some(mut table) = root.table("expect", &mut reader.report) else { return expect };
+    let Some(mut table) = root.table("expect", &mut reader.report) else { return (expect, Vec::new()) };
+    let flows = crate::program::read::flows::flows(reader, &mut table);
     let system = reader.names.system;
     let catalogue = system.catalogue();
     let check_oracle = |slug: &str| check_oracle(system, slug);
@@ -69,7 +70,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         reader.report.error(table.value_span("violation"), Problem::new(problem));
     }
     table.finish(&mut reader.report);
-    expect
+    (expect, flows)
 }
 
 /// An entry of `always`: `default`, a slug, or `-slug`.

@@ -20,8 +20,8 @@ use crate::scenario::Source;
 use crate::table::{Spanned, Table};
 use crate::variants::{self, Layout};
 use crate::{
-    Cluster, Config, Consumer, Options, Plan, Problem, Producer, Queueing, SCHEMA, Scenario, ScenarioError, System,
-    Topic, activemq, kafka, overrides, rabbitmq,
+    Cluster, Config, Consumer, Options, Plan, Problem, Producer, Program, Queueing, SCHEMA, Scenario, ScenarioError,
+    System, Topic, activemq, kafka, overrides, program, rabbitmq,
 };
 
 /// The state that the readers of all sections share.
@@ -29,6 +29,8 @@ pub(crate) struct Reader {
     pub(crate) report: Report,
     pub(crate) names: Names,
     pub(crate) locations: BTreeMap<String, Location>,
+    /// The programs of the services that have been read.
+    pub(crate) programs: Vec<Program>,
 }
 
 /// The cluster and the services that use it. Each system reads these sections itself.
@@ -41,6 +43,11 @@ pub(crate) struct Deployment {
 }
 
 impl Reader {
+    /// The program of a service that has been read, if it has one.
+    pub(crate) fn program(&self, service: &str) -> Option<&Program> {
+        self.programs.iter().find(|program| program.service == service)
+    }
+
     /// Records the location of a part, for warnings.
     pub(crate) fn record_location(&mut self, path: impl Into<String>, span: Span) {
         if let Some(location) = self.report.location(span) {
@@ -67,7 +74,8 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
         return Err(report.into_error());
     }
     let scenario = scenario.expect("a scenario without errors was read");
-    let scenario = Scenario { source: Source { text: text.into(), options: options.clone(), folder: None }, ..scenario };
+    let scenario =
+        Scenario { source: Source { text: text.into(), options: options.clone(), folder: None }, ..scenario };
     if let Some(chaos) = &scenario.chaos {
         // Validate both ends of every range now, rather than when some seed draws one.
         for settings in crate::chaos::extremes(chaos) {
@@ -130,7 +138,7 @@ fn read(
     report.variant = chosen.filter(|_| is_ambiguous).map(str::to_owned);
     variants::apply_tables(&mut document, chosen);
     apply_overrides(&mut document, options, chosen, drawn_settings, &mut report);
-    let mut reader = Reader { report, names: Names::default(), locations: BTreeMap::new() };
+    let mut reader = Reader { report, names: Names::default(), locations: BTreeMap::new(), programs: Vec::new() };
     let scenario = root(&mut reader, &document).map(|mut scenario| {
         scenario.draft.origin = Origin { file: file.into(), locations: std::mem::take(&mut reader.locations) };
         Scenario { layout, ..scenario }
@@ -240,6 +248,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
 
     size::check_faults(document, &mut reader.report)?;
     faults::declare_ids(reader, &mut table);
+    let stubs = program::read::stubs::stubs(reader, &mut table);
     let Deployment { cluster, topics, queueing, producers, consumers } = match system {
         System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
         System::RabbitMq => rabbitmq::read::deployment(reader, &mut table),
@@ -253,7 +262,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let chaos = chaos::chaos(reader, &mut table, seed.is_some());
     let variants = expect::variants(reader, &mut table, seed.is_some());
     let notes = faults::notes(reader, &mut table, &phases);
-    let expect = expect::expect(reader, &mut table, &phases);
+    let (expect, flows) = expect::expect(reader, &mut table, &phases);
     let control = expect::control(reader, &mut table);
     table.finish(&mut reader.report);
     if !reader.report.is_empty() {
@@ -271,9 +280,9 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         queueing,
         producers,
         consumers,
-        programs: Vec::new(),
-        stubs: Vec::new(),
-        flows: Vec::new(),
+        programs: std::mem::take(&mut reader.programs),
+        stubs,
+        flows,
         network,
         disk,
         phases,

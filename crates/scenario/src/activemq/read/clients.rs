@@ -110,7 +110,9 @@ fn properties(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, St
 fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) -> Consumer {
     let (name, count) = start_consumer(reader, &mut table);
     let kind = client_kind(reader, &mut table);
-    require_one_of(reader, &table, ["queues", "topics"], "[[consumer]]");
+    if table.has("queues") || !table.has("command") {
+        require_one_of(reader, &table, ["queues", "topics"], "[[consumer]]");
+    }
     let queues = table.entry("queues").map(|_| queues(reader, &mut table)).unwrap_or_default();
     let receiver = Receiver {
         name: name.clone(),

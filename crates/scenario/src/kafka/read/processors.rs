@@ -14,14 +14,21 @@ pub(crate) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consu
 
 fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let (name, count) = client(reader, &mut table);
-    let group = table.required::<String>("group", &mut reader.report);
+    let program_restart = reader.program(&name).map(|program| program.restart);
+    let group = match program_restart {
+        Some(_) => table.optional::<String>("group", &mut reader.report),
+        None => table.required::<String>("group", &mut reader.report),
+    };
     reader.names.groups.extend(group.clone());
-    reader.names.members.insert(name.clone());
+    match group.is_none() && program_restart.is_some() {
+        true => reader.names.readers.insert(name.clone()),
+        false => reader.names.members.insert(name.clone()),
+    };
     let topics = topics(reader, &mut table, "from");
     let to = table.required::<Spanned<String>>("to", &mut reader.report);
     if let Some(to) = &to {
         check_topic(reader, to);
-        if topics.contains(&to.value) {
+        if topics.contains(&to.value) && program_restart.is_none() {
             let problem = Problem::with_help(
                 "the processor would read its own output in an endless loop",
                 "write to another topic",
@@ -31,19 +38,20 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     }
     let exactly_once = table.optional("exactly_once", &mut reader.report).unwrap_or(false);
     let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
-    let restart = table.optional::<Duration>("restart", &mut reader.report).unwrap_or(Consumer::RESTART);
+    let restart =
+        program_restart.or_else(|| table.optional("restart", &mut reader.report)).unwrap_or(Consumer::RESTART);
     let input = input_config(reader, &mut table, &name, exactly_once);
     let output = output_config(reader, &mut table, exactly_once);
     table.finish(&mut reader.report);
     Some(Consumer {
         name,
         count,
-        group: Some(group?),
+        // With `exactly_once`, the offsets are committed in the transaction of the output.
+        commit: if group.is_some() { Commit::AfterProcessing } else { Commit::None },
+        group,
         topics,
         pattern: None,
         process,
-        // With `exactly_once`, the offsets are committed in the transaction of the output.
-        commit: Commit::AfterProcessing,
         restart: Some(restart),
         output: Some(Output { to: to?.value, exactly_once, config: output }),
         config: input,

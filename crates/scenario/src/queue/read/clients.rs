@@ -142,6 +142,7 @@ pub(crate) fn finish_consumer(
     count: u32,
     topics: Vec<String>,
 ) -> Consumer {
+    let restart = reader.program(&name).map(|it| it.restart).or_else(|| restart(reader, &mut table, Consumer::RESTART));
     let consumer = Consumer {
         name,
         count,
@@ -150,7 +151,7 @@ pub(crate) fn finish_consumer(
         pattern: None,
         process: table.optional("process", &mut reader.report).unwrap_or_default(),
         commit: Commit::None,
-        restart: restart(reader, &mut table, Consumer::RESTART),
+        restart,
         output: None,
         config: Config::new(Scope::Consumer),
     };
@@ -159,8 +160,8 @@ pub(crate) fn finish_consumer(
 }
 
 pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
-    // Kafka's key gets an error of its own, which names this one.
-    let given: Option<Vec<Spanned<String>>> = match table.has("topics") {
+    // Kafka's key gets an error of its own, which names this one. A program may declare its queues itself.
+    let given: Option<Vec<Spanned<String>>> = match table.has("topics") || table.has("command") {
         true => table.optional("queues", &mut reader.report),
         false => table.required("queues", &mut reader.report),
     };

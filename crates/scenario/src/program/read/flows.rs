@@ -1,0 +1,101 @@
+//! Reads `expect.flows`.
+
+use super::limit;
+use crate::diagnostic::unknown;
+use crate::read::Reader;
+use crate::read::clients::check_name;
+use crate::read::faults::one_of;
+use crate::table::{Spanned, Table};
+use crate::{Flow, FlowEnd, FlowKey, Problem, System, Times, limits};
+
+pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
+    let tables = expect.tables("flows", &mut reader.report);
+    let mut flows = Vec::new();
+    for table in limit(reader, tables, "flows", limits::FLOWS) {
+        let span = table.span;
+        reader.record_location(format!("expect.flows.{}", flows.len()), span);
+        let Some(flow) = flow(reader, table) else { continue };
+        if flows.contains(&flow) {
+            reader.report.error(span, Problem::new("duplicate flow"));
+        }
+        flows.push(flow);
+    }
+    flows
+}
+
+fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
+    let [from, to] = ["from", "to"].map(|key| {
+        let Spanned { value, span } = table.required::<Spanned<String>>(key, &mut reader.report)?;
+        let end = end(reader, &value);
+        reader.report.check(span, end)
+    });
+    let has_keys = reader.names.system == System::Kafka;
+    let by = match table.optional::<String>("by", &mut reader.report) {
+        Some(by) => reader.report.check(table.value_span("by"), key(&by, has_keys)),
+        None if table.has("by") => None,
+        None => {
+            reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", by_help(has_keys))))
+        }
+    };
+    let times = match table.entry("times") {
+        Some(entry) => one_of(&entry.item, "value for `times`", &Times::NAMES, &mut reader.report),
+        None => Some(Times::AtLeastOnce),
+    };
+    if from.is_some() && from == to {
+        let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
+        reader.report.error(table.value_span("to"), problem);
+    }
+    table.finish(&mut reader.report);
+    Some(Flow { from: from?, to: to?, by: by?, times: times? })
+}
+
+fn end(reader: &Reader, text: &str) -> Result<FlowEnd, Problem> {
+    if let Some(fact) = text.strip_prefix("fact(").and_then(|rest| rest.strip_suffix(')')).map(str::trim) {
+        return check_fact(reader, fact).map(|()| FlowEnd::Facts(fact.to_owned()));
+    }
+    let names = &reader.names;
+    let result = match names.system {
+        System::Kafka if crate::model::is_internal(text) => Err(Problem::new(format!("`{text}` is an internal topic"))),
+        System::Kafka => names.check_topic(text),
+        System::RabbitMq | System::ActiveMq => names.check_queue(text),
+    };
+    result.map(|()| FlowEnd::Messages(text.to_owned())).map_err(|problem| match names.facts.contains(text) {
+        true => Problem::with_help(problem.message, format!("that is a fact: write \"fact({text})\"")),
+        false => problem,
+    })
+}
+
+fn check_fact(reader: &Reader, fact: &str) -> Result<(), Problem> {
+    check_name(fact)?;
+    // A service in Rust reports facts that the scenario does not declare. Such a scenario has no program.
+    if reader.names.facts.contains(fact) || reader.programs.is_empty() {
+        return Ok(());
+    }
+    let problem = unknown("fact", fact, reader.names.facts.iter().map(String::as_str));
+    let help = || format!("add facts = {{ {fact} = '{fact} (\\S+)' }} beside `command`, to find it in the output");
+    Err(Problem { help: problem.help.or_else(|| Some(help())), ..problem })
+}
+
+fn key(text: &str, has_keys: bool) -> Result<FlowKey, Problem> {
+    match text {
+        "key" if has_keys => Ok(FlowKey::Key),
+        "key" => Err(Problem::with_help("the messages of a queue have no key", by_help(has_keys))),
+        "value" => Ok(FlowKey::Value),
+        _ => {
+            // A leading dot, as in jq and JSONPath, distinguishes the fields `key` and `value` from the words above.
+            let path = text.strip_prefix("$.").or_else(|| text.strip_prefix('.')).unwrap_or(text);
+            let names: Vec<String> = path.split('.').map(str::to_owned).collect();
+            match names.iter().any(|name| name.is_empty() || name.contains(['[', ']', '*'])) {
+                true => Err(Problem::with_help(format!("`{text}` is not the path of a JSON field"), by_help(has_keys))),
+                false => Ok(FlowKey::Field(names)),
+            }
+        }
+    }
+}
+
+fn by_help(has_keys: bool) -> String {
+    let key = if has_keys { "\"key\", " } else { "" };
+    format!(
+        "name the part that an input and its output share: by = {key}\"value\" or a JSON field such as \"order.id\""
+    )
+}

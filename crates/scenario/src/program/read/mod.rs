@@ -1,0 +1,234 @@
+//! Reads the keys that make a service a program.
+
+pub(crate) mod flows;
+pub(crate) mod stubs;
+
+use indexmap::IndexMap;
+
+use super::{placeholders, split_command};
+use crate::diagnostic::unknown;
+use crate::document::{Entry, Item, Node};
+use crate::read::Reader;
+use crate::read::clients::check_name;
+use crate::table::{Read, Spanned, Table};
+use crate::write::{item, string_array, text};
+use crate::{Duration, Problem, Program, limits};
+
+/// The keys that only a program has, besides `command`.
+const PROGRAM_KEYS: [&str; 5] = ["env", "dir", "facts", "grace", "hashes"];
+
+/// The keys of a built-in service that a program may have too. All others configure the built-in client.
+const SHARED_KEYS: [&str; 15] = [
+    "name",
+    "count",
+    "restart",
+    "group",
+    "topic",
+    "topics",
+    "pattern",
+    "from",
+    "to",
+    "queue",
+    "queues",
+    "exchange",
+    "routing_key",
+    "durable",
+    "selector",
+];
+
+/// Reads the program of a service that has `command`, and adds it to the reader's programs.
+pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str) {
+    if !table.has("command") {
+        return reject_program_keys(reader, table);
+    }
+    reject_built_in_keys(reader, table);
+    for key in ["command", "env"] {
+        reader.record_location(format!("program.{service}.{key}"), table.value_span(key));
+    }
+    let command = table.entry("command").and_then(|entry| command(reader, &entry.item));
+    let program = Program {
+        service: service.to_owned(),
+        command: command.unwrap_or_default(),
+        env: texts(reader, table, "env", check_variable),
+        dir: dir(reader, table),
+        facts: texts(reader, table, "facts", check_fact),
+        restart: restart(reader, table),
+        grace: delay(reader, table, "grace").unwrap_or(Program::GRACE),
+        hashes: texts(reader, table, "hashes", |_, _, _| Ok(())),
+    };
+    if program.facts.len() > limits::FACTS {
+        let message = format!("a program can have at most {} `facts`", limits::FACTS);
+        reader.report.error(table.key_span("facts"), Problem::new(message));
+    }
+    if reader.names.clients.get(service).is_some_and(|nodes| *nodes > limits::PROGRAM_NODES) {
+        let message = format!("a program can have at most {} nodes, since each is a process", limits::PROGRAM_NODES);
+        reader.report.error(table.value_span("count"), Problem::new(message));
+    }
+    reader.names.facts.extend(program.facts.keys().cloned());
+    reader.programs.push(program);
+}
+
+fn reject_program_keys(reader: &mut Reader, table: &mut Table<'_>) {
+    for key in PROGRAM_KEYS {
+        if table.has(key) {
+            table.entry(key);
+            let help = "add the command that starts your program, such as command = [\"python\", \"billing.py\"]";
+            reader.report.error(table.key_span(key), Problem::with_help(format!("`{key}` requires `command`"), help));
+        }
+    }
+}
+
+fn reject_built_in_keys(reader: &mut Reader, table: &Table<'_>) {
+    let is_built_in = |entry: &&Entry| {
+        !SHARED_KEYS.contains(&entry.key.as_str()) && table.grammar(reader.names.system).any(|it| it.name == entry.key)
+    };
+    for Entry { key, span, .. } in table.all().iter().filter(is_built_in) {
+        let help = match key.as_str() {
+            "exactly_once" => "remove it; times = \"exactly-once\" in `flows` of [expect] checks a program's output",
+            _ => "remove it; a program has its own settings, which `env` or its arguments can pass to it",
+        };
+        let message = format!("`{key}` configures a built-in service, and has no effect on a `command`");
+        reader.report.error(*span, Problem::with_help(message, help));
+    }
+}
+
+fn command(reader: &mut Reader, item: &Item) -> Option<Vec<String>> {
+    let example = || vec!["python".to_owned(), "billing.py".to_owned()];
+    let write = |words: Vec<String>| format!("write command = {}", string_array(&words));
+    let Node::Array(items) = &item.node else {
+        let message = format!("`command` must be a list of the program and its arguments, not {}", item.type_name());
+        let words = item.text().and_then(|line| split_command(line).ok()).unwrap_or_else(example);
+        return reader.report.check(item.span, Err(Problem::with_help(message, write(words))));
+    };
+    let words: Vec<Option<String>> = items.iter().map(|item| argument(reader, item)).collect();
+    let words: Vec<String> = words.into_iter().collect::<Option<_>>()?;
+    let result = match words.as_slice() {
+        [] => Err(Problem::with_help("`command` names no program", write(example()))),
+        [program, ..] if program.is_empty() => Err(Problem::with_help("`command` names no program", write(example()))),
+        // A path may contain spaces, but the name of an installed program does not.
+        [line] if line.split_once(' ').is_some_and(|(first, _)| !first.contains('/')) => Err(Problem::with_help(
+            "each argument in `command` needs its own quotes",
+            write(split_command(line).unwrap_or_else(|_| example())),
+        )),
+        _ => Ok(words),
+    };
+    reader.report.check(item.span, result)
+}
+
+fn argument(reader: &mut Reader, item: &Item) -> Option<String> {
+    let result = quoted_text(item, "an argument").and_then(|word| check_text(reader, &word).map(|()| word));
+    reader.report.check(item.span, result)
+}
+
+/// The value of a string. For a number or a boolean, the problem's help shows it in quotes.
+fn quoted_text(value: &Item, label: &str) -> Result<String, Problem> {
+    let message = format!("{label} must be a text, not {}", value.type_name());
+    match &value.node {
+        Node::Text(text) => Ok(text.clone()),
+        Node::Table(_) => Err(Problem::with_help(message, "put a name with dots in quotes, as in \"a.b\" = \"c\"")),
+        Node::Array(_) | Node::Datetime => Err(Problem::with_help(message, "write one text in quotes")),
+        _ => Err(Problem::with_help(message, format!("write {}", text(&item(value))))),
+    }
+}
+
+/// Checks a text that is passed to a process.
+fn check_text(reader: &Reader, text: &str) -> Result<(), Problem> {
+    if text.contains('\0') {
+        return Err(Problem::new("a text for a program cannot contain the character NUL"));
+    }
+    if text.len() > limits::ARGUMENT_BYTES {
+        return Err(Problem::new(format!("a text for a program must have at most {} bytes", limits::ARGUMENT_BYTES)));
+    }
+    let mut stubs = placeholders::find(text).filter_map(|(_, name)| name.strip_prefix(placeholders::STUB_URL));
+    match stubs.find(|stub| crate::read::clients::is_valid_name(stub) && !reader.names.stubs.contains(*stub)) {
+        None => Ok(()),
+        Some(stub) => {
+            let problem = unknown("stub", stub, reader.names.stubs.iter().map(String::as_str));
+            Err(Problem { help: problem.help.or_else(|| Some(format!("add a [[stub]] named \"{stub}\""))), ..problem })
+        }
+    }
+}
+
+/// Checks the name and the value of a table's entry.
+type Check = fn(&Reader, &str, &str) -> Result<(), Problem>;
+
+/// Reads a table of texts, in the order of the file. An invalid entry keeps its name, so that its users get no errors.
+fn texts(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, check: Check) -> IndexMap<String, String> {
+    let Some(Entry { item, .. }) = table.entry(key) else { return IndexMap::new() };
+    let Some(entries) = item.entries() else {
+        let message = format!("`{key}` must be a table, not {}", item.type_name());
+        reader.report.error(item.span, Problem::with_help(message, format!("write {key} = {{ NAME = \"...\" }}")));
+        return IndexMap::new();
+    };
+    let read = |Entry { key: name, item, .. }: &Entry| {
+        let value = quoted_text(item, &format!("`{name}` in `{key}`"));
+        let value = value.and_then(|value| check(reader, name, &value).map(|()| value));
+        (name.clone(), reader.report.check(item.span, value).unwrap_or_default())
+    };
+    entries.iter().map(read).collect()
+}
+
+fn check_variable(reader: &Reader, name: &str, value: &str) -> Result<(), Problem> {
+    if name.is_empty() || name.contains(['=', '\0']) {
+        return Err(Problem::new("the name of an environment variable cannot be empty, or contain `=` or NUL"));
+    }
+    check_text(reader, value)
+}
+
+fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Problem> {
+    check_name(name)?;
+    if pattern.len() > limits::PATTERN_BYTES {
+        return Err(Problem::new(format!("a regular expression must have at most {} bytes", limits::PATTERN_BYTES)));
+    }
+    match regex_lite::Regex::new(pattern) {
+        Ok(regex) if regex.captures_len() > 1 => Ok(()),
+        Ok(_) => Err(Problem::with_help(
+            format!("the regular expression of `{name}` has no group"),
+            "put parentheses around the part that identifies the fact, as in 'invoiced (\\S+)'",
+        )),
+        Err(error) => Err(Problem::with_help(
+            format!("the regular expression of `{name}` is invalid: {error}"),
+            "write \\ before a literal ( [ { . * + or ?; look-around and backreferences are not supported",
+        )),
+    }
+}
+
+fn dir(reader: &mut Reader, table: &mut Table<'_>) -> String {
+    let Some(Spanned { value, span }) = table.optional::<Spanned<String>>("dir", &mut reader.report) else {
+        return ".".into();
+    };
+    if value.is_empty() || value.contains('\0') {
+        let help = "write a path relative to this file, such as \".\" or \"../billing\"";
+        reader.report.error(span, Problem::with_help("`dir` is not a path", help));
+    }
+    value
+}
+
+fn restart(reader: &mut Reader, table: &mut Table<'_>) -> Duration {
+    let Some(Entry { item, .. }) = table.entry("restart") else { return Program::RESTART };
+    if item.text() == Some("never") {
+        let problem = Problem::with_help("a program is always restarted", "write a delay that is longer than the run");
+        reader.report.error(item.span, problem);
+        return Program::RESTART;
+    }
+    delay(reader, table, "restart").unwrap_or(Program::RESTART)
+}
+
+/// Reads a duration that is at most as long as a phase may be.
+fn delay(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Option<Duration> {
+    let item = &table.entry(key)?.item;
+    let delay = Duration::read(item, &mut reader.report)?;
+    let problem = || Problem::new(format!("`{key}` must be at most {}d", limits::PHASE_DAYS));
+    reader.report.check(item.span, (delay <= limits::PHASE).then_some(delay).ok_or_else(problem))
+}
+
+/// Reports the first of the tables that is beyond the limit, and drops the rest.
+fn limit<'d>(reader: &mut Reader, mut tables: Vec<Table<'d>>, label: &str, limit: usize) -> Vec<Table<'d>> {
+    if let Some(span) = tables.get(limit).map(|table| table.span) {
+        reader
+            .report
+            .error(span, Problem::new(format!("there are {} {label}, and the limit is {limit}", tables.len())));
+    }
+    tables.truncate(limit);
+    tables
+}

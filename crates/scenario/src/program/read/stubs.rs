@@ -1,0 +1,112 @@
+//! Reads `[[stub]]`.
+
+use super::{delay, limit};
+use crate::read::Reader;
+use crate::read::clients::{check_name, check_selectable};
+use crate::table::{Spanned, Table};
+use crate::{Duration, Problem, Stub, StubRoute, limits};
+
+const DEFAULT_PORT: u16 = 80;
+const DEFAULT_STATUS: u16 = 200;
+
+/// Reads and declares the stubs.
+pub(crate) fn stubs(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Stub> {
+    let tables = root.tables("stub", &mut reader.report);
+    limit(reader, tables, "stubs", limits::STUBS).into_iter().map(|table| stub(reader, table)).collect()
+}
+
+fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
+    let name = table.required::<Spanned<String>>("name", &mut reader.report).map(|Spanned { value, span }| {
+        let result = check_host_name(reader, &value);
+        reader.report.check(span, result);
+        reader.record_location(format!("stub.{value}"), span);
+        reader.names.stubs.insert(value.clone());
+        value
+    });
+    let name = name.unwrap_or_default();
+    let port = number(reader, &mut table, "port", (1, u16::MAX.into()), DEFAULT_PORT);
+    let tables = table.tables("routes", &mut reader.report);
+    let tables = limit(reader, tables, "routes", limits::ROUTES);
+    let mut routes: Vec<StubRoute> = tables.into_iter().map(|table| route(reader, table, &name)).collect();
+    if !table.has("routes") {
+        routes.push(default_route(&name));
+    }
+    reader.names.facts.extend(routes.iter().map(|route| route.fact.clone()));
+    table.finish(&mut reader.report);
+    Stub { name, port, routes }
+}
+
+fn check_host_name(reader: &Reader, name: &str) -> Result<(), Problem> {
+    if name.contains([':', '/']) {
+        let help = "write only the host, such as \"payments\"; `port` and `routes` have the rest of the URL";
+        return Err(Problem::with_help(format!("`{name}` is not a host name"), help));
+    }
+    check_name(name)?;
+    check_selectable(reader.names.system, name)?;
+    if name == "localhost" || !name.starts_with(|c: char| c.is_ascii_alphabetic()) {
+        let help = "choose a name such as \"payments\"; localhost with the stub's `port` leads to the stub too";
+        Err(Problem::with_help(format!("a stub cannot be named `{name}`"), help))
+    } else if name.contains(|c: char| c.is_ascii_uppercase()) {
+        let help = format!("write \"{}\"", name.to_ascii_lowercase());
+        Err(Problem::with_help("a stub's name is a host name, and must be in lower case", help))
+    } else if reader.names.stubs.contains(name) {
+        Err(Problem::new(format!("duplicate stub `{name}`")))
+    } else {
+        Ok(())
+    }
+}
+
+/// The route that answers every request at once, with an empty body.
+fn default_route(stub: &str) -> StubRoute {
+    let (path, status, body) = ("*".to_owned(), DEFAULT_STATUS, String::new());
+    StubRoute { method: None, path, status, body, latency: Duration::ZERO, fact: stub.to_owned() }
+}
+
+fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
+    let default = default_route(stub);
+    let route = StubRoute {
+        method: text(reader, &mut table, "method", check_method).map(|method| method.to_ascii_uppercase()),
+        path: text(reader, &mut table, "path", check_path).unwrap_or(default.path),
+        status: number(reader, &mut table, "status", (200, 599), DEFAULT_STATUS),
+        body: table.optional("body", &mut reader.report).unwrap_or(default.body),
+        latency: delay(reader, &mut table, "latency").unwrap_or(default.latency),
+        fact: text(reader, &mut table, "fact", check_name).unwrap_or(default.fact),
+    };
+    table.finish(&mut reader.report);
+    route
+}
+
+fn check_method(method: &str) -> Result<(), Problem> {
+    match !method.is_empty() && method.bytes().all(|byte| byte.is_ascii_alphabetic()) {
+        true => Ok(()),
+        false => Err(Problem::with_help(
+            format!("`{method}` is not an HTTP method"),
+            "write one method, such as \"POST\", or leave `method` out for any",
+        )),
+    }
+}
+
+fn check_path(path: &str) -> Result<(), Problem> {
+    match path.starts_with(['/', '*']) && !path.contains(['?', ' ', '{']) {
+        true => Ok(()),
+        false => Err(Problem::with_help(
+            format!("`{path}` is not the path of a request"),
+            "begin with `/`, leave out the host and the query, and write `*` for a part that varies: \"/orders/*\"",
+        )),
+    }
+}
+
+fn text(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    key: &'static str,
+    check: fn(&str) -> Result<(), Problem>,
+) -> Option<String> {
+    let Spanned { value, span } = table.optional::<Spanned<String>>(key, &mut reader.report)?;
+    reader.report.check(span, check(&value));
+    Some(value)
+}
+
+fn number(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, range: (i64, i64), default: u16) -> u16 {
+    crate::queue::read::clients::integer(reader, table, key, range).map_or(default, |number| number as u16)
+}

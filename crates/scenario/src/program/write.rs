@@ -1,0 +1,59 @@
+//! Serializes programs, stubs and flows as TOML.
+
+use indexmap::IndexMap;
+
+use crate::write::{Writer, inline_table, key, quoted, string_array, text};
+use crate::{Flow, Program, Stub, StubRoute};
+
+impl Writer {
+    /// Writes the keys that follow the description of a program's service.
+    pub(crate) fn program(&mut self, program: &Program) {
+        self.key("command", string_array(&program.command));
+        self.texts("env", &program.env);
+        self.key("dir", text(&program.dir));
+        self.texts("facts", &program.facts);
+        self.key("restart", quoted(program.restart));
+        self.key("grace", quoted(program.grace));
+        for (path, hash) in &program.hashes {
+            self.key(&format!("hashes.{}", key(path)), text(hash));
+        }
+    }
+
+    fn texts(&mut self, name: &str, texts: &IndexMap<String, String>) {
+        let parts: Vec<String> = texts.iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
+        self.optional(name, (!parts.is_empty()).then(|| inline_table(&parts)));
+    }
+
+    pub(crate) fn stub(&mut self, stub: &Stub) {
+        self.header("[[stub]]");
+        self.key("name", text(&stub.name));
+        self.key("port", stub.port);
+        self.key("routes", rows(stub.routes.iter().map(route)));
+    }
+
+    pub(crate) fn flows(&mut self, flows: &[Flow]) {
+        self.optional("flows", (!flows.is_empty()).then(|| rows(flows.iter().map(flow))));
+    }
+}
+
+fn route(route: &StubRoute) -> String {
+    let method = route.method.iter().map(|method| format!("method = {}", text(method)));
+    let parts = [
+        format!("path = {}", text(&route.path)),
+        format!("status = {}", route.status),
+        format!("body = {}", text(&route.body)),
+        format!("latency = {}", quoted(route.latency)),
+        format!("fact = {}", text(&route.fact)),
+    ];
+    inline_table(&method.chain(parts).collect::<Vec<_>>())
+}
+
+fn flow(flow: &Flow) -> String {
+    let (from, to, by, times) = (quoted(&flow.from), quoted(&flow.to), quoted(&flow.by), quoted(flow.times));
+    format!("{{ from = {from}, to = {to}, by = {by}, times = {times} }}")
+}
+
+/// An array with one element on each line.
+fn rows(elements: impl Iterator<Item = String>) -> String {
+    format!("[\n{}]", elements.map(|element| format!("  {element},\n")).collect::<String>())
+}
