@@ -30,6 +30,7 @@ mod kafka;
 mod likelihood;
 mod lines;
 mod output;
+mod programs;
 mod progress;
 mod queue;
 mod report;

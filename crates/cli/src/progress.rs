@@ -23,17 +23,17 @@ fn bar(length: u64, template: &str) -> Option<ProgressBar> {
 }
 
 /// Prints at most one line per interval.
-struct LineThrottle {
+pub struct LineThrottle {
     last: Instant,
     interval: Duration,
 }
 
 impl LineThrottle {
-    fn new() -> LineThrottle {
+    pub fn new() -> LineThrottle {
         LineThrottle { last: Instant::now(), interval: interval() }
     }
 
-    fn print(&mut self, line: impl FnOnce() -> String) {
+    pub fn print(&mut self, line: impl FnOnce() -> String) {
         if self.last.elapsed() >= self.interval {
             self.last = Instant::now();
             errln!("{}", line());
@@ -54,6 +54,8 @@ impl SweepProgress {
     /// Starts the display for `total` runs.
     pub fn new(total: u64) -> SweepProgress {
         let bar = bar(total, "{bar:30} {pos}/{len}  {per_sec}  {eta} left  {msg}");
+        // A run with programs takes seconds, and the bar is drawn only when it changes.
+        bar.iter().for_each(ProgressBar::tick);
         SweepProgress { bar, throttle: LineThrottle::new(), started: Instant::now(), done: 0, total }
     }
 
@@ -69,7 +71,8 @@ impl SweepProgress {
             None => self.throttle.print(|| {
                 let rate = done as f64 / started.elapsed().as_secs_f64().max(1e-9);
                 let left = (total.saturating_sub(done)) as f64 / rate.max(1e-9);
-                format!("{done} of {total} runs, {failed} failed, {rate:.1}/s, {left:.0} s left")
+                let rate = if rate < 1.0 { format!("{:.1}/min", rate * 60.0) } else { format!("{rate:.1}/s") };
+                format!("{done} of {total} runs, {failed} failed, {rate}, {left:.0} s left")
             }),
         }
     }

@@ -7,6 +7,8 @@ use sorted::Set;
 use state::Columns;
 
 use crate::output::Screen;
+use crate::programs::output::LAST_LINES_HEADING;
+use crate::programs::warnings::Warnings;
 use crate::story::Kind;
 use crate::worker::Report;
 
@@ -26,9 +28,30 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     if !details.is_empty() {
         screen.blank();
     }
+    if let Some(programs) = &report.programs {
+        program_warnings(&mut screen, &programs.summary.warnings);
+        last_lines(&mut screen, "", &programs.summary.last_lines);
+    }
     verdict(&mut screen, "", &report.record);
     screen.blank();
     screen
+}
+
+/// Adds the warnings of programs.
+pub fn program_warnings(screen: &mut Screen, warnings: &Warnings) {
+    for paragraph in warnings.paragraphs() {
+        screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", &paragraph);
+        screen.blank();
+    }
+}
+
+/// Adds the lines of output that come with a failure, below a heading that begins with `prefix`.
+pub fn last_lines(screen: &mut Screen, prefix: &str, lines: &[String]) {
+    if !lines.is_empty() {
+        screen.line(Style::new().bold(), &format!("{prefix}{LAST_LINES_HEADING}"));
+        lines.iter().for_each(|line| screen.line(Style::new(), line));
+        screen.blank();
+    }
 }
 
 /// Adds the verdict line after `prefix`.

@@ -32,7 +32,11 @@ impl Source {
             return standard_input();
         }
         if let Some(file) = on_disk(path) {
-            return Ok(Source { name: file.display().to_string(), text: input::text(&file)?, folder: folder_of(&file) });
+            return Ok(Source {
+                name: file.display().to_string(),
+                text: input::text(&file)?,
+                folder: folder_of(&file),
+            });
         }
         let name = path.display().to_string();
         if let Some(text) = builtin::text(&name) {

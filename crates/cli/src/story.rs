@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use state::Digest;
 
+use crate::programs::output::Printed;
+
 /// The maximum number of violations of one oracle that are listed after one fault.
 const MAX_LISTED_VIOLATIONS: usize = 3;
 
@@ -45,7 +47,7 @@ pub fn entries(digest: &Digest) -> Vec<Entry> {
         let (mut violations, mut unlisted) = (sorted::Map::<&str, usize>::new(), 0);
         for line in &chapter.lines {
             let kind = match line.text.split(' ').next() {
-                Some("VIOLATION") => Kind::Violation,
+                Some("VIOLATION" | "FAILURE") => Kind::Violation,
                 Some("note:") => Kind::Note,
                 _ => Kind::Change,
             };
@@ -65,4 +67,24 @@ pub fn entries(digest: &Digest) -> Vec<Entry> {
         }
     }
     entries
+}
+
+/// A part of the story with the programs' output.
+pub enum Row<'a> {
+    Story(&'a Entry),
+    /// The lines between two entries; never empty.
+    Output(&'a [Printed]),
+}
+
+/// Puts the lines of output between the entries, by their times. A line precedes an entry of its instant, such as an exit.
+pub fn interleave<'a>(entries: &'a [Entry], mut lines: &'a [Printed]) -> Vec<Row<'a>> {
+    let mut rows = Vec::new();
+    for entry in entries {
+        let (before, after) = lines.split_at(lines.partition_point(|line| line.at <= entry.at));
+        rows.extend((!before.is_empty()).then_some(Row::Output(before)));
+        rows.push(Row::Story(entry));
+        lines = after;
+    }
+    rows.extend((!lines.is_empty()).then_some(Row::Output(lines)));
+    rows
 }

@@ -9,15 +9,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel, sync_channel};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use scenario::{Plan, Scenario, System};
 use serde::{Deserialize, Serialize};
-use sim::{Measures, Outcome, Progress, RunOptions, RunRecord, ServiceRow};
+use sim::{DetailedOutcome, Measures, Outcome, Progress, RunError, RunOptions, RunRecord, ServiceRow};
 use trace::{EventKind, Mode, TraceWriter, lines_of};
 
 use crate::error::CliError;
 use crate::output::OutputFile;
+use crate::programs::{self, ProgramReport};
 use crate::{Status, story};
 
 /// The commit this program was built from.
@@ -74,6 +75,8 @@ pub struct Report {
     pub system: String,
     /// Whether a producer publishes to a queue broker without confirms.
     pub lacks_confirms: bool,
+    /// The output, warnings and files of the programs, if the plan has any.
+    pub programs: Option<ProgramReport>,
 }
 
 impl Report {
@@ -95,6 +98,7 @@ impl Report {
             measures: None,
             system: plan.system.name().into(),
             lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
+            programs: None,
         }
     }
 }
@@ -152,7 +156,7 @@ fn with_progress<T>(
 }
 
 fn run_job(job: &Job) -> Result<Report, WorkerError> {
-    let plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
+    let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     let address_space = rustix::process::getrlimit(rustix::process::Resource::As).current;
     if let Some(message) = address_space.and_then(|limit| plan.exceeds_memory(limit, job.trace == Mode::Full)) {
         return Err(WorkerError::TooLarge(message));
@@ -164,20 +168,23 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
         again: job.again.clone(),
         progress: progress.clone(),
     };
-    let started = Instant::now();
+    let (started, start_time) = (Instant::now(), SystemTime::now());
     // Ignore write errors here: the final reply detects a closed pipe.
     let on_progress = |reached| drop(write_reply(&Reply::Reached(reached)));
-    let outcome = with_progress(&progress, PROGRESS_INTERVAL, on_progress, || match job.is_measured {
-        true => sim::run_plan_measured(&plan, &options).map(|(outcome, measures)| (outcome, Some(measures))),
-        false => sim::run_plan(&plan, &options).map(|outcome| (outcome, None)),
-    });
-    let (mut outcome, measures) = outcome.map_err(|error| WorkerError::Runner(error.to_string()))?;
+    let run = || sim::run_plan_detailed(&plan, &options, job.is_measured);
+    let DetailedOutcome { mut outcome, measures, programs: log, .. } =
+        with_progress(&progress, PROGRESS_INTERVAL, on_progress, run).map_err(|error| match error {
+            RunError::Program(message) => WorkerError::Program(message),
+            other => WorkerError::Runner(other.to_string()),
+        })?;
     outcome.record.wall_seconds = started.elapsed().as_secs_f64();
+    programs::files::record(&mut plan, &log, start_time);
     if let Some(path) = &job.trace_file {
         write_trace(path, &plan, &outcome)
             .map_err(|error| WorkerError::Runner(format!("cannot write {}: {error}", path.display())))?;
     }
-    Ok(Report { measures, ..Report::of(&plan, &outcome) })
+    let programs = ProgramReport::of(&plan, &outcome.record, &log);
+    Ok(Report { measures, programs, ..Report::of(&plan, &outcome) })
 }
 
 /// Writes the events that the run kept to a trace file.
@@ -209,6 +216,9 @@ pub enum WorkerError {
     /// The run was not started, because it needs more memory than the process's limit allows.
     #[error("{0} (`ulimit -v`)\nhelp: lower `rate` or `value`, shorten [phases], or raise the limit")]
     TooLarge(String),
+    /// A program of the plan cannot be started, whatever the seed.
+    #[error("{0}")]
+    Program(String),
 }
 
 impl WorkerError {
@@ -222,14 +232,23 @@ impl WorkerError {
             WorkerError::Died(_) => "broken/died",
             WorkerError::Runner(_) => "broken/runner",
             WorkerError::TooLarge(_) => "broken/too-large",
+            WorkerError::Program(_) => "broken/program",
         }
     }
 
     /// Converts this into the error of a command that needed a verdict.
     pub fn to_cli_error(&self, job: &Job) -> CliError {
         match self {
-            WorkerError::TooLarge(_) => CliError::input(format!("error: {self}")),
+            WorkerError::TooLarge(_) | WorkerError::Program(_) => CliError::input(format!("error: {self}")),
             _ => CliError::broken(format!("error: {self}\nagain: {}", job.again)),
+        }
+    }
+
+    /// Keeps an error that can be the result of a run, and turns one that every further run would repeat into the command's error.
+    pub fn unless_fatal(self) -> Result<WorkerError, CliError> {
+        match self {
+            WorkerError::Program(message) => Err(CliError::input(format!("error: {message}"))),
+            other => Ok(other),
         }
     }
 

@@ -4,7 +4,7 @@ use scenario::System;
 use trace::{Event, EventKind, FrameInfo, QueueType};
 
 use crate::event_kinds::kafka_events;
-use crate::{activemq, kafka, queue};
+use crate::{activemq, kafka, program, queue};
 
 /// The system whose brokers recorded these events. Without brokers' events, ActiveMQ looks like RabbitMQ; the plan knows better.
 pub fn system_of(events: &[Event]) -> System {
@@ -68,13 +68,7 @@ pub fn describe(kind: &EventKind) -> String {
         K::RequestTimedOut { peer, api, correlation } => format!("{api} request #{correlation} to {peer} timed out"),
         K::Mark { mark } => format!("mark {mark}"),
         K::Did { what, id } => format!("{what} {}", truncate_text(id)),
-        K::ProgramPrinted { line, .. } => format!("prints {}", truncate_text(line)),
-        K::ProgramExited { status, .. } => format!("ends with {status}"),
-        K::ProgramWarned { problem, subject } => format!("{problem}: {subject}"),
-        K::ProgramFailed { message, .. } => message.to_string(),
-        K::HttpRequested { client, method, path, status } => {
-            format!("{method} {} from {client}: {status}", truncate_text(path))
-        }
+        trace::program_events!() => program::describe(kind),
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
         trace::queue_events!() => queue::describe(kind),

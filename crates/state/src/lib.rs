@@ -17,6 +17,7 @@ mod explain;
 mod kafka;
 mod key_frames;
 mod obstacle;
+mod program;
 mod queue;
 mod silence;
 mod table;
@@ -41,6 +42,7 @@ pub use kafka::{
 };
 pub use key_frames::KeyFrames;
 pub use obstacle::Obstacle;
+pub use program::{describe_program_warning, program_warning_help};
 pub use queue::{
     BrokerView, PublisherState, QueueCluster, QueueConsumer, QueueCopy, QueueState, RaftGroup, RaftMember, Router,
     queue_change,

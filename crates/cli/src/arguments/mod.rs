@@ -230,9 +230,9 @@ pub struct Shrink {
     /// The number of schedule seeds to try for each candidate.
     #[arg(long, value_name = "K", default_value_t = 3)]
     pub schedules: u64,
-    /// The maximum number of candidates.
-    #[arg(long, value_name = "N", default_value_t = 2_000)]
-    pub attempts: usize,
+    /// The maximum number of candidates; default: 2000, or 200 for a run with programs.
+    #[arg(long, value_name = "N")]
+    pub attempts: Option<usize>,
     /// The number of worker processes; default: one per core.
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
@@ -307,6 +307,9 @@ pub struct Show {
     /// Follow the causes of an event id, violation:1 or mark:isr-shrunk back to the fault.
     #[arg(long, value_name = "EVENT|violation:N|mark:NAME")]
     pub why: Option<String>,
+    /// Print the output of the run's programs between the lines of the story; --from, --to and --node select a part.
+    #[arg(long, conflicts_with_all = ["at", "kind", "why"])]
+    pub output: bool,
 }
 
 /// `odradek diff`
@@ -401,6 +404,15 @@ pub struct New {
     /// The kind of broker: kafka, rabbitmq or activemq.
     #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
     pub system: scenario::System,
+    /// The command that starts your service in the current folder, such as "python billing.py". The scenario then tests it.
+    #[arg(long, value_name = "COMMAND", conflicts_with = "topics")]
+    pub command: Option<String>,
+    /// A topic or queue that the service reads; repeat the option, or separate names with commas.
+    #[arg(long, value_name = "NAME", requires = "command", value_delimiter = ',')]
+    pub reads: Vec<String>,
+    /// A topic or queue that the service writes; repeat the option, or separate names with commas.
+    #[arg(long, value_name = "NAME", requires = "command", value_delimiter = ',')]
+    pub writes: Vec<String>,
 }
 
 fn system(name: &str) -> Result<scenario::System, String> {

@@ -245,7 +245,13 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         }
         errln!("shrinking {}: {}, seed {}, {wanted}", score.flaw, found.scenario, found.seed);
         let target = ShrinkTarget { wanted, schedules: 1 };
-        let mut search = shrinking::search(target, options.timeout, options.jobs, options.shrink_attempts)?;
+        let mut search = shrinking::search(
+            target,
+            options.timeout,
+            options.jobs,
+            options.shrink_attempts,
+            &shrinking::Shared::new(),
+        )?;
         let shrunk_plan = search.shrink(found.plan.clone());
         let path = options.out.join(score.flaw).join(PLAN);
         output::check(&path)?;

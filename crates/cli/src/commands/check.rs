@@ -14,7 +14,7 @@ use crate::directory::TRACE;
 use crate::error::CliError;
 use crate::progress::RunProgress;
 use crate::worker::{Job, Worker};
-use crate::{input, output};
+use crate::{input, output, programs};
 
 /// Runs every seed in two processes, one with a full trace and one without a trace.
 pub fn check(arguments: &Check) -> Result<Status, CliError> {
@@ -52,7 +52,17 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
             (left.join().expect("the thread only waits for a process"), right)
         });
         progress.finish();
-        let (left, right) = (left?.record, right?.record);
+        let (left, right) = (left?, right?);
+        let warnings = left.programs.map(|programs| programs.summary.warnings.paragraphs());
+        let (left, right) = (left.record, right.record);
+        if warnings.is_some() && programs::fails_at_start(&left) {
+            let reason = state::one_line(&left.reason);
+            writeln!(
+                out,
+                "{name}seed {seed}: {reason}\nthe program does not work yet, so there is nothing to compare"
+            )?;
+            return Ok(left.verdict.into());
+        }
         if left.fingerprint == right.fingerprint && left.verdict == right.verdict {
             equal += 1;
             writeln!(out, "{name}seed {seed}: {} (verdict {:?})", left.fingerprint, left.verdict)?;
@@ -61,6 +71,10 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
         status = Status::Failed;
         writeln!(out, "{name}seed {seed}: NOT DETERMINISTIC: {} and {}", left.fingerprint, right.fingerprint)?;
         print_first_difference(&mut out, &job(Mode::Full))?;
+        if let Some(warnings) = warnings {
+            writeln!(out, "\n{}", programs::CAUSES_OF_DIFFERENCE)?;
+            warnings.iter().try_for_each(|warning| writeln!(out, "warning: {}", state::one_line(warning)))?;
+        }
     }
     let unit = if variants.len() > 1 { "runs" } else { "seeds" };
     writeln!(out, "{equal} of {total} {unit} have one fingerprint")?;

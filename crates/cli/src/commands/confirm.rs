@@ -15,7 +15,7 @@ use crate::Status;
 use crate::arguments::Confirm;
 use crate::directory::PLAN;
 use crate::error::CliError;
-use crate::{input, output};
+use crate::{input, output, programs};
 
 /// The environment variable with the default for `--rabbitmq`.
 const RABBITMQ_ENV: &str = "ODRADEK_RABBITMQ";
@@ -33,6 +33,9 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
         });
     }
     let mut plan = plan(arguments)?;
+    let help =
+        "to confirm the broker's part, remove `command` and the stubs, so that built-in services run in their place";
+    programs::refuse_in_real_time(&plan, "confirm", help)?;
     let installation = installation(arguments, &plan).map_err(|error| CliError::input(format!("error: {error}")))?;
     if !confirm::is_in_namespaces() {
         let code = confirm::reexec_in_namespaces().map_err(broken)?.code();

@@ -16,10 +16,10 @@ use crate::Status;
 use crate::arguments::{Changes, Likelihood as Arguments};
 use crate::directory::{self, PLAN, TRACE};
 use crate::error::CliError;
-use crate::input;
 use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tail};
 use crate::progress::interval;
 use crate::worker::{Job, Worker};
+use crate::{input, programs};
 
 /// Samples the failure's probability over time and prints the curves.
 pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
@@ -27,11 +27,18 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let plan = input::plan(&path, &Changes::default(), None, None)?;
+    programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_record).transpose()?.flatten();
     let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
     let mut workers = (0..jobs.max(1)).map(|_| Worker::start()).collect::<Result<Vec<_>, _>>()?;
 
     let (record, events) = run_traced(&plan, &mut workers[0], arguments)?;
+    if !plan.programs.is_empty() && programs::fails_at_start(&record) {
+        let reason = state::one_line(&record.reason);
+        return Err(CliError::input(format!(
+            "error: the program fails without any fault, and so at any time\n{reason}"
+        )));
+    }
     let requested_signature = arguments.signature.clone().or_else(|| recorded.as_ref().and_then(first_violation));
     let Some(signature) = requested_signature.or_else(|| first_violation(&record)) else {
         let message = format!("error: {} does not fail: {}", path.display(), record.reason);
@@ -44,6 +51,11 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let chaos_start_ns = plan.phases.chaos_starts().nanos();
     let end = scenario::Duration::from_nanos(failed_at.saturating_sub(chaos_start_ns)).min(plan.phases.chaos);
     errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
+    if !plan.programs.is_empty() {
+        let runs = (arguments.points + arguments.points / 2) * arguments.tails * 2;
+        let minutes = (runs as f64 * record.wall_seconds / workers.len() as f64 / 60.0).ceil();
+        errln!("note: up to {runs} runs take about {minutes} min; fewer --points and --tails take less");
+    }
 
     let mut sampler = TailSampler {
         plan: &plan,
@@ -133,7 +145,7 @@ impl TailSampler<'_> {
             .flat_map(|at| tail(*at, true).chain(tail(*at, false)))
             .map(|(at, seed, faults)| with_tail(self.plan, at, seed, faults))
             .collect();
-        let failed = self.run(&plans);
+        let failed = self.run(&plans)?;
         let share = |part: &[bool]| part.iter().filter(|failed| **failed).count() as f64 / part.len().max(1) as f64;
         let chaos_start_ns = self.plan.phases.chaos_starts().nanos();
         let tails = self.tails as usize;
@@ -146,19 +158,20 @@ impl TailSampler<'_> {
     }
 
     /// Runs the plans in parallel and returns whether each one fails with the signature.
-    fn run(&mut self, plans: &[Plan]) -> Vec<bool> {
+    fn run(&mut self, plans: &[Plan]) -> Result<Vec<bool>, CliError> {
         let next = AtomicUsize::new(0);
         let failed = Mutex::new(vec![false; plans.len()]);
         let (last_printed, interval) = (Mutex::new(Instant::now()), interval());
         let (timeout, wanted_signature) = (self.timeout, self.signature);
         std::thread::scope(|scope| {
+            let mut threads = Vec::new();
             for worker in self.workers.iter_mut() {
                 let (next, failed, last_printed) = (&next, &failed, &last_printed);
-                scope.spawn(move || {
+                threads.push(scope.spawn(move || {
                     loop {
                         let index = next.fetch_add(1, Ordering::Relaxed);
-                        let Some(plan) = plans.get(index) else { return };
-                        let found = fails(plan, wanted_signature, worker, timeout);
+                        let Some(plan) = plans.get(index) else { return Ok(()) };
+                        let found = fails(plan, wanted_signature, worker, timeout)?;
                         failed.lock().expect("the lock is not poisoned")[index] = found;
                         let mut last_printed = last_printed.lock().expect("the lock is not poisoned");
                         if last_printed.elapsed() >= interval {
@@ -166,19 +179,22 @@ impl TailSampler<'_> {
                             errln!("{index} of {} tails", plans.len());
                         }
                     }
-                });
+                }));
             }
-        });
-        failed.into_inner().expect("the lock is not poisoned")
+            threads.into_iter().try_for_each(|thread| -> Result<(), CliError> {
+                thread.join().expect("the thread only waits for a process")
+            })
+        })?;
+        Ok(failed.into_inner().expect("the lock is not poisoned"))
     }
 }
 
-fn fails(plan: &Plan, wanted_signature: &str, worker: &mut Worker, timeout: Duration) -> bool {
+fn fails(plan: &Plan, wanted_signature: &str, worker: &mut Worker, timeout: Duration) -> Result<bool, CliError> {
     let plan = plan.to_toml();
     let job =
         Job { plan, trace: Mode::None, trace_file: None, variant: None, is_measured: false, again: String::new() };
-    match worker.try_run(&job, timeout) {
+    Ok(match worker.try_run(&job, timeout) {
         Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted_signature),
-        Err(error) => error.signature() == wanted_signature,
-    }
+        Err(error) => error.unless_fatal()?.signature() == wanted_signature,
+    })
 }

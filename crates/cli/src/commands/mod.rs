@@ -19,6 +19,7 @@ pub mod scenarios;
 pub mod serve;
 pub mod serve_scenario;
 pub mod show;
+mod show_output;
 pub mod shrink;
 pub mod sweep;
 pub mod view;

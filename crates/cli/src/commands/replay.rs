@@ -15,7 +15,7 @@ use crate::error::CliError;
 use crate::progress::RunProgress;
 use crate::sweep::line::error_record;
 use crate::worker::{COMMIT, Job, Worker};
-use crate::{input, output};
+use crate::{input, output, programs};
 
 /// Runs a run directory or a plan again.
 pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
@@ -34,11 +34,15 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         is_measured: false,
         again: format!("odradek replay {}", shell_quote(&what.display().to_string())),
     };
+    let mut out = output::stdout();
+    let changes = programs::files::describe_changes(&plan);
+    if let Some(changes) = &changes {
+        writeln!(out, "{}", state::one_line(changes))?;
+    }
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
     let report =
         Worker::start()?.try_run_with_progress(&job, RUN_TIMEOUT, &mut |simulated| progress.reached(simulated));
     progress.finish();
-    let mut out = output::stdout();
     let Some(recorded) = recorded else {
         let report = report.map_err(|error| error.to_cli_error(&job))?;
         crate::result::screen(&report, false).print()?;
@@ -46,7 +50,10 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         return Ok(report.record.verdict.into());
     };
     // A hang or an abort may be the recorded result, so compare it too.
-    let replayed = report.map_or_else(|error| error_record(&plan, &job, &error), |report| report.record);
+    let replayed = match report {
+        Ok(report) => report.record,
+        Err(error) => error_record(&plan, &job, &error.unless_fatal()?),
+    };
     // Verdicts of older builds lack the commit, but their traces have it.
     let commit_from_trace = || Some(input::partial_trace(&what.join(TRACE)).ok()?.0.commit);
     let commit = recorded.commit.clone().or_else(commit_from_trace).unwrap_or_else(|| "unknown".to_owned());
@@ -54,8 +61,11 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         writeln!(out, "recorded by another build: commit {commit}, this is {COMMIT}")?;
     }
     let status = compare_verdicts(&mut out, &recorded.record, &replayed)?;
-    if compare_fingerprints(&mut out, &recorded.record.fingerprint, &replayed.fingerprint)? {
+    if compare_fingerprints(&mut out, &recorded.record.fingerprint, &replayed.fingerprint)? && changes.is_none() {
         compare_traces(&mut out, &what.join(TRACE), &new_trace)?;
+        if !plan.programs.is_empty() {
+            writeln!(out, "\n{}", programs::CAUSES_OF_DIFFERENCE)?;
+        }
     }
     Ok(status)
 }

@@ -14,7 +14,7 @@ use crate::directory::{self, DIGEST, PLAN, REPORT, TRACE};
 use crate::error::CliError;
 use crate::report::queue::QueueReport;
 use crate::report::{HTML_PREFIX, Report, html, lanes};
-use crate::{input, output};
+use crate::{input, output, programs};
 
 /// Writes the report of a run directory.
 pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
@@ -34,13 +34,16 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let (build, events) = traced.unwrap_or_default();
     let has_trace = !events.is_empty();
     let violation = main_violation_event(&events, &record);
-    let mut lanes = has_trace.then(|| lanes::lanes(&events));
+    let own_nodes = plan.programs.iter().filter_map(|program| plan.group(&program.service)).flatten();
+    let own_nodes: Vec<String> = own_nodes.chain(plan.stubs.iter().map(|stub| stub.name.clone())).collect();
+    let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes));
     let queues = (plan.system != System::Kafka).then(|| QueueReport::new(&plan, &events, violation, lanes.as_mut()));
     let page = html(&Report {
         record: &record,
         intent: &plan.intent,
         story: has_trace.then(|| sim::story(&plan, &events)),
         digest: &digest,
+        output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,
         queues,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,

@@ -11,13 +11,13 @@ use sim::{RunRecord, ViolationRecord};
 use super::{main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
 use crate::arguments::{Changes, Run, TraceMode, Variants};
-use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
+use crate::directory::{self, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
 use crate::output::Screen;
 use crate::progress::RunProgress;
 use crate::source::is_standard_input;
 use crate::worker::{Job, Report, Worker, is_measured};
-use crate::{input, output, result, table};
+use crate::{input, output, programs, result, table};
 
 /// A run that takes more wall time than this is reported as hung.
 pub const RUN_TIMEOUT: Duration = Duration::from_secs(900);
@@ -107,8 +107,17 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if done.report.record.violations.is_empty() && done.status() == Status::Good && !is_standard_input(path) {
         commands.push(("sweep", case.sweep.clone()));
     }
+    if done.report.programs.is_some() {
+        commands.push(("logs", format!("show {directory} --output")));
+    }
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
+    }
+    if !(plan.programs.is_empty() && plan.stubs.is_empty()) {
+        if done.status() == Status::Failed && !programs::fails_at_start(&done.report.record) {
+            commands.push(("fewer", format!("shrink {directory}")));
+        }
+        return commands;
     }
     // A real broker has none of the flaws, so `confirm` cannot reproduce their effects.
     if done.status() == Status::Failed && plan.cluster.flaws.is_empty() {
@@ -139,6 +148,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         } else {
             compare_settings(&mut screen, &rows.finish(), &done, arguments.verbose);
         }
+        add_programs(&mut screen, &done);
         for record in done.iter().map(|done| &done.report.record) {
             result::verdict(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), record);
         }
@@ -154,6 +164,18 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         screen.print()?;
     }
     Ok(done.iter().map(FinishedRun::status).max().unwrap_or(Status::Good))
+}
+
+/// Adds the warnings of the variants' programs, and their last lines for each variant that failed.
+fn add_programs(screen: &mut Screen, done: &[FinishedRun]) {
+    let mut warnings = programs::warnings::Warnings::default();
+    for Report { record, programs, .. } in done.iter().map(|done| &done.report) {
+        let Some(programs) = programs else { continue };
+        warnings.merge(&programs.summary.warnings);
+        let prefix = format!("{}: ", record.variant.as_deref().unwrap_or_default());
+        result::last_lines(screen, &prefix, &programs.summary.last_lines);
+    }
+    result::program_warnings(screen, &warnings);
 }
 
 /// Adds the table of variants on different systems.
@@ -216,7 +238,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     progress.finish();
     let report = report?;
     draft.write(PLAN, &job.plan)?;
-    draft.write(DIGEST, &report.digest)?;
+    draft.write_report(&report)?;
     let record = location.verdict(&report.record, report.measures)?;
     draft.write(VERDICT, &record)?;
     draft.commit()?;
@@ -279,6 +301,7 @@ mod tests {
             measures: None,
             system: "kafka".into(),
             lacks_confirms: false,
+            programs: None,
         }
     }
 

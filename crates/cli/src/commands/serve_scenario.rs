@@ -22,7 +22,7 @@ use crate::error::CliError;
 use crate::output::Screen;
 use crate::progress::RunProgress;
 use crate::worker::{Report, write_trace};
-use crate::{input, output, result};
+use crate::{input, output, programs, result};
 
 /// How often the progress display is updated.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
@@ -33,6 +33,8 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     let changes = Changes { set, properties, without_flaws: arguments.without_flaws };
     let scenario = load_one_variant(path, &changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
+    let help = "use `odradek run`; or start a cluster with `odradek serve`, start the program yourself, and use `odradek fault`";
+    programs::refuse_in_real_time(&plan, "serve --scenario", help)?;
     input::warn([&plan]);
     let (plan, skipped) = sim::for_real(&plan);
     for fault in &skipped {

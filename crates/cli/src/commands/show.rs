@@ -23,6 +23,9 @@ fn is_runner_node(node: &Name) -> bool {
 
 /// Prints the view that the options select, or an overview.
 pub fn show(arguments: &Show) -> Result<Status, CliError> {
+    if arguments.output {
+        return super::show_output::show_output(arguments);
+    }
     let (header, events) = input::partial_trace(&arguments.trace)?;
     let system = input::system_of(&header, &events);
     let mut out = crate::output::listing();
@@ -99,6 +102,9 @@ fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Re
                 | EventKind::FaultWithoutEffect { .. }
                 | EventKind::NodePanicked { .. }
                 | EventKind::FatalError { .. }
+                | EventKind::ProgramExited { was_requested: false, .. }
+                | EventKind::ProgramWarned { .. }
+                | EventKind::ProgramFailed { .. }
                 | EventKind::Violation { .. }
         )
     };
@@ -106,6 +112,9 @@ fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Re
         writeln!(out, "{}", format_event(event))?;
     }
     writeln!(out, "\nask further with --at T, --from T --to T, --node N, --kind K, --why EVENT or --why violation:1")?;
+    if counts.contains_key("ProgramPrinted") {
+        writeln!(out, "--output prints the programs' output between the lines of the story")?;
+    }
     Ok(())
 }
 

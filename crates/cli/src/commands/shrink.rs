@@ -8,12 +8,16 @@ use shrink::{ShrinkTarget, Size};
 use super::{program, shell_quote};
 use crate::Status;
 use crate::arguments::{Changes, Shrink};
-use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
+use crate::directory::{self, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
-use crate::input;
-use crate::shrinking;
 use crate::sweep::line::error_record;
 use crate::worker::{Job, Worker};
+use crate::{input, programs, shrinking};
+
+/// The default number of candidates.
+const MAX_ATTEMPTS: usize = 2_000;
+/// The default number of candidates for a plan with programs, whose runs take seconds.
+const MAX_ATTEMPTS_WITH_PROGRAMS: usize = 200;
 
 /// Shrinks a failing run.
 pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
@@ -21,9 +25,11 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let plan = input::plan(&path, &Changes::default(), None, None)?;
+    programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
     let source = recorded.as_ref().and_then(|it| it.source.clone()).unwrap_or_else(|| directory::source_of(&path));
     let recorded = recorded.map(|recorded| recorded.record);
+    recorded.iter().try_for_each(|record| refuse_failure_at_start(&plan, record))?;
     let variant = recorded.as_ref().and_then(|record| record.variant.as_deref());
     let root = Path::new("runs/shrunk");
     let location = match &arguments.out {
@@ -43,8 +49,12 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     };
     let target = ShrinkTarget { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
     errln!("shrinking {}, seed {}: {wanted}", plan.name, plan.seed);
-    let mut search = shrinking::search(target, arguments.timeout, jobs, arguments.attempts)?;
+    let has_programs = !plan.programs.is_empty();
+    let attempts = arguments.attempts.unwrap_or(if has_programs { MAX_ATTEMPTS_WITH_PROGRAMS } else { MAX_ATTEMPTS });
+    let shared = shrinking::Shared::new();
+    let mut search = shrinking::search(target, arguments.timeout, jobs, attempts, &shared)?;
     let Some(confirmed) = search.first_failing(vec![plan.clone()]) else {
+        shared.check()?;
         let message = format!(
             "error: {} does not fail with {wanted} under {} schedule seeds",
             path.display(),
@@ -54,6 +64,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     };
     let before = Size::of(&plan);
     let shrunk_plan = search.shrink(confirmed);
+    shared.check()?;
     write_run(&shrunk_plan, &location, arguments)?;
     let mut out = crate::output::listing();
     writeln!(out, "{wanted}")?;
@@ -65,16 +76,34 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         writeln!(out, "   {} {} {}{other}", fault.id, fault.kind.name(), selectors.0)?;
     }
     writeln!(out, "{} plans were run", search.attempts())?;
-    writeln!(out, "again: {} replay {}", program(), shell_quote(&run_directory.display().to_string()))?;
+    if has_programs && search.attempts() >= attempts {
+        writeln!(out, "that is the limit; a higher --attempts may find a smaller run")?;
+    }
+    let directory = shell_quote(&run_directory.display().to_string());
+    writeln!(out, "again: {} replay {directory}", program())?;
+    if has_programs {
+        writeln!(out, "logs:  {} show {directory} --output", program())?;
+    }
     Ok(Status::Good)
+}
+
+fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Result<(), CliError> {
+    if plan.programs.is_empty() || !programs::fails_at_start(record) {
+        return Ok(());
+    }
+    let reason = state::one_line(&record.reason);
+    Err(CliError::input(format!("error: the program fails without any fault, so there is nothing to shrink\n{reason}")))
 }
 
 fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {
     match Worker::start()?.try_run(&job(plan, None), arguments.timeout) {
-        Ok(report) => report.record.signature().ok_or_else(|| {
-            CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()))
-        }),
-        Err(error) => Ok(error.signature().into()),
+        Ok(report) => {
+            refuse_failure_at_start(plan, &report.record)?;
+            report.record.signature().ok_or_else(|| {
+                CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()))
+            })
+        }
+        Err(error) => Ok(error.unless_fatal()?.signature().into()),
     }
 }
 
@@ -93,10 +122,10 @@ fn write_run(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> 
     // The failure being shrunk may itself be a hang or an abort.
     let record = match Worker::start()?.try_run(&job, arguments.timeout) {
         Ok(report) => {
-            draft.write(DIGEST, &report.digest)?;
+            draft.write_report(&report)?;
             report.record
         }
-        Err(error) => error_record(plan, &job, &error),
+        Err(error) => error_record(plan, &job, &error.unless_fatal()?),
     };
     draft.write(VERDICT, &location.verdict(&record, None)?)?;
     draft.commit()

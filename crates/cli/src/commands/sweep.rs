@@ -1,16 +1,19 @@
 //! `odradek sweep` and `odradek merge`: run many seeds and summarize their results.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::{Instant, SystemTime};
 
 use scenario::Scenario;
 use sorted::Set;
+use state::one_line;
 
 use super::program;
 use crate::Status;
 use crate::arguments::{Merge, Sweep};
 use crate::error::CliError;
+use crate::programs::files::{self, CurrentHashes, Hashes};
 use crate::progress::SweepProgress;
 use crate::sweep::coverage::Coverage;
 use crate::sweep::extent;
@@ -92,7 +95,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     report.publish(&mut stdout, &aggregate)
 }
 
-/// Opens the results file and aggregates the stored results of these items.
+/// Opens the results file and aggregates the stored results of these items, except those of programs that may have changed.
 fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Aggregate), CliError> {
     // The file may also hold results of other sweeps. Without a file, skip computing the keys.
     let keys: Set<Key> = match path.exists() {
@@ -100,11 +103,25 @@ fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Aggregate), CliErr
         false => Set::new(),
     };
     let mut aggregate = Aggregate::default();
+    let (mut current, mut outdated) = (CurrentHashes::default(), BTreeMap::new());
     let results = Results::open(path, |line| {
-        if keys.contains(&line.key) {
-            aggregate.add(&line);
+        if !keys.contains(&line.key) {
+            return;
+        }
+        let Some(programs) = &line.programs else { return aggregate.add(&line) };
+        match current.changed(&programs.files) {
+            changed if changed.is_empty() && !programs.files.is_empty() => aggregate.add(&line),
+            changed => drop(outdated.insert(line.key, changed)),
         }
     })?;
+    outdated.retain(|key, _| !aggregate.seen().contains(key));
+    let changed: Vec<String> = outdated.into_values().flatten().collect::<BTreeSet<_>>().into_iter().collect();
+    if !changed.is_empty() {
+        errln!(
+            "note: the program has changed, so its earlier results are not used: {}",
+            one_line(&files::list(&changed))
+        );
+    }
     Ok((results, aggregate))
 }
 
@@ -118,18 +135,25 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     let (mut aggregate, mut coverage) = (Aggregate::default(), Coverage::default());
     // A shard whose job died left no file. The reports name it, and still show what the other shards found.
     let (present, absent): (Vec<_>, Vec<_>) = files.iter().partition(|file| file.try_exists().unwrap_or(true));
+    // A sweep repeats the runs of a program that has changed, so the last result of each counts.
+    let mut with_programs = BTreeMap::new();
     for file in present {
         coverage.begin_file(file.display().to_string());
         crate::lines::read(file, |line: Line| {
-            aggregate.add(&line);
             coverage.add(&line);
+            match line.programs {
+                Some(_) => drop(with_programs.insert(line.key, line)),
+                None => aggregate.add(&line),
+            }
             Ok(())
         })?;
     }
+    with_programs.values().for_each(|line| aggregate.add(line));
     let mut missing: Vec<String> =
         absent.iter().map(|file| format!("{}: no such file or folder; check the path", file.display())).collect();
     missing.iter().for_each(|missing| errln!("error: cannot read {missing}"));
     missing.extend(coverage.missing());
+    missing.extend(mixed_versions(&with_programs));
     if missing.is_empty() {
         coverage.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
     }
@@ -143,6 +167,20 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     };
     let status = report.publish(&mut output::stdout(), &aggregate)?;
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
+}
+
+/// Describes the runs that are missing because the results are of several versions of a program, if they are.
+fn mixed_versions(lines: &BTreeMap<Key, Line>) -> Option<String> {
+    let (mut first, mut differing) = (Hashes::new(), BTreeSet::new());
+    for (path, hash) in lines.values().flat_map(|line| &line.programs).flat_map(|programs| &programs.files) {
+        if first.entry(path.clone()).or_insert_with(|| hash.clone()) != hash {
+            differing.insert(path.clone());
+        }
+    }
+    let differing: Vec<String> = differing.into_iter().collect();
+    let files = files::list(&differing);
+    (!differing.is_empty())
+        .then(|| format!("runs of one version: the results differ in {files}; sweep all seeds again"))
 }
 
 /// The options for reporting a sweep's results.

@@ -7,14 +7,19 @@ use std::path::{Path, PathBuf};
 use scenario::Plan;
 use tempfile::TempDir;
 
-use super::{EarlierRun, FILES, PLAN, REPORT, TRACE};
+use super::{DIGEST, EarlierRun, FILES, OUTPUT, PLAN, REPORT, TRACE};
 use crate::error::CliError;
 use crate::input::{self, file::TEXT_LIMIT};
 use crate::output::{self, TEMP_PREFIX};
-use crate::{encoding, report};
+use crate::worker::Report;
+use crate::{encoding, programs, report};
 
-/// Files that other commands derive from a run, with the text that they begin with. They would describe the wrong run.
-const DERIVED: [(&str, &str); 2] = [(REPORT, report::HTML_PREFIX), ("likelihood.json", "{\"type\":\"likelihood\"")];
+/// Files that only some runs have, with the text that they begin with. They would describe the wrong run.
+const DERIVED: [(&str, &str); 3] = [
+    (REPORT, report::HTML_PREFIX),
+    ("likelihood.json", "{\"type\":\"likelihood\""),
+    (OUTPUT, programs::output::HEADER),
+];
 
 /// The files of a run in a temporary folder, which is removed unless the draft is committed.
 pub struct Draft {
@@ -58,9 +63,18 @@ impl Draft {
 
     /// Writes one of the run's files.
     pub fn write(&self, name: &str, content: &str) -> Result<(), CliError> {
-        assert!(FILES.contains(&name), "{name} is not a file of a run");
+        assert!(FILES.contains(&name) || name == OUTPUT, "{name} is not a file of a run");
         let written = fs::write(self.temporary.path().join(name), content);
         written.map_err(|error| CliError::file(&self.directory.join(name), "write", &error))
+    }
+
+    /// Writes the digest. For a run with programs, also writes their output, and the plan again with the hashes of their files.
+    pub fn write_report(&self, report: &Report) -> Result<(), CliError> {
+        if let Some(programs) = &report.programs {
+            self.write(PLAN, &programs.plan)?;
+            self.write(OUTPUT, &programs.output)?;
+        }
+        self.write(DIGEST, &report.digest)
     }
 
     /// Moves the files into the run directory.
@@ -79,6 +93,12 @@ impl Draft {
             if input::file::begins_with(&path, beginning) {
                 fs::remove_file(path)?;
             }
+        }
+        let (new, path) = (self.temporary.path().join(OUTPUT), self.directory.join(OUTPUT));
+        match (new.exists(), path.exists()) {
+            (true, false) => fs::rename(new, path)?,
+            (true, true) => errln!("warning: {} is not a run's file, so the output is not written", path.display()),
+            (false, _) => {}
         }
         for name in replaced_files(self.keeps_plan) {
             let (new, path) = (self.temporary.path().join(name), self.directory.join(name));
@@ -106,10 +126,13 @@ pub(super) fn is_replaceable(directory: &Path) -> bool {
         || fs::read_dir(directory).is_ok_and(|mut entries| entries.all(is_temporary))
 }
 
-/// Whether the directory's plan means the same as `plan`, however it is formatted.
+/// Whether the directory's plan means the same as `plan`, however it is formatted and whatever hashes it has.
 pub(super) fn holds_plan(directory: &Path, plan: &str) -> bool {
     let text = input::file::peek(&directory.join(PLAN), TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
-    text.is_some_and(|text| {
-        text == plan || Plan::parse(PLAN, &text).is_ok_and(|stored_plan| stored_plan.to_toml() == plan)
-    })
+    let normalize = |text: &str| {
+        let mut plan = Plan::parse(PLAN, text).ok()?;
+        plan.programs.iter_mut().for_each(|program| program.hashes.clear());
+        Some(plan.to_toml())
+    };
+    text.is_some_and(|text| text == plan || normalize(&text).is_some_and(|stored| Some(stored) == normalize(plan)))
 }

@@ -23,6 +23,8 @@ pub const PLAN: &str = "plan.toml";
 pub const VERDICT: &str = "verdict.json";
 /// The file name of the digest.
 pub const DIGEST: &str = "digest.txt";
+/// The file name of the programs' output. Only a run with programs has one.
+pub const OUTPUT: &str = "program-output.txt";
 /// The default file name for `odradek report`.
 pub const REPORT: &str = "report.html";
 
@@ -31,7 +33,7 @@ const FILES: [&str; 4] = [TRACE, DIGEST, PLAN, VERDICT];
 
 /// Registers all files of a run as inputs of this command, so that no output replaces them.
 pub fn protect(directory: &Path) {
-    FILES.iter().for_each(|name| input::file::protect(&directory.join(name)));
+    FILES.iter().chain(&[OUTPUT]).for_each(|name| input::file::protect(&directory.join(name)));
 }
 
 /// The content of `verdict.json`: a run's record, and the build that ran it.

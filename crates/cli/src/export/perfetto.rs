@@ -32,6 +32,8 @@ enum Track {
     Messages,
     /// The time for which a broker acts as the primary, or for which a store has given out its lock.
     Role,
+    /// The lines that a program prints.
+    Output,
 }
 
 /// A slice that has begun. A track has at most one.
@@ -156,6 +158,7 @@ impl<W: Write> Writer<W> {
                 Track::Ensemble => "ZooKeeper".to_owned(),
                 Track::Client => "records".to_owned(),
                 Track::Messages => "messages".to_owned(),
+                Track::Output => "output".to_owned(),
                 Track::Role => "role".to_owned(),
                 Track::Queue(queue) => queue.to_string(),
                 Track::Faults(1) => "faults".to_owned(),
@@ -233,6 +236,8 @@ fn track_of(kind: &EventKind) -> Track {
     match kind {
         trace::queue_client_events!() => Track::Messages,
         trace::queue_broker_events!() => track_name(kind).map_or(Track::Process, Track::Queue),
+        K::ProgramPrinted { .. } => Track::Output,
+        trace::program_events!() => Track::Process,
         kind if kind.is_client_event() => Track::Client,
         K::ConnectionOpened { .. }
         | K::ConnectionClosed { .. }

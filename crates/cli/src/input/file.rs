@@ -57,6 +57,18 @@ pub fn peek(path: &Path, limit: u64) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
+/// Passes the content of a regular file to `on_bytes` in pieces, without registering it as an input. `None` on any error.
+pub fn scan(path: &Path, on_bytes: &mut dyn FnMut(&[u8])) -> Option<()> {
+    let mut file = path.is_file().then(|| File::open(path))?.ok()?;
+    let mut buffer = vec![0; 1 << 16];
+    loop {
+        match file.read(&mut buffer).ok()? {
+            0 => return Some(()),
+            length => on_bytes(&buffer[..length]),
+        }
+    }
+}
+
 /// Whether `path` is a regular file that begins with `text`.
 pub fn begins_with(path: &Path, text: &str) -> bool {
     peek(path, text.len() as u64).is_some_and(|bytes| bytes == text.as_bytes())

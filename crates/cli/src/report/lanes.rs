@@ -102,8 +102,8 @@ impl LaneBuilder {
     }
 }
 
-/// Builds all lanes in one pass over the trace.
-pub fn lanes(events: &[Event]) -> Lanes {
+/// Builds all lanes in one pass over the trace. `own_nodes` are the programs and stubs, whose downtimes are shown too.
+pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
     let end = events.last().map_or(0, |event| event.at);
     let mut found = Lanes { end, ..Lanes::default() };
     let mut faults: Vec<(Name, LaneBuilder)> = Vec::new();
@@ -115,7 +115,8 @@ pub fn lanes(events: &[Event]) -> Lanes {
     let mut internal = InternalTopicLanes::default();
     // Only its events tell ActiveMQ's store from a service that is called `store`.
     let store = events.iter().find(|event| matches!(event.kind, EventKind::StoreLockChanged { .. })).map(|it| it.node);
-    let is_cluster_node = |node| is_cluster_node(node) || Some(node) == store;
+    let is_shown =
+        |node: Name| is_cluster_node(node) || Some(node) == store || own_nodes.iter().any(|own| own == node.as_str());
     for event in events {
         let at = event.at;
         stale_leaders.observe(event);
@@ -135,15 +136,15 @@ pub fn lanes(events: &[Event]) -> Lanes {
                 let lane = faults.iter_mut().rev().find(|(name, _)| name == fault);
                 lane.into_iter().for_each(|(_, lane)| lane.transition(at, None));
             }
-            EventKind::NodeStopped { reason } if is_cluster_node(event.node) => {
+            EventKind::NodeStopped { reason } if is_shown(event.node) => {
                 let tooltip = format!("{} is down: {reason:?}", event.node);
                 nodes.entry(key).or_default().transition(at, Some(("down".into(), "down".into(), tooltip)));
             }
-            EventKind::NodePaused if is_cluster_node(event.node) => {
+            EventKind::NodePaused if is_shown(event.node) => {
                 let tooltip = format!("{} stands still", event.node);
                 nodes.entry(key).or_default().transition(at, Some(("paused".into(), "paused".into(), tooltip)));
             }
-            EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_cluster_node(event.node) => {
+            EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_shown(event.node) => {
                 nodes.entry(key).or_default().transition(at, None);
             }
             EventKind::PartitionCreated { partition, replicas: all } => {
@@ -328,7 +329,7 @@ mod tests {
 
     #[test]
     fn lanes_show_faults_downtime_leaders_and_isrs() {
-        let lanes = lanes(&crash_and_failover());
+        let lanes = lanes(&crash_and_failover(), &[]);
         let seconds = |it: &Segment| (it.from / 1_000_000_000, it.to / 1_000_000_000, it.class.clone());
         let brief = |lane: &Lane| (lane.name.clone(), lane.segments.iter().map(seconds).collect::<Vec<_>>());
         let brief: Vec<_> = lanes.lanes.iter().map(brief).collect();
@@ -358,7 +359,7 @@ mod tests {
             events.push(event(8 + index as u64, 8, "broker-1", kind));
         }
         events.push(event(30, 10, "world", EventKind::RunEnded));
-        let names: Vec<String> = lanes(&events).lanes.into_iter().map(|lane| lane.name).collect();
+        let names: Vec<String> = lanes(&events, &[]).lanes.into_iter().map(|lane| lane.name).collect();
         assert_eq!(names[names.len() - 3..], ["orders/0 leader", "orders/0 ISR", "__consumer_offsets"]);
     }
 
@@ -381,7 +382,7 @@ mod tests {
             log_end: 0,
         };
         let stale = |events: Vec<Event>| {
-            let found = lanes(&events).lanes.into_iter().find(|lane| lane.name == "orders/0 deposed");
+            let found = lanes(&events, &[]).lanes.into_iter().find(|lane| lane.name == "orders/0 deposed");
             found.map(|lane| (lane.segments[0].from / 1_000_000_000, lane.segments[0].to / 1_000_000_000))
         };
         let with = |more: Vec<Event>| start.iter().cloned().chain(more).collect::<Vec<_>>();
@@ -400,7 +401,7 @@ mod tests {
 
     #[test]
     fn the_timeline_escapes_names() {
-        let svg = crate::report::timeline::render(&lanes(&crash_and_failover())).into_string();
+        let svg = crate::report::timeline::render(&lanes(&crash_and_failover(), &[])).into_string();
         assert!(svg.contains("&lt;b&gt;") && !svg.contains("<b>"), "{svg}");
         assert_eq!(svg.matches("<rect class=\"down\"").count(), 1);
     }

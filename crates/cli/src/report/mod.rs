@@ -9,10 +9,14 @@ use maud::{Markup, PreEscaped, html};
 use sim::{RunRecord, Verdict};
 use state::Digest;
 
-use crate::story::{self, Kind};
+use crate::programs::output::Printed;
+use crate::story::{self, Kind, Row};
 
 /// The maximum number of violations listed.
 const MAX_VIOLATIONS: usize = 40;
+
+/// The maximum number of lines shown at each end of the output between two entries of the story.
+const MAX_OUTPUT_LINES: usize = 250;
 
 /// The first bytes of every report, which distinguish it from other HTML files.
 pub const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
@@ -28,6 +32,8 @@ pub struct Report<'a> {
     pub story: Option<Digest>,
     /// The content of `digest.txt`.
     pub digest: &'a str,
+    /// The output of the run's programs.
+    pub output: &'a [Printed],
     /// The timeline. `None` without a complete trace.
     pub lanes: Option<lanes::Lanes>,
     /// The sections on messages. `None` for Kafka.
@@ -98,7 +104,7 @@ fn seconds(seconds: f64) -> String {
 
 fn story(report: &Report<'_>) -> Markup {
     let Some(digest) = &report.story else {
-        return html! { p.quiet { "The run kept no trace, so the story has no times." } pre { (report.digest) } };
+        return html! { p.quiet { "The run kept no trace, so the story has no times." } pre { (report.digest) } (output(report.output)) };
     };
     let class = |kind| match kind {
         Kind::Heading => "chapter",
@@ -106,11 +112,36 @@ fn story(report: &Report<'_>) -> Markup {
         Kind::Note => "note",
         Kind::Violation => "bad",
     };
+    let entries = story::entries(digest);
     html! {
         p { (digest.title) }
         table.story {
-            @for entry in story::entries(digest) {
-                tr class=(class(entry.kind)) { td { (entry.time()) } td { (entry.text) } } "\n"
+            @for row in story::interleave(&entries, report.output) {
+                @match row {
+                    Row::Story(entry) => { tr class=(class(entry.kind)) { td { (entry.time()) } td { (entry.text) } } "\n" }
+                    Row::Output(lines) => { tr { td {} td { (output(lines)) } } "\n" }
+                }
+            }
+        }
+    }
+}
+
+/// Renders lines of output, folded. The middle of a long output is left out.
+fn output(lines: &[Printed]) -> Markup {
+    let (first, rest) = lines.split_at(lines.len().min(MAX_OUTPUT_LINES));
+    let (omitted, last) = rest.split_at(rest.len().saturating_sub(MAX_OUTPUT_LINES));
+    html! {
+        @if let Some(last_line) = lines.last() {
+            details style="margin:0" {
+                summary.quiet {
+                    (lines.len()) @if lines.len() == 1 { " line of output: " } @else { " lines of output, the last: " }
+                    code { (last_line.text.chars().take(100).collect::<String>()) }
+                }
+                pre.chain {
+                    @for line in first { (line) "\n" }
+                    @if !omitted.is_empty() { "... " (omitted.len()) " lines, which `odradek show --output` prints\n" }
+                    @for line in last { (line) "\n" }
+                }
             }
         }
     }
@@ -248,6 +279,7 @@ mod tests {
             intent: "<b>intent</b>",
             story: None,
             digest: "<u>digest</u>",
+            output: &[Printed { at: 0, node: "a-0".into(), text: "<script>printed".into() }],
             lanes: None,
             queues: None,
             why: Some("<a href=x>why</a>".into()),
@@ -271,7 +303,9 @@ mod tests {
         ] {
             assert!(!page.contains(markup), "{markup}");
         }
-        for text in ["&lt;script&gt;", "&lt;i&gt;name", "&lt;a href=x&gt;why", "a&amp;b", "ERROR", "kept no trace"] {
+        for text in
+            ["&lt;script&gt;printed", "&lt;i&gt;name", "&lt;a href=x&gt;why", "a&amp;b", "ERROR", "kept no trace"]
+        {
             assert!(page.contains(text), "{text}");
         }
     }

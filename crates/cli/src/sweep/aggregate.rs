@@ -9,6 +9,7 @@ use sorted::{Map, Set};
 use super::ledger::FailedRun;
 use super::line::{Key, Line};
 use super::summary::{Signature, Summary};
+use crate::programs::warnings::Warnings;
 use crate::table::Rows;
 
 /// The aggregated results of a sweep so far.
@@ -21,6 +22,7 @@ pub struct Aggregate {
     /// Name, seed and key of the runs that gave another fingerprint when repeated.
     mismatches: Set<(String, u64, Key)>,
     failing: Vec<FailedRun>,
+    warnings: Warnings,
 }
 
 impl Aggregate {
@@ -43,6 +45,7 @@ impl Aggregate {
         if line.same == Some(false) {
             self.mismatches.insert((name.clone(), line.record.seed, line.key));
         }
+        line.programs.iter().for_each(|programs| self.warnings.merge(&programs.warnings));
         self.failing.extend(FailedRun::of(line));
         self.by_name.entry(name).or_default().add(line);
     }
@@ -77,6 +80,7 @@ impl Aggregate {
             runs: overall.runs,
             total,
             missing: Vec::new(),
+            warnings: self.warnings.paragraphs(),
             passed: overall.passed,
             failed: overall.failed,
             errors: overall.errors,
@@ -133,6 +137,7 @@ impl FailureGroup {
             fastest_seed: record.seed,
             fastest_seconds: record.wall_seconds,
             summary: record.reason.clone(),
+            output: line.programs.as_ref().map(|programs| programs.last_lines.clone()).unwrap_or_default(),
             again: record.again.strip_prefix("odradek ").unwrap_or(&record.again).to_owned(),
         };
         FailureGroup { signature, key: line.key, wall: Duration::ZERO }
@@ -238,6 +243,7 @@ mod tests {
             has_queues: false,
             system: None,
             measures: None,
+            programs: None,
             same: Some(seed != 5),
             record,
         }

@@ -169,6 +169,7 @@ mod tests {
                     has_queues: false,
                     system: None,
                     measures: None,
+                    programs: None,
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },
                 });

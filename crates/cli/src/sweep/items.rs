@@ -32,7 +32,7 @@ impl Item<'_> {
 }
 
 fn key(scenario: &Scenario, seed: u64) -> Result<Key, CliError> {
-    Ok(Key::of(&scenario.resolve(seed, None)?.to_toml(), scenario.variant()))
+    Ok(Key::of_plan(scenario.resolve(seed, None)?, scenario.variant()))
 }
 
 /// Every scenario with every seed, ordered by seed. Items are created on demand, so the number of seeds does not affect

@@ -36,6 +36,10 @@ pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary) -> Result<()
     suite.add_test_case(check("the same seed gives the same run", &summary.mismatches));
     let unreached: &[String] = if summary.is_complete() { &summary.unreached_marks } else { &[] };
     suite.add_test_case(check("every mark is reached", unreached));
+    if !summary.warnings.is_empty() {
+        let warnings: String = summary.warnings.iter().map(|it| format!("warning: {}\n", one_line(it))).collect();
+        suite.set_system_err(warnings);
+    }
     report.add_test_suite(suite);
     let xml = report.to_string().map_err(|error| CliError::broken(format!("error: JUnit: {error}")))?;
     output::write(path, &xml)
@@ -59,8 +63,9 @@ fn suite(name: &str, counts: &Counts) -> TestSuite {
             true => NonSuccessKind::Error,
             false => NonSuccessKind::Failure,
         };
+        let output: String = failure.output_lines().map(|line| format!("{}\n", one_line(line))).collect();
         let body = format!(
-            "{}\n{} of {} seeds; first {}, fastest {}\nagain: odradek {}",
+            "{}\n{} of {} seeds; first {}, fastest {}\n{output}again: odradek {}",
             one_line(&failure.summary),
             failure.count,
             counts.runs,

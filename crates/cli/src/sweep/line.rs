@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::path::Path;
 
 use scenario::{Plan, System};
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,7 @@ use sim::{Measures, Records, RunRecord, Verdict, ViolationRecord};
 
 use super::Extent;
 use crate::lines::JsonLines;
+use crate::programs::{ProgramSummary, files};
 use crate::worker::{COMMIT, Job, WorkerError};
 
 /// The file of a sweep's results.
@@ -21,6 +23,12 @@ pub const RESULTS: &str = "results.jsonl";
 pub struct Key(u128);
 
 impl Key {
+    /// The key of a plan's run. A program's folder counts from the current one, so that checkouts in different places agree.
+    pub fn of_plan(mut plan: Plan, variant: Option<&str>) -> Key {
+        plan.programs.iter_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
+        Key::of(&plan.to_toml(), variant)
+    }
+
     /// Hashes a plan's TOML, the variant's name and this build's commit.
     pub fn of(plan: &str, variant: Option<&str>) -> Key {
         let hash = |start| fnv(start, plan.bytes().chain(COMMIT.bytes()).chain(variant.unwrap_or_default().bytes()));
@@ -95,6 +103,9 @@ pub struct Line {
     /// The figures for a comparison with other systems, if the scenario makes one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measures: Option<Measures>,
+    /// The files, warnings and last lines of the programs, if the plan has any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub programs: Option<ProgramSummary>,
     pub record: RunRecord,
 }
 

@@ -24,7 +24,11 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
     let mut line = |line: String| writeln!(text, "{line}").expect("writing to a string cannot fail");
     line(format!("{runs} of {total} runs: {passed} passed, {failed} failed, {errors} broke."));
     line(format!("{rechecked} runs were repeated, {fingerprint_mismatches} of them with another fingerprint."));
-    if !(summary.missing.is_empty() && summary.mismatches.is_empty() && summary.unreached_marks.is_empty()) {
+    if !(summary.missing.is_empty()
+        && summary.mismatches.is_empty()
+        && summary.unreached_marks.is_empty()
+        && summary.warnings.is_empty())
+    {
         line(String::new());
     }
     for missing in &summary.missing {
@@ -35,6 +39,9 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
     }
     for mark in &summary.unreached_marks {
         line(format!("- **never reached**: {}", cell(mark)));
+    }
+    for warning in &summary.warnings {
+        line(format!("- **warning**: {}", cell(warning)));
     }
     if !summary.signatures.is_empty() {
         line("\n| failure | runs | | first seed | fastest example | again |".into());
@@ -61,6 +68,10 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
         ));
     }
     commands_below_table.into_iter().for_each(&mut line);
+    for it in summary.signatures.iter().filter(|it| !it.output.is_empty()) {
+        let output: Vec<_> = it.output_lines().map(one_line).collect();
+        line(format!("\n{}:\n\n{}", code(&it.signature), block(&output.join("\n"))));
+    }
     if !summary.variants.is_empty() {
         line(format!("\n{}", block(&printable(&table::render_sweep(&summary.variants, program)))));
     }

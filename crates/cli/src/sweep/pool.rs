@@ -13,8 +13,9 @@ use trace::Mode;
 use super::Extent;
 use super::items::Items;
 use super::line::{self, Key, Line};
-use crate::directory::{DIGEST, Draft, Location, PLAN, VERDICT};
+use crate::directory::{Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
+use crate::programs::{self, ProgramSummary};
 use crate::worker::{COMMIT, Job, Report, Worker, WorkerError, is_measured};
 
 /// A passing seed that is a multiple of this is run twice, to check determinism.
@@ -94,7 +95,7 @@ fn worker_loop(
         let plan = item.scenario.resolve(item.seed, None)?;
         let text = plan.to_toml();
         let variant = item.scenario.variant();
-        let key = Key::of(&text, variant);
+        let key = if plan.programs.is_empty() { Key::of(&text, variant) } else { Key::of_plan(plan.clone(), variant) };
         if finished_keys.contains(&key) {
             if sender.send(Ok(None)).is_err() {
                 return Ok(());
@@ -109,10 +110,16 @@ fn worker_loop(
             is_measured: is_measured(item.scenario),
             again: item.again.clone(),
         };
-        let (record, measures) = match worker.try_run(&job, options.timeout) {
-            Ok(report) => (report.record, report.measures),
-            Err(error) => (line::error_record(&plan, &job, &error), None),
+        let (record, report) = match worker.try_run(&job, options.timeout) {
+            Ok(report) => (report.record.clone(), Some(report)),
+            Err(error) => (line::error_record(&plan, &job, &error.unless_fatal()?), None),
         };
+        let summary = report.as_ref().and_then(|report| Some(report.programs.as_ref()?.summary.clone()));
+        let programs = summary.or((!plan.programs.is_empty()).then(ProgramSummary::default));
+        let fails_at_start = programs.is_some() && programs::fails_at_start(&record);
+        if fails_at_start && !stop.swap(true, Ordering::Relaxed) {
+            errln!("note: the program fails without any fault, so no further seed is started");
+        }
         let (source, name_is_taken) = &options.sources[item.position.scenario];
         let mut line = Line {
             key,
@@ -126,7 +133,8 @@ fn worker_loop(
             has_queues: plan.has_queues(),
             system: Some(plan.system.name().to_owned()),
             same: None,
-            measures,
+            measures: report.as_ref().and_then(|report| report.measures),
+            programs,
             record,
         };
         if let Some(signature) = line.signature() {
@@ -136,8 +144,8 @@ fn worker_loop(
                 *count += 1;
                 *count
             };
-            line.same =
-                save_failing_run(&mut worker, options, &job, &line, source, occurrences <= MAX_TRACES_PER_SIGNATURE)?;
+            let with_trace = occurrences <= MAX_TRACES_PER_SIGNATURE && !fails_at_start;
+            line.same = save_failing_run(&mut worker, options, &job, (&line, report.as_ref()), source, with_trace)?;
             if options.fail_fast {
                 stop.store(true, Ordering::Relaxed);
             }
@@ -160,7 +168,7 @@ fn save_failing_run(
     worker: &mut Worker,
     options: &PoolOptions<'_>,
     job: &Job,
-    line: &Line,
+    (line, report): (&Line, Option<&Report>),
     source: &str,
     with_trace: bool,
 ) -> Result<Option<bool>, CliError> {
@@ -175,6 +183,9 @@ fn save_failing_run(
     };
     let draft = Draft::for_plan(&location.directory, &job.plan)?;
     draft.write(PLAN, &job.plan)?;
+    if let Some(report) = report.filter(|report| report.programs.is_some()) {
+        draft.write_report(report)?;
+    }
     let mut same = None;
     let mut verdict = location.verdict(record, line.measures)?;
     if with_trace && record.verdict == Verdict::Fail {
@@ -182,7 +193,7 @@ fn save_failing_run(
         let again: Result<Report, WorkerError> = worker.try_run(&job, options.timeout);
         if let Ok(report) = again {
             same = Some(report.record.fingerprint == record.fingerprint);
-            draft.write(DIGEST, &report.digest)?;
+            draft.write_report(&report)?;
             verdict = location.verdict(&report.record, report.measures)?;
         }
     }

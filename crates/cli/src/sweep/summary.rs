@@ -7,6 +7,7 @@ use sorted::Map;
 
 use super::ledger::{self, KnownFailures};
 use crate::Status;
+use crate::programs::output::LAST_LINES_HEADING;
 use crate::table::{self, Row};
 
 /// A distinct failure.
@@ -26,8 +27,19 @@ pub struct Signature {
     pub fastest_seconds: f64,
     /// The reason for the fastest run's verdict.
     pub summary: String,
+    /// The last lines that the programs of that run printed before the failure.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub output: Vec<String>,
     /// The arguments that repeat the fastest run, without the program's name.
     pub again: String,
+}
+
+impl Signature {
+    /// The lines of `output` below their heading, or nothing.
+    pub fn output_lines(&self) -> impl Iterator<Item = &str> {
+        let heading = (!self.output.is_empty()).then_some(LAST_LINES_HEADING);
+        heading.into_iter().chain(self.output.iter().map(String::as_str))
+    }
 }
 
 /// The last line of `sweep --json`.
@@ -45,6 +57,9 @@ pub struct Summary {
     /// Messages about missing runs, of the whole sweep or of a shard. Any entry fails the sweep.
     #[serde(default)]
     pub missing: Vec<String>,
+    /// The warnings of the programs in any run, each with its remedy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Runs that passed.
     pub passed: u64,
     /// Runs in which an expectation failed.
@@ -124,6 +139,9 @@ impl Summary {
             let why = if self.is_complete() { "" } else { " (not every seed was run)" };
             line(&mut text, format!("never reached: {mark}{why}"));
         }
+        for warning in &self.warnings {
+            line(&mut text, format!("warning: {warning}"));
+        }
         if !self.variants.is_empty() {
             text.push('\n');
             text += &table::render_sweep(&self.variants, program);
@@ -139,6 +157,7 @@ impl Summary {
             );
             line(&mut text, format!("        {}", ledger::age(known, &failure.signature)));
             line(&mut text, format!("        {}: {}", failure.scenario, failure.summary));
+            failure.output_lines().for_each(|output| line(&mut text, format!("        {output}")));
             line(&mut text, format!("        again: {program} {}", failure.again));
         }
         line(&mut text, self.verdict_label().into());

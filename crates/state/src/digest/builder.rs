@@ -63,6 +63,7 @@ impl DigestBuilder {
                 let (text, detail) = (format!("VIOLATION {oracle}"), format!(": {summary}"));
                 self.violations.push(Line { at: event.at, text, detail });
             }
+            EventKind::ProgramFailed { .. } => self.changes.programs.observe(event, false),
             _ if self.finished => {}
             EventKind::PhaseBegan { phase } => self.on_phase(*phase, event.at, state),
             EventKind::FaultBegan { fault, kind, target } => {
@@ -162,10 +163,16 @@ impl DigestBuilder {
     /// Closes the last chapter and returns the digest, with `closing` as its last lines.
     pub fn finish(mut self, closing: Vec<String>, state: &ClusterState) -> Digest {
         let at = state.at;
-        if self.heading.is_some() {
+        let has_early_programs = !self.finished && !self.changes.programs.is_empty();
+        if has_early_programs && !self.changes.has_begun() {
+            // A program has ended the run during the warmup, whose other changes are not part of the story.
+            self.changes.begin();
+        }
+        if self.heading.is_some() || has_early_programs {
             self.start_chapter(at, None, state);
         }
-        if let Some(first) = self.violations.iter().map(|line| line.at).min() {
+        let failures = self.changes.programs.render(Granularity::Timed).into_iter().map(|(at, _)| at);
+        if let Some(first) = self.violations.iter().map(|line| line.at).chain(failures).min() {
             let at = at.min(first);
             self.heading = Some(Heading::new(at, "checks at the end".into()));
             self.start_chapter(at, None, state);

@@ -8,6 +8,7 @@ use super::timeline::{Step, Timeline, collapse, group_by_burst};
 use crate::ClusterState;
 use crate::activemq::ActiveMqChanges;
 use crate::kafka::KafkaChanges;
+use crate::program::ProgramChanges;
 use crate::queue::QueueChanges;
 
 /// The level of detail at which changes are rendered.
@@ -41,6 +42,7 @@ pub(super) struct ChapterChanges {
     processes: Map<Name, Timeline<ProcessState>>,
     /// Keyed by error name.
     fatal: Map<Name, FatalExits>,
+    pub programs: ProgramChanges,
     kafka: KafkaChanges,
     queues: QueueChanges,
     activemq: ActiveMqChanges,
@@ -50,8 +52,16 @@ impl ChapterChanges {
     /// Starts the story and fixes the set of tracked processes. Nodes that first start later were added by a fault or
     /// by the runner, and are left out.
     pub fn begin(&mut self) {
+        // The problems of a program at its start are part of the story.
+        let programs = std::mem::take(&mut self.programs);
         self.start_chapter();
+        self.programs = programs;
         self.begun = true;
+    }
+
+    /// Whether [`ChapterChanges::begin`] was called.
+    pub fn has_begun(&self) -> bool {
+        self.begun
     }
 
     /// Records an event that `state` already reflects. With `implied_by_heading`, a process change gets no line.
@@ -59,11 +69,14 @@ impl ChapterChanges {
         let at = event.at;
         match &event.kind {
             EventKind::NodeStarted { .. } | EventKind::NodeResumed => {
+                self.programs.observe(event, implied_by_heading);
                 self.on_process_event(event, ProcessState::Running, implied_by_heading);
             }
             EventKind::NodePaused => self.on_process_event(event, ProcessState::Paused, implied_by_heading),
             EventKind::NodeStopped { .. } => {
-                self.on_process_event(event, ProcessState::Stopped, implied_by_heading);
+                if !self.programs.has_exited(event.node) {
+                    self.on_process_event(event, ProcessState::Stopped, implied_by_heading);
+                }
                 self.kafka.observe(event, state);
                 self.on_queue_event(event, state);
             }
@@ -71,6 +84,7 @@ impl ChapterChanges {
                 let first = || FatalExits { nodes: Vec::new(), message: message.clone() };
                 self.fatal.entry(*error).or_insert_with(first).nodes.push((at, event.node));
             }
+            trace::program_events!() => self.programs.observe(event, implied_by_heading),
             trace::queue_events!() => self.on_queue_event(event, state),
             _ => self.kafka.observe(event, state),
         }
@@ -98,6 +112,7 @@ impl ChapterChanges {
     pub fn start_chapter(&mut self) {
         self.processes.values_mut().for_each(Timeline::start_chapter);
         self.fatal.clear();
+        self.programs.start_chapter();
         self.kafka.start_chapter();
         self.queues.start_chapter();
         self.activemq.start_chapter();
@@ -111,9 +126,9 @@ impl ChapterChanges {
         if state.queueing.queues.is_empty() { self.kafka.roles(target, state) } else { self.queues.roles(target) }
     }
 
-    /// The chapter's lines with their times: fatal errors, processes, then the broker's own changes.
+    /// The chapter's lines with their times: programs, fatal errors, processes, then the broker's own changes.
     pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, String)> {
-        let mut lines = Vec::new();
+        let mut lines = self.programs.render(granularity);
         for (error, FatalExits { nodes, message }) in &self.fatal {
             // The digest omits the message, whose offsets depend on the schedule.
             let reason = if granularity == Granularity::Timed { format!(": {message}") } else { String::new() };

@@ -191,3 +191,37 @@ fn an_internal_topic_gets_one_line_after_the_user_topics() {
         assert!(lines[1].ends_with("   __consumer_offsets: 17 of 50 partitions moved"), "{text}");
     }
 }
+
+fn program_exit(node: &'static str, incarnation: u32) -> [NodeEvent; 3] {
+    let exited = EventKind::ProgramExited { status: Name::new("exit status 1"), was_requested: false };
+    [(node, exited), (node, EventKind::NodeStopped { reason: StopReason::Exit }), node_started(node, incarnation)]
+}
+
+fn refused(node: &'static str, address: &str) -> NodeEvent {
+    (node, EventKind::ProgramWarned { problem: Name::new("address-refused"), subject: Name::new(address) })
+}
+
+#[test]
+fn an_exit_and_its_restart_share_a_line_and_a_warning_from_the_warmup_appears_once() {
+    let printed = ("a-0", EventKind::ProgramPrinted { is_stderr: false, line: "a log line".into() });
+    let mut story = vec![node_started("a-0", 0), refused("a-0", "db\n:5432"), printed, phase(Phase::Chaos)];
+    story.extend([fault("pause", "b-0"), refused("a-1", "db\n:5432")]);
+    story.extend(program_exit("a-0", 1));
+    let digest = digest_of(story);
+    let lines = |times| digest.render(times).lines().skip(1).map(|line| line.trim().to_owned()).collect::<Vec<_>>();
+    let warning = r"a-0 was refused a connection to db\n:5432";
+    assert_eq!(lines(false), ["before any fault", warning, "#1 pause b-0", "a-0 ended with exit status 1", "PASS"]);
+    assert_eq!(lines(true)[3..], ["7.000s    a-0 ended with exit status 1, and started again at 9.000s", "PASS"]);
+}
+
+#[test]
+fn a_crash_loop_that_ends_the_run_in_the_warmup_takes_two_lines() {
+    let mut story: Vec<NodeEvent> = (1..=8).flat_map(|incarnation| program_exit("a-0", incarnation)).collect();
+    story.push(("a-0", EventKind::ProgramFailed { problem: Name::new("crash-loop"), message: "m".into() }));
+    let digest = digest_of(story);
+    let lines: Vec<&str> = digest.chapters.iter().flat_map(|it| &it.lines).map(|line| line.text.as_str()).collect();
+    assert_eq!(
+        lines,
+        ["a-0 ended with exit status 1 (8 in all, the last at 22.000s)", "FAILURE of a program: crash-loop"]
+    );
+}

@@ -166,7 +166,7 @@ mod tests {
     #[test]
     fn the_chart_the_table_and_the_life_escape_the_name_of_a_queue() {
         let (events, plan) = (events(), crate::bench::score::tests::plan());
-        let mut lanes = lanes(&events);
+        let mut lanes = lanes(&events, &[]);
         let report = QueueReport::new(&plan, &events, None, Some(&mut lanes));
         let (reason, history) = report.message.as_ref().unwrap();
         let parts = [crate::report::timeline::render(&lanes), totals(&report.totals), life(reason, history)];

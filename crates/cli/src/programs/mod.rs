@@ -1,0 +1,76 @@
+//! Keeps and presents what the user's own programs leave after a run: their output, their warnings and the hashes of their files.
+
+pub mod files;
+pub mod output;
+pub mod warnings;
+
+use scenario::Plan;
+use serde::{Deserialize, Serialize};
+use sim::{ProgramLog, RunRecord, Verdict};
+
+use self::files::Hashes;
+use self::warnings::Warnings;
+use crate::error::CliError;
+
+/// The explanation for two runs of one plan with programs that differ.
+pub const CAUSES_OF_DIFFERENCE: &str = "\
+a program repeats its run only if all that it reads is the same. Likely causes:
+   - it keeps a file outside its working folder, such as a cache in $HOME or a database in /tmp
+   - it reads something that differs between runs, such as a file's times or /proc
+   - its files, its libraries or its runtime have changed, or PATH leads to others
+   - the runs were on different kinds of processor";
+
+/// The part of a worker's report that is about programs.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ProgramReport {
+    /// The plan with the hashes of the programs' files, as TOML.
+    pub plan: String,
+    /// The content of the run's file of output.
+    pub output: String,
+    pub summary: ProgramSummary,
+}
+
+/// The part of a [`ProgramReport`] that a sweep stores for each run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ProgramSummary {
+    /// The hashes of the programs' files. A sweep repeats a run that has none.
+    pub files: Hashes,
+    /// The lines of output that come with a failure.
+    pub last_lines: Vec<String>,
+    pub warnings: Warnings,
+}
+
+impl ProgramReport {
+    /// Builds the report for a plan that has its hashes. `None` for a run without programs.
+    pub fn of(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Option<ProgramReport> {
+        if plan.programs.is_empty() {
+            return None;
+        }
+        let summary = ProgramSummary {
+            // Such a failure is often cured elsewhere, for example by installing a library.
+            files: if fails_at_start(record) { Hashes::new() } else { files::recorded(plan) },
+            last_lines: output::last_lines(record, log),
+            warnings: Warnings::of(log),
+        };
+        Some(ProgramReport { plan: plan.to_toml(), output: output::file_content(log), summary })
+    }
+}
+
+/// Whether the programs of this run never began to work, for a reason that no fault explains.
+pub fn fails_at_start(record: &RunRecord) -> bool {
+    let has = |prefix: &str| record.violations.iter().any(|it| !it.expected && it.signature.starts_with(prefix));
+    // A run that hung or aborted has no events, and its faults are unknown.
+    let is_early = record.faults == 0 && record.events > 0;
+    has("program/never-connected") || (is_early && (has("program/") || record.verdict == Verdict::Error))
+}
+
+/// Refuses a plan with programs or stubs for a command that runs in real time.
+pub fn refuse_in_real_time(plan: &Plan, command: &str, help: &str) -> Result<(), CliError> {
+    let program = plan.programs.first().map(|program| format!("the program `{}`", program.service));
+    match program.or(plan.stubs.first().map(|stub| format!("the stub `{}`", stub.name))) {
+        Some(subject) => Err(CliError::input(format!(
+            "error: {subject} runs only in simulated time, and `{command}` runs in real time\nhelp: {help}"
+        ))),
+        None => Ok(()),
+    }
+}

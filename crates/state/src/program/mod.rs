@@ -1,0 +1,72 @@
+//! Describes the events of the user's own programs and of HTTP stubs, and says what to do about their warnings.
+
+mod digest;
+
+use trace::EventKind;
+
+pub(crate) use digest::ProgramChanges;
+
+use crate::describe::truncate_text;
+
+/// Describes one of [`trace::program_events`].
+pub(crate) fn describe(kind: &EventKind) -> String {
+    use EventKind as K;
+    match kind {
+        K::ProgramPrinted { is_stderr: false, line } => format!("prints: {line}"),
+        K::ProgramPrinted { is_stderr: true, line } => format!("prints to stderr: {line}"),
+        K::ProgramExited { status, was_requested } => {
+            format!("ends {}", describe_exit(status.as_str(), *was_requested))
+        }
+        K::ProgramWarned { problem, subject } => describe_program_warning(problem.as_str(), subject.as_str()),
+        K::ProgramFailed { message, .. } => message.to_string(),
+        K::HttpRequested { client, method, path, status } => {
+            format!("responds {status} to {method} {} of {client}", truncate_text(path))
+        }
+        other => unreachable!("{} is no event of a program", other.name()),
+    }
+}
+
+fn describe_exit(status: &str, was_requested: bool) -> String {
+    format!("with {status}{}", if was_requested { " after SIGTERM" } else { "" })
+}
+
+/// Describes a `ProgramWarned` event. The text follows the name of the node.
+pub fn describe_program_warning(problem: &str, subject: &str) -> String {
+    match problem {
+        "address-refused" => format!("was refused a connection to {subject}"),
+        "unreachable" => format!("cannot reach {subject}"),
+        "unknown-call" => format!("got ENOSYS for the system call {subject}"),
+        "bad-protocol" => format!("sent {subject}"),
+        "bad-request" => format!("got a malformed or oversized request from {subject}, and responded 400"),
+        "writes-outside" => format!("writes outside its working folder, to {subject}"),
+        "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
+        "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
+        "unknown-route" => format!("has no route for {subject}, and responded 404"),
+        other => format!("{other}: {subject}"),
+    }
+}
+
+/// Says what to do about a `ProgramWarned` event with this problem.
+pub fn program_warning_help(problem: &str) -> Option<&'static str> {
+    Some(match problem {
+        "address-refused" => {
+            "Only the brokers and stubs exist. Pass the brokers' address in `env`, as {bootstrap} or {url}. For an HTTP \
+             service, add a [[stub]] and pass {url:NAME}. Replace a database with SQLite, or switch it off."
+        }
+        "unreachable" => {
+            "UDP and Unix sockets lead nowhere. That is harmless for metrics and logs; otherwise use a [[stub]]."
+        }
+        "unknown-call" => {
+            "Most libraries fall back to an older call. If the program fails here, report the call's name, and test with \
+             `odradek serve` meanwhile."
+        }
+        "bad-protocol" => "Switch off TLS and HTTP/2, and check that the address is that of the right broker or stub.",
+        "writes-outside" => {
+            "Such a file outlives the run, so a seed may not repeat. Use a relative path, or one below $TMPDIR."
+        }
+        "output-omitted" => "Lower the program's log level.",
+        "killed-after-grace" => "Let the program exit on SIGTERM, or raise `grace`.",
+        "unknown-route" => "Add the request to the stub's `routes`.",
+        _ => return None,
+    })
+}
