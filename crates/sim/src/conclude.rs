@@ -15,7 +15,7 @@ use crate::outcome::{
 };
 use crate::phases::RunData;
 use crate::tables::tables_on;
-use crate::{fates, queue, service_rows, vacuity, verdict};
+use crate::{fates, flows, queue, service_rows, vacuity, verdict};
 
 /// The value of [`RunRecord::schema`].
 const RECORD_SCHEMA: u32 = 1;
@@ -24,7 +24,9 @@ const RECORD_SCHEMA: u32 = 1;
 pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
     let summary = run_data.results.tally.summary();
     let violations = violations(plan, &run_data);
-    let vacuities = vacuity::find(plan, &run_data, &summary);
+    // A run that a program ended early has not come to its checks.
+    let vacuities =
+        if run_data.program_failure.is_some() { Vec::new() } else { vacuity::find(plan, &run_data, &summary) };
     let (verdict, reason) = verdict::decide(plan, &run_data, &violations, &vacuities, &summary);
     let idle_oracles =
         run_data.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
@@ -92,7 +94,8 @@ fn oracle_record(report: &OracleReport) -> OracleRecord {
 fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
     let record = |finding: &oracle::Finding| ViolationRecord {
         oracle: finding.oracle.to_owned(),
-        expected: plan.expect.violation.iter().any(|expected| expected == finding.oracle),
+        expected: plan.expect.violation.iter().any(|expected| expected == finding.oracle)
+            && !flows::is_unfinished(finding),
         signature: finding.signature.clone(),
         event: finding.event.0,
         at: format!("{:.3}s", finding.at as f64 / 1e9),

@@ -13,6 +13,7 @@ use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Name};
 
 use crate::expectation::{Expectations, is_excused_by};
+use crate::flows::{self, FlowResult};
 use crate::history::ConditionHistory;
 use crate::kafka::client_errors::ClientError;
 use crate::measures::Meter;
@@ -69,6 +70,9 @@ struct Folds {
     findings: Vec<Finding>,
     /// The facts that user services reported.
     facts: Vec<Fact>,
+    /// `None` unless the plan has flows.
+    flow_history: Option<flows::History>,
+    flows: Vec<FlowResult>,
     /// The number of findings already emitted as events.
     emitted: usize,
 }
@@ -89,6 +93,8 @@ pub struct JudgeResults {
     pub digest: DigestBuilder,
     /// Violations of oracles and of the scenario's own conditions.
     pub findings: Vec<Finding>,
+    /// The result of each flow. Its findings are in `findings`.
+    pub flows: Vec<FlowResult>,
     /// The `never` conditions that had no value at any time.
     pub never_known: Vec<Condition>,
     /// Errors from which clients did not recover.
@@ -114,6 +120,8 @@ impl Judge {
             history: ConditionHistory::default(),
             findings: Vec::new(),
             facts: Vec::new(),
+            flow_history: (!plan.flows.is_empty()).then(|| flows::History::new(&plan)),
+            flows: Vec::new(),
             emitted: 0,
         };
         Judge(Rc::new(Inner {
@@ -265,7 +273,7 @@ impl Judge {
     }
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
-        let Folds { state, oracles, digest, expectations, history, findings, facts, .. } = folds;
+        let Folds { state, oracles, digest, expectations, history, findings, facts, flow_history, .. } = folds;
         let change = Change::of(&event.kind);
         facts.extend(fact_of(event));
         if let EventKind::NodePanicked { message } = &event.kind {
@@ -285,6 +293,9 @@ impl Judge {
         }
         expectations.observe(event);
         history.observe(event, state);
+        if let Some(flow_history) = flow_history {
+            flow_history.observe(event, state);
+        }
         state.apply(event);
         let first_new = findings.len();
         if self.0.mode == JudgeMode::Immediate {
@@ -330,14 +341,27 @@ impl Judge {
         folds.emitted = folds.findings.len();
     }
 
+    /// Records a violation that ends the run, in place of [`Judge::finish`]. It explains all others, so it comes first.
+    pub fn finish_early(&self, finding: Finding) {
+        self.0.folds.borrow_mut().findings.push(finding);
+        self.emit_violations();
+        self.0.folds.borrow_mut().findings.rotate_right(1);
+        self.catch_up();
+    }
+
     /// Runs the final checks. `end` holds the results of the final read and the disk scan.
-    pub fn finish(&self, end: &EndOfRun) {
+    pub fn finish(&self, end: &EndOfRun, contents: &flows::Contents) {
         self.catch_up();
         let mut folds = self.0.folds.borrow_mut();
-        let Folds { state, history, oracles, expectations, findings, facts, .. } = &mut *folds;
+        let Folds { state, history, oracles, expectations, findings, facts, flow_history, flows, .. } = &mut *folds;
         let first_new = findings.len();
-        // User checks come first, because they describe a failure in the service's own terms.
+        // User checks and flows come first, because they describe a failure in the service's own terms.
         findings.extend(self.0.user_services.run_checks(facts, (state.last, state.at)));
+        if let Some(history) = flow_history {
+            let (plan, router) = (&*self.0.plan, &state.queueing.router);
+            *flows = flows::check(&flows::Sources { plan, history, contents, facts, router });
+            flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
+        }
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
         reason::explain(findings, first_new, &view);
@@ -357,7 +381,8 @@ impl Judge {
             client_errors: folds.history.client_errors.unresolved(&folds.state),
             refusals: folds.history.queue_client_errors.unresolved(&clients, &folds.state),
             state: std::mem::take(&mut folds.state),
-            reports: folds.oracles.report(),
+            reports: folds.oracles.report().into_iter().chain(flows::report(&folds.flows)).collect(),
+            flows: std::mem::take(&mut folds.flows),
             fates: folds.oracles.fates().to_vec(),
             exemptions: folds.oracles.exemptions().cloned().collect(),
             tally: folds.oracles.take_tally(),

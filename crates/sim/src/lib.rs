@@ -10,6 +10,7 @@ mod conclude;
 mod expectation;
 mod fates;
 mod faults;
+mod flows;
 mod history;
 mod judge;
 mod kafka;
@@ -49,9 +50,13 @@ pub use oracle::Fate;
 pub use outcome::{
     ErrorRecord, FateRecord, GroupRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
+pub use program::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 pub use progress::Progress;
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
-pub use run::{RunError, run_plan, run_plan_measured, run_plan_on, run_plan_on_sockets, run_plan_with};
+pub use run::{
+    DetailedOutcome, RunError, run_plan, run_plan_detailed, run_plan_measured, run_plan_on, run_plan_on_sockets,
+    run_plan_with,
+};
 pub use service_rows::{Activity, ServiceRow};
 pub use story::{initial_state, story};
 pub use system::ExternalNodeFn;

@@ -9,6 +9,7 @@ use trace::{Event, EventId, EventKind, Name, Phase};
 use crate::faults::{Effect, Injector};
 use crate::judge::{Judge, JudgeMode, JudgeResults};
 use crate::measures::Measures;
+use crate::program::{self, Failure, ProgramLog};
 use crate::progress::Progress;
 use crate::run_state::RunContext;
 use crate::supervisor;
@@ -23,6 +24,9 @@ pub(crate) struct RunData {
     pub setup_error: Option<String>,
     /// The services that are user code.
     pub user_services: Vec<String>,
+    pub program_log: ProgramLog,
+    /// The reason why a program ended the run early.
+    pub program_failure: Option<Failure>,
     pub events: Vec<Event>,
     pub event_count: u64,
     /// `None` on real sockets.
@@ -59,11 +63,23 @@ async fn drive(system: Rc<dyn System>, run: RunContext, external: Option<Externa
         None => system.add_nodes(&run),
     }
     system.add_services(&run);
+    program::add_nodes(&run, system.client_endpoint());
     supervisor::start(world, plan, &run.state);
     let injector = Injector::new(&run, system.clone(), judge.clone());
+    let reads = tokio::select! {
+        biased;
+        () = run.state.programs.wait_for_failure() => Vec::new(),
+        reads = run_until_read(&*system, &run, &judge, &injector) => reads,
+    };
+    finish(&*system, run, judge, injector, reads)
+}
 
+/// Runs the phases up to the end of the final read.
+async fn run_until_read(system: &dyn System, run: &RunContext, judge: &Judge, injector: &Injector) -> Vec<FreshRead> {
+    let RunContext { world, plan, .. } = run;
     let warmup = begin(world, Phase::Warmup);
-    system.boot(&run, &judge, warmup).await;
+    program::start_stubs(run, warmup);
+    system.boot(run, judge, warmup).await;
 
     world.sleep_until(plan.phases.chaos_starts().nanos()).await;
     injector.start(begin(world, Phase::Chaos));
@@ -82,11 +98,12 @@ async fn drive(system: Rc<dyn System>, run: RunContext, external: Option<Externa
     begin(world, Phase::Settle);
 
     world.sleep_until(plan.phases.producers_stop().nanos()).await;
-    stop_producers(&run);
+    stop_producers(run);
 
     world.sleep_until(plan.phases.end().nanos()).await;
-    let reads = system.final_read(&run, &judge, begin(world, Phase::Verify)).await;
-    finish(&*system, run, judge, injector, reads)
+    let verify = begin(world, Phase::Verify);
+    program::stop_all(run, verify).await;
+    if run.state.programs.has_failed() { Vec::new() } else { system.final_read(run, judge, verify).await }
 }
 
 fn begin(world: &World, phase: Phase) -> EventId {
@@ -109,6 +126,7 @@ fn add_external_nodes(system: &dyn System, run: &RunContext, external: &External
 
 fn stop_producers(run: &RunContext) {
     run.state.stop_producing.set(true);
+    program::stop_producers(run);
     // A user's service does not read that flag, and sends until it is killed.
     for producer in run.plan.producers.iter().filter(|producer| run.user_services.services.contains_key(&producer.name))
     {
@@ -125,9 +143,13 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
     run.meter.iter().for_each(|meter| meter.borrow_mut().observe_reads(&reads));
     let disks = system.scan_disks(&run);
     let simulated_ns = run.world.now_ns();
+    let (program_failure, violation) = program::failure(&run);
     // Without the queues no service has started, and every final check would only repeat the setup error.
-    if !(run.plan.has_queues() && run.state.setup_error.borrow().is_some()) {
-        judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event });
+    let lacks_queues = run.plan.has_queues() && run.state.setup_error.borrow().is_some();
+    if let Some(violation) = violation {
+        judge.finish_early(violation);
+    } else if program_failure.is_none() && !lacks_queues {
+        judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event }, &run.state.contents);
     }
     let effects = injector.effects();
     let results = judge.into_results();
@@ -138,6 +160,8 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
         setup_error: run.state.setup_error.take(),
         user_services: run.user_services.services.keys().cloned().collect(),
         results,
+        program_log: run.state.programs.log.take(),
+        program_failure,
         events: finished.events,
         event_count: finished.event_count,
         fingerprint: Some(finished.fingerprint),

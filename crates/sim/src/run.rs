@@ -17,6 +17,7 @@ use crate::measures::{Measures, Meter};
 use crate::options::RunOptions;
 use crate::outcome::Outcome;
 use crate::phases::{RunData, run_phases};
+use crate::program::{self, Failure, ProgramLog};
 use crate::real::Skipped;
 use crate::run_state::RunContext;
 use crate::system::ExternalNodeFn;
@@ -36,6 +37,21 @@ pub enum RunError {
         "service `{0}` cannot run on this cluster: services of your own need Kafka. To test an AMQP client, use `odradek serve --system rabbitmq`"
     )]
     NeedsKafka(String),
+    /// A program of the plan cannot be run, which is bad input. The text has the reason, and a line with `help:`.
+    #[error("{0}")]
+    Program(String),
+}
+
+/// An [`Outcome`] with the results that only some runs have.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct DetailedOutcome {
+    /// The verdict, the digest and the events.
+    pub outcome: Outcome,
+    /// The figures for a comparison with other systems, if the run was measured.
+    pub measures: Option<Measures>,
+    /// The output, warnings and files of the plan's programs.
+    pub programs: ProgramLog,
 }
 
 /// Runs a plan in a simulated world.
@@ -62,9 +78,18 @@ pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServ
 /// # Errors
 /// As [`run_plan`].
 pub fn run_plan_measured(plan: &Plan, options: &RunOptions) -> Result<(Outcome, Measures), RunError> {
-    let run_data = simulate(plan, options, &UserServices::default(), true)?;
-    let measures = run_data.measures.expect("the run has a meter");
-    Ok((conclude(plan, options, run_data), measures))
+    let DetailedOutcome { outcome, measures, .. } = run_plan_detailed(plan, options, true)?;
+    Ok((outcome, measures.expect("the run has a meter")))
+}
+
+/// Like [`run_plan`] or, with `is_measured`, [`run_plan_measured`], and also returns the output of the plan's programs.
+///
+/// # Errors
+/// As [`run_plan`].
+pub fn run_plan_detailed(plan: &Plan, options: &RunOptions, is_measured: bool) -> Result<DetailedOutcome, RunError> {
+    let mut run_data = simulate(plan, options, &UserServices::default(), is_measured)?;
+    let (measures, programs) = (run_data.measures, std::mem::take(&mut run_data.program_log));
+    Ok(DetailedOutcome { outcome: conclude(plan, options, run_data), measures, programs })
 }
 
 fn simulate(
@@ -73,8 +98,11 @@ fn simulate(
     user_services: &UserServices,
     is_measured: bool,
 ) -> Result<RunData, RunError> {
-    let has_user_code = !user_services.services.is_empty() || !user_services.checks.is_empty();
-    let attempt = |mode| {
+    program::check_plan(plan, user_services)?;
+    // Under madsim's executor a thread cannot be started, and the tracer needs one.
+    let has_user_code =
+        plan.programs.is_empty() && !(user_services.services.is_empty() && user_services.checks.is_empty());
+    let attempt = |mode| -> Result<Option<RunData>, RunError> {
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         let run = move |world: host::sim::World| {
             let meter = is_measured.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
@@ -85,17 +113,23 @@ fn simulate(
         run_world(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
     let run_data = if !has_user_code && may_batch(plan, options) { attempt(JudgeMode::Batched)? } else { None };
-    Ok(match run_data {
+    let run_data = match run_data {
         Some(run_data) => run_data,
         None => attempt(JudgeMode::Immediate)?.expect("an immediate judge never needs a rerun"),
-    })
+    };
+    match run_data.program_failure {
+        Some(Failure::Start(message)) => Err(RunError::Program(message)),
+        _ => Ok(run_data),
+    }
 }
 
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a
-/// violation anyway, the run is repeated.
+/// violation anyway, the run is repeated. Flows need the routine events that a batch skips, and programs are too
+/// slow to run twice.
 fn may_batch(plan: &Plan, options: &RunOptions) -> bool {
     let expects_no_violation = plan.cluster.flaws.is_empty() && plan.expect.violation.is_empty();
-    options.trace == Mode::None && expects_no_violation && plan.notes.is_empty()
+    let is_plain = plan.notes.is_empty() && plan.flows.is_empty() && plan.programs.is_empty();
+    options.trace == Mode::None && expects_no_violation && is_plain
 }
 
 fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
@@ -148,6 +182,7 @@ fn run_in_real_world(
     data: &Path,
     make_external: impl FnOnce(&RealWorld) -> Option<ExternalNodeFn> + Send + 'static,
 ) -> Result<Outcome, RunError> {
+    program::check_real_plan(plan)?;
     let world_options = host::real::WorldOptions { seed: plan.seed, trace: options.trace, data: data.to_owned() };
     let (owned_plan, progress) = (plan.clone(), options.progress.clone());
     let run = move |world: RealWorld| {

@@ -7,15 +7,19 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Host, World};
+use host::{Address, Host, World};
 use scenario::Plan;
 use sorted::{Map, Set};
 use tokio::sync::Notify;
 use trace::{EventId, Name};
 
 use crate::measures::Meter;
+use crate::program::{self, Programs};
 use crate::shutdown::ShutdownRequests;
 use crate::user_services::UserServices;
+
+/// The distance between a broker's ports before and after `new-address`. It avoids the port of Kafka's controllers.
+const PORT_STEP: u16 = 100;
 
 /// Handles to the parts of one run. Clones share them.
 #[derive(Clone)]
@@ -39,6 +43,11 @@ impl RunContext {
             user_services: Rc::new(user_services),
             meter: None,
         }
+    }
+
+    /// Sends SIGTERM to a node's process. Returns false if the process does not handle it, and must be killed instead.
+    pub fn request_shutdown(&self, node: Name, cause: EventId) -> bool {
+        program::terminate(self, node, cause) || self.shutdowns.request(node, cause)
     }
 
     /// Registers `node` with the user's code for `service`, and returns false if there is none. The code starts when the topics
@@ -86,9 +95,24 @@ pub struct RunState {
     pub admin_tasks: RefCell<Map<usize, Rc<AdminTask>>>,
     /// The topics that faults have created, or the queues that their owners have declared.
     pub created_topics: RefCell<Set<String>>,
+    /// The keys and values that flows compare.
+    pub contents: crate::flows::Contents,
+    /// The state of the programs and their output.
+    pub programs: Programs,
 }
 
 impl RunState {
+    /// The current address of a broker whose first port was `port`.
+    pub fn address_at(&self, broker: Name, port: u16) -> Address {
+        let moves = self.address_changes.borrow().get(&broker).copied().unwrap_or(0);
+        Address::new(broker, port + PORT_STEP * moves)
+    }
+
+    /// Whether this is the current or an earlier address of a broker whose first port was `port`.
+    pub fn has_had_address(&self, address: Address, port: u16) -> bool {
+        (port..=self.address_at(address.host, port).port).step_by(PORT_STEP.into()).any(|port| port == address.port)
+    }
+
     /// Whether the topic has been created, by the setup node or by a fault.
     pub fn has_topic(&self, plan: &scenario::Plan, topic: &str) -> bool {
         self.topics_ready.get().is_some()

@@ -10,6 +10,7 @@ use state::ClusterState;
 use trace::{EventId, Name};
 
 use crate::judge::Judge;
+use crate::program::Endpoint;
 use crate::run_state::RunContext;
 
 /// Runs the external program that replaces the node named by the host, such as `broker-1`, until the future that it is given
@@ -35,7 +36,10 @@ pub(crate) trait System {
     /// Registers the cluster's nodes without starting them.
     fn add_nodes(&self, run: &RunContext);
 
-    /// Registers the plan's services and the nodes that the methods below start, without starting them.
+    /// The port and the framing with which programs reach a broker.
+    fn client_endpoint(&self) -> Endpoint;
+
+    /// Registers the plan's services that are no programs, and the nodes that the methods below start, without starting them.
     fn add_services(&self, run: &RunContext);
 
     /// Starts the cluster, the services, and the node that creates the topics or queues.

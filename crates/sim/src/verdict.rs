@@ -6,6 +6,7 @@ use scenario::Plan;
 use crate::kafka::client_errors;
 use crate::outcome::{Verdict, ViolationRecord};
 use crate::phases::RunData;
+use crate::program::Failure;
 use crate::vacuity::Vacuity;
 use crate::{Terms, fates, queue};
 
@@ -27,15 +28,20 @@ pub(crate) fn decide(
         );
         return (Verdict::Error, format!("ERROR: the {topic}s could not be created: {error}"));
     }
+    if let Some(Failure::Run { verdict, message, .. }) = &run_data.program_failure {
+        return (*verdict, format!("{}: {message}", if *verdict == Verdict::Fail { "FAIL" } else { "ERROR" }));
+    }
     let errors = errors(plan, run_data, summary);
+    let flows = run_data.results.flows.iter().filter_map(|flow| flow.success.as_ref());
+    let flows: String = flows.map(|flow| format!("; flow {flow}")).collect();
     match failure(plan, violations, vacuities) {
         Some(failure) => (Verdict::Fail, format!("FAIL: {failure}{errors}")),
         None if plan.expect.violation.is_empty() => {
-            (Verdict::Pass, format!("PASS: {}{errors}", describe_counts(plan, run_data, summary)))
+            (Verdict::Pass, format!("PASS: {}{flows}{errors}", describe_counts(plan, run_data, summary)))
         }
         None => match queue::results::describe_expected_loss(plan, summary).filter(|_| plan.has_queues()) {
-            Some(loss) => (Verdict::Pass, format!("PASS: {loss}")),
-            None => (Verdict::Pass, format!("{EXPECTED_VIOLATION}: {}", plan.expect.violation.join(", "))),
+            Some(loss) => (Verdict::Pass, format!("PASS: {loss}{flows}")),
+            None => (Verdict::Pass, format!("{EXPECTED_VIOLATION}: {}{flows}", plan.expect.violation.join(", "))),
         },
     }
 }

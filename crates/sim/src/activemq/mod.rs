@@ -19,6 +19,7 @@ use state::ClusterState;
 use trace::{EventId, Name};
 
 use crate::judge::Judge;
+use crate::program::Endpoint;
 use crate::queue;
 use crate::run_state::RunContext;
 use crate::system::System;
@@ -50,6 +51,10 @@ impl System for ActiveMq {
 
     fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
+    }
+
+    fn client_endpoint(&self) -> Endpoint {
+        Endpoint { port: activemq_broker::AMQP_PORT, framing: activemq_broker::amqp_framing() }
     }
 
     fn add_services(&self, run: &RunContext) {

@@ -116,7 +116,7 @@ impl Injector {
                     world.power_loss(*node, begun, host::sim::Keep::None);
                     world.replace_disk(*node);
                 }
-                FaultKind::Shutdown { .. } if self.0.run.shutdowns.request(*node, begun) => {}
+                FaultKind::Shutdown { .. } if self.0.run.request_shutdown(*node, begun) => {}
                 FaultKind::NewAddress { .. } => {
                     *self.0.run.state.address_changes.borrow_mut().entry(*node).or_default() += 1;
                     world.kill(*node, begun);

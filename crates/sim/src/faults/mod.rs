@@ -219,6 +219,7 @@ impl Injector {
             target: Name::new(&target),
         };
         let begun = self.0.run.world.emit(cause, kind);
+        self.0.run.state.programs.has_had_faults.set(true);
         self.apply(fault_index, fault, begun, &names(&first), &names(&second.unwrap_or_default()));
     }
 
@@ -232,11 +233,10 @@ impl Injector {
         match active.heal_action {
             HealAction::Start(nodes) => {
                 for node in nodes {
-                    // Kill the node in case its controlled shutdown has not finished.
-                    if matches!(fault.kind, FaultKind::Shutdown { .. }) {
-                        world.kill(node, ended);
+                    match fault.kind {
+                        FaultKind::Shutdown { .. } => self.start_after_shutdown(node, ended),
+                        _ => self.start_node(node, ended),
                     }
-                    self.start_node(node, ended);
                 }
             }
             HealAction::Resume(nodes) => {
@@ -259,11 +259,7 @@ impl Injector {
             HealAction::Clocks(nodes) => self.restore_clocks(fault, &nodes),
             HealAction::Consumers(nodes) => self.update_processing_time(&nodes),
             HealAction::Rolling(restart) => {
-                for node in restart.down.take() {
-                    // The node may still be shutting down.
-                    world.kill(node, ended);
-                    self.start_node(node, ended);
-                }
+                restart.down.take().into_iter().for_each(|node| self.start_after_shutdown(node, ended));
             }
             HealAction::Release => world.release(active.begun),
             HealAction::Steps(cuts) => cuts.heal_all(world),
@@ -332,10 +328,37 @@ impl Injector {
         self.start_node(node, cause);
     }
 
-    /// Starts a node that is down, unless an active fault keeps it down.
+    /// Starts a node whose controlled shutdown may not have finished. A program has its `grace`, and any other process is killed.
+    fn start_after_shutdown(&self, node: Name, cause: EventId) {
+        if !self.is_in_grace(node) {
+            self.0.run.world.kill(node, cause);
+            return self.start_node(node, cause);
+        }
+        let injector = self.clone();
+        self.0.run.world.spawn(async move {
+            injector.wait_for_program(node).await;
+            injector.start_node(node, cause);
+        });
+    }
+
+    /// Whether the node's program still runs after SIGTERM.
+    fn is_in_grace(&self, node: Name) -> bool {
+        self.0.run.state.programs.is_stopping(node) && self.0.run.world.is_up(node)
+    }
+
+    /// Waits until a program that was sent SIGTERM has exited or been killed.
+    async fn wait_for_program(&self, node: Name) {
+        const POLL_INTERVAL_NS: u64 = 10_000_000;
+        while self.is_in_grace(node) {
+            self.0.run.world.sleep(POLL_INTERVAL_NS).await;
+        }
+    }
+
+    /// Starts a node that is down, unless an active fault keeps it down or its program has done its work.
     fn start_node(&self, node: Name, cause: EventId) {
-        if !self.is_held_down(node) && !self.0.run.world.is_up(node) {
-            self.0.run.world.start(node, cause);
+        let RunContext { world, state, .. } = &self.0.run;
+        if !self.is_held_down(node) && !world.is_up(node) && !state.programs.is_done(node, state) {
+            world.start(node, cause);
         }
     }
 

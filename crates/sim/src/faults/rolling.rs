@@ -51,11 +51,12 @@ impl Injector {
             if !world.is_up(node) {
                 continue;
             }
-            if !self.0.run.shutdowns.request(node, begun) {
+            if !self.0.run.request_shutdown(node, begun) {
                 world.kill(node, begun);
             }
             restart.down.borrow_mut().push(node);
             world.sleep(down.nanos()).await;
+            self.wait_for_program(node).await;
             if !self.is_rolling(fault_index, restart) {
                 return;
             }

@@ -25,6 +25,7 @@ pub(crate) use self::metrics::awaits_replica;
 use self::services::Audit;
 pub use self::services::settings;
 use crate::judge::Judge;
+use crate::program::Endpoint;
 use crate::run_state::RunContext;
 use crate::system::System;
 
@@ -49,6 +50,10 @@ impl System for Kafka {
 
     fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
+    }
+
+    fn client_endpoint(&self) -> Endpoint {
+        Endpoint { port: services::KAFKA_PORT, framing: broker::kafka_framing() }
     }
 
     fn add_services(&self, run: &RunContext) {

@@ -1,3 +1,215 @@
 //! Runs the user's own programs as nodes, and the HTTP stubs that they call.
+//!
+//! A node's task drives a [`tracer::Program`] on the simulation's thread, so simulated time stands still while the program computes.
 
+mod connections;
+mod exits;
+mod failure;
+mod folder;
+mod frames;
+mod launch;
+mod lines;
+mod log;
+mod node;
+mod process;
+mod routes;
+mod stub;
 pub(crate) mod wire;
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::io;
+use std::rc::Rc;
+
+use host::Host;
+use oracle::Finding;
+use scenario::Plan;
+use sorted::Map;
+use tokio::sync::SetOnce;
+use trace::{EventId, EventKind, Name};
+
+pub(crate) use self::failure::Failure;
+use self::failure::ORACLE;
+use self::folder::Root;
+pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
+use self::node::Node;
+pub(crate) use self::routes::Endpoint;
+use crate::queue::services::wait_until_down;
+use crate::run_state::{RunContext, RunState};
+use crate::{RunError, UserServices, Verdict};
+
+/// The number of warnings that a node gets for one kind of problem.
+const MAX_WARNINGS: usize = 20;
+/// The length at which the subject of a warning is cut, in bytes.
+const MAX_SUBJECT_BYTES: usize = 200;
+
+/// The state of a run's programs.
+#[derive(Default)]
+pub(crate) struct Programs {
+    nodes: RefCell<Map<Name, Rc<Node>>>,
+    root: OnceCell<Root>,
+    /// The first failure, with its node and its event.
+    failure: SetOnce<(Name, EventId, Failure)>,
+    pub log: RefCell<ProgramLog>,
+    /// Whether a fault has begun, which may explain why a program exits.
+    pub has_had_faults: Cell<bool>,
+}
+
+impl Programs {
+    fn node(&self, name: Name) -> Option<Rc<Node>> {
+        self.nodes.borrow().get(&name).cloned()
+    }
+
+    fn all_nodes(&self) -> Vec<Rc<Node>> {
+        self.nodes.borrow().values().cloned().collect()
+    }
+
+    fn root(&self) -> io::Result<&Root> {
+        match self.root.get() {
+            Some(root) => Ok(root),
+            None => Root::create(&std::env::temp_dir()).map(|root| self.root.get_or_init(|| root)),
+        }
+    }
+
+    /// Records a warning, unless the node has had it or too many like it. Returns its event or `cause`.
+    fn warn(&self, host: &Host, cause: EventId, problem: &str, subject: &str) -> EventId {
+        let (node, subject) = (host.name().to_string(), lines::truncate(subject, MAX_SUBJECT_BYTES));
+        let warnings = &mut self.log.borrow_mut().warnings;
+        let mut similar = warnings.iter().filter(|it| it.node == node && it.problem == problem);
+        if similar.clone().count() >= MAX_WARNINGS || similar.any(|it| it.subject == subject) {
+            return cause;
+        }
+        let kind = EventKind::ProgramWarned { problem: Name::new(problem), subject: Name::new(&subject) };
+        warnings.push(ProgramWarning { node, problem: problem.into(), subject });
+        host.emit(cause, kind)
+    }
+
+    /// Waits until a program ends the run.
+    pub async fn wait_for_failure(&self) {
+        self.failure.wait().await;
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.failure.initialized()
+    }
+
+    /// Whether the node's latest process is a program that was sent SIGTERM.
+    pub fn is_stopping(&self, node: Name) -> bool {
+        self.node(node).is_some_and(|node| node.is_stopping())
+    }
+
+    /// Whether the node has a program that must not be started again.
+    pub fn is_done(&self, node: Name, state: &RunState) -> bool {
+        self.node(node).is_some_and(|node| node.is_done(state))
+    }
+}
+
+/// Refuses a plan whose programs cannot run on this machine or beside these user services.
+pub(crate) fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), RunError> {
+    let Some(program) = plan.programs.first() else { return Ok(()) };
+    if let Some(service) = user_services.services.keys().next() {
+        return Err(RunError::Program(format!(
+            "service `{}` has a `command`, and `{service}` is a Rust function; one run cannot have both\n\
+             help: build `{service}` as a program and give it a `command` too, or remove the other's",
+            program.service
+        )));
+    }
+    match Failure::of_start(program, &tracer::Error::Unsupported) {
+        Failure::Start(message) if !tracer::IS_SUPPORTED => Err(RunError::Program(message)),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a plan with programs or stubs for a run on real sockets.
+pub(crate) fn check_real_plan(plan: &Plan) -> Result<(), RunError> {
+    let programs = plan.programs.iter().map(|program| format!("service `{}` has a `command`, which", program.service));
+    let mut subjects = programs.chain(plan.stubs.iter().map(|stub| format!("the stub `{}`", stub.name)));
+    subjects.next().map_or(Ok(()), |subject| {
+        Err(RunError::Program(format!(
+            "{subject} runs only in simulated time, not on real sockets\n\
+             help: use `odradek run`; or start a cluster with `odradek serve`, and the program yourself"
+        )))
+    })
+}
+
+/// Registers the nodes of the programs and the stubs without starting them.
+pub(crate) fn add_nodes(run: &RunContext, brokers: Endpoint) {
+    for program in &run.plan.programs {
+        let is_producer = run.plan.producers.iter().any(|producer| producer.name == program.service);
+        for (instance, name) in run.plan.group(&program.service).unwrap_or_default().iter().enumerate() {
+            let node = Rc::new(Node::new(Name::new(name), instance, program, is_producer, brokers));
+            run.state.programs.nodes.borrow_mut().insert(node.name, node.clone());
+            let task_run = run.clone();
+            run.world
+                .add_node(node.name, move |host| Box::pin(process::run_process(host, task_run.clone(), node.clone())));
+        }
+    }
+    for stub in &run.plan.stubs {
+        let (state, shared) = (run.state.clone(), Rc::new(stub.clone()));
+        run.world.add_node(stub.name.as_str(), move |host| Box::pin(stub::serve(host, shared.clone(), state.clone())));
+    }
+}
+
+pub(crate) fn start_stubs(run: &RunContext, cause: EventId) {
+    for stub in &run.plan.stubs {
+        run.world.start(stub.name.as_str(), cause);
+    }
+}
+
+/// Sends SIGTERM to a node's program, and SIGKILL after its `grace`. Returns false if the node has no program.
+pub(crate) fn terminate(run: &RunContext, node: Name, cause: EventId) -> bool {
+    run.state.programs.node(node).inspect(|node| node.terminate(run, cause)).is_some()
+}
+
+/// Sends SIGTERM to the programs that are producers.
+pub(crate) fn stop_producers(run: &RunContext) {
+    for node in run.state.programs.all_nodes().iter().filter(|node| node.is_producer) {
+        node.check_recovery(run);
+        node.terminate(run, EventId::ROOT);
+    }
+}
+
+/// Stops all programs before the final read, unless one of them fails the run now.
+pub(crate) async fn stop_all(run: &RunContext, cause: EventId) {
+    let nodes = run.state.programs.all_nodes();
+    let Some(grace) = nodes.iter().map(|node| node.program.grace.nanos()).max() else { return };
+    nodes.iter().filter(|node| !node.is_producer).for_each(|node| node.check_recovery(run));
+    check_connections(run, &nodes, cause);
+    if !run.state.programs.has_failed() {
+        run.state.services_stopped.set(true);
+        nodes.iter().for_each(|node| node.terminate(run, cause));
+        let names: Vec<Name> = nodes.iter().map(|node| node.name).collect();
+        wait_until_down(run, &names, grace.saturating_add(1)).await;
+    }
+}
+
+/// Fails the run if a service has never reached a broker. Its instances replace each other, so one that has is enough.
+fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
+    let works =
+        |service: &str| nodes.iter().any(|node| node.program.service == service && node.has_reached_broker.get());
+    if let Some(node) = nodes.iter().find(|node| node.has_run() && !works(&node.program.service)) {
+        let address = (if run.plan.has_queues() { "{url}" } else { "{bootstrap}" }, node.brokers.port);
+        let failure = Failure::never_connected(
+            &node.program.service,
+            node.name.as_str(),
+            address,
+            &run.state.programs.log.borrow(),
+        );
+        node.fail(run, cause, failure);
+    }
+}
+
+/// The failure that has ended the run, and the violation that it is if it fails the run.
+pub(crate) fn failure(run: &RunContext) -> (Option<Failure>, Option<Finding>) {
+    let Some((node, event, failure)) = run.state.programs.failure.get().cloned() else { return (None, None) };
+    let Failure::Run { problem, verdict: Verdict::Fail, message } = &failure else { return (Some(failure), None) };
+    let finding = Finding {
+        oracle: ORACLE,
+        signature: format!("{ORACLE}/{problem}/{}", crate::service_rows::service_of(node)),
+        summary: message.clone(),
+        event,
+        at: run.world.now_ns(),
+        evidence: Vec::new(),
+        partition: None,
+    };
+    (Some(failure), Some(finding))
+}

@@ -35,12 +35,16 @@ pub fn add_services(run: &RunContext, program: Program) {
     };
     let nodes_of =
         |service: &str| run.plan.group(service).unwrap_or_default().into_iter().map(|node| Name::new(&node)).zip(0..);
-    for (index, producer) in run.plan.producers.iter().enumerate() {
+    for (index, producer) in
+        run.plan.producers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
+    {
         for (node, instance) in nodes_of(&producer.name) {
             add_node(node, Box::new(move || Role::Producer(index, instance)));
         }
     }
-    for (index, consumer) in run.plan.consumers.iter().enumerate() {
+    for (index, consumer) in
+        run.plan.consumers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
+    {
         for (node, instance) in nodes_of(&consumer.name) {
             let shutdowns = run.shutdowns.clone();
             let role = move || Role::Consumer(index, instance, Box::pin(shutdowns.clone().wait_for_request(node)));

@@ -19,6 +19,7 @@ use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, broker_name};
 
 use crate::judge::Judge;
+use crate::program::Endpoint;
 use crate::queue;
 use crate::run_state::RunContext;
 use crate::system::System;
@@ -46,6 +47,10 @@ impl System for RabbitMq {
 
     fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
+    }
+
+    fn client_endpoint(&self) -> Endpoint {
+        Endpoint { port: rabbitmq_broker::AMQP_PORT, framing: rabbitmq_broker::amqp_framing() }
     }
 
     fn add_services(&self, run: &RunContext) {

@@ -35,9 +35,7 @@ pub const KAFKA_PORT: u16 = 9092;
 impl RunState {
     /// The broker's current address.
     pub fn address(&self, broker: Name) -> Address {
-        // Steps of 100 avoid the controllers' port.
-        let moves = self.address_changes.borrow().get(&broker).copied().unwrap_or(0);
-        Address::new(broker.as_str(), KAFKA_PORT + 100 * moves)
+        self.address_at(broker, KAFKA_PORT)
     }
 
     /// The current addresses of all brokers, for the operators and the auditor.

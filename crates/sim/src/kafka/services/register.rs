@@ -16,7 +16,9 @@ use crate::run_state::{RunContext, SharedState};
 
 /// Registers the nodes without starting them. Their order is part of the fingerprint.
 pub fn add_services(run: &RunContext, audit_state: &Rc<Audit>) {
-    for (index, producer) in run.plan.producers.iter().enumerate() {
+    for (index, producer) in
+        run.plan.producers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
+    {
         for instance in 0..producer.count {
             let name = format!("{}-{instance}", producer.name);
             if !run.add_user_service(&producer.name, &name) {
@@ -26,7 +28,9 @@ pub fn add_services(run: &RunContext, audit_state: &Rc<Audit>) {
             }
         }
     }
-    for (index, consumer) in run.plan.consumers.iter().enumerate() {
+    for (index, consumer) in
+        run.plan.consumers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
+    {
         for name in run.plan.group(&consumer.name).unwrap_or_default() {
             if !run.add_user_service(&consumer.name, &name) {
                 add_consumer(run, index, Name::new(&name));

@@ -1,0 +1,267 @@
+//! Moves bytes between the sockets of a program's process and the simulated network.
+//!
+//! The process's one task polls all connections, so that a step of the program and its frames happen at one instant, and no
+//! kill can come between them.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::pin::pin;
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use host::{CloseReason, ConnectFailure, Connection, Framing, Host, LocalBoxFuture};
+use trace::{EventId, Protocol};
+use tracer::{ConnectError, ConnectionId, Input};
+
+use super::frames::FrameBuffer;
+use super::routes::Route;
+use super::wire::Observer;
+
+/// The number of sent bytes from which they are reported as taken. A quarter of a program's send buffer.
+const TAKEN_BYTES: usize = 64 << 10;
+
+/// The connections of one process.
+pub struct Connections {
+    sockets: BTreeMap<ConnectionId, Socket>,
+    shared: Shared,
+}
+
+struct Shared {
+    observer: Box<dyn Observer>,
+    /// The events that the program has yet to get.
+    inputs: Vec<Input>,
+    /// The event of the latest input, which counts as the cause of the program's actions.
+    cause: EventId,
+    has_reached_broker: bool,
+}
+
+struct Socket {
+    /// The address as the program named it.
+    address: String,
+    framing: Framing,
+    state: State,
+}
+
+enum State {
+    Connecting(LocalBoxFuture<Result<Connection, ConnectFailure>>),
+    Open(Open),
+}
+
+struct Open {
+    connection: Connection,
+    /// Whether the connection leads to a broker, and has not ended.
+    is_observed: bool,
+    buffer: FrameBuffer,
+    /// The complete frames for which the network has no room yet.
+    unsent: VecDeque<Bytes>,
+    /// The observer's event for the first of them, once it has read that.
+    observed: Option<EventId>,
+    /// The written bytes that count against the program's send buffer.
+    untaken: usize,
+    ending: Option<Ending>,
+    has_peer_closed: bool,
+}
+
+/// An action of the program that takes effect after the unsent frames.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    HalfClose,
+    Close,
+}
+
+impl Connections {
+    pub fn new(observer: Box<dyn Observer>, cause: EventId) -> Connections {
+        let shared = Shared { observer, inputs: Vec::new(), cause, has_reached_broker: false };
+        Connections { sockets: BTreeMap::new(), shared }
+    }
+
+    /// The cause of the program's current actions.
+    pub fn cause(&self) -> EventId {
+        self.shared.cause
+    }
+
+    /// Whether a frame has been sent to a broker.
+    pub fn has_reached_broker(&self) -> bool {
+        self.shared.has_reached_broker
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.sockets.is_empty()
+    }
+
+    pub fn has_inputs(&self) -> bool {
+        !self.shared.inputs.is_empty()
+    }
+
+    pub fn take_inputs(&mut self) -> Vec<Input> {
+        std::mem::take(&mut self.shared.inputs)
+    }
+
+    /// Queues an input that does not come from a connection.
+    pub fn add_input(&mut self, input: Input, cause: EventId) {
+        self.shared.inputs.push(input);
+        self.shared.cause = cause;
+    }
+
+    pub fn connect(&mut self, id: ConnectionId, address: String, route: Route, host: &Host) {
+        let framing = route.framing;
+        let state = State::Connecting(Box::pin(route.connect(host.clone(), self.cause())));
+        self.sockets.insert(id, Socket { address, framing, state });
+    }
+
+    /// Queues bytes for sending.
+    ///
+    /// # Errors
+    /// A description of bytes that the connection cannot carry. The connection is reset then.
+    pub fn write(&mut self, id: ConnectionId, bytes: &[u8]) -> Result<(), String> {
+        let Some(Socket { address, framing, state: State::Open(open) }) = self.sockets.get_mut(&id) else {
+            return Ok(());
+        };
+        open.untaken += bytes.len();
+        open.buffer.push(bytes);
+        let found = loop {
+            match open.buffer.next_frame() {
+                Ok(Some(frame)) => open.unsent.push_back(frame),
+                Ok(None) => return Ok(()),
+                Err(found) => break found,
+            }
+        };
+        let expected = match framing.protocol {
+            Protocol::Kafka => "Kafka's protocol",
+            Protocol::Amqp => "AMQP",
+            _ => "HTTP/1.1",
+        };
+        open.ending = Some(Ending::Close);
+        self.shared.inputs.push(Input::Reset(id));
+        Err(format!("{found} to {address}, which expects {expected} in plain text"))
+    }
+
+    pub fn end(&mut self, id: ConnectionId, ending: Ending) {
+        match self.sockets.get_mut(&id).map(|socket| &mut socket.state) {
+            Some(State::Open(open)) if open.ending != Some(Ending::Close) => open.ending = Some(ending),
+            Some(State::Connecting(..)) if ending == Ending::Close => drop(self.sockets.remove(&id)),
+            _ => {}
+        }
+    }
+
+    /// Closes all connections, as the kernel does for a process that has exited.
+    pub fn close_all(&mut self) {
+        let ids: Vec<ConnectionId> = self.sockets.keys().copied().collect();
+        ids.into_iter().for_each(|id| self.end(id, Ending::Close));
+    }
+
+    /// Sends the frames that fit, and queues those that have arrived as inputs.
+    pub fn poll(&mut self, cx: &mut Context<'_>) {
+        let shared = &mut self.shared;
+        self.sockets.retain(|id, socket| socket.poll(*id, shared, cx));
+    }
+}
+
+impl Socket {
+    /// Returns whether the socket still exists.
+    fn poll(&mut self, id: ConnectionId, shared: &mut Shared, cx: &mut Context<'_>) -> bool {
+        let open = match &mut self.state {
+            State::Open(open) => open,
+            State::Connecting(attempt) => {
+                let connection = match attempt.as_mut().poll(cx) {
+                    Poll::Pending => return true,
+                    Poll::Ready(Ok(connection)) => connection,
+                    Poll::Ready(Err(failure)) => {
+                        let is_timeout = failure == ConnectFailure::TimedOut;
+                        let error = if is_timeout { ConnectError::TimedOut } else { ConnectError::Refused };
+                        shared.inputs.push(Input::ConnectFailed(id, error));
+                        return false;
+                    }
+                };
+                shared.inputs.push(Input::Connected(id));
+                self.state = State::Open(Open::new(connection, self.framing, shared));
+                return self.poll(id, shared, cx);
+            }
+        };
+        // A broken connection still delivers the frames that arrived before.
+        let is_broken = open.send(id, shared, cx).is_err();
+        let is_closed = open.ending == Some(Ending::Close);
+        let is_reset = !is_closed && open.receive(id, shared, cx).is_err();
+        if is_broken || is_reset {
+            shared.inputs.push(Input::Reset(id));
+        } else if !is_closed || !open.unsent.is_empty() {
+            return true;
+        }
+        open.report_closed(shared);
+        false
+    }
+}
+
+impl Open {
+    fn new(connection: Connection, framing: Framing, shared: &mut Shared) -> Open {
+        let is_observed = framing.protocol != Protocol::Http;
+        shared.cause = connection.receiver.last_event();
+        if is_observed {
+            shared.cause = shared.observer.on_opened(connection.id, connection.peer, shared.cause);
+        }
+        let (buffer, unsent) = (FrameBuffer::new(framing), VecDeque::new());
+        Open {
+            connection,
+            is_observed,
+            buffer,
+            unsent,
+            observed: None,
+            untaken: 0,
+            ending: None,
+            has_peer_closed: false,
+        }
+    }
+
+    fn send(&mut self, id: ConnectionId, shared: &mut Shared, cx: &mut Context<'_>) -> Result<(), CloseReason> {
+        while let Some(frame) = self.unsent.front() {
+            let cause = *self.observed.get_or_insert_with(|| match self.is_observed {
+                true => shared.observer.on_sent(self.connection.id, frame, shared.cause),
+                false => shared.cause,
+            });
+            let Poll::Ready(sent) = pin!(self.connection.sender.send(cause, frame.clone())).poll(cx) else {
+                return Ok(());
+            };
+            sent?;
+            shared.has_reached_broker |= self.is_observed;
+            self.observed = None;
+            self.unsent.pop_front();
+        }
+        // The start of a frame is taken too, or a frame larger than the send buffer could never be completed. Small amounts are
+        // not reported, because each input costs a step.
+        if self.untaken >= TAKEN_BYTES {
+            shared.inputs.push(Input::Taken(id, std::mem::take(&mut self.untaken)));
+        }
+        if self.ending.take_if(|ending| *ending == Ending::HalfClose).is_some() {
+            self.connection.sender.close();
+        }
+        Ok(())
+    }
+
+    fn receive(&mut self, id: ConnectionId, shared: &mut Shared, cx: &mut Context<'_>) -> Result<(), CloseReason> {
+        while !self.has_peer_closed {
+            let Poll::Ready(received) = pin!(self.connection.receiver.next()).poll(cx) else { break };
+            shared.cause = self.connection.receiver.last_event();
+            match received {
+                Ok(frame) => {
+                    if self.is_observed {
+                        shared.cause = shared.observer.on_received(self.connection.id, &frame.bytes, frame.cause);
+                    }
+                    shared.inputs.push(Input::Received(id, frame.bytes.to_vec()));
+                }
+                Err(CloseReason::PeerClosed) => {
+                    self.has_peer_closed = true;
+                    self.report_closed(shared);
+                    shared.inputs.push(Input::PeerClosed(id));
+                }
+                Err(reason) => return Err(reason),
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells the observer of the connection's end, and of no later frame.
+    fn report_closed(&mut self, shared: &mut Shared) {
+        if std::mem::take(&mut self.is_observed) {
+            shared.cause = shared.observer.on_closed(self.connection.id, shared.cause);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Words the problems that end a run with programs.
+
+use std::io;
+use std::path::Path;
+
+use super::launch::SPIN_VARIABLE;
+use super::lines::truncate;
+use super::log::ProgramLog;
+use crate::Verdict;
+
+/// The oracle that a violation by a program itself names.
+pub const ORACLE: &str = "program";
+/// The number of lines that a message quotes.
+const QUOTED_LINES: usize = 3;
+/// The length at which a quoted line is cut, in bytes.
+const MAX_QUOTED_BYTES: usize = 200;
+const SERVE: &str = "start a cluster with `odradek serve`, and run the program against it in real time";
+
+/// The reason why a run ends early.
+#[derive(Clone, Debug)]
+pub enum Failure {
+    /// A program cannot be started. The text is the message of [`RunError::Program`](crate::RunError::Program).
+    Start(String),
+    /// A program that has started decides the verdict.
+    Run { problem: &'static str, verdict: Verdict, message: String },
+}
+
+impl Failure {
+    pub(super) fn of_start(program: &scenario::Program, error: &tracer::Error) -> Failure {
+        let has_slash = program.command.first().is_some_and(|name| name.contains('/'));
+        let help = match error {
+            tracer::Error::NotFound(_) if has_slash => {
+                format!("build it, or correct `command`; a relative path starts at {}", program.dir)
+            }
+            tracer::Error::NotFound(_) => {
+                "install it or add its folder to PATH; for a file beside the scenario, write `./NAME` in `command`"
+                    .into()
+            }
+            tracer::Error::NotExecutable { .. } => {
+                "make it executable (`chmod +x`), or begin `command` with its interpreter, such as `python`".into()
+            }
+            tracer::Error::Forbidden { .. } => format!(
+                "in a container, use the default seccomp profile or `--cap-add SYS_PTRACE`; elsewhere, set \
+                 kernel.yama.ptrace_scope to 1, and do not run under a debugger or strace. Or {SERVE}"
+            ),
+            _ => SERVE.into(),
+        };
+        Failure::Start(format!("service `{}`: {error}\nhelp: {help}", program.service))
+    }
+
+    pub(super) fn of_folder(program: &scenario::Program, error: &io::Error) -> Failure {
+        let scenario::Program { service, dir, .. } = program;
+        let help = match Path::new(dir).is_dir() {
+            true => {
+                "set TMPDIR to a folder with free space, and `dir` to a readable folder with only the program's files"
+            }
+            false => "set `dir` to the folder with the program's files, relative to the scenario file",
+        };
+        Failure::Start(format!("service `{service}`: cannot copy {dir} to a working folder: {error}\nhelp: {help}"))
+    }
+
+    /// The failure for a program that the tracer cannot continue, which says nothing about the service's correctness.
+    pub(super) fn of_step(node: &str, error: &tracer::Error, log: &ProgramLog) -> Failure {
+        let (problem, help) = match error {
+            tracer::Error::Spins(_) => (
+                "spins",
+                format!(
+                    "Simulated time stands still while a program computes: add a sleep to a loop that waits for another \
+                     thread, or allow more seconds with {SPIN_VARIABLE}"
+                ),
+            ),
+            tracer::Error::Blocked(_) => (
+                "blocks",
+                "Keep its locks, pipes and other files inside its working folder, which each node has for itself"
+                    .into(),
+            ),
+            _ => ("tracer", format!("If no other process killed it, {SERVE}")),
+        };
+        let message = format!("{node}: {error}. {help}{}", quote_last_lines(log, node, 0));
+        Failure::Run { problem, verdict: Verdict::Error, message }
+    }
+
+    /// `exits` ends the sentence "it exited ...", and `started` is the start of the last process that exited.
+    pub(super) fn crash_loop(node: &str, exits: &str, started: u64, log: &ProgramLog) -> Failure {
+        let (obstacles, lines) = (describe_obstacles(log, node), quote_last_lines(log, node, started));
+        let message = format!("{node} is in a crash loop: it exited {exits}{obstacles}{lines}");
+        Failure::Run { problem: "crash-loop", verdict: Verdict::Fail, message }
+    }
+
+    /// `address` is the placeholder for the brokers' address.
+    pub(super) fn never_connected(
+        service: &str,
+        node: &str,
+        (address, port): (&str, u16),
+        log: &ProgramLog,
+    ) -> Failure {
+        let message = format!(
+            "the run proved nothing: {service} never sent a request to a broker{}. Give it the address {address} in `env` or \
+             `command`, or use localhost:{port}, without TLS{}",
+            describe_obstacles(log, node),
+            quote_last_lines(log, node, 0)
+        );
+        Failure::Run { problem: "never-connected", verdict: Verdict::Fail, message }
+    }
+}
+
+/// Describes the first warning of each kind that may explain why a program does not work, as a suffix for a sentence.
+fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
+    let kinds = [
+        ("address-refused", "it was refused at", ", which is neither a broker nor a [[stub]]"),
+        ("bad-protocol", "it sent", ""),
+        ("unknown-call", "it made the system call", ", which is not simulated"),
+    ];
+    let describe = |(problem, before, after)| {
+        let warning = log.warnings.iter().find(|it| it.node == node && it.problem == problem)?;
+        Some(format!("; {before} {}{after}", warning.subject))
+    };
+    kinds.into_iter().filter_map(describe).collect()
+}
+
+/// Quotes the node's last lines from the time `since` on, as a suffix for a sentence. Indented lines are left out, because they
+/// are usually the frames of a stack trace.
+fn quote_last_lines(log: &ProgramLog, node: &str, since: u64) -> String {
+    let lines = log.nodes.get(node).into_iter().flat_map(|output| &output.last_lines);
+    let lines = lines.filter(|line| line.at_ns >= since && line.text.starts_with(|first: char| !first.is_whitespace()));
+    let quoted: Vec<String> = lines.map(|line| format!("\"{}\"", truncate(&line.text, MAX_QUOTED_BYTES))).collect();
+    match &quoted[quoted.len().saturating_sub(QUOTED_LINES)..] {
+        [] => String::new(),
+        last => format!(". Its last lines: {}", last.join(", ")),
+    }
+}

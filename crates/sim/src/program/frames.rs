@@ -1,0 +1,86 @@
+//! Gathers the bytes that a program writes to one connection into frames, and recognises bytes of another protocol.
+
+use bytes::{Bytes, BytesMut};
+use host::Framing;
+use trace::Protocol;
+
+/// The number of bytes by which the protocol of a connection is recognised.
+const SIGNATURE_LENGTH: usize = 4;
+
+pub struct FrameBuffer {
+    framing: Framing,
+    bytes: BytesMut,
+    is_recognised: bool,
+}
+
+impl FrameBuffer {
+    pub fn new(framing: Framing) -> FrameBuffer {
+        FrameBuffer { framing, bytes: BytesMut::new(), is_recognised: false }
+    }
+
+    pub fn push(&mut self, bytes: &[u8]) {
+        self.bytes.extend_from_slice(bytes);
+    }
+
+    /// Removes the next complete frame.
+    ///
+    /// # Errors
+    /// A description of bytes that the connection cannot carry, such as `TLS`.
+    pub fn next_frame(&mut self) -> Result<Option<Bytes>, &'static str> {
+        if !self.is_recognised {
+            let Some(signature) = self.bytes.first_chunk() else { return Ok(None) };
+            check_signature(self.framing.protocol, signature)?;
+            self.is_recognised = true;
+        }
+        match (self.framing.length)(&self.bytes) {
+            Ok(None) => Ok(None),
+            Ok(Some(length)) if (1..=self.framing.maximum).contains(&length) => {
+                Ok((length <= self.bytes.len()).then(|| self.bytes.split_to(length).freeze()))
+            }
+            Ok(Some(_)) | Err(_) => Err("a malformed or oversized frame"),
+        }
+    }
+}
+
+fn check_signature(expected: Protocol, signature: &[u8; SIGNATURE_LENGTH]) -> Result<(), &'static str> {
+    let (found, name) = match signature {
+        [0x16, 0x03, ..] => (None, "TLS"),
+        b"AMQP" => (Some(Protocol::Amqp), "AMQP"),
+        b"PRI " => (None, "HTTP/2"),
+        [b'A'..=b'Z', b'A'..=b'Z', b'A'..=b'Z', b'A'..=b'Z' | b' '] => (Some(Protocol::Http), "HTTP"),
+        // Kafka's protocol has no signature.
+        _ => (Some(Protocol::Kafka), "bytes of an unknown protocol"),
+    };
+    if found == Some(expected) { Ok(()) } else { Err(name) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn buffer(protocol: Protocol, bytes: &[u8]) -> FrameBuffer {
+        let length = |bytes: &[u8]| Ok(bytes.get(3).map(|length| 4 + usize::from(*length)));
+        let mut buffer =
+            FrameBuffer::new(Framing { protocol, maximum: 100, length, ..crate::program::stub::framing() });
+        buffer.push(bytes);
+        buffer
+    }
+
+    #[test]
+    fn a_frame_is_returned_only_when_it_is_complete() {
+        let mut buffer = buffer(Protocol::Kafka, &[0, 0, 0, 2, 7]);
+        assert_eq!(buffer.next_frame(), Ok(None));
+        buffer.push(&[8, 0, 0, 0, 0, 0, 0, 0, 200]);
+        assert_eq!(buffer.next_frame().unwrap().unwrap()[..], [0, 0, 0, 2, 7, 8]);
+        assert_eq!(buffer.next_frame().unwrap().unwrap()[..], [0, 0, 0, 0]);
+        assert_eq!(buffer.next_frame(), Err("a malformed or oversized frame"));
+    }
+
+    #[test]
+    fn the_first_bytes_of_another_protocol_are_named() {
+        assert_eq!(buffer(Protocol::Http, &[0x16, 3, 1, 2]).next_frame(), Err("TLS"));
+        assert_eq!(buffer(Protocol::Amqp, b"GET / HTTP/1.1").next_frame(), Err("HTTP"));
+        assert_eq!(buffer(Protocol::Kafka, b"AMQP\0\0\x09\x01").next_frame(), Err("AMQP"));
+        assert_eq!(buffer(Protocol::Amqp, &[0, 0, 0, 9]).next_frame(), Err("bytes of an unknown protocol"));
+    }
+}

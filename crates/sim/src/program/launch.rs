@@ -1,0 +1,81 @@
+//! Starts a program with its command and environment.
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use host::Host;
+use indexmap::IndexMap;
+
+use super::failure::Failure;
+use super::folder::Folder;
+use super::node::Node;
+use crate::run_state::RunContext;
+
+/// The variable of Odradek's own environment that replaces [`SPIN_LIMIT`], in seconds.
+pub const SPIN_VARIABLE: &str = "ODRADEK_SPIN_SECONDS";
+/// The CPU time for which a program may compute without waiting or reading the clock.
+const SPIN_LIMIT: Duration = Duration::from_secs(5);
+/// The variables that a program inherits, because they locate runtimes and libraries. Any other could change a run unnoticed.
+const INHERITED: [&str; 14] = [
+    "PATH",
+    "HOME",
+    "LD_LIBRARY_PATH",
+    "JAVA_HOME",
+    "CLASSPATH",
+    "VIRTUAL_ENV",
+    "CONDA_PREFIX",
+    "PYTHONHOME",
+    "PYTHONPATH",
+    "NODE_PATH",
+    "GEM_HOME",
+    "GEM_PATH",
+    "PERL5LIB",
+    "DOTNET_ROOT",
+];
+const DEFAULTS: [(&str, &str); 4] =
+    [("LANG", "C.UTF-8"), ("TZ", "UTC"), ("PYTHONUNBUFFERED", "1"), ("PYTHONDONTWRITEBYTECODE", "1")];
+
+/// Starts the node's program in its working folder.
+pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
+    let (plan, program) = (&*run.plan, &node.program);
+    let argument = |text: &String| locate(folder, plan.expand(text, node.name.as_str()));
+    let mut env: IndexMap<&str, OsString> =
+        INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))).collect();
+    env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
+    env.insert("TMPDIR", folder.temporary().into());
+    env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
+    let stubs = plan.stubs.iter().map(|stub| stub.name.clone());
+    let options = tracer::Options {
+        command: program.command.iter().map(argument).collect(),
+        env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
+        dir: folder.path.clone(),
+        host_name: node.name.to_string(),
+        hosts: plan.group("brokers").unwrap_or_default().into_iter().chain(stubs).collect(),
+        seed: host.entropy("program").below(u64::MAX),
+        spin_limit: spin_limit()?,
+    };
+    // The files in the working folder are listed when the program opens them.
+    for word in program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
+        if folder.source.join(word).is_file() {
+            run.state.programs.log.borrow_mut().add_file(&program.service, word.clone());
+        }
+    }
+    tracer::Program::start(&options).map_err(|error| Failure::of_start(program, &error))
+}
+
+/// Makes a path that leaves `dir` absolute, because the working folder has another parent.
+fn locate(folder: &Folder, text: String) -> OsString {
+    let path = folder.source.join(&text);
+    if text.starts_with("../") && path.exists() { path.into() } else { text.into() }
+}
+
+fn spin_limit() -> Result<Duration, Failure> {
+    let Some(value) = std::env::var_os(SPIN_VARIABLE) else { return Ok(SPIN_LIMIT) };
+    let seconds = value.to_str().and_then(|text| text.parse().ok()).filter(|seconds| *seconds > 0.0);
+    seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).ok_or_else(|| {
+        Failure::Start(format!(
+            "{SPIN_VARIABLE} is `{}`\nhelp: set it to a positive number of seconds",
+            value.display()
+        ))
+    })
+}

@@ -1,0 +1,229 @@
+//! Runs one process of a program's node: lets the program take steps, and carries out their outputs.
+
+use std::future::poll_fn;
+use std::path::Path;
+use std::pin::pin;
+use std::rc::Rc;
+use std::task::Poll;
+use std::time::Duration;
+
+use host::{Host, Time};
+use trace::{EventId, EventKind};
+use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Output, Stream};
+
+use super::connections::{Connections, Ending};
+use super::failure::Failure;
+use super::folder::Folder;
+use super::lines::{self, LineBuffer};
+use super::log::OutputLine;
+use super::node::Node;
+use super::routes::Route;
+use super::{Programs, launch, wire};
+use crate::run_state::RunContext;
+
+/// The interval at which a node checks whether the topics or queues exist.
+const SETUP_INTERVAL: Duration = Duration::from_millis(50);
+/// The time for which the frames that a program wrote before its exit may still be sent.
+const LINGER: Duration = Duration::from_secs(1);
+
+/// The main function of a program's node.
+pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
+    node.on_started(&host);
+    while run.state.topics_ready.get().is_none() && !node.is_stopping() {
+        host.sleep(SETUP_INTERVAL).await;
+    }
+    // The end of a fault may start a node that is not needed any more.
+    if node.is_stopping() || node.is_done(&run.state) {
+        return;
+    }
+    let programs = &run.state.programs;
+    let started = node.folder(programs).and_then(|folder| Ok((folder, launch::start(&host, &run, &node, folder)?)));
+    let (folder, program) = match started {
+        Ok(started) => started,
+        Err(failure) => return node.fail(&run, host.started(), failure),
+    };
+    let connections = Connections::new(wire::observer(&run, &host), host.started());
+    let lines = Default::default();
+    let mut process = Process { host: &host, run: &run, node: &node, folder, connections, lines, has_sigterm: false };
+    node.launched_at.set(run.world.now_ns());
+    let result = process.drive(program).await;
+    process.finish_lines();
+    match result {
+        Ok(exit) => {
+            let (status, was_requested) = (trace::Name::new(&exit.to_string()), process.has_sigterm);
+            let exited = host.emit(process.connections.cause(), EventKind::ProgramExited { status, was_requested });
+            process.linger().await;
+            node.on_exited(&run, &host, exit, exited);
+            host.exit(exited);
+        }
+        Err(error) => {
+            let failure = Failure::of_step(node.name.as_str(), &error, &programs.log.borrow());
+            node.fail(&run, process.connections.cause(), failure);
+        }
+    }
+}
+
+struct Process<'a> {
+    host: &'a Host,
+    run: &'a RunContext,
+    node: &'a Node,
+    folder: &'a Folder,
+    connections: Connections,
+    /// Standard output and standard error.
+    lines: [LineBuffer; 2],
+    has_sigterm: bool,
+}
+
+impl<'a> Process<'a> {
+    fn programs(&self) -> &'a Programs {
+        &self.run.state.programs
+    }
+
+    /// Runs the program until it exits.
+    ///
+    /// The outputs of a step take effect at its start, which is at most 1 ms early. The program's files have changed by then, so a
+    /// kill before the end of the step would leave them ahead of its frames and facts.
+    async fn drive(&mut self, mut program: tracer::Program) -> Result<Exit, tracer::Error> {
+        let mut offset_ms = None;
+        loop {
+            self.connections.take_inputs().into_iter().for_each(|input| program.input(input));
+            let now = self.host.now();
+            let wall_offset_ns = follow_offset(&mut offset_ms, self.host.wall() - now.as_millis() as i64);
+            let step = program.run(Clock { now_ns: now.as_nanos(), wall_offset_ns })?;
+            step.outputs.into_iter().for_each(|output| self.apply(output));
+            let deadline = match step.next {
+                Next::Exited(exit) => return Ok(exit),
+                Next::At(deadline) => Some(Time::from_nanos(deadline)),
+                Next::Input => None,
+            };
+            let earliest = Time::from_nanos(step.until_ns);
+            self.wait(deadline).await;
+            if self.host.now() < earliest {
+                self.host.sleep_until(earliest).await;
+            }
+        }
+    }
+
+    /// Moves frames until the deadline passes or the program has an input.
+    async fn wait(&mut self, deadline: Option<Time>) {
+        let (host, node) = (self.host, self.node);
+        let mut timer = pin!(deadline.map(|deadline| host.sleep_until(deadline)));
+        let mut signalled = pin!(node.signalled.notified());
+        poll_fn(|cx| {
+            self.connections.poll(cx);
+            node.has_reached_broker.set(node.has_reached_broker.get() || self.connections.has_reached_broker());
+            if !self.has_sigterm
+                && let Some(cause) = node.sigterm()
+            {
+                self.has_sigterm = true;
+                self.connections.add_input(Input::Terminate, cause);
+            }
+            let is_due = self.connections.has_inputs()
+                || timer.as_mut().as_pin_mut().is_some_and(|timer| timer.poll(cx).is_ready())
+                || signalled.as_mut().poll(cx).is_ready();
+            if is_due { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+    }
+
+    async fn linger(&mut self) {
+        self.connections.close_all();
+        let flushed = poll_fn(|cx| {
+            self.connections.poll(cx);
+            if self.connections.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+        });
+        // The frames that a full connection has not taken by then are lost.
+        let _ = self.host.timeout(LINGER, flushed).await;
+        self.node.has_reached_broker.set(self.node.has_reached_broker.get() || self.connections.has_reached_broker());
+    }
+
+    fn apply(&mut self, output: Output) {
+        match output {
+            Output::Printed(stream, bytes) => {
+                for line in self.lines[stream as usize].push(&bytes) {
+                    self.record_line(stream, line);
+                }
+            }
+            Output::Connect { id, host, port } => self.connect(id, &host, port),
+            Output::Wrote(id, bytes) => {
+                if let Err(description) = self.connections.write(id, &bytes) {
+                    self.warn("bad-protocol", description);
+                }
+            }
+            Output::HalfClosed(id) => self.connections.end(id, Ending::HalfClose),
+            Output::Closed(id) => self.connections.end(id, Ending::Close),
+            Output::Unreachable(address) => drop(self.warn("unreachable", address)),
+            Output::UnknownCall(name) => drop(self.warn("unknown-call", name)),
+            Output::Opened { path, for_writing } => self.on_opened(&path, for_writing),
+        }
+    }
+
+    fn connect(&mut self, id: ConnectionId, host: &str, port: u16) {
+        let address = format!("{host}:{port}");
+        match Route::find(self.run, self.node.brokers, (host, port), &self.node.balancer_turn) {
+            Some(route) => {
+                self.node.has_used_network.set(true);
+                self.connections.connect(id, address, route, self.host);
+            }
+            None => {
+                let cause = self.warn("address-refused", address);
+                self.connections.add_input(Input::ConnectFailed(id, ConnectError::Refused), cause);
+            }
+        }
+    }
+
+    fn on_opened(&self, path: &Path, for_writing: bool) {
+        if let Some(file) = self.folder.own_file(path) {
+            self.programs().log.borrow_mut().add_file(&self.node.program.service, file);
+        }
+        if for_writing && let Some(file) = self.folder.outside_file(path) {
+            self.warn("writes-outside", file.display().to_string());
+        }
+    }
+
+    fn warn(&self, problem: &str, subject: String) -> EventId {
+        self.programs().warn(self.host, self.connections.cause(), problem, &self.folder.hide_path(subject))
+    }
+
+    fn finish_lines(&mut self) {
+        for stream in [Stream::Stdout, Stream::Stderr] {
+            if let Some(line) = self.lines[stream as usize].finish() {
+                self.record_line(stream, line);
+            }
+        }
+    }
+
+    fn record_line(&self, stream: Stream, line: String) {
+        let (line, is_stderr) = (self.folder.hide_path(line), stream == Stream::Stderr);
+        let text = lines::recorded(&line);
+        let (at_ns, node) = (self.run.world.now_ns(), self.node.name.to_string());
+        let is_kept =
+            self.programs().log.borrow_mut().add_line(OutputLine { at_ns, node, is_stderr, text: text.clone() });
+        let printed = match is_kept {
+            true => {
+                self.host.emit(self.connections.cause(), EventKind::ProgramPrinted { is_stderr, line: text.into() })
+            }
+            false => self.warn("output-omitted", "lines beyond the first 50,000 or 8 MiB".into()),
+        };
+        for (what, id) in self.node.facts.find(&line) {
+            self.host.emit(printed, EventKind::Did { what, id: id.into() });
+        }
+    }
+}
+
+/// Returns the wall clock's offset in nanoseconds. A reading is rounded to milliseconds, so only a larger change is a jump.
+fn follow_offset(offset_ms: &mut Option<i64>, reading_ms: i64) -> i64 {
+    let offset = offset_ms.filter(|offset| offset.abs_diff(reading_ms) <= 1).unwrap_or(reading_ms);
+    offset_ms.insert(offset).saturating_mul(1_000_000)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_wall_offset_follows_jumps_but_not_rounding() {
+        let mut offset = None;
+        let offsets =
+            [500, 501, 500, 499, 5500, 5501, 500].map(|reading| super::follow_offset(&mut offset, reading) / 1_000_000);
+        assert_eq!(offsets, [500, 500, 500, 500, 5500, 5500, 500]);
+    }
+}
