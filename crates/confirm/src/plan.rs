@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use scenario::{Duration, Fault, FaultKind, Keep, Latency, Plan, Selector, Trigger};
+use scenario::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Selector, Trigger};
 use sim::Skipped;
 use sorted::{Map, Set};
 use trace::{Event, Name};
@@ -209,6 +209,10 @@ fn remove_unobservable_checks(plan: &mut Plan) -> Vec<Obstacle> {
     expect.always = std::iter::once("default".to_owned()).chain(excluded).collect();
     expect.violation.retain(|slug| is_judged(slug) || ["never", "eventually"].contains(&slug.as_str()));
     expect.sometimes.clear();
+    expect.allow.retain(|entry| entry.split('/').next() != Some(Flow::SLUG));
+    obstacles.extend(plan.flows.drain(..).map(|flow| {
+        Obstacle::new(format!("flow {} to {}", flow.from, flow.to), "it needs events from inside the brokers")
+    }));
     plan.notes.clear();
     obstacles
 }
@@ -281,6 +285,10 @@ mod tests {
             ),
             ("[expect]\nalways = ['default', 'high-watermark']".into(), "oracle high-watermark"),
             ("[network]\nlatency = { p50 = '80ms', p99 = '90ms' }".into(), "network.latency"),
+            (
+                "[expect]\nflows = [{ from = 'orders', to = 'fact(sent)', by = 'key' }]".into(),
+                "flow orders to fact(sent)",
+            ),
             ("[network]\nloss = '5%'".into(), "network.loss"),
             ("[disk]\nsync = { p50 = '1s', p99 = '2s' }".into(), "disk.sync"),
         ] {

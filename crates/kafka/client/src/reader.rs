@@ -6,7 +6,7 @@ use std::time::Duration;
 use host::{Address, BoxFuture, Host};
 use trace::{Name, Partition};
 
-use crate::config::{ConsumerConfig, OffsetReset};
+use crate::config::{ConsumerConfig, Isolation, OffsetReset};
 use crate::consumer::{BorrowedRecord, Consumer, PolledRecord};
 use crate::error::ClientError;
 
@@ -127,26 +127,49 @@ pub fn read_until_error(
     timeout: Duration,
 ) -> BoxFuture<'_, (Vec<PolledRecord>, Option<ClientError>)> {
     Box::pin(async move {
-        let deadline = host.now() + timeout;
         let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
-        let consumer = Consumer::new(host.clone(), bootstrap, config);
-        let end = match consumer.end_offsets(&[partition], timeout).await {
-            Ok(ends) => ends[&partition],
-            Err(error) => return (Vec::new(), Some(error)),
-        };
-        consumer.assign_partitions(&[partition]);
-        let mut records = Vec::new();
-        while consumer.position(partition).is_none_or(|position| position < end) {
-            if let Some((partition, error)) = consumer.errors().first().copied() {
-                return (records, Some(ClientError::Consumer { partition, error }));
-            }
-            let now = host.now();
-            if now >= deadline {
-                return (records, Some(ClientError::TimedOut));
-            }
-            records.extend(consumer.poll(POLL_TIMEOUT.min(deadline - now)).await);
-        }
-        records.retain(|record| record.offset < end);
-        (records, None)
+        let (records, end) =
+            read_to_end(host, Consumer::new(host.clone(), bootstrap, config), partition, timeout).await;
+        (records, end.err())
     })
+}
+
+/// Reads a partition with `read_committed`, and without tracing the records as polled. Returns the records, and the last stable
+/// offset or the error that ended the read before it.
+pub fn read_committed(
+    host: &Host,
+    bootstrap: Vec<Address>,
+    partition: Partition,
+    timeout: Duration,
+) -> BoxFuture<'_, (Vec<PolledRecord>, Result<i64, ClientError>)> {
+    let (auto_offset_reset, isolation) = (OffsetReset::Earliest, Isolation::ReadCommitted);
+    let config = ConsumerConfig { auto_offset_reset, isolation, ..ConsumerConfig::default() };
+    Box::pin(read_to_end(host, Consumer::new(host.clone(), bootstrap, config).without_events(), partition, timeout))
+}
+
+async fn read_to_end(
+    host: &Host,
+    consumer: Consumer,
+    partition: Partition,
+    timeout: Duration,
+) -> (Vec<PolledRecord>, Result<i64, ClientError>) {
+    let deadline = host.now() + timeout;
+    let end = match consumer.end_offsets(&[partition], timeout).await {
+        Ok(ends) => ends[&partition],
+        Err(error) => return (Vec::new(), Err(error)),
+    };
+    consumer.assign_partitions(&[partition]);
+    let mut records = Vec::new();
+    while consumer.position(partition).is_none_or(|position| position < end) {
+        if let Some((partition, error)) = consumer.errors().first().copied() {
+            return (records, Err(ClientError::Consumer { partition, error }));
+        }
+        let now = host.now();
+        if now >= deadline {
+            return (records, Err(ClientError::TimedOut));
+        }
+        records.extend(consumer.poll(POLL_TIMEOUT.min(deadline - now)).await);
+    }
+    records.retain(|record| record.offset < end);
+    (records, Ok(end))
 }

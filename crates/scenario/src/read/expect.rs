@@ -8,6 +8,7 @@ use crate::diagnostic::unknown;
 use crate::foreign::Section;
 use crate::names::check_mark;
 use crate::overrides::flatten;
+use crate::program::read::expect::{check_allowance, not_an_oracle};
 use crate::table::{Spanned, Table};
 use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant, write};
 
@@ -22,6 +23,11 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
     };
     let Some(mut table) = root.table("expect", &mut reader.report) else { return (expect, Vec::new()) };
     let flows = crate::program::read::flows::flows(reader, &mut table);
+    let has_flows = !flows.is_empty();
+    let check_has_flows = || match has_flows {
+        true => Ok(()),
+        false => Err(Problem::with_help("the scenario has no valid flow", "add one to `flows`, or remove this entry")),
+    };
     let system = reader.names.system;
     let catalogue = system.catalogue();
     let check_oracle = |slug: &str| check_oracle(system, slug);
@@ -47,8 +53,14 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
     expect.allow = slugs(reader, &mut table, "allow", "anomaly", &|slug| {
         // A signature such as `lost-write/acked-one` begins with the oracle that raises it.
         let stem = slug.split('/').next().unwrap_or(slug);
+        if stem == Flow::SLUG {
+            return check_has_flows().and_then(|()| check_allowance(slug, &flows));
+        }
         if catalogue.allowances.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
             return Ok(());
+        }
+        if let Some(problem) = not_an_oracle(slug) {
+            return Err(problem);
         }
         let oracles = catalogue.oracles.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug);
         let known = catalogue.allowances.iter().map(|allowance| allowance.slug).chain(oracles);
@@ -58,7 +70,8 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
         expect.eventually.extend(self::eventually(reader, eventually, phases));
     }
-    expect.violation = slugs(reader, &mut table, "violation", "oracle", &check_oracle);
+    let check_expected = |slug: &str| if slug == Flow::SLUG { check_has_flows() } else { check_oracle(slug) };
+    expect.violation = slugs(reader, &mut table, "violation", "oracle", &check_expected);
     for slug in &expect.violation {
         let problem = if expect.allow.contains(slug) {
             format!("`{slug}` is both expected as a violation and allowed")
@@ -99,11 +112,9 @@ fn check_oracle(system: System, slug: &str) -> Result<(), Problem> {
                     format!("unknown oracle `{slug}`"),
                     format!("use the oracle's name: `{}`", oracle.slug),
                 )),
-                None => Err(Section::Oracles.explain(
-                    system,
-                    slug,
-                    unknown("oracle", slug, oracles.iter().map(|it| it.slug)),
-                )),
+                None => Err(not_an_oracle(slug).unwrap_or_else(|| {
+                    Section::Oracles.explain(system, slug, unknown("oracle", slug, oracles.iter().map(|it| it.slug)))
+                })),
             }
         }
     }

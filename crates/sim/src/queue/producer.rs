@@ -9,6 +9,7 @@ use trace::{EventId, EventKind, Name, Text};
 
 use super::message::MessageSource;
 use super::outbox::{Attempt, Completion, Outbox};
+use crate::flows::Publish;
 use crate::run_state::RunState;
 
 /// A producer stops writing while its connection has this many bytes that the socket has not taken.
@@ -21,6 +22,7 @@ pub struct Producer<'a> {
     pub host: &'a Host,
     pub source: MessageSource<'a>,
     pub outbox: Outbox,
+    plan: &'a Plan,
     state: &'a RunState,
     exchange: Name,
     interval: Duration,
@@ -43,6 +45,7 @@ impl<'a> Producer<'a> {
             host,
             source: MessageSource::new(host.name(), publisher, producer.renderer(plan.seed, instance)),
             outbox: Outbox::new(producer.resends, interval),
+            plan,
             state,
             exchange: Name::new(&publisher.exchange),
             interval,
@@ -111,11 +114,20 @@ impl<'a> Producer<'a> {
     }
 
     fn record_attempt(&mut self, number: u64, attempt: u32, cause: EventId) -> EventId {
+        let (message, routing_key) = (self.source.id(number), Name::new(&self.source.routing_key(number)));
+        self.state.contents.add_publish(self.plan, message, || Publish {
+            node: self.host.name(),
+            exchange: self.exchange,
+            routing_key,
+            message_id: Some(self.source.id_property(number).into()),
+            correlation_id: None,
+            body: self.source.body(number),
+        });
         let published = EventKind::MessagePublished {
-            message: self.source.id(number),
+            message,
             sequence: number,
             exchange: self.exchange,
-            routing_key: Name::new(&self.source.routing_key(number)),
+            routing_key,
             attempt,
             text: if self.host.wants_text() { self.source.text(number, self.host.wall()) } else { Text(None) },
         };

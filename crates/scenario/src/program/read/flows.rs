@@ -8,6 +8,9 @@ use crate::read::faults::one_of;
 use crate::table::{Spanned, Table};
 use crate::{Flow, FlowEnd, FlowKey, Problem, System, Times, limits};
 
+const BY_HELP: &str =
+    "name the part that an input and its output share: by = \"key\", \"value\" or a JSON field such as \"order.id\"";
+
 pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
     let tables = expect.tables("flows", &mut reader.report);
     let mut flows = Vec::new();
@@ -29,13 +32,10 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
         let end = end(reader, &value);
         reader.report.check(span, end)
     });
-    let has_keys = reader.names.system == System::Kafka;
     let by = match table.optional::<String>("by", &mut reader.report) {
-        Some(by) => reader.report.check(table.value_span("by"), key(&by, has_keys)),
+        Some(by) => reader.report.check(table.value_span("by"), key(&by)),
         None if table.has("by") => None,
-        None => {
-            reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", by_help(has_keys))))
-        }
+        None => reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", BY_HELP))),
     };
     let times = match table.entry("times") {
         Some(entry) => one_of(&entry.item, "value for `times`", &Times::NAMES, &mut reader.report),
@@ -76,26 +76,18 @@ fn check_fact(reader: &Reader, fact: &str) -> Result<(), Problem> {
     Err(Problem { help: problem.help.or_else(|| Some(help())), ..problem })
 }
 
-fn key(text: &str, has_keys: bool) -> Result<FlowKey, Problem> {
+fn key(text: &str) -> Result<FlowKey, Problem> {
     match text {
-        "key" if has_keys => Ok(FlowKey::Key),
-        "key" => Err(Problem::with_help("the messages of a queue have no key", by_help(has_keys))),
+        "key" => Ok(FlowKey::Key),
         "value" => Ok(FlowKey::Value),
         _ => {
             // A leading dot, as in jq and JSONPath, distinguishes the fields `key` and `value` from the words above.
             let path = text.strip_prefix("$.").or_else(|| text.strip_prefix('.')).unwrap_or(text);
             let names: Vec<String> = path.split('.').map(str::to_owned).collect();
             match names.iter().any(|name| name.is_empty() || name.contains(['[', ']', '*'])) {
-                true => Err(Problem::with_help(format!("`{text}` is not the path of a JSON field"), by_help(has_keys))),
+                true => Err(Problem::with_help(format!("`{text}` is not the path of a JSON field"), BY_HELP)),
                 false => Ok(FlowKey::Field(names)),
             }
         }
     }
-}
-
-fn by_help(has_keys: bool) -> String {
-    let key = if has_keys { "\"key\", " } else { "" };
-    format!(
-        "name the part that an input and its output share: by = {key}\"value\" or a JSON field such as \"order.id\""
-    )
 }

@@ -13,6 +13,7 @@ use state::ClusterState;
 use trace::{EventId, Partition};
 
 use super::{SharedState, bootstrap};
+use crate::flows::{self, PartitionContents, StoredRecord};
 use crate::judge::Judge;
 use crate::run_state::RunContext;
 
@@ -22,6 +23,8 @@ pub const AUDITOR: &str = "auditor";
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// The read of all partitions at once ends after this long without data.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The error of a partition that the auditor did not reach.
+const OUT_OF_TIME: &str = "the auditor ran out of time";
 
 /// The auditor's input and progress.
 #[derive(Default)]
@@ -37,6 +40,9 @@ pub async fn final_read(run: &RunContext, judge: &Judge, audit: &Audit, cause: E
     let count = |topic: &Topic| judge.view(|view| view.partitions(&topic.name)).unwrap_or(topic.partitions);
     let mut to_read = partitions_to_audit(plan, count);
     judge.view(|view| add_written(&mut to_read, view.state));
+    for partition in to_read.iter().filter(|it| flows::is_end(plan, it.topic.as_str())) {
+        run.state.contents.set_partition(*partition, unreadable(*partition, OUT_OF_TIME));
+    }
     audit.to_read.replace(to_read);
     if run.state.topics_ready.get().is_none() {
         return Vec::new();
@@ -69,7 +75,8 @@ fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
 /// An upper bound of the audit's duration, even if nothing can be read.
 fn audit_timeout(plan: &Plan) -> Duration {
     let partitions: u32 = plan.topics.iter().map(|topic| plan.max_partitions(topic)).sum();
-    READ_TIMEOUT * ((partitions + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
+    let reads = if plan.flows.is_empty() { partitions } else { 2 * partitions };
+    READ_TIMEOUT * ((reads + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
 }
 
 /// The bootstrap servers for each read: all brokers together, or each broker of a live core separately. A core broker
@@ -102,20 +109,54 @@ pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
                     (records.iter().map(PolledRecord::identity).collect(), error)
                 }
             };
-            reads.push(FreshRead { partition, records, error: error.map(|error| error.to_string()) });
+            reads.push((FreshRead { partition, records, error: error.map(|error| error.to_string()) }, source));
         }
         // A stale leader's log ends earlier.
         let furthest =
-            reads.into_iter().max_by_key(|read| (read.error.is_none(), read.records.last().map(|last| last.0)));
-        audit.reads.borrow_mut().extend(furthest);
+            reads.into_iter().max_by_key(|(read, _)| (read.error.is_none(), read.records.last().map(|last| last.0)));
+        let Some((read, source)) = furthest else { continue };
+        if flows::is_end(plan, partition.topic.as_str()) {
+            state.contents.set_partition(partition, read_contents(&host, source.clone(), &read).await);
+        }
+        audit.reads.borrow_mut().push(read);
     }
     audit.is_done.set(true);
+}
+
+/// Reads the partition of `read` again for a flow, which needs keys and values, and only committed records.
+async fn read_contents(host: &Host, source: Vec<Address>, read: &FreshRead) -> PartitionContents {
+    let partition = read.partition;
+    if let Some(error) = &read.error {
+        return unreadable(partition, error);
+    }
+    let (records, last_stable_offset) = match client::read_committed(host, source, partition, READ_TIMEOUT).await {
+        (records, Ok(end)) => (records, end),
+        (_, Err(error)) => return unreadable(partition, &error.to_string()),
+    };
+    let gap = read.records.last().is_some_and(|(offset, ..)| *offset >= last_stable_offset).then(|| {
+        format!(
+            "a transaction was still open at {partition} offset {last_stable_offset}, which hides the later records; make \
+             `settle` longer than the producer's transaction.timeout.ms"
+        )
+    });
+    let stored = |PolledRecord { offset, leader_epoch, producer, sequence, key, value, .. }| StoredRecord {
+        offset,
+        leader_epoch,
+        origin: (producer, sequence),
+        key,
+        value,
+    };
+    PartitionContents { records: records.into_iter().map(stored).collect(), gap }
+}
+
+fn unreadable(partition: Partition, error: &str) -> PartitionContents {
+    PartitionContents { records: Vec::new(), gap: Some(format!("the final read of {partition} failed: {error}")) }
 }
 
 /// Adds a failed read for each partition that was not reached, so that a missing read cannot count as a pass.
 fn audit_report(mut reads: Vec<FreshRead>, to_read: &[Partition]) -> Vec<FreshRead> {
     let missed = to_read.iter().copied().skip(reads.len());
-    reads.extend(missed.map(|partition| failed_read(partition, "the auditor ran out of time".to_owned())));
+    reads.extend(missed.map(|partition| failed_read(partition, OUT_OF_TIME.to_owned())));
     reads
 }
 

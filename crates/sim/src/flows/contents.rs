@@ -1,0 +1,65 @@
+//! Keeps the keys and values that flows compare, since events do not carry them.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use scenario::Plan;
+use trace::{Name, Partition};
+
+/// One attempt of a client to publish a message on a queue broker.
+#[derive(Clone, Debug)]
+pub struct Publish {
+    /// The client's node.
+    pub node: Name,
+    /// The exchange, as in `MessagePublished`.
+    pub exchange: Name,
+    /// The routing key, as in `MessagePublished`.
+    pub routing_key: Name,
+    /// The property `message-id`.
+    pub message_id: Option<Bytes>,
+    /// The property `correlation-id`.
+    pub correlation_id: Option<Bytes>,
+    pub body: Bytes,
+}
+
+/// A committed record that the final read found.
+pub struct StoredRecord {
+    pub offset: i64,
+    /// The leader epoch of the record's batch.
+    pub leader_epoch: i32,
+    /// The node that sent the record, and its number for it.
+    pub origin: (Name, u64),
+    pub key: Option<Bytes>,
+    pub value: Option<Bytes>,
+}
+
+/// The committed records of one partition.
+pub struct PartitionContents {
+    pub records: Vec<StoredRecord>,
+    /// The reason why the partition may have more.
+    pub gap: Option<String>,
+}
+
+/// The contents of the run's records and messages. Empty in a run without flows.
+#[derive(Default)]
+pub struct Contents {
+    /// By the message's id in events.
+    pub(super) publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
+    pub(super) partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
+}
+
+impl Contents {
+    /// Reports the final read of a partition, in place of any earlier report.
+    pub fn set_partition(&self, partition: Partition, contents: PartitionContents) {
+        self.partitions.borrow_mut().insert(partition, contents);
+    }
+
+    /// Reports a message that a client publishes. `message` is its id in the broker's events. `publish` is called only if the plan
+    /// has flows.
+    pub fn add_publish(&self, plan: &Plan, message: u64, publish: impl FnOnce() -> Publish) {
+        if !plan.flows.is_empty() {
+            self.publishes.borrow_mut().entry(message).or_default().push(publish());
+        }
+    }
+}
