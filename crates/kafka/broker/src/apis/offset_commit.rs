@@ -121,7 +121,9 @@ async fn commit(
         if !is_anonymous {
             group.check_commit(member, instance, generation, group_context)?;
         }
-        if !accepted.is_empty() {
+        // Such a producer may commit for any member, so the event would misreport it as a commit from outside the group.
+        let commits_for_a_member = is_anonymous && has_no_member && group.members().next().is_some();
+        if !accepted.is_empty() && !commits_for_a_member {
             group_context.emit(EventKind::OffsetCommitChecked {
                 group: group.name,
                 member: Name::bounded(member),
