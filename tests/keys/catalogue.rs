@@ -66,7 +66,8 @@ pub fn keys(system: System) -> Vec<Key> {
     if system != System::Kafka {
         let is_shared = |table: &&scenario::TableForm| System::Kafka.tables().any(|it| std::ptr::eq(it, *table));
         let shared: Vec<&str> = system.tables().filter(is_shared).map(|table| table.name).collect();
-        keys.retain(|key| !shared.contains(&key.table) || APPLIED_BY_QUEUE_BROKERS.contains(&key.section));
+        let is_own = |key: &Key| !shared.contains(&key.table) && key.section != "program";
+        keys.retain(|key| is_own(key) || APPLIED_BY_QUEUE_BROKERS.contains(&key.section));
     }
     keys
 }
@@ -75,7 +76,9 @@ pub fn keys(system: System) -> Vec<Key> {
 pub fn accepted_keys(system: System) -> Vec<Key> {
     let of_tables = system.keys().map(|key| {
         let section = if key.table.is_empty() { "scenario" } else { key.table };
-        Key { group: Group::Table, section, table: key.table, name: key.name }
+        // The keys of a program are written in a service's table.
+        let table = if key.table == "program" { "consumer" } else { key.table };
+        Key { group: Group::Table, section, table, name: key.name }
     });
     let of_faults = scenario::FAULTS.iter().flat_map(|form| {
         form.parameters.iter().map(|it| Key { group: Group::Fault, section: form.name, table: "fault", name: it.name })

@@ -48,6 +48,12 @@ impl<'a> Checker<'a> {
                 require(warned, || "`warned = false` names no effect".into())?;
                 require_warning(&after?, key, true)
             }
+            // Without a run, so that no program is started in the test's own process.
+            Effect::Plan(text) => {
+                let after = after?;
+                require_warning(&after, key, false)?;
+                require_gain(&text, &before.to_toml(), &after.to_toml())
+            }
             Effect::Sweep(text) => require_gain(&text, &sweep(&baseline), &sweep(&change(&baseline))),
             Effect::Overrides(assignment) => {
                 let (name, number) = assignment.split_once('=').ok_or("`overrides` takes SETTING=NUMBER")?;
@@ -107,7 +113,7 @@ fn resolve(document: &Table, case: &Case) -> Result<Plan, String> {
 fn run(plan: Plan) -> Run {
     let options = RunOptions { trace: trace::Mode::Full, ..RunOptions::default() };
     let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}\n{}", plan.to_toml()));
-    Run { plan, outcome }
+    Run { outcome }
 }
 
 /// Sweeps one seed and returns the output.

@@ -1,6 +1,5 @@
 //! Defines the effects that a case may name, and compares two runs for each.
 
-use scenario::Plan;
 use serde::Deserialize;
 use sim::{Outcome, Verdict};
 
@@ -9,9 +8,8 @@ use super::events::{Selection, select};
 /// The smallest shift of an event that counts, in seconds. A different schedule moves events by milliseconds.
 const MIN_SHIFT: f64 = 0.2;
 
-/// A plan and its outcome, with all events.
+/// The outcome of a plan, with all events.
 pub struct Run {
-    pub plan: Plan,
     pub outcome: Outcome,
 }
 
@@ -53,7 +51,6 @@ impl Effect {
             let (before, after) = (select(&before.outcome.events, query), select(&after.outcome.events, query));
             require(holds(&before, &after), || format!("{before:?} before, {after:?} after"))
         };
-        let gains = |text: &str, render: fn(&Run) -> String| require_gain(text, &render(before), &render(after));
         let (old, new) = (&before.outcome.record, &after.outcome.record);
         match self {
             Effect::More(query) => events(query, is_more),
@@ -63,12 +60,13 @@ impl Effect {
             Effect::Verdict(verdict) => require(old.verdict != *verdict && new.verdict == *verdict, || {
                 format!("\"{}\" before, \"{}\" after", old.reason, new.reason)
             }),
-            Effect::Says(text) => gains(text, |run| run.outcome.digest.render(false)),
-            Effect::Plan(text) => gains(text, |run| run.plan.to_toml()),
+            Effect::Says(text) => {
+                require_gain(text, &before.outcome.digest.render(false), &after.outcome.digest.render(false))
+            }
             Effect::Fingerprint(why) => {
                 require(old.fingerprint != new.fingerprint, || format!("same fingerprint ({why})"))
             }
-            Effect::Sweep(_) | Effect::Overrides(_) | Effect::Refused(_) | Effect::Warned(_) => {
+            Effect::Plan(_) | Effect::Sweep(_) | Effect::Overrides(_) | Effect::Refused(_) | Effect::Warned(_) => {
                 unreachable!("{self:?} compares no two runs")
             }
         }

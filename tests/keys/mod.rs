@@ -150,6 +150,8 @@ fn assert_foreign_keys_are_refused(system: System) {
         let shared = match (section, key.group) {
             ("fault", _) => "crash",
             (_, Group::Fault) => "fault",
+            ("producer" | "consumer" | "processor", _) => "program",
+            ("program", _) => "consumer",
             _ => section,
         };
         let is_own = |name: &str| {

@@ -185,7 +185,13 @@ impl Bounds<'_> {
 
 impl Plan {
     /// Whether a producer or processor of the plan names this topic as its output, or whether a message may reach this queue.
+    /// A program may write anywhere.
     pub fn has_writer(&self, topic: &str) -> bool {
+        !self.programs.is_empty() || self.has_declared_writer(topic)
+    }
+
+    /// As [`Plan::has_writer`], but a program writes only where the scenario says.
+    pub(crate) fn has_declared_writer(&self, topic: &str) -> bool {
         if self.system != System::Kafka {
             return self.reachable_queues().contains(topic);
         }

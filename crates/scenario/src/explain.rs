@@ -6,8 +6,8 @@ use indexmap::IndexSet;
 
 use crate::glossary::terms;
 use crate::{
-    FAULTS, FaultType, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, activemq,
-    fault_form,
+    FAULTS, FaultType, Flow, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS,
+    activemq, fault_form,
 };
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
@@ -89,6 +89,13 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
             .filter(|entry| entry.slug == word)
             .map(|entry| format!("{}: an anomaly that `expect.allow` may permit\n  {}\n", entry.slug, entry.meaning)),
     );
+    // A whole signature continues with the ends of its flow.
+    let anomaly = Flow::ANOMALIES.iter().find(|it| format!("{word}/").starts_with(&format!("{}/", it.slug)));
+    parts.extend(
+        anomaly.map(|it| {
+            format!("{}: a violation of a flow, which `expect.allow` may permit\n  {}\n", it.slug, it.meaning)
+        }),
+    );
     parts.extend(catalogue.marks.iter().filter(|mark| mark.slug == word).map(|mark| {
         format!("{}: a mark that `expect.sometimes` and conditions may name\n  {}\n", mark.slug, mark.meaning)
     }));
@@ -140,6 +147,7 @@ pub fn explain_index() -> String {
     line("conditions", systems().flat_map(|it| it.catalogue().functions).map(|function| function.name).collect());
     line("oracles", systems().flat_map(|it| it.catalogue().oracles).map(|oracle| oracle.slug).collect());
     line("allowances", systems().flat_map(|it| it.catalogue().allowances).map(|entry| entry.slug).collect());
+    line("violations of flows", Flow::ANOMALIES.iter().map(|entry| entry.slug).collect());
     line("marks", systems().flat_map(|it| it.catalogue().marks).map(|mark| mark.slug).collect());
     line("buggify", systems().flat_map(|it| it.catalogue().buggify).map(|mark| mark.name).collect());
     line("flaws", systems().flat_map(|it| it.catalogue().flaws).map(|flaw| flaw.name).collect());

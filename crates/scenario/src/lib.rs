@@ -86,7 +86,7 @@ pub use oracles::{
     ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, QUEUE_ALLOWANCES, QUEUE_ORACLES, QueueOracleId, oracle,
 };
 pub use plan::{Plan, SEED_LIMIT};
-pub use program::{Flow, FlowEnd, FlowKey, Program, Stub, StubRoute, Times, split_command};
+pub use program::{Flow, FlowEnd, FlowKey, Program, ProgramTemplate, Stub, StubRoute, Times, split_command};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
 pub use queue::{
     Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,

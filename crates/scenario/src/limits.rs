@@ -86,7 +86,7 @@ pub fn table() -> Vec<(String, String)> {
         row("settings in a properties file", &PROPERTIES),
         row("`brokers`, `zookeepers`, `controllers`", &NODES),
         row("`count` of a service", &CLIENT_NODES),
-        row("nodes of a program", &PROGRAM_NODES),
+        row("`count` of a program", &PROGRAM_NODES),
         row("size of an argument or an environment variable of a program", &Size(ARGUMENT_BYTES as u64)),
         row("`facts` of a program", &FACTS),
         row("bytes of a regular expression", &PATTERN_BYTES),

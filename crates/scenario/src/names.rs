@@ -42,6 +42,8 @@ pub(crate) struct Names {
     pub(crate) owner_spans: Map<String, Span>,
     /// Whether a queue broker's metadata store has a leader.
     pub(crate) has_metadata_leader: bool,
+    /// The clients that have a `command`.
+    pub(crate) programs: Set<String>,
     pub(crate) stubs: Set<String>,
     /// The facts that programs and stubs report.
     pub(crate) facts: Set<String>,
@@ -74,6 +76,7 @@ impl Names {
     }
 
     fn check_target(&self, function: &Function, target: &Target) -> Result<(), Problem> {
+        self.check_observable(function, target)?;
         match (function.argument, target) {
             (_, Target::Cluster) => Ok(()),
             (_, Target::Error(inner, error)) => {

@@ -36,6 +36,8 @@ pub struct Plan {
     pub queueing: Queueing,
     /// The services that write.
     pub producers: Vec<Producer>,
+    /// The `delay` of each producer that has one, by its name.
+    pub producer_delays: BTreeMap<String, crate::Duration>,
     /// The services that read, including processors.
     pub consumers: Vec<Consumer>,
     /// The user's programs that run in place of some of the producers and consumers.

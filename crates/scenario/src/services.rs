@@ -21,6 +21,7 @@ pub static SERVICE_KEYS: &[ServiceKey] = &[
     producer("topic", "\"orders\"", "The topic to write to."),
     producer("direct", "\"mail-service\"", "The consumer to call directly for each record, without a broker."),
     producer("rate", "\"20/s\"", "The rate at which each node sends records."),
+    producer("delay", "\"10s\"", "The time for which each node waits before its first record, so that consumers that start at `latest` miss none; default: 0s."),
     producer("keys", "16", "The number of distinct keys; default: 64."),
     producer("key", "\"member-{k}\"", "The template of a key."),
     producer("value", "\"100B\"", "The size of a value, as an alternative to `template` or `fields`; default: 100B."),

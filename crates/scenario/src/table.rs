@@ -162,7 +162,8 @@ impl Table<'_> {
         let key = entry.key.as_str();
         let of_table =
             |path| misplaced::key_help(system, path, entry).or_else(|| foreign::key_help(system, path, entry));
-        if let Some(help) = self.path.as_deref().and_then(of_table) {
+        let of_program = |path| crate::program::read::help::key_help(path, entry).map(str::to_owned);
+        if let Some(help) = self.path.as_deref().and_then(|path| of_program(path).or_else(|| of_table(path))) {
             return Some(help);
         }
         let unused_keys: Vec<&str> =

@@ -185,6 +185,7 @@ impl Writer {
                 continue;
             }
             self.workload(producer);
+            self.optional("delay", plan.producer_delays.get(&producer.name).map(quoted));
             if let Some(transactions) = producer.transactions {
                 self.key("transaction", transactions.records);
                 self.key("aborts", quoted(transactions.aborted));

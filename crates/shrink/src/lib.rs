@@ -4,6 +4,7 @@
 //! Candidates have a fixed order, and the first that fails is taken, whichever runner finishes first.
 
 mod compat;
+mod programs;
 mod queue;
 mod reductions;
 
@@ -179,6 +180,11 @@ impl<R: Runner> Search<R> {
         // Remove expectations step by step, because the failure may depend on one of them.
         while let Some(simple) = self.first_failing(reductions::without_expectations(&best)) {
             best = simple;
+        }
+        if !best.programs.is_empty() || !best.flows.is_empty() {
+            // One pass only, since a run of a program takes seconds.
+            best = self.fewer_faults(best);
+            return self.apply_reductions(programs::for_signature(&self.target.wanted), best);
         }
         let (shorter, reductions) = reductions::for_signature(&self.target.wanted);
         loop {

@@ -89,7 +89,10 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
         smaller.extend(candidate_with(plan, |plan| plan.consumers[index].count = 1));
     }
     for index in 0..plan.producers.len() {
-        smaller.extend(candidate_with(plan, |plan| drop(plan.producers.remove(index))));
+        smaller.extend(candidate_with(plan, |plan| {
+            let removed = plan.producers.remove(index);
+            plan.producer_delays.remove(&removed.name);
+        }));
         smaller.extend(candidate_with(plan, |plan| plan.producers[index].count = 1));
     }
     smaller.iter_mut().for_each(queue::remove_unused_options);
@@ -150,7 +153,7 @@ fn remove_broker(plan: &mut Plan) {
 }
 
 /// How long chaos must last for every timed fault to begin and end.
-fn min_chaos(plan: &Plan) -> Duration {
+pub fn min_chaos(plan: &Plan) -> Duration {
     let last = plan.faults.iter().filter_map(|fault| match fault.trigger {
         Trigger::At(at) => Some(at.plus(fault.kind.lasts().unwrap_or(Duration::ZERO))),
         Trigger::When { .. } => None,
@@ -195,7 +198,7 @@ fn slower_clients(plan: &Plan) -> Vec<Plan> {
 }
 
 /// Removes the faults' `max_down`, packet loss, the bandwidth limit, or buggify marks.
-fn without_extras(plan: &Plan) -> Vec<Plan> {
+pub fn without_extras(plan: &Plan) -> Vec<Plan> {
     let limits = candidate_with(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
     let loss = candidate_with(plan, |plan| plan.network.loss = scenario::Ratio(0));
     let bandwidth = candidate_with(plan, |plan| plan.network.bandwidth = None);

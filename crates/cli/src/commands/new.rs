@@ -4,7 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::Path;
 
-use scenario::{DescribedCluster, System};
+use scenario::{DescribedCluster, ProgramTemplate, Scenario, System};
 
 use super::program;
 use crate::Status;
@@ -36,7 +36,10 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
             }
             cluster.scenario
         }
-        None => arguments.system.template(&arguments.name),
+        None => match &arguments.command {
+            Some(command) => program_scenario(arguments, command)?,
+            None => arguments.system.template(&arguments.name),
+        },
     };
     let folder = Path::new("scenarios");
     fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
@@ -51,4 +54,22 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     writeln!(out, "wrote {}", path.display())?;
     writeln!(out, "try:   {} run {}", program(), path.display())?;
     Ok(Status::Good)
+}
+
+/// Returns a valid scenario for the service that `command` starts.
+fn program_scenario(arguments: &New, command: &str) -> Result<String, CliError> {
+    let command = scenario::split_command(command)
+        .map_err(|problem| CliError::input(format!("error: --command: {}", problem.message)))?;
+    let names = |given: &[String]| {
+        let names = given.iter().enumerate().filter(|(index, name)| !given[..*index].contains(name));
+        names.map(|(_, name)| name.trim().to_owned()).collect()
+    };
+    let (reads, writes) = (names(&arguments.reads), names(&arguments.writes));
+    let (system, name) = (arguments.system, arguments.name.clone());
+    // The file is in scenarios/, below the folder in which the command works.
+    let text = ProgramTemplate { system, name, command, dir: "..".into(), reads, writes }.render();
+    match Scenario::parse("", &text) {
+        Ok(_) => Ok(text),
+        Err(error) => Err(CliError::input(format!("error: {}", error.diagnostics[0].message))),
+    }
 }

@@ -4,6 +4,7 @@ use std::io::Write;
 
 use scenario::{Core, FaultKind, Scenario, Trigger};
 
+use super::shell_quote;
 use crate::Status;
 use crate::arguments::Plan;
 use crate::error::CliError;
@@ -65,6 +66,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
         )?;
     }
     queue::print_topology(out, &plan.queueing)?;
+    print_programs(out, plan)?;
     if !plan.cluster.flaws.is_empty() {
         writeln!(out, "flaws     {}", plan.cluster.flaws.join(", "))?;
     }
@@ -94,6 +96,28 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
     writeln!(out, "{:>10}  settle: {healed}", phases.settle_starts().to_string())?;
     writeln!(out, "{:>10}  producers stop", phases.producers_stop().to_string())?;
     writeln!(out, "{:>10}  end", phases.end().to_string())?;
+    Ok(())
+}
+
+/// Prints the programs, the routes of the stubs and the flows.
+fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Result<()> {
+    for program in &plan.programs {
+        let node = format!("{}-0", program.service);
+        let words: Vec<String> = program.command.iter().map(|it| shell_quote(&plan.expand(it, &node))).collect();
+        let line = format!("{}: {}, in {}", program.service, scenario::hide_secrets(&words.join(" ")), program.dir);
+        writeln!(out, "program   {}", state::one_line(&line))?;
+    }
+    for stub in &plan.stubs {
+        let route = |it: &scenario::StubRoute| {
+            format!("{} {} -> {} as fact({})", it.method.as_deref().unwrap_or("any"), it.path, it.status, it.fact)
+        };
+        let routes: Vec<String> = stub.routes.iter().map(route).collect();
+        writeln!(out, "stub      {}:{}: {}", stub.name, stub.port, state::one_line(&routes.join("; ")))?;
+    }
+    for flow in &plan.flows {
+        let line = format!("{} -> {} by {}, {}", flow.from, flow.to, flow.by, flow.times);
+        writeln!(out, "flow      {}", state::one_line(&line))?;
+    }
     Ok(())
 }
 

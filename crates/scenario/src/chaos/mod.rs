@@ -54,9 +54,8 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         let kind = pick_weighted(&weights, &mut times);
         generator.begin(&format!("chaos-{number}"));
         let trigger = generator.conditional_trigger(plan).unwrap_or(Trigger::At(at));
-        if let Some(fault) = generator.fault(plan, kind, trigger) {
-            plan.faults.push(fault);
-        }
+        let fault = generator.fault(plan, kind, trigger).and_then(|it| crate::program::chaos::aim(chaos, plan, it));
+        plan.faults.extend(fault);
     }
     plan.derive_routes();
 }

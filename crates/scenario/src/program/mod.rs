@@ -1,7 +1,11 @@
 //! Models the user's own programs, the HTTP stubs that they call, and the flows by which their work is judged.
 
+pub(crate) mod chaos;
+pub(crate) mod faults;
 mod placeholders;
 pub(crate) mod read;
+mod template;
+pub(crate) mod warnings;
 mod words;
 mod write;
 
@@ -9,8 +13,9 @@ use std::fmt;
 
 use indexmap::IndexMap;
 
+pub use self::template::ProgramTemplate;
 pub use self::words::split_command;
-use crate::Duration;
+use crate::{Allowance, Duration};
 
 /// An unmodified program that runs in place of a built-in producer, consumer or processor.
 #[derive(Clone, Debug, PartialEq)]
@@ -110,10 +115,30 @@ pub enum Times {
 }
 
 impl Program {
+    /// The beginning of the signature of a program that does not keep running, or never connects.
+    pub const SLUG: &'static str = "program";
     /// The default of [`Program::restart`].
     pub const RESTART: Duration = Duration::from_secs(2);
     /// The default of [`Program::grace`], as in Docker.
     pub const GRACE: Duration = Duration::from_secs(10);
+}
+
+impl Flow {
+    /// The name of a flow's violations in signatures, in `expect.violation` and in `expect.allow`.
+    pub const SLUG: &'static str = "flow";
+
+    /// The ways in which a flow fails. A signature continues with `/FROM/TO`.
+    #[rustfmt::skip] // one row per line
+    pub const ANOMALIES: &'static [Allowance] = &[
+        Allowance { slug: "flow/missing", meaning: "An input has no output, although the service has committed or acknowledged it, or is idle." },
+        Allowance { slug: "flow/skipped", meaning: "An input has no output, because the service never fetched it and committed a later offset." },
+        Allowance { slug: "flow/duplicate", meaning: "An input has more outputs than `times` permits." },
+        Allowance { slug: "flow/unexpected", meaning: "An output has no input." },
+        Allowance { slug: "flow/dead-lettered", meaning: "An input has no output, because its queue dead-lettered it." },
+        Allowance { slug: "flow/dropped", meaning: "An input has no output, because its queue dropped it." },
+        Allowance { slug: "flow/lost", meaning: "An input has no output, because the broker lost it." },
+        Allowance { slug: "flow/unfinished", meaning: "An input has no output yet when the run ends: the service is slow or stuck." },
+    ];
 }
 
 impl Times {

@@ -31,7 +31,7 @@ impl Plan {
         expanded + &text[copied..]
     }
 
-    pub(super) fn placeholder(&self, name: &str, node: &str) -> Option<String> {
+    fn placeholder(&self, name: &str, node: &str) -> Option<String> {
         let addresses = (1..=self.cluster.brokers).map(|id| format!("broker-{id}:{}", self.system.client_port()));
         let url = |address| match self.system {
             System::Kafka => None,

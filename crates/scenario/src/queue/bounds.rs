@@ -23,5 +23,7 @@ pub(crate) fn zero_bound(plan: &Plan, function: &Function, target: &Target) -> O
         None => &plan.consumers.iter().find(|consumer| consumer.name == *name)?.topics,
     };
     let reachable = plan.reachable_queues();
-    (!queues.iter().any(|queue| reachable.contains(queue.as_str()))).then(|| Bound::Unwritten(queues.to_vec()))
+    // A program may publish to any queue.
+    let is_written = !plan.programs.is_empty() || queues.iter().any(|queue| reachable.contains(queue.as_str()));
+    (!is_written).then(|| Bound::Unwritten(queues.to_vec()))
 }

@@ -13,6 +13,8 @@ pub(crate) fn ineffective_failures(plan: &Plan, subscriber: &Subscriber) -> Opti
             let message = format!("`{name}` cannot {reaction} a message that fails, since it is acknowledged by then");
             Some(Problem::with_help(message, "write ack = \"after-processing\""))
         }
+        // The number of a program's messages is not known.
+        Failures::Messages(_) if !plan.programs.is_empty() => None,
         Failures::Messages(numbers) => numbers.iter().find(|number| u128::from(**number) > sent).map(|number| {
             let message =
                 format!("`{name}` fails on message {number}, and no producer node publishes more than {sent}");

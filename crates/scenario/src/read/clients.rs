@@ -51,7 +51,7 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     }
     let count = count.map_or(1, |count| count.value.min(limits::CLIENT_NODES));
     let name = given.map(|name| declare_client(reader, name, count)).unwrap_or_default();
-    crate::program::read::program(reader, table, &name);
+    crate::program::read::program(reader, table, &name, count);
     (name, count)
 }
 
@@ -121,6 +121,8 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         reader.names.direct_targets.insert(direct.value.clone(), direct.span);
     }
     let workload = workload(reader, &mut table, &name);
+    let delay = delay(reader, &mut table, "delay");
+    reader.producer_delays.extend(delay.map(|delay| (name.clone(), delay)));
     let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
     let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
@@ -348,4 +350,12 @@ fn restart(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Option
         reader.report.error(restart.span, problem);
     }
     Some(restart.value)
+}
+
+/// Reads a duration that is at most as long as a phase may be.
+pub(crate) fn delay(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Option<Duration> {
+    let item = &table.entry(key)?.item;
+    let delay = Duration::read(item, &mut reader.report)?;
+    let problem = || Problem::new(format!("`{key}` must be at most {}d", limits::PHASE_DAYS));
+    reader.report.check(item.span, (delay <= limits::PHASE).then_some(delay).ok_or_else(problem))
 }

@@ -84,12 +84,14 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let id = id?;
     reader.record_location(format!("fault.{id}"), kind.span);
-    let api_span = table.value_span("api");
+    let (kind_span, api_span) = (kind.span, table.value_span("api"));
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
     if let FaultKind::Hold { api, from, response, .. } = &kind {
         reader.report.check(api_span, check_hold(reader.names.system, api, from, *response));
     }
+    let is_stub = |name: &str| reader.names.stubs.contains(name);
+    reader.report.check(kind_span, crate::program::faults::check(&kind, &reader.programs, &is_stub));
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
 }
 
@@ -222,9 +224,11 @@ fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
 /// Reads the name of a consumer, which with Kafka must have a group, as a selector for all its nodes.
 fn consumer(reader: &mut Reader, item: &Item) -> Option<Selector> {
     let name = String::read(item, &mut reader.report)?;
+    // A program may be in a group that the scenario does not name.
+    let is_reading_program = reader.names.readers.contains(&name) && reader.program(&name).is_some();
     if reader.names.system != System::Kafka {
         reader.report.check(item.span, reader.names.check_consumer(&name));
-    } else if !reader.names.members.contains(&name) {
+    } else if !reader.names.members.contains(&name) && !is_reading_program {
         let known = reader.names.members.iter().map(String::as_str);
         reader.report.error(item.span, unknown("consumer with a group", &name, known));
     }

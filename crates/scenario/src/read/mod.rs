@@ -20,8 +20,8 @@ use crate::scenario::Source;
 use crate::table::{Spanned, Table};
 use crate::variants::{self, Layout};
 use crate::{
-    Cluster, Config, Consumer, Options, Plan, Problem, Producer, Program, Queueing, SCHEMA, Scenario, ScenarioError,
-    System, Topic, activemq, kafka, overrides, program, rabbitmq,
+    Cluster, Config, Consumer, Duration, Options, Plan, Problem, Producer, Program, Queueing, SCHEMA, Scenario,
+    ScenarioError, System, Topic, activemq, kafka, overrides, program, rabbitmq,
 };
 
 /// The state that the readers of all sections share.
@@ -31,6 +31,7 @@ pub(crate) struct Reader {
     pub(crate) locations: BTreeMap<String, Location>,
     /// The programs of the services that have been read.
     pub(crate) programs: Vec<Program>,
+    pub(crate) producer_delays: BTreeMap<String, Duration>,
 }
 
 /// The cluster and the services that use it. Each system reads these sections itself.
@@ -43,6 +44,11 @@ pub(crate) struct Deployment {
 }
 
 impl Reader {
+    fn new(report: Report) -> Reader {
+        let (locations, programs, producer_delays) = Default::default();
+        Reader { report, names: Names::default(), locations, programs, producer_delays }
+    }
+
     /// The program of a service that has been read, if it has one.
     pub(crate) fn program(&self, service: &str) -> Option<&Program> {
         self.programs.iter().find(|program| program.service == service)
@@ -138,7 +144,7 @@ fn read(
     report.variant = chosen.filter(|_| is_ambiguous).map(str::to_owned);
     variants::apply_tables(&mut document, chosen);
     apply_overrides(&mut document, options, chosen, drawn_settings, &mut report);
-    let mut reader = Reader { report, names: Names::default(), locations: BTreeMap::new(), programs: Vec::new() };
+    let mut reader = Reader::new(report);
     let scenario = root(&mut reader, &document).map(|mut scenario| {
         scenario.draft.origin = Origin { file: file.into(), locations: std::mem::take(&mut reader.locations) };
         Scenario { layout, ..scenario }
@@ -280,6 +286,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         queueing,
         producers,
         consumers,
+        producer_delays: std::mem::take(&mut reader.producer_delays),
         programs: std::mem::take(&mut reader.programs),
         stubs,
         flows,

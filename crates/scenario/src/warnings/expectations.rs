@@ -9,7 +9,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // Routes are computed once, since a plan may have many queues and consumers.
     let reachable = plan.reachable_queues();
     let has_writer = |topic: &String| match plan.system {
-        System::Kafka => topic.starts_with("__") || plan.has_writer(topic),
+        System::Kafka => topic.starts_with("__") || plan.has_declared_writer(topic),
         System::RabbitMq | System::ActiveMq => reachable.contains(topic.as_str()),
     };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
@@ -18,7 +18,8 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             let subscription = plan.queueing.subscriptions.get(queue);
             subscription.is_some_and(|it| plan.producers.iter().any(|producer| producer.topic == it.topic))
         };
-        if !consumer.topics.iter().any(|topic| has_writer(topic) || is_filtered(topic)) {
+        let has_other_program = plan.programs.iter().any(|program| program.service != consumer.name);
+        if !has_other_program && !consumer.topics.iter().any(|topic| has_writer(topic) || is_filtered(topic)) {
             let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(plan, &consumer.topics));
             warnings
                 .add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, add_producer_help(plan)));

@@ -92,6 +92,10 @@ fn generate_table(name: &str) -> String {
             let row = |it: &scenario::Allowance| format!("{} | {}", code(it.slug), it.meaning);
             table("in `allow` | meaning", catalogue.allowances.iter().map(row))
         }
+        "flow anomalies" => {
+            let row = |it: &scenario::Allowance| format!("{} | {}", code(it.slug), it.meaning);
+            table("signature | meaning", scenario::Flow::ANOMALIES.iter().map(row))
+        }
         "glossary" => {
             let row = |it: &scenario::Term| format!("{} | {}", it.names.join(", "), it.meaning);
             let section = |(title, terms): &(&str, &[scenario::Term])| {

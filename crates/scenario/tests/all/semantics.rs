@@ -263,7 +263,8 @@ fn every_documented_key_is_known_to_the_reader() {
     let fault = "[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     let processor = "[[topic]]\nname = \"invoices\"\n[[processor]]\nname = \"billing\"\ngroup = \"billing\"\nfrom = [\"orders\"]\n\
                      to = \"invoices\"\n";
-    let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n";
+    let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n\
+                  [[stub]]\nname = \"payments\"\nroutes = [{}]\n";
     let text = format!("{}{processor}{others}{fault}", template("t"));
     for key in scenario::keys() {
         let element = match key.table {
@@ -272,6 +273,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "consumer" => "mail-service.",
             "processor" => "billing.",
             "fault" => "it.",
+            "stub" => "payments.",
             "note" | "reseed" | "expect.eventually" => "0.",
             "variant" => "v.",
             _ => "",
@@ -280,11 +282,13 @@ fn every_documented_key_is_known_to_the_reader() {
             "" => key.name.to_owned(),
             // Nested tables are set as a whole.
             "cluster.broker" => "cluster.broker".to_owned(),
-            "phases.settle" => "phases.settle".to_owned(),
+            "phases.settle" | "expect.flows" => key.table.to_owned(),
+            "stub.routes" => "stub.payments.routes".to_owned(),
+            "program" => format!("consumer.mail-service.{}", key.name),
             table => format!("{table}.{element}{}", key.name),
         };
         let value = match key.table {
-            "cluster.broker" => format!("[{{ {} = {} }}]", key.name, key.example),
+            "cluster.broker" | "stub.routes" | "expect.flows" => format!("[{{ {} = {} }}]", key.name, key.example),
             "phases.settle" => format!("{{ {} = {} }}", key.name, key.example),
             _ => key.example.to_owned(),
         };

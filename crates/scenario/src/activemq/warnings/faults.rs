@@ -1,6 +1,7 @@
 //! Warns about faults that hit nothing, or from which the cluster has too little time to recover.
 
 use crate::activemq::{STORE, STORE_NODE, lock_interval};
+use crate::program::faults::find_named;
 use crate::warnings::Warnings;
 use crate::warnings::faults::excessive_drift;
 use crate::{Fault, FaultGroup, FaultKind, FaultType, Plan, Problem, Selector};
@@ -57,9 +58,12 @@ fn disk_without_data(_: &Plan, fault: &Fault) -> Option<Problem> {
 }
 
 /// Every connection is between a broker and the store, or between a broker and a client.
-fn unused_link(_: &Plan, fault: &Fault) -> Option<Problem> {
+fn unused_link(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let kind = fault.kind.fault_type();
     let (from, Some(to)) = fault.kind.selectors() else { return None };
+    if [from, to].into_iter().any(|side| find_named(side, &|name| plan.stub(name).is_some()).is_some()) {
+        return None; // the warnings about programs cover the links of stubs
+    }
     let connects = |one: Targets, other: Targets| one.brokers && (other.store || other.clients);
     let (from, to) = (Targets::of(from), Targets::of(to));
     (kind != FaultType::Isolate && !connects(from, to) && !connects(to, from)).then(|| {

@@ -67,7 +67,9 @@ fn untried_broker(plan: &Plan, service: &str, brokers: &[u32]) -> Option<Problem
 }
 
 fn selects_nothing(plan: &Plan, consumer: &Consumer, receiver: &Receiver) -> Option<Problem> {
-    let selector = receiver.selector.as_ref()?;
+    // The headers of a program's messages are not known.
+    let has_other_program = plan.programs.iter().any(|program| program.service != consumer.name);
+    let selector = receiver.selector.as_ref().filter(|_| !has_other_program)?;
     let mut headers: Vec<BTreeMap<String, String>> = Vec::new();
     for producer in plan.producers.iter().filter(|it| sends_to(it, consumer, receiver)) {
         let publisher = plan.queueing.publisher(&producer.name)?;

@@ -17,8 +17,8 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         ("constantPendingMessageLimitStrategy.limit", has_plain_subscriber, "consumer with durable = false"),
     ];
     let is_given = |setting| (1..=plan.cluster.brokers).any(|id| plan.cluster.broker_config(id).gives(setting));
-    // A scenario without services is for clients of the user's own.
-    let has_services = plan.clients().next().is_some();
+    // A scenario without services is for clients of the user's own, as is one with programs.
+    let has_services = plan.clients().next().is_some() && plan.programs.is_empty();
     for (setting, _, needed) in needs.into_iter().filter(|(it, is_met, _)| has_services && !is_met && is_given(it)) {
         let message = format!("`{setting}` has no effect: the scenario has no {needed}");
         let paths = [format!("cluster.config.{setting}"), "cluster".into()];

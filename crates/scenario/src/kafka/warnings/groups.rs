@@ -4,11 +4,12 @@ use super::{Warnings, cluster_setting_paths};
 use crate::{Consumer, Duration, OFFSETS_TOPIC, Plan, Problem};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let members: Vec<&Consumer> = plan.consumers.iter().filter(|consumer| consumer.group.is_some()).collect();
-    if !members.is_empty() {
+    // A program has settings of its own, and may be in a group that the scenario does not name.
+    let is_program = |consumer: &Consumer| plan.program(&consumer.name).is_some();
+    if plan.consumers.iter().any(|consumer| consumer.group.is_some() || is_program(consumer)) {
         check_offsets_topic(plan, warnings);
     }
-    for member in members {
+    for member in plan.consumers.iter().filter(|consumer| consumer.group.is_some() && !is_program(consumer)) {
         check_session_timeout(plan, member, warnings);
         if plan.expect.violation.is_empty() {
             check_instance_ids(plan, member, warnings);

@@ -1,6 +1,8 @@
 //! Reads the keys that make a service a program.
 
+pub(crate) mod expect;
 pub(crate) mod flows;
+pub(crate) mod help;
 pub(crate) mod stubs;
 
 use indexmap::IndexMap;
@@ -9,8 +11,8 @@ use super::{placeholders, split_command};
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item, Node};
 use crate::read::Reader;
-use crate::read::clients::check_name;
-use crate::table::{Read, Spanned, Table};
+use crate::read::clients::{check_name, delay};
+use crate::table::{Spanned, Table};
 use crate::write::{item, string_array, text};
 use crate::{Duration, Problem, Program, limits};
 
@@ -37,7 +39,7 @@ const SHARED_KEYS: [&str; 15] = [
 ];
 
 /// Reads the program of a service that has `command`, and adds it to the reader's programs.
-pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str) {
+pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str, count: u32) {
     if !table.has("command") {
         return reject_program_keys(reader, table);
     }
@@ -60,11 +62,12 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str)
         let message = format!("a program can have at most {} `facts`", limits::FACTS);
         reader.report.error(table.key_span("facts"), Problem::new(message));
     }
-    if reader.names.clients.get(service).is_some_and(|nodes| *nodes > limits::PROGRAM_NODES) {
-        let message = format!("a program can have at most {} nodes, since each is a process", limits::PROGRAM_NODES);
+    if count > limits::PROGRAM_NODES {
+        let message = format!("`count` of a program must be at most {}: each is a process", limits::PROGRAM_NODES);
         reader.report.error(table.value_span("count"), Problem::new(message));
     }
     reader.names.facts.extend(program.facts.keys().cloned());
+    reader.names.programs.insert(service.to_owned());
     reader.programs.push(program);
 }
 
@@ -212,14 +215,6 @@ fn restart(reader: &mut Reader, table: &mut Table<'_>) -> Duration {
         return Program::RESTART;
     }
     delay(reader, table, "restart").unwrap_or(Program::RESTART)
-}
-
-/// Reads a duration that is at most as long as a phase may be.
-fn delay(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Option<Duration> {
-    let item = &table.entry(key)?.item;
-    let delay = Duration::read(item, &mut reader.report)?;
-    let problem = || Problem::new(format!("`{key}` must be at most {}d", limits::PHASE_DAYS));
-    reader.report.check(item.span, (delay <= limits::PHASE).then_some(delay).ok_or_else(problem))
 }
 
 /// Reports the first of the tables that is beyond the limit, and drops the rest.

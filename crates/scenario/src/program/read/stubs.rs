@@ -1,8 +1,8 @@
 //! Reads `[[stub]]`.
 
-use super::{delay, limit};
+use super::limit;
 use crate::read::Reader;
-use crate::read::clients::{check_name, check_selectable};
+use crate::read::clients::{check_name, check_selectable, delay};
 use crate::table::{Spanned, Table};
 use crate::{Duration, Problem, Stub, StubRoute, limits};
 

@@ -8,7 +8,7 @@ use crate::{Payload, Plan, Problem, Producer, Publisher, Size};
 const MAX_MESSAGE_BYTES_3: i64 = 128 << 20;
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for producer in &plan.producers {
+    for producer in plan.producers.iter().filter(|producer| plan.program(&producer.name).is_none()) {
         let path = format!("producer.{}", producer.name);
         if let Some(problem) = plan.queueing.publisher(&producer.name).and_then(|it| unroutable(plan, producer, it)) {
             warnings.add(std::slice::from_ref(&path), problem);

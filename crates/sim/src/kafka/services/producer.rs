@@ -39,8 +39,9 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
     };
     let interval = Duration::from_nanos(producer.rate.interval().nanos());
     let mut source = RecordSource { topic: Name::new(&producer.topic), renderer: producer.renderer(plan.seed, index) };
-    let mut due = host.now();
     let next = state.next_number(&host);
+    let delay = plan.producer_delays.get(&producer.name).filter(|_| next.get() == 0);
+    let mut due = host.now() + Duration::from_nanos(delay.map_or(0, |delay| delay.nanos()));
     for n in next.get().. {
         host.sleep_until(due).await;
         due += interval;

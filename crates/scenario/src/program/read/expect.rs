@@ -1,0 +1,55 @@
+//! Checks the entries of `[expect]` that concern programs and flows.
+//!
+//! Flows and programs are not oracles: each listed flow is checked whatever `always` says, and a program that fails ends the run.
+
+use crate::diagnostic::unknown;
+use crate::names::Names;
+use crate::{Flow, Function, Problem, Program, System, Target};
+
+/// The problem with an entry that names the violations of flows or programs where only an oracle is valid.
+pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
+    let help = match slug.split('/').next()? {
+        Flow::SLUG | "flows" => {
+            "each entry of `flows` is checked, whatever `always` says; violation = [\"flow\"] expects one to fail"
+        }
+        Program::SLUG => "a program that does not keep running ends the run, which cannot be expected or allowed",
+        _ => return None,
+    };
+    Some(Problem::with_help(format!("`{slug}` is not an oracle"), help))
+}
+
+/// Checks an entry of `allow` that begins with `flow`: an anomaly, optionally followed by the ends of a flow.
+pub(crate) fn check_allowance(slug: &str, flows: &[Flow]) -> Result<(), Problem> {
+    let Some(anomaly) = slug.split('/').nth(1) else {
+        let help = "remove the flow, change its `times`, or allow one anomaly, such as \"flow/dead-lettered\"";
+        return Err(Problem::with_help("with `flow` allowed, no flow could fail", help));
+    };
+    let stem = format!("{}/{anomaly}", Flow::SLUG);
+    let known = Flow::ANOMALIES.iter().map(|it| it.slug);
+    if !known.clone().any(|it| it == stem) {
+        return Err(unknown("anomaly", &stem, known));
+    }
+    let signatures: Vec<String> = flows.iter().map(|flow| format!("{stem}/{}/{}", flow.from, flow.to)).collect();
+    match signatures.iter().any(|signature| format!("{signature}/").starts_with(&format!("{slug}/"))) {
+        true => Ok(()),
+        false => Err(unknown("signature", slug, signatures.iter().map(String::as_str))),
+    }
+}
+
+impl Names {
+    /// Checks that a function does not count something inside a program, which its requests do not show.
+    pub(crate) fn check_observable(&self, function: &Function, target: &Target) -> Result<(), Problem> {
+        let Target::Name(name) = target else { return Ok(()) };
+        if self.system != System::Kafka || !self.programs.contains(name) {
+            return Ok(());
+        }
+        let help = match function.name {
+            "lag" if !self.groups.contains(name) => "give the program its `group`, and write lag(GROUP)",
+            _ if self.topics.contains_key(name) => return Ok(()),
+            "delivered" => "a fetch is not a poll: write lag(GROUP), or a flow to a fact",
+            "failed" => "its library decides when to give up: write refused(TOPIC), or a flow",
+            _ => return Ok(()),
+        };
+        Err(Problem::with_help(format!("`{}` cannot be observed for the program `{name}`", function.name), help))
+    }
+}

@@ -1,0 +1,113 @@
+//! Warns about programs whose work nothing checks, and about placeholders, stubs and facts that cannot work.
+
+use super::faults::find_named;
+use super::placeholders::{self, NAMES};
+use crate::warnings::Warnings;
+use crate::{Comparison, Fault, FaultKind, FlowEnd, Plan, Problem, Program, System, Target};
+
+pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    for program in &plan.programs {
+        let texts = program.command.iter().map(|it| ("command", it)).chain(program.env.values().map(|it| ("env", it)));
+        for (key, text) in texts {
+            for problem in placeholders::find(text).filter_map(|(_, name)| unreplaced_placeholder(plan, name)) {
+                warnings.add(&[format!("program.{}.{key}", program.service)], problem);
+            }
+        }
+    }
+    if let Some(program) = plan.programs.first().filter(|_| plan.flows.is_empty()) {
+        warnings.add(&[format!("program.{}.command", program.service)], no_flows(plan, program));
+    }
+    for stub in plan.stubs.iter().filter(|_| plan.programs.is_empty()) {
+        let message = format!("nothing calls the stub `{}`: only a program can", stub.name);
+        warnings.add(&[format!("stub.{}", stub.name)], Problem::with_help(message, "give a service a `command`"));
+    }
+    for (index, flow) in plan.flows.iter().enumerate() {
+        for problem in [&flow.from, &flow.to].into_iter().filter_map(|end| unreported_fact(plan, end)) {
+            warnings.add(&[format!("expect.flows.{index}")], problem);
+        }
+    }
+    let never = plan.expect.never.iter().enumerate().map(|(index, it)| (format!("expect.never.{index}"), it));
+    let eventually = plan.expect.eventually.iter().enumerate();
+    for (path, condition) in never.chain(eventually.map(|(index, it)| (format!("expect.eventually.{index}"), &it.that)))
+    {
+        for problem in condition.comparisons().into_iter().filter_map(|it| uncounted_program(plan, it)) {
+            warnings.add(std::slice::from_ref(&path), problem);
+        }
+    }
+    for fault in plan.faults.iter().filter(|fault| !fault.optional) {
+        if let Some(problem) = unused_link(plan, fault) {
+            warnings.add(&[format!("fault.{}", fault.id)], problem);
+        }
+    }
+}
+
+fn unreplaced_placeholder(plan: &Plan, name: &str) -> Option<Problem> {
+    let meant = match name {
+        "url" | "urls" if plan.system == System::Kafka => "bootstrap",
+        _ if NAMES.contains(&name) || name.len() > "bootstrap_servers".len() => return None,
+        _ if name.to_ascii_lowercase().starts_with("bootstrap") || name == "brokers" => "bootstrap",
+        // The short names differ by one letter from common variables in scripts, such as `{mode}` and `{uri}`.
+        _ => NAMES.into_iter().find(|known| known.len() > 4 && strsim::damerau_levenshtein(known, name) <= 2)?,
+    };
+    let message = format!("`{{{name}}}` is not a placeholder with {}, and stays as it is", plan.system.title());
+    Some(Problem::with_help(message, format!("did you mean `{{{meant}}}`?")))
+}
+
+fn no_flows(plan: &Plan, program: &Program) -> Problem {
+    let name = &program.service;
+    let consumer = plan.consumers.iter().find(|consumer| consumer.name == *name);
+    let producer = plan.producers.iter().find(|producer| producer.name == *name);
+    let fact = |default| format!("fact({})", program.facts.keys().next().map_or(default, String::as_str));
+    let from = consumer.and_then(|it| it.topics.first().cloned()).unwrap_or_else(|| fact("accepted"));
+    let output = consumer.and_then(|it| it.output.as_ref()).map(|output| &output.to);
+    let to = output.or(producer.map(|it| &it.topic)).cloned().unwrap_or_else(|| fact("handled"));
+    let item = if plan.has_queues() { "message" } else { "record" };
+    Problem::with_help(
+        format!(
+            "nothing checks the work of `{name}`: without `flows`, a run passes even if it drops a {item} or handles one twice"
+        ),
+        format!(
+            "write flows = [{{ from = \"{from}\", to = \"{to}\", by = \"id\" }}] in [expect]; see `odradek explain flows`"
+        ),
+    )
+}
+
+/// The reader accepts any fact in a scenario without programs, since a service in Rust may report it.
+fn unreported_fact(plan: &Plan, end: &FlowEnd) -> Option<Problem> {
+    let FlowEnd::Facts(fact) = end else { return None };
+    plan.programs.is_empty().then(|| {
+        let message = format!("no program reports the fact `{fact}`; only a service in Rust could, with `did`");
+        Problem::with_help(message, "give a service `command` and `facts`, or name a topic or queue")
+    })
+}
+
+/// The polls and the failed sends of a program on Kafka happen inside its library.
+fn uncounted_program(plan: &Plan, comparison: &Comparison) -> Option<Problem> {
+    let target = if let Target::Error(inner, _) = &comparison.target { inner } else { &comparison.target };
+    let (Target::Name(name) | Target::Partition(name, _) | Target::EveryPartition(name)) = target else { return None };
+    let readers = plan.consumers.iter().filter(|it| it.topics.contains(name)).map(|it| &it.name);
+    let is_written = |topic: &String| topic == name || name == "send-failed";
+    let processors = plan.consumers.iter().filter(|it| it.output.as_ref().is_some_and(|it| is_written(&it.to)));
+    let writers = plan.producers.iter().filter(|it| is_written(&it.topic)).map(|it| &it.name);
+    let services: Vec<&String> = match comparison.function.name {
+        "delivered" => readers.collect(),
+        "failed" | "reached" => writers.chain(processors.map(|it| &it.name)).collect(),
+        _ => return None,
+    };
+    let program = services.into_iter().find(|it| plan.system == System::Kafka && plan.program(it).is_some())?;
+    let message = format!("`{comparison}` counts only built-in services, and not the program `{program}`");
+    Some(Problem::with_help(message, "check the program with `flows`, lag(GROUP) or refused(TOPIC)"))
+}
+
+/// A stub has connections only to programs.
+fn unused_link(plan: &Plan, fault: &Fault) -> Option<Problem> {
+    let (from, Some(to)) = fault.kind.selectors() else { return None };
+    let is_caller = |name: &str| name == "clients" || plan.program(name).is_some();
+    let is_stub = |name: &str| plan.stub(name).is_some();
+    let stub = find_named(from, &is_stub).or_else(|| find_named(to, &is_stub))?;
+    let has_caller = [from, to].into_iter().any(|side| find_named(side, &is_caller).is_some());
+    (!has_caller && !matches!(fault.kind, FaultKind::Isolate { .. })).then(|| {
+        let message = format!("the fault does not reach `{stub}`: only programs connect to a stub");
+        Problem::with_help(message, "write a program's name on the other side")
+    })
+}
