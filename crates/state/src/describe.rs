@@ -1,7 +1,7 @@
 //! Describes each event in one line of text.
 
 use scenario::System;
-use trace::{Event, EventKind, FrameInfo, QueueType};
+use trace::{Event, EventKind, FrameInfo, Protocol, QueueType};
 
 use crate::event_kinds::kafka_events;
 use crate::{activemq, kafka, program, queue};
@@ -78,9 +78,15 @@ pub fn describe(kind: &EventKind) -> String {
 
 fn format_frame(info: &FrameInfo) -> String {
     let direction = if info.response { "response" } else { "request" };
+    // A message of HTTP may take several frames, and only the first has the method.
+    let api = if info.protocol == Protocol::Http && info.api.as_str() == "unknown" {
+        "more of the HTTP"
+    } else {
+        info.api.as_str()
+    };
     format!(
-        "{} {direction} #{} ({} B), connection {} with {}",
-        info.api, info.correlation, info.bytes, info.connection, info.peer
+        "{api} {direction} #{} ({} B), connection {} with {}",
+        info.correlation, info.bytes, info.connection, info.peer
     )
 }
 

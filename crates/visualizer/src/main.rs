@@ -75,6 +75,7 @@ enum Command {
 enum LayoutName {
     Triage,
     Log,
+    Output,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -108,6 +109,7 @@ fn main() -> ExitCode {
             let preset = match layout {
                 LayoutName::Triage => Preset::Triage,
                 LayoutName::Log => Preset::Log,
+                LayoutName::Output => Preset::Output,
             };
             let theme = match theme {
                 ThemeName::Dark => Theme::Dark,

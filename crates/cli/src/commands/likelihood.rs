@@ -36,7 +36,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     if !plan.programs.is_empty() && programs::fails_at_start(&record) {
         let reason = state::one_line(&record.reason);
         return Err(CliError::input(format!(
-            "error: the program fails without any fault, and so at any time\n{reason}"
+            "error: the program fails regardless of faults, and so at any time\n{reason}"
         )));
     }
     let requested_signature = arguments.signature.clone().or_else(|| recorded.as_ref().and_then(first_violation));

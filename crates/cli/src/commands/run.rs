@@ -115,7 +115,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     }
     if !(plan.programs.is_empty() && plan.stubs.is_empty()) {
         if done.status() == Status::Failed && !programs::fails_at_start(&done.report.record) {
-            commands.push(("fewer", format!("shrink {directory}")));
+            commands.push(("small", format!("shrink {directory}")));
         }
         return commands;
     }

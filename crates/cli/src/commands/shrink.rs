@@ -92,7 +92,9 @@ fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Re
         return Ok(());
     }
     let reason = state::one_line(&record.reason);
-    Err(CliError::input(format!("error: the program fails without any fault, so there is nothing to shrink\n{reason}")))
+    Err(CliError::input(format!(
+        "error: the program fails regardless of faults, so there is nothing to shrink\n{reason}"
+    )))
 }
 
 fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {

@@ -15,13 +15,17 @@ use crate::input;
 /// The first line of the file, which distinguishes it from a user's file of that name.
 pub const HEADER: &str = "# The output of the run's programs: simulated time, node and line.\n";
 /// The heading of the lines that come with a failure.
-pub const LAST_LINES_HEADING: &str = "last output before the failure:";
+pub const LAST_LINES_HEADING: &str = "output before the failure:";
 /// The size limit of the file, in bytes.
 const MAX_FILE_BYTES: u64 = 1 << 30;
 /// The number of lines that come with a failure.
-const LAST_LINES: usize = 10;
+const LAST_LINES: usize = 5;
+/// The number of earlier lines that come with it because they mention its subject.
+const MAX_MENTIONS: usize = 5;
 /// The number of lines that come with the failure of a program itself, which may be a stack trace.
 const LAST_LINES_OF_CRASH: usize = 20;
+/// The shortest pause in the output that counts as a restart, in nanoseconds.
+const MIN_RESTART_NS: u64 = 100_000_000;
 /// The number of characters at which such a line is cut.
 const MAX_CHARS: usize = 300;
 
@@ -107,7 +111,8 @@ pub fn with_exact_times(stored: Option<Vec<Printed>>, events: &[Event]) -> Vec<P
     lines
 }
 
-/// Chooses the lines that come with a failure: the last ones up to the main violation. Empty if the run passed.
+/// Chooses the lines that come with a failure: the last ones up to the main violation, after those that mention the item
+/// that a flow misses or repeats. Empty if the run passed.
 pub fn last_lines(record: &RunRecord, log: &ProgramLog) -> Vec<String> {
     if record.verdict == Verdict::Pass {
         return Vec::new();
@@ -120,8 +125,34 @@ pub fn last_lines(record: &RunRecord, log: &ProgramLog) -> Vec<String> {
     let node = log.nodes.keys().find(is_named).filter(|_| is_crash);
     let mut lines = all_lines(log);
     lines.retain(|line| until.is_none_or(|until| line.at <= until) && node.is_none_or(|node| line.node == *node));
-    let first = lines.len().saturating_sub(if is_crash { LAST_LINES_OF_CRASH } else { LAST_LINES });
-    lines[first..].iter().map(|line| shorten(line.to_string())).collect()
+    let count = if is_crash { repeated_ending(&lines).unwrap_or(LAST_LINES_OF_CRASH) } else { LAST_LINES };
+    let first = lines.len().saturating_sub(count);
+    let (earlier, last) = lines.split_at(first);
+    // The summary of a flow's violation quotes the id of its first item.
+    let id = violation.filter(|it| it.oracle == "flow").and_then(|it| it.summary.split('`').nth(1));
+    let mentions = earlier.iter().filter(|line| id.is_some_and(|id| has_word(&line.text, id))).take(MAX_MENTIONS);
+    let mut chosen: Vec<String> = mentions.map(|line| shorten(line.to_string())).collect();
+    if !chosen.is_empty() {
+        chosen.push(format!("{:>8}", "..."));
+    }
+    chosen.extend(last.iter().map(|line| shorten(line.to_string())));
+    chosen
+}
+
+/// The number of last lines that repeat the ones before a pause, as each process of a crash loop does.
+fn repeated_ending(lines: &[Printed]) -> Option<usize> {
+    (1..=LAST_LINES_OF_CRASH.min(lines.len() / 2)).find(|count| {
+        let (before, last) = lines[lines.len() - 2 * count..].split_at(*count);
+        before[count - 1].at + MIN_RESTART_NS <= last[0].at && before.iter().zip(last).all(|(a, b)| a.text == b.text)
+    })
+}
+
+/// Whether `word` appears in `text` without a letter or digit next to it.
+fn has_word(text: &str, word: &str) -> bool {
+    let is_whole = |(at, _): (usize, &str)| {
+        !text[..at].ends_with(char::is_alphanumeric) && !text[at + word.len()..].starts_with(char::is_alphanumeric)
+    };
+    !word.is_empty() && text.match_indices(word).any(is_whole)
 }
 
 fn shorten(line: String) -> String {
@@ -134,6 +165,12 @@ fn shorten(line: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_id_is_not_found_within_a_longer_one() {
+        assert!(has_word("paid order-90, order-9.", "order-9") && has_word("é:order-9", "order-9"));
+        assert!(!has_word("order-90 reorder-9", "order-9") && !has_word("a, b", ""));
+    }
 
     #[test]
     fn a_line_is_read_back_whatever_it_contains() {

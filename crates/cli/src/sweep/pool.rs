@@ -118,7 +118,7 @@ fn worker_loop(
         let programs = summary.or((!plan.programs.is_empty()).then(ProgramSummary::default));
         let fails_at_start = programs.is_some() && programs::fails_at_start(&record);
         if fails_at_start && !stop.swap(true, Ordering::Relaxed) {
-            errln!("note: the program fails without any fault, so no further seed is started");
+            errln!("note: the program fails regardless of faults, so no further seed is started");
         }
         let (source, name_is_taken) = &options.sources[item.position.scenario];
         let mut line = Line {

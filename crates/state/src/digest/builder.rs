@@ -60,6 +60,9 @@ impl DigestBuilder {
             | EventKind::RecordPolled { .. }
             | EventKind::RecordProcessed { .. } => {}
             EventKind::Violation { oracle, summary, .. } => {
+                // The violation of a program follows its failure, whose long message the verdict has.
+                let problem = (oracle.as_str() == "program").then(|| self.changes.programs.take_failure()).flatten();
+                let summary = problem.map_or(&**summary, |problem| problem.as_str());
                 let (text, detail) = (format!("VIOLATION {oracle}"), format!(": {summary}"));
                 self.violations.push(Line { at: event.at, text, detail });
             }

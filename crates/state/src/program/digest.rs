@@ -64,6 +64,11 @@ impl ProgramChanges {
         self.exited.contains(&node)
     }
 
+    /// Removes the last failure, and returns its problem.
+    pub fn take_failure(&mut self) -> Option<Name> {
+        self.failures.pop().map(|(_, problem)| problem)
+    }
+
     /// Whether the chapter has no lines.
     pub fn is_empty(&self) -> bool {
         self.exits.is_empty() && self.starts.is_empty() && self.warnings.is_empty() && self.failures.is_empty()

@@ -41,6 +41,8 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "writes-outside" => format!("writes outside its working folder, to {subject}"),
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
         "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
+        "not-persistent" => format!("sends messages that are not persistent to {subject}"),
+        "selector" => format!("subscribes to {subject} with a selector"),
         "unknown-route" => format!("has no route for {subject}, and responded 404"),
         other => format!("{other}: {subject}"),
     }
@@ -59,6 +61,12 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         "unknown-call" => {
             "Most libraries fall back to an older call. If the program fails here, report the call's name, and test with \
              `odradek serve` meanwhile."
+        }
+        "not-persistent" => {
+            "A classic queue or ActiveMQ loses them when its broker stops. Set `delivery_mode` to 2, or `durable` in AMQP 1.0."
+        }
+        "selector" => {
+            "The selector is not evaluated, so a message that stays in the queue is not held against the program."
         }
         "bad-protocol" => "Switch off TLS and HTTP/2, and check that the address is that of the right broker or stub.",
         "writes-outside" => {

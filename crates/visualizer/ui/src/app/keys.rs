@@ -140,6 +140,7 @@ fn command_for_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<C
         Key::G => Command::Graveyard,
         Key::Num1 => Command::Layout(Preset::Triage),
         Key::Num2 => Command::Layout(Preset::Log),
+        Key::Num3 => Command::Layout(Preset::Output),
         Key::Plus | Key::Equals => Command::Speed(view.speed * 2.0),
         Key::Minus => Command::Speed(view.speed / 2.0),
         _ => return None,

@@ -21,6 +21,8 @@ pub enum Pane {
     Result,
     /// The focused event with its changes and causes.
     Inspector,
+    /// The lines that programs printed.
+    Output,
 }
 
 impl Pane {
@@ -34,6 +36,7 @@ impl Pane {
             Pane::Events => "Events",
             Pane::Result => "Result",
             Pane::Inspector => "Inspector",
+            Pane::Output => "Output",
         }
     }
 
@@ -51,17 +54,30 @@ pub enum Preset {
     Triage,
     /// Gives the replica logs the full width.
     Log,
+    /// Shows the output of programs below the timeline.
+    Output,
 }
 
 impl Preset {
-    /// All presets, in the order of their number keys.
+    /// The presets that every trace has, in the order of their number keys.
     pub const ALL: [Preset; 2] = [Preset::Triage, Preset::Log];
+
+    /// The presets for `model`, in the order of their number keys.
+    pub(crate) fn all_for(model: &Model) -> impl Iterator<Item = Preset> + use<> {
+        Preset::ALL.into_iter().chain(model.has_programs().then_some(Preset::Output))
+    }
+
+    /// This preset, or the default one if `model` does not have it.
+    pub(crate) fn or_default_for(self, model: &Model) -> Preset {
+        Preset::all_for(model).find(|preset| *preset == self).unwrap_or_default()
+    }
 
     /// The display name.
     pub fn name(self) -> &'static str {
         match self {
             Preset::Triage => "Triage",
             Preset::Log => "Log",
+            Preset::Output => "Output",
         }
     }
 
@@ -95,6 +111,14 @@ impl Preset {
                 let left = column(&mut tiles, &[(timeline, 0.55), (events, 0.45)]);
                 let below = row(&mut tiles, &[(left, 0.62), (inspector, 0.38)]);
                 column(&mut tiles, &[(logs, 0.45), (below, 0.55)])
+            }
+            Preset::Output => {
+                let [timeline, output, result, cluster, inspector] =
+                    [Pane::Timeline, Pane::Output, Pane::Result, Pane::Cluster, Pane::Inspector]
+                        .map(|pane| tiles.insert_pane(pane));
+                let left = column(&mut tiles, &[(timeline, 0.45), (output, 0.55)]);
+                let right = column(&mut tiles, &[(result, 0.2), (cluster, 0.35), (inspector, 0.45)]);
+                row(&mut tiles, &[(left, 0.7), (right, 0.3)])
             }
         };
         Tree::new(egui::Id::unique(("layout", self.name())), root, tiles)

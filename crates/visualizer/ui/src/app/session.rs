@@ -96,7 +96,7 @@ impl Session {
         let mut dialogs = std::mem::take(&mut self.view.overlays.dialogs);
         let is_dialog_open = dialogs.any() || self.view.overlays.help;
         let commands_before = commands.len();
-        let preset = self.view.preset;
+        let preset = self.view.preset.or_default_for(&self.model);
         let (scene, story) = self.scene();
         show_bars(&scene, story, ui, (opening, running), failure, commands);
         // Suppress tooltips while a dialog is open.
@@ -229,6 +229,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
                 Pane::Events => panels::events::ui(scene, ui, commands),
                 Pane::Result => panels::result::ui(scene, ui, commands),
                 Pane::Inspector => panels::inspector::ui(scene, ui, commands),
+                Pane::Output => panels::output::ui(scene, ui, commands),
             }
         });
         if heading.drag_started() { UiResponse::DragStarted } else { UiResponse::None }

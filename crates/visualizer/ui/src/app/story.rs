@@ -10,7 +10,7 @@ use crate::model::Model;
 pub struct Story {
     /// The outcome in one sentence.
     pub sentence: String,
-    /// The event index of the violation that the sentence describes.
+    /// The event index of the violation, or the failure of a program, that the sentence describes.
     pub violation: Option<usize>,
     /// The event index and description of the fault that caused the violation.
     pub fault: Option<(usize, String)>,
@@ -20,6 +20,12 @@ impl Story {
     /// Builds the headline for a trace.
     pub fn of(model: &Model) -> Story {
         let outline = model.outline();
+        let mut problems =
+            model.programs().problems.iter().map(|index| (*index as usize, &model.events()[*index as usize]));
+        if let Some((index, event)) = problems.find(|(_, event)| matches!(event.kind, EventKind::ProgramFailed { .. }))
+        {
+            return Story { sentence: model.describe(event), violation: Some(index), fault: None };
+        }
         let Some(violation) = outline.violations.first() else {
             let suffix = match model.plan() {
                 Some(plan) if !plan.intent.is_empty() => format!(" The scenario's intent: {}", plan.intent),

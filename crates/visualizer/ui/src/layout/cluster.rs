@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use scenario::{FaultType, Plan};
 use state::{ClusterState, ReplicaRole};
-use trace::{Name, StopReason, broker_id};
+use trace::{Name, Phase, StopReason, broker_id};
 
 use super::is_controller;
-use crate::model::{Fate, Model, NodeRole};
+use crate::model::{Fate, Model, NodeRole, ProgramRole};
 
 /// A node's maximum radius, in points.
 const RADIUS: f32 = 11.0;
@@ -159,6 +159,12 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
         super::queue::cluster::spread_nodes(&mut ring.nodes, width, height);
     }
     ring.nodes.iter_mut().for_each(|node| apply_node_state(node, state));
+    // A program is meant to run until the services are stopped, so an earlier exit is a failure.
+    if state.phase.is_some_and(|(phase, _)| phase != Phase::Verify) {
+        let is_program = |name| model.programs().role(name) == Some(ProgramRole::Program);
+        let started = ring.nodes.iter_mut().filter(|node| state.nodes.contains_key(&node.name));
+        started.filter(|node| is_program(node.name)).for_each(|node| node.absent = false);
+    }
     let mut cuts: BTreeSet<(usize, usize)> = BTreeSet::new();
     for (fault, active) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
         let effect = FaultEffect::of(model.plan(), &ring.nodes, *fault, active.kind.as_str(), active.target.as_str());

@@ -158,6 +158,13 @@ pub fn node_lanes(model: &Model, view: &View) -> Vec<NodeLane> {
     model.outline().nodes.iter().map(lane).collect()
 }
 
+/// Counts these events, which are indexes in order, in each of the equally wide columns of the visible range.
+pub(crate) fn counts_by_column(model: &Model, view: &View, columns: usize, events: &[u32]) -> Vec<usize> {
+    let before = |bound: usize| events.partition_point(|index| (*index as usize) < bound);
+    let bounds = bounds(model, view, columns.clamp(1, 8_192));
+    bounds.windows(2).map(|pair| before(pair[1]).saturating_sub(before(pair[0]))).collect()
+}
+
 /// The outcomes of sent records in one column.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct OperationColumn {

@@ -113,7 +113,11 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
     use Severity as S;
     match kind {
         K::PhaseBegan { .. } | K::RunEnded | K::Mark { .. } | K::NoteShown { .. } => (Class::World, S::Notice),
-        K::Did { .. } | trace::program_events!() => (Class::Client, S::Notice),
+        K::Did { .. } => (Class::Client, S::Notice),
+        K::ProgramPrinted { .. } | K::HttpRequested { .. } => (Class::Client, S::Normal),
+        K::ProgramExited { was_requested: true, .. } => (Class::Node, S::Notice),
+        K::ProgramWarned { .. } => (Class::Node, S::Warning),
+        K::ProgramExited { .. } | K::ProgramFailed { .. } => (Class::Node, S::Error),
         K::Violation { .. } => (Class::World, S::Violation),
         K::FaultBegan { .. } => (Class::Fault, S::Error),
         K::FaultEnded { .. } => (Class::Fault, S::Notice),

@@ -18,6 +18,7 @@ mod link;
 mod load;
 mod notes;
 mod outline;
+mod programs;
 mod queue;
 mod record;
 mod record_search;
@@ -50,6 +51,7 @@ pub use link::{At, FocusLink};
 pub use load::{LoadError, Loaded, Loading, Progress, load, parse_bytes};
 pub use notes::{OwnNote, OwnNotes};
 pub use outline::{FaultItem, MarkItem, NodeItem, NodeRole, Outline, TopicItem, ViolationItem};
+pub use programs::{ProgramRole, Programs};
 pub use queue::{Depth, Period, Periods, QueueHistory, Queues, queue_of};
 pub use record::{RecordCounts, RunRecord};
 pub use record_search::{MAX_RECORDS, RecordSearch};
@@ -120,6 +122,7 @@ pub struct Model {
     queues: Queues,
     tallies: Tallies,
     outline: Outline,
+    programs: Programs,
     record: Option<RunRecord>,
     frames: KeyFrames,
     /// The last requested state and the number of events folded into it. Continuing from it is cheaper than from a key
@@ -145,6 +148,8 @@ impl Model {
         }
         Model {
             outline: Outline::new(plan.as_ref()),
+            programs: Programs::new(plan.as_ref()),
+            services: Services::new(plan.as_ref()),
             plan,
             header,
             problem: None,
@@ -156,7 +161,6 @@ impl Model {
             history: History::default(),
             groups: Groups::default(),
             transactions: Transactions::default(),
-            services: Services::default(),
             queues,
             tallies: Tallies::default(),
             record: None,
@@ -203,6 +207,7 @@ impl Model {
         self.outline.push(index, event, cause, self.plan.as_ref());
         self.groups.push(index, event, self.frames.state());
         self.transactions.push(index, event);
+        self.programs.push(index, event);
         let outages = Services::outages(event, self.frames.state());
         let is_new_for_queues = self.queues.push_before(event, self.frames.state());
         self.frames.push(event);

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use scenario::Plan;
 use state::{ClusterState, OUTAGE_THRESHOLD_NS};
 use trace::{Event, EventKind, Name, Partition, Phase};
 
@@ -70,6 +71,10 @@ pub struct Reader {
 }
 
 impl Reader {
+    fn new(service: Name) -> Reader {
+        Reader { service, lag: Vec::new(), waits: Vec::new(), partitions: BTreeMap::new() }
+    }
+
     /// All waits, including those still open at the end of the trace. An open wait counts only if there are records to
     /// read.
     fn waits(&self, last: &ClusterState, transactions: &Transactions) -> Vec<Wait> {
@@ -98,6 +103,8 @@ pub struct Services {
     pub work: BTreeMap<Name, Work>,
     /// The finished waits for acknowledgements, by service.
     ack_waits: BTreeMap<Name, Vec<Wait>>,
+    /// The service of each group whose members are programs. Their polls are invisible, so their lag is that of their commits.
+    program_groups: BTreeMap<Name, Name>,
     next_sample: u64,
     /// Whether the services have stopped. Only the auditor reads from then on.
     stopped: bool,
@@ -134,11 +141,16 @@ fn has_unread_records(
 fn reader<'a>(readers: &'a mut BTreeMap<Name, Reader>, node: Name, state: &ClusterState) -> Option<&'a mut Reader> {
     let service = service_of(node)?;
     let group = state.clients.get(&node).and_then(|client| client.membership.group);
-    let new_reader = || Reader { service, lag: Vec::new(), waits: Vec::new(), partitions: BTreeMap::new() };
-    Some(readers.entry(group.unwrap_or(node)).or_insert_with(new_reader))
+    Some(readers.entry(group.unwrap_or(node)).or_insert_with(|| Reader::new(service)))
 }
 
 impl Services {
+    pub(super) fn new(plan: Option<&Plan>) -> Services {
+        let programs = plan.iter().flat_map(|plan| plan.consumers.iter().filter(|it| plan.program(&it.name).is_some()));
+        let groups = programs.filter_map(|it| Some((Name::new(it.group.as_ref()?), Name::new(&it.name))));
+        Services { program_groups: groups.collect(), ..Services::default() }
+    }
+
     /// Collects the outages that `event` may end, from the state before it.
     pub fn outages(event: &Event, before: &ClusterState) -> Outages {
         let partition_filter = match &event.kind {
@@ -181,7 +193,8 @@ impl Services {
                 if let Some(service) = service_of(event.node) {
                     self.work.entry(service).or_default().sent.push(index as u32);
                 }
-                for progress in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
+                let polling = self.readers.iter_mut().filter(|(name, _)| !self.program_groups.contains_key(name));
+                for progress in polling.filter_map(|(_, reader)| reader.partitions.get_mut(partition)) {
                     progress.since.get_or_insert(event.at);
                 }
             }
@@ -211,6 +224,12 @@ impl Services {
                 let reader = reader(&mut self.readers, event.node, state);
                 if let Some(progress) = reader.and_then(|reader| reader.partitions.get_mut(partition)) {
                     progress.processed = progress.processed.max(offset.saturating_add(1));
+                }
+            }
+            EventKind::OffsetCommitted { group, partition, offset, .. } => {
+                if let Some(service) = self.program_groups.get(group) {
+                    let reader = self.readers.entry(*group).or_insert_with(|| Reader::new(*service));
+                    reader.partitions.entry(*partition).or_default().processed = *offset;
                 }
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => self.stop(state, transactions),

@@ -5,7 +5,7 @@ use egui::{Color32, Pos2, Shape, Stroke, Ui, Vec2};
 
 use crate::app::command::Command;
 use crate::layout::{Flight, Link, Ring, RingNode, cluster_at};
-use crate::model::{Fate, NodeRole};
+use crate::model::{Fate, NodeRole, ProgramRole};
 use crate::panels::{Scene, crown, mark, small};
 use crate::theme::{Tokens, thin};
 
@@ -203,6 +203,7 @@ fn paint_node(
     names: &mut Vec<egui::Rect>,
 ) {
     let (tokens, radius) = (scene.tokens, node.radius);
+    let program_role = scene.model.programs().role(node.name);
     let colour = match node.role {
         NodeRole::Broker => tokens.kafka,
         NodeRole::ZooKeeper | NodeRole::Store => tokens.zookeeper,
@@ -228,8 +229,15 @@ fn paint_node(
             let area = egui::Rect::from_center_size(at, Vec2::splat(radius * 1.8));
             painter.rect(area, 3.0, fill, Stroke::new(1.0, colour), egui::StrokeKind::Middle);
         }
+        NodeRole::Client if program_role == Some(ProgramRole::Stub) => {
+            let corners = [(0.0, -1.0), (1.0, 0.8), (-1.0, 0.8)].map(|(x, y)| at + Vec2::new(x, y) * radius * 0.8);
+            painter.add(Shape::convex_polygon(corners.into(), fill, Stroke::new(1.0, colour)));
+        }
         NodeRole::Client => {
             painter.circle(at, radius * 0.75, fill, Stroke::new(1.0, colour));
+            if program_role.is_some() {
+                painter.circle_stroke(at, radius, Stroke::new(1.0, colour));
+            }
         }
     }
     if node.controller || node.zk_leader {

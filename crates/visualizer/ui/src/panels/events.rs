@@ -1,5 +1,7 @@
 //! Paints the event list and its search field. Only visible rows are laid out.
 
+use std::ops::Range;
+
 use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
 
 use crate::app::command::Command;
@@ -7,7 +9,7 @@ use crate::layout::{EventRow, event_rows, grouped};
 use crate::model::{Direction, Query};
 use crate::panels::{Scene, queue, severity_colour, severity_glyph};
 
-const ROW_HEIGHT: f32 = 18.0;
+pub(super) const ROW_HEIGHT: f32 = 18.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -17,9 +19,23 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ui.label(RichText::new("No event matches. Esc clears the search.").color(scene.tokens.muted));
         return;
     }
+    let focus = scene.view.focus.event;
+    show_following(ui, count, (focus, scene.rows.row_of(focus).unwrap_or(0)), &mut |ui, range| {
+        for row in event_rows(scene.model, &scene.rows, range.start, range.len()) {
+            show_row(scene, ui, &row, commands);
+        }
+    });
+}
+
+/// Paints the visible ones of `count` rows. Scrolls to `row` whenever the focused event or the count changes.
+pub(super) fn show_following(
+    ui: &mut Ui,
+    count: usize,
+    (focus, row): (usize, usize),
+    show_rows: &mut dyn FnMut(&mut Ui, Range<usize>),
+) {
     ui.spacing_mut().item_spacing.y = 0.0;
     let mut area = egui::ScrollArea::vertical().auto_shrink(false);
-    let focus = scene.view.focus.event;
     let memory_id = ui.scope_id().with("followed");
     let key = (focus, count);
     let remembered = ui.data(|data| data.get_temp::<((usize, usize), egui::Id)>(memory_id));
@@ -28,14 +44,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         if let Some((_, area)) = remembered {
             ui.data_mut(|data| data.remove::<egui::scroll_area::State>(area));
         }
-        let row = scene.rows.row_of(focus).unwrap_or(0) as f32;
-        area = area.vertical_scroll_offset((row * ROW_HEIGHT - ui.available_height() * 0.45).max(0.0));
+        area = area.vertical_scroll_offset((row as f32 * ROW_HEIGHT - ui.available_height() * 0.45).max(0.0));
     }
-    let scroll_output = area.show_rows(ui, ROW_HEIGHT, count, |ui, range| {
-        for row in event_rows(scene.model, &scene.rows, range.start, range.len()) {
-            show_row(scene, ui, &row, commands);
-        }
-    });
+    let scroll_output = area.show_rows(ui, ROW_HEIGHT, count, show_rows);
     ui.data_mut(|data| data.insert_temp(memory_id, (key, scroll_output.id)));
 }
 

@@ -9,6 +9,7 @@ pub mod inspector;
 mod kafka;
 mod note;
 pub mod outline;
+pub mod output;
 pub mod overlays;
 mod palette;
 mod queue;

@@ -121,6 +121,8 @@ fn show_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 right = format!("metadata leader, {status}");
             } else if let Some(role) = scene.state.broker_role(item.name) {
                 right = format!("{role}, {status}");
+            } else if let Some(role) = scene.model.programs().role(item.name) {
+                right = format!("{}, {status}", role.name());
             }
             let shown = first_that_fits(ui, item.name.as_str(), [&right, status]);
             let mut text = egui::text::LayoutJob::default();

@@ -70,7 +70,8 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
             entries.into_iter().filter_map(|it| crate::panels::queue::help::palette_entry(scene.model, it)).collect();
     }
     entries.extend(
-        Preset::ALL.map(|preset| (format!("Layout {}", preset.name_for(scene.model)), Command::Layout(preset))),
+        Preset::all_for(scene.model)
+            .map(|preset| (format!("Layout {}", preset.name_for(scene.model)), Command::Layout(preset))),
     );
     let outline = scene.model.outline();
     for (number, item) in outline.violations.iter().enumerate() {

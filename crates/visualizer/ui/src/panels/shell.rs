@@ -122,8 +122,9 @@ fn show_clock(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 }
 
 fn show_settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    for preset in Preset::ALL {
-        if ui.selectable_label(scene.view.preset == preset, preset.name_for(scene.model)).clicked() {
+    let current = scene.view.preset.or_default_for(scene.model);
+    for preset in Preset::all_for(scene.model) {
+        if ui.selectable_label(current == preset, preset.name_for(scene.model)).clicked() {
             commands.push(Command::Layout(preset));
         }
     }

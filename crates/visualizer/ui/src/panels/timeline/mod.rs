@@ -4,6 +4,7 @@ mod cluster;
 pub(super) mod frame;
 mod likelihood;
 mod messages;
+mod programs;
 pub(super) mod record;
 mod services;
 
@@ -30,6 +31,8 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let partitions = kafka::partitions::partitions_with_lanes(scene);
     let bars = fault_bars(scene.model, &view);
     let nodes = shown_nodes(scene);
+    let program_nodes = scene.model.programs().nodes.iter().map(|(node, _)| *node);
+    let program_nodes: Vec<Name> = program_nodes.filter(|node| !scene.view.hidden.contains(node)).collect();
     let cached = scene.view.lanes(scene.model, view);
     let height_id = ui.scope_id().with("height of all lanes");
     let lanes: f32 = ui.data(|data| data.get_temp(height_id)).unwrap_or(0.0);
@@ -47,6 +50,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         top = record::ui(scene, &frame, &view, top, commands);
         top = queue::message::paint_lane(scene, &frame, &view, top, commands);
         top = cluster::paint_faults(scene, &frame, &bars, top, commands);
+        top = programs::ui(scene, &frame, &view, &program_nodes, top, commands);
         top = services::paint_services(&frame, &cached.services, top, commands);
         top = kafka::groups::paint_groups(&frame, &cached.groups, top, commands);
         top = services::paint_lags(&frame, &cached.lags, top);
@@ -59,7 +63,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         top = cluster::paint_nodes(scene, &frame, &view, &nodes, top + 2.0);
         top = kafka::partitions::paint_isr(scene, &frame, &view, &partitions, top + 2.0);
         top = cluster::paint_operations(&frame, &cached.operations, top);
-        top = messages::ui(scene, &frame, &view, &nodes, top + 4.0);
+        top = messages::ui(scene, &frame, &view, &[nodes, program_nodes].concat(), top + 4.0);
         paint_markers(scene, ui, &frame, &view, rect.top(), commands);
         paint_notes(scene, &frame, &view, commands);
         paint_divergence(scene, &frame, &view);

@@ -1,0 +1,6 @@
+//! Unmodified programs in simulated time. The programs are shell scripts, which run through the `odradek` binary.
+
+mod bridge;
+mod cli;
+mod faults;
+mod script;
