@@ -16,6 +16,7 @@ mod determinism;
 mod evidence;
 mod fates;
 mod faults;
+mod flows;
 mod follower_fetching;
 mod hostile_traces;
 mod idle_partitions;
@@ -27,6 +28,8 @@ mod live_core;
 mod outputs;
 mod own_cluster;
 mod pages;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod programs;
 mod queue;
 mod rabbitmq;
 mod real_sockets;

@@ -169,8 +169,9 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
         progress: progress.clone(),
     };
     let (started, start_time) = (Instant::now(), SystemTime::now());
-    // Ignore write errors here: the final reply detects a closed pipe.
-    let on_progress = |reached| drop(write_reply(&Reply::Reached(reached)));
+    // A closed pipe means that the parent is gone. The run's programs end with this process.
+    let on_progress =
+        |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| std::process::exit(Status::Broken as i32));
     let run = || sim::run_plan_detailed(&plan, &options, job.is_measured);
     let DetailedOutcome { mut outcome, measures, programs: log, .. } =
         with_progress(&progress, PROGRESS_INTERVAL, on_progress, run).map_err(|error| match error {
