@@ -1,4 +1,7 @@
-"""A Kafka, RabbitMQ or ActiveMQ cluster for testing your service, with brokers that a test can crash, pause or cut off."""
+"""Tests your service against Kafka, RabbitMQ or ActiveMQ brokers that fail.
+
+`sweep` runs a scenario, with your service in it, in simulated time. `Cluster` serves brokers in real time, with faults on command.
+"""
 
 from __future__ import annotations
 
@@ -11,20 +14,25 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
+import warnings
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
 from typing import IO, Any, Literal
 
-__all__ = ["BrokenPromise", "Cluster", "OdradekError"]
+__all__ = ["BrokenPromise", "Cluster", "OdradekError", "ScenarioFailed", "sweep"]
 
 
 class OdradekError(Exception):
-    """The cluster could not start or could not carry out a request. The message gives the reason."""
+    """A cluster or a scenario could not be run, or a request could not be carried out. The message gives the reason."""
 
 
 class BrokenPromise(AssertionError):
     """An oracle found a violation of one of the brokers' guarantees."""
+
+
+class ScenarioFailed(AssertionError):
+    """A scenario did not pass. The message has the verdict, and the command that repeats the run."""
 
 
 def _program() -> str:
@@ -34,6 +42,38 @@ def _program() -> str:
     if not found:
         raise OdradekError("the program odradek is not installed; set ODRADEK to its path")
     return found
+
+
+def sweep(
+    scenario: str | os.PathLike[str],
+    seeds: int | range = 20,
+    *,
+    variant: str | None = None,
+    overrides: Mapping[str, str] | None = None,
+    jobs: int | None = None,
+) -> None:
+    """Runs a scenario with each seed in simulated time, and raises `ScenarioFailed` at the first failure.
+
+    `seeds` is a count or a range. `variant`, `overrides` and `jobs` are `--variant`, `--set` and `--jobs` of `odradek sweep`.
+    """
+    __tracebackhide__ = True  # pytest then reports a failure at the caller's line
+    seeds = range(seeds) if isinstance(seeds, int) else seeds
+    if not seeds or seeds.step != 1:
+        raise ValueError(f"seeds must be a positive count, or a range with step 1 that is not empty; got {seeds}")
+    options = [f"--seeds={seeds.start}..{seeds.stop}", "--fail-fast"]
+    options += [f"--set={path}={value}" for path, value in (overrides or {}).items()]
+    options += [f"--{name}={value}" for name, value in (("variant", variant), ("jobs", jobs)) if value is not None]
+    # A new folder keeps the sweep from resuming an earlier one.
+    with tempfile.TemporaryDirectory() as results:
+        command = [_program(), "sweep", *options, f"--out={results}", f"--ledger={results}/ledger.jsonl", "--", os.fspath(scenario)]
+        swept = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
+    output = f"{os.fspath(scenario)}\n{swept.stderr}{swept.stdout}".rstrip()
+    if swept.returncode == 1:
+        raise ScenarioFailed(output)
+    if swept.returncode != 0:
+        raise OdradekError(output)
+    if "\nwarning:" in output:
+        warnings.warn(output, stacklevel=2)
 
 
 class Cluster:

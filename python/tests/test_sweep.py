@@ -1,0 +1,86 @@
+"""Tests `sweep` with built-in services, and with the Python service of examples/programs."""
+
+from __future__ import annotations
+
+import json
+import platform
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from odradek import OdradekError, ScenarioFailed, sweep
+
+BILLING = Path(__file__).parents[2] / "examples/programs/python/scenario.toml"
+
+ORDERS = """
+schema   = 1
+name     = "orders"
+intent   = "No acknowledged order is lost when the leader is cut off from the other brokers."
+cluster  = { brokers = 3, controllers = 1 }
+topic    = [{ name = "orders", partitions = 1, replication = 3 }]
+producer = [{ name = "shop", topic = "orders", rate = "2/s", config = { acks = "all" } }]
+fault    = [{ at = "1s", kind = "isolate", node = "leader(orders/0)", except = "clients", for = "15s" }]
+phases   = { warmup = "3s", chaos = "17s", settle = "20s" }
+"""
+
+runs_programs = pytest.mark.skipif((sys.platform, platform.machine()) != ("linux", "x86_64"), reason="programs run on x86-64 Linux")
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("GITHUB_STEP_SUMMARY", raising=False)
+    Path("orders.toml").write_text(ORDERS)
+
+
+def with_this_python(script: str) -> dict[str, str]:
+    return {"processor.billing.command": json.dumps([sys.executable, script])}
+
+
+def test_a_sweep_that_passes_leaves_no_files() -> None:
+    sweep("orders.toml", seeds=2)
+    assert list(Path().iterdir()) == [Path("orders.toml")]
+
+
+def test_a_failure_has_the_verdict_and_a_command_that_repeats_it() -> None:
+    with pytest.raises(ScenarioFailed, match="FAIL: lost-write") as failure:
+        sweep("orders.toml", seeds=range(3, 100), jobs=1, overrides={"producer.shop.config.acks": "1"})
+    assert "1 of 97 runs" in str(failure.value)
+    again = str(failure.value).split("again: ")[1].splitlines()[0]
+    repeated = subprocess.run(f"{again} --json", shell=True, capture_output=True, text=True)
+    assert json.loads(repeated.stdout)["reason"] in str(failure.value)
+
+
+def test_a_mark_that_no_seed_reaches_fails_the_sweep() -> None:
+    with pytest.raises(ScenarioFailed, match="never reached: orders: unclean-election"):
+        sweep("orders.toml", seeds=1, overrides={"expect.sometimes": '["unclean-election"]'})
+
+
+def test_a_warning_of_a_sweep_that_passes_is_shown() -> None:
+    with pytest.warns(UserWarning, match="zookeeper.session.timeout.ms"):
+        sweep("orders.toml", seeds=1, overrides={"cluster.config.zookeeper.session.timeout.ms": "6s"})
+
+
+def test_bad_input_is_an_error_and_not_a_failed_scenario() -> None:
+    with pytest.raises(OdradekError, match="cannot read missing.toml"):
+        sweep("missing.toml")
+    with pytest.raises(OdradekError, match="other"):
+        sweep("orders.toml", variant="other")
+    for seeds in (0, range(4, 4), range(0, 10, 2)):
+        with pytest.raises(ValueError, match="seeds must be"):
+            sweep("orders.toml", seeds)
+
+
+@runs_programs
+def test_a_correct_program_passes() -> None:
+    sweep(BILLING, seeds=range(1, 2), variant="fixed", overrides=with_this_python("billing_fixed.py"))
+
+
+@runs_programs
+def test_the_failure_of_a_program_has_its_last_lines(tmp_path: Path) -> None:
+    script = tmp_path / "broken.py"
+    script.write_text("raise KeyError('DATABASE_' + 'URL')")
+    with pytest.raises(ScenarioFailed, match="KeyError: 'DATABASE_URL'"):
+        sweep(BILLING, seeds=1, variant="fixed", overrides=with_this_python(str(script)))
