@@ -96,21 +96,41 @@ fn story(screen: &mut Screen, report: &Report) {
     }
 }
 
+/// The index of the column that only programs fill in the table of services.
+const COMMITTED_COLUMN: usize = 5;
+
 fn services(rows: &[ServiceRow], system: System) -> String {
     let Terms { topic, acked, .. } = Terms::of(system);
-    let header = ["service", topic, acked, "failed", "lost", "processed", "missed", "duplicates", "longest wait"];
-    let mut table = Columns::new(&header, 2);
-    for row in rows {
-        let counts = match row.activity {
-            Activity::Produces { acked, failed, lost } => [Some(acked), Some(failed), Some(lost), None, None],
-            Activity::Consumes { processed, missed } => [None, None, None, Some(processed), Some(missed)],
-        };
-        let counts = counts.map(|count| count.map_or("-".to_owned(), |count| count.to_string()));
-        let wait = format!("{:.1} s", row.longest_wait_ns as f64 / 1e9);
-        let names = [row.service.clone(), row.topic.clone()];
-        table.add(names.into_iter().chain(counts).chain([row.duplicates.to_string(), wait]));
+    let committed = if system == System::Kafka { "committed" } else { "acked" };
+    let header =
+        ["service", topic, acked, "failed", "lost", committed, "processed", "missed", "duplicates", "longest wait"];
+    let cells: Vec<_> = rows.iter().map(service_cells).collect();
+    // With programs, a column without any figure is left out. Without them, only the column of their commits is.
+    let has_programs = rows.iter().any(|row| row.activity.is_program());
+    let is_shown = |column: &usize| {
+        cells.iter().any(|row| row[*column].is_some()) || !(has_programs || *column == COMMITTED_COLUMN)
+    };
+    let columns: Vec<usize> = (0..header.len()).filter(is_shown).collect();
+    let mut table = Columns::new(&columns.iter().map(|column| header[*column]).collect::<Vec<_>>(), 2);
+    for row in &cells {
+        table.add(columns.iter().map(|column| row[*column].clone().unwrap_or_else(|| "-".to_owned())));
     }
     table.render_to_fit()
+}
+
+/// The cells of a row of the table of services; `None` for a figure that does not apply or is unknown.
+fn service_cells(row: &ServiceRow) -> Vec<Option<String>> {
+    let counts = match row.activity {
+        Activity::Produces { acked, failed, lost } | Activity::ProgramProduces { acked, failed, lost } => {
+            [Some(acked), Some(failed), Some(lost), None, None, None]
+        }
+        Activity::Consumes { processed, missed } => [None, None, None, None, Some(processed), Some(missed)],
+        Activity::ProgramConsumes { committed } => [None, None, None, Some(committed), None, None],
+    };
+    let of_built_in = [row.duplicates.to_string(), format!("{:.1} s", row.longest_wait_ns as f64 / 1e9)];
+    let of_built_in = of_built_in.map(|cell| Some(cell).filter(|_| !row.activity.is_program()));
+    let names = [Some(row.service.clone()), Some(row.topic.clone())];
+    names.into_iter().chain(counts.map(|count| count.map(|count| count.to_string()))).chain(of_built_in).collect()
 }
 
 /// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.

@@ -40,9 +40,17 @@ pub struct Context {
     pub services_delete_topics: bool,
     /// The queues of a run on a queue broker, which is judged by [`scenario::QUEUE_ORACLES`]. `None` for Kafka.
     pub queues: Option<QueueContext>,
+    /// The nodes that are the user's own programs. Only their frames are known: neither their settings nor their polls.
+    pub programs: Set<Name>,
 }
 
 impl Context {
+    /// Whether a program is a member of this group, or is this consumer without a group. Such a reader is judged by its commits.
+    pub(crate) fn is_program_reader(&self, reader: Name) -> bool {
+        let group_of = |node: &Name| self.clients.get(node).and_then(|spec| spec.group);
+        self.programs.iter().any(|node| group_of(node).unwrap_or(*node) == reader)
+    }
+
     /// Whether the scenario names this oracle explicitly, so that it also reports what the configuration permits.
     pub fn is_requested(&self, slug: &str) -> bool {
         self.expected.contains(slug) || self.named.contains(slug)
@@ -72,6 +80,17 @@ impl Context {
         let requested = self.is_requested(OracleId::OutOfOrder.slug());
         self.clients.get(&producer).is_some_and(|spec| spec.keeps_order() || (spec.ordered_keys && requested))
     }
+}
+
+/// The nodes of all programs of a plan.
+pub fn program_nodes(plan: &scenario::Plan) -> Set<Name> {
+    let nodes = plan.programs.iter().flat_map(|program| plan.group(&program.service).unwrap_or_default());
+    nodes.map(|node| Name::new(&node)).collect()
+}
+
+/// Strips the suffix from a node's name of the form `SERVICE-N`.
+pub(crate) fn service_of(node: Name) -> &'static str {
+    node.as_str().rsplit_once('-').map_or(node.as_str(), |(service, _)| service)
 }
 
 /// The settings of a topic that oracles depend on.

@@ -113,7 +113,10 @@ impl Judge {
         let kind = &range.first().kind;
         if let EventKind::RecordSent { .. } = kind {
             self.dispatch_sent(range, findings);
-        } else if is_observed(kind) || (self.world.has_recreated_partitions && is_metadata_frame(kind)) {
+        } else if is_observed(kind)
+            || (self.world.has_recreated_partitions && is_metadata_frame(kind))
+            || matches!(kind, EventKind::ProgramWarned { .. })
+        {
             self.dispatch_other(range, findings);
         }
     }
@@ -217,9 +220,21 @@ impl Judge {
         &self.fates
     }
 
-    /// The result of every oracle, in the order in which they were enabled.
+    /// The result of every oracle, in the order in which they were enabled, without those in [`Judge::not_applicable`].
     pub fn report(&self) -> Vec<OracleReport> {
-        self.stats().map(OracleStats::report).collect()
+        self.stats().map(OracleStats::report).filter(|report| self.is_applicable(report)).collect()
+    }
+
+    /// The slugs of the oracles that had nothing to check in a run with programs, because they need a built-in client, or a feature
+    /// that no program used. An oracle that the scenario names always counts as applicable.
+    pub fn not_applicable(&self) -> Vec<&'static str> {
+        self.stats().map(OracleStats::report).filter(|it| !self.is_applicable(it)).map(|it| it.slug).collect()
+    }
+
+    fn is_applicable(&self, report: &OracleReport) -> bool {
+        let is_optional =
+            || registry::DEPEND_ON_CLIENTS.contains(&report.slug) && !self.context.is_requested(report.slug);
+        self.context.programs.is_empty() || !report.vacuous || report.violations > 0 || !is_optional()
     }
 
     /// The liveness exemptions granted so far.

@@ -17,16 +17,16 @@ mod traffic;
 
 #[allow(deprecated)]
 pub use compat::{ClientFacts, Excuse, TopicFacts};
-pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec};
+pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec, program_nodes};
 pub use finding::{EndOfRun, Finding, FreshRead, LivenessExemption, OracleReport, ScannedBatch, ScannedReplica};
 pub use judge::Judge;
 pub use kafka::accounting::AbortReason;
 pub use kafka::fates::{Fate, FateCause, FateRow};
 pub use kafka::group_tally::GroupRow;
-pub use kafka::tally::{ClientRow, PartitionRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
+pub use kafka::tally::{ClientRow, PartitionRow, ProgramRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
 pub use latency::Latency;
 pub use queue::{
-    ActiveMqSettings, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, QueueContext,
-    QueueRow, StepKind, Visibility, message_of,
+    ActiveMqSettings, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep,
+    NOT_PERSISTENT, ProgramOptions, QueueContext, QueueRow, SELECTOR, StepKind, Visibility, message_of,
 };
 pub use registry::{SLUGS, UnknownOracle, describe, select};

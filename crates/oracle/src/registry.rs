@@ -17,6 +17,26 @@ pub const SLUGS: [&str; OracleId::ALL.len()] = {
     slugs
 };
 
+/// The oracles of any system that check only what a built-in client reports, or what a program may never do.
+pub(crate) const DEPEND_ON_CLIENTS: [&str; 16] = [
+    "idempotence",
+    "transaction-atomicity",
+    "last-stable-offset",
+    "producer-fencing",
+    "assignment",
+    "group-offsets",
+    "exactly-once",
+    "duplicate",
+    "aborted-read",
+    "precommitted-read",
+    "unseen",
+    "redelivery",
+    "unprocessed",
+    "never-read",
+    "out-of-order",
+    "prefetch",
+];
+
 /// The property that an oracle checks, in one sentence; `None` if the slug is neither in [`SLUGS`] nor
 /// an oracle of queues.
 pub fn describe(slug: &str) -> Option<&'static str> {
@@ -112,7 +132,7 @@ pub(crate) fn applies(id: OracleId, context: &Context) -> bool {
         | OracleId::AbortedRead
         | OracleId::PrecommittedRead => context.clients.values().any(|spec| spec.transactional),
         OracleId::Assignment | OracleId::GroupOffsets | OracleId::Unprocessed | OracleId::NeverRead => {
-            context.clients.values().any(|spec| spec.group.is_some())
+            !context.programs.is_empty() || context.clients.values().any(|spec| spec.group.is_some())
         }
         OracleId::CommittedDurability
         | OracleId::LogMatching
@@ -155,5 +175,6 @@ mod tests {
     fn describe_knows_implemented_oracles_only() {
         assert!(SLUGS.iter().all(|slug| describe(slug).is_some()));
         assert_eq!(describe("int-poll-skip"), None);
+        assert!(DEPEND_ON_CLIENTS.iter().all(|slug| describe(slug).is_some()));
     }
 }

@@ -2,19 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use oracle::{FateRow, GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
+use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use scenario::Plan;
 use sorted::Map;
 use state::MAX_LISTED;
 use trace::Partition;
 
 use crate::faults::Effect;
+use crate::judge::JudgeResults;
 use crate::options::RunOptions;
 use crate::outcome::{
     ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
 use crate::phases::RunData;
-use crate::tables::tables_on;
+use crate::tables::{has_program, tables_on};
 use crate::{fates, flows, queue, service_rows, vacuity, verdict};
 
 /// The value of [`RunRecord::schema`].
@@ -22,11 +23,14 @@ const RECORD_SCHEMA: u32 = 1;
 
 /// Decides the verdict and assembles the outcome.
 pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
-    let summary = run_data.results.tally.summary();
+    let mut summary = run_data.results.tally.summary();
     let violations = violations(plan, &run_data);
-    // A run that a program ended early has not come to its checks.
-    let vacuities =
-        if run_data.program_failure.is_some() { Vec::new() } else { vacuity::find(plan, &run_data, &summary) };
+    // A run that a program ended early has had no final read, without which each record would count as lost.
+    let is_aborted = run_data.program_failure.is_some();
+    if is_aborted {
+        (summary.total.lost, summary.total.unreadable) = (0, 0);
+    }
+    let vacuities = if is_aborted { Vec::new() } else { vacuity::find(plan, &run_data, &summary) };
     let (verdict, reason) = verdict::decide(plan, &run_data, &violations, &vacuities, &summary);
     let idle_oracles =
         run_data.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
@@ -60,13 +64,28 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
         wall_seconds: 0.0,
         again: options.again.clone(),
     };
-    let closing_lines = closing_lines(plan, &record, &summary, &run_data.results.fates);
+    let closing_lines = if is_aborted {
+        vec![record.reason.clone()]
+    } else {
+        closing_lines(plan, &record, &summary, &run_data.results)
+    };
+    let not_applicable = not_applicable(&run_data.results).map(|line| format!("\n{line}\n")).unwrap_or_default();
     let mut digest = run_data.results.digest.finish(closing_lines, &run_data.results.state);
     if let Some(variant) = &options.variant {
         digest.title = digest.title.replacen(&plan.name, &format!("{}/{variant}", plan.name), 1);
     }
+    if is_aborted {
+        let tables = "The run ended before the final read, so it has no counts.\n".into();
+        return Outcome { tables, services: Vec::new(), record, digest, events: run_data.events };
+    }
     let services = service_rows::rows(plan, &run_data.results.tally, &summary, &run_data.results.fates);
-    Outcome { tables: tables_on(plan.system, &record, &summary), services, record, digest, events: run_data.events }
+    Outcome {
+        tables: tables_on(plan.system, &record, &summary) + &not_applicable,
+        services,
+        record,
+        digest,
+        events: run_data.events,
+    }
 }
 
 fn records(counts: &RecordCounts) -> Records {
@@ -184,11 +203,12 @@ fn outages(blocked: Vec<(Partition, &str)>) -> String {
 }
 
 /// The digest's last lines. Safety counts are exact, and durations are bucketed.
-fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[FateRow]) -> Vec<String> {
+fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, results: &JudgeResults) -> Vec<String> {
     let mut lines = if plan.has_queues() { queue::results::closing_lines(summary) } else { topic_lines(plan, summary) };
-    lines.extend(fates::digest(fates));
+    lines.extend(fates::digest(&results.fates));
     lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
     lines.push(coverage_line(record));
+    lines.extend(not_applicable(results));
     lines.push(match record.verdict {
         Verdict::Pass => "PASS".into(),
         Verdict::Fail | Verdict::Error => record.reason.clone(),
@@ -222,7 +242,7 @@ fn topic_lines(plan: &Plan, summary: &Summary) -> Vec<String> {
             counts.out_of_order
         ));
     }
-    for row in &summary.groups {
+    for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
         let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
         let unowned = bucket(row.unowned_longest_ns);
         lines.push(format!(
@@ -231,6 +251,11 @@ fn topic_lines(plan: &Plan, summary: &Summary) -> Vec<String> {
         ));
     }
     lines
+}
+
+/// Lists the oracles that do not apply to the run's programs, if there are any.
+fn not_applicable(results: &JudgeResults) -> Option<String> {
+    (!results.not_applicable.is_empty()).then(|| format!("not applicable: {}", results.not_applicable.join(", ")))
 }
 
 fn coverage_line(record: &RunRecord) -> String {

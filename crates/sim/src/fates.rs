@@ -25,7 +25,13 @@ pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
 fn is_notable(fate: Fate) -> bool {
     !matches!(
         fate,
-        Fate::Processed | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered | Fate::Superseded | Fate::Lost
+        Fate::Committed
+            | Fate::Acknowledged
+            | Fate::Processed
+            | Fate::ProcessedAgain
+            | Fate::ProcessedAndDeadLettered
+            | Fate::Superseded
+            | Fate::Lost
     )
 }
 
@@ -68,7 +74,7 @@ pub(crate) fn table(record: &RunRecord, terms: Terms) -> String {
 pub(crate) fn caveats(rows: &[FateRow]) -> Vec<String> {
     let mut sums: Map<Fate, u64> = Map::new();
     // Lost records are counted once, by topic.
-    let is_listed = |fate: &Fate| !matches!(fate, Fate::Processed | Fate::Lost);
+    let is_listed = |fate: &Fate| !matches!(fate, Fate::Processed | Fate::Committed | Fate::Acknowledged | Fate::Lost);
     for (fate, count) in rows.iter().flat_map(|row| &row.counts).filter(|(fate, _)| is_listed(fate)) {
         *sums.entry(*fate).or_default() += count;
     }

@@ -83,6 +83,8 @@ pub struct JudgeResults {
     pub state: ClusterState,
     /// One report per oracle.
     pub reports: Vec<oracle::OracleReport>,
+    /// The oracles that do not apply to the run's programs, and have no report.
+    pub not_applicable: Vec<&'static str>,
     /// The fates of acknowledged records, by topic and reader.
     pub fates: Vec<oracle::FateRow>,
     /// Exemptions from the liveness check, with their proofs.
@@ -383,6 +385,7 @@ impl Judge {
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report().into_iter().chain(flows::report(&folds.flows)).collect(),
             flows: std::mem::take(&mut folds.flows),
+            not_applicable: folds.oracles.not_applicable(),
             fates: folds.oracles.fates().to_vec(),
             exemptions: folds.oracles.exemptions().cloned().collect(),
             tally: folds.oracles.take_tally(),

@@ -95,6 +95,8 @@ pub struct RunState {
     pub admin_tasks: RefCell<Map<usize, Rc<AdminTask>>>,
     /// The topics that faults have created, or the queues that their owners have declared.
     pub created_topics: RefCell<Set<String>>,
+    /// The records that programs have sent to Kafka.
+    pub origins: Rc<RefCell<crate::kafka::observer::Origins>>,
     /// The keys and values that flows compare.
     pub contents: crate::flows::Contents,
     /// The state of the programs and their output.

@@ -39,6 +39,27 @@ pub enum Activity {
         /// Acknowledged, and never processed.
         missed: u64,
     },
+    /// A program writes to the topic. Records that never left its client library are unknown.
+    ProgramProduces {
+        /// Acknowledged records.
+        acked: u64,
+        /// Records that were sent, and never acknowledged.
+        failed: u64,
+        /// Acknowledged and lost.
+        lost: u64,
+    },
+    /// A program reads the topic. Its processing is unknown.
+    ProgramConsumes {
+        /// The acknowledged records that it has fetched and committed, or the messages that it has acknowledged.
+        committed: u64,
+    },
+}
+
+impl Activity {
+    /// Whether the service is a program, for which [`ServiceRow::duplicates`] and [`ServiceRow::longest_wait_ns`] are unknown.
+    pub fn is_program(self) -> bool {
+        matches!(self, Activity::ProgramProduces { .. } | Activity::ProgramConsumes { .. })
+    }
 }
 
 /// The rows of producers, then those of consumers.
@@ -46,9 +67,12 @@ pub(crate) fn rows(plan: &Plan, tally: &Tally, summary: &Summary, fates: &[FateR
     let mut pairs: Vec<(&str, Name)> = summary.clients.iter().map(|it| (service_of(it.client), it.topic)).collect();
     pairs.sort_unstable();
     pairs.dedup();
-    let producers = pairs.into_iter().map(|(service, topic)| producer(service, topic, summary));
-    let consumed = fates.iter().filter(|row| !plan.has_queues() || crate::queue::results::has_consumer(plan, row));
-    producers.chain(consumed.map(|row| consumer(row, plan, tally))).collect()
+    let producers = pairs.into_iter().map(|(service, topic)| producer(plan, service, topic, summary));
+    let consumers = fates.iter().filter_map(|row| {
+        let is_consumed = !plan.has_queues() || crate::queue::results::has_consumer(plan, row);
+        program_consumer(row, plan).or_else(|| is_consumed.then(|| consumer(row, plan, tally)))
+    });
+    producers.chain(consumers).collect()
 }
 
 /// Strips the suffix from an instance name of the form `SERVICE-N`.
@@ -56,10 +80,38 @@ pub(crate) fn service_of(instance: Name) -> &'static str {
     instance.as_str().rsplit_once('-').map_or(instance.as_str(), |(service, _)| service)
 }
 
-fn producer(service: &str, topic: Name, summary: &Summary) -> ServiceRow {
+/// The row of a reader that is a program or has one among its members.
+fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
+    let members = plan.consumers.iter().filter(|it| row.is_group && it.group.as_deref() == Some(row.reader.as_str()));
+    let services: Vec<&str> = if row.is_group {
+        members.map(|it| it.name.as_str()).collect()
+    } else {
+        row.reader.as_str().split(", ").collect()
+    };
+    let counted = [Fate::Committed, Fate::Acknowledged, Fate::Processed, Fate::ProcessedAgain];
+    services.iter().any(|service| plan.program(service).is_some()).then(|| ServiceRow {
+        service: services.join(", "),
+        topic: row.topic.to_string(),
+        activity: Activity::ProgramConsumes { committed: counted.iter().filter_map(|fate| row.counts.get(fate)).sum() },
+        duplicates: 0,
+        longest_wait_ns: 0,
+    })
+}
+
+fn producer(plan: &Plan, service: &str, topic: Name, summary: &Summary) -> ServiceRow {
     let instances = || summary.clients.iter().filter(|it| service_of(it.client) == service && it.topic == topic);
     let sum = |count: fn(&oracle::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
     let (acked, failed, lost) = (sum(|it| it.acked), sum(|it| it.failed + it.unknown), sum(|it| it.lost));
+    if plan.program(service).is_some() {
+        let activity = Activity::ProgramProduces { acked, failed, lost };
+        return ServiceRow {
+            service: service.to_owned(),
+            topic: topic.to_string(),
+            activity,
+            duplicates: 0,
+            longest_wait_ns: 0,
+        };
+    }
     ServiceRow {
         service: service.to_owned(),
         topic: topic.to_string(),

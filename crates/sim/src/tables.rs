@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use oracle::{GroupRow, Latency, RecordCounts, Summary};
+use oracle::{Latency, RecordCounts, Summary};
 use scenario::System;
 use state::Columns;
+use trace::Name;
 
 use crate::outcome::{ErrorRecord, RunRecord, ViolationRecord};
 use crate::{Terms, fates, queue};
@@ -22,7 +23,7 @@ pub(crate) fn tables_on(system: System, record: &RunRecord, summary: &Summary) -
         [counts(summary, terms) + &queue::results::table(&summary.queues, terms), latencies(summary, terms)].join("\n");
     text += &consumers(summary, terms);
     text += &error_lines(&record.errors, system);
-    text += &groups(&summary.groups);
+    text += &groups(summary);
     text += &fates::table(record, terms);
     text += &oracles(record);
     for exemption in &record.excused {
@@ -75,18 +76,27 @@ fn consumers(summary: &Summary, terms: Terms) -> String {
     let mut table = Columns::new(&["consumer", terms.polled, again, "processed", &send_to(terms.poll)], 1);
     for it in &summary.readers {
         let [polled, redelivered, processed] = [it.polled, it.redelivered, it.processed].map(|count| count.to_string());
+        let processed =
+            if summary.programs.iter().any(|program| program.node == it.client) { "-".into() } else { processed };
         table.add([it.client.to_string(), polled, redelivered, processed, percentiles(&it.end_to_end)]);
     }
     if summary.readers.is_empty() { String::new() } else { format!("\n{}", table.render_to_fit()) }
 }
 
-fn groups(rows: &[GroupRow]) -> String {
+/// Whether a program is in the group. Its processing and its own view of its partitions are unknown.
+pub(crate) fn has_program(summary: &Summary, group: Name) -> bool {
+    summary.programs.iter().any(|program| program.groups.contains(&group))
+}
+
+fn groups(summary: &Summary) -> String {
+    let rows = &summary.groups;
     let header = ["group", "generations", "members", "commits", "done twice", "without owner: max / sum"];
     let mut table = Columns::new(&header, 1);
     for it in rows {
-        let counts = [it.generations, it.members.into(), it.commits, it.reprocessed].map(|count| count.to_string());
-        let unowned = max_and_sum(it.unowned_longest_ns, it.unowned_total_ns);
-        table.add([it.group.to_string()].into_iter().chain(counts).chain([unowned]));
+        let counts = [it.generations, it.members.into(), it.commits].map(|count| count.to_string());
+        let of_members = [it.reprocessed.to_string(), max_and_sum(it.unowned_longest_ns, it.unowned_total_ns)];
+        let of_members = of_members.map(|cell| if has_program(summary, it.group) { "-".into() } else { cell });
+        table.add([it.group.to_string()].into_iter().chain(counts).chain(of_members));
     }
     if rows.is_empty() { String::new() } else { format!("\n{}", table.render_to_fit()) }
 }

@@ -7,6 +7,7 @@ use trace::Name;
 use crate::Terms;
 use crate::faults::Effect;
 use crate::phases::RunData;
+use crate::program::evidence;
 
 /// One reason why a run proved nothing.
 pub(crate) struct Vacuity {
@@ -37,7 +38,10 @@ pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Va
     if plan.expect.violation.is_empty() {
         found.extend(transactions(plan, run_data, summary));
         found.extend(services(run_data));
+        let idle = evidence::idle_programs(plan, summary).into_iter();
+        found.extend(idle.map(|(service, reason)| Vacuity::of(&format!("service {service}"), &reason)));
     }
+    found.extend(flows(run_data));
     found.extend(oracles(plan, run_data));
     found.extend(conditions(plan, run_data));
     found
@@ -101,6 +105,12 @@ fn services(run_data: &RunData) -> Vec<Vacuity> {
         .collect()
 }
 
+/// Finds the flows that could not be judged, or only in part.
+fn flows(run_data: &RunData) -> impl Iterator<Item = Vacuity> {
+    let flows = run_data.results.flows.iter();
+    flows.filter_map(|flow| Some(Vacuity::of(&format!("flow {}", flow.name), flow.vacuity.as_ref()?)))
+}
+
 /// Reports an explicitly named oracle that checked nothing, or that no oracle checked anything.
 fn oracles(plan: &Plan, run_data: &RunData) -> Option<Vacuity> {
     let mut nonvacuous = run_data.results.reports.iter().filter(|report| !report.vacuous);
@@ -117,7 +127,7 @@ fn conditions(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
     let is_written = |topic: &str, index: Option<u32>| {
         let mut of_topic = written.iter().filter(|partition| partition.topic.as_str() == topic);
         // User code could have written to a topic that has no writer in the scenario, such as a dead-letter topic.
-        let is_open = !run_data.user_services.is_empty() && !plan.has_writer(topic);
+        let is_open = !(run_data.user_services.is_empty() && plan.programs.is_empty()) && !plan.has_writer(topic);
         is_open || of_topic.any(|partition| index.is_none_or(|index| partition.index == index as i32))
     };
     let bounds = Bounds { plan, is_written: &is_written };

@@ -6,7 +6,7 @@ use scenario::Plan;
 use crate::kafka::client_errors;
 use crate::outcome::{Verdict, ViolationRecord};
 use crate::phases::RunData;
-use crate::program::Failure;
+use crate::program::{Failure, evidence};
 use crate::vacuity::Vacuity;
 use crate::{Terms, fates, queue};
 
@@ -31,13 +31,14 @@ pub(crate) fn decide(
     if let Some(Failure::Run { verdict, message, .. }) = &run_data.program_failure {
         return (*verdict, format!("{}: {message}", if *verdict == Verdict::Fail { "FAIL" } else { "ERROR" }));
     }
-    let errors = errors(plan, run_data, summary);
+    let errors = errors(plan, run_data, summary) + &evidence::describe_differences(plan, summary);
     let flows = run_data.results.flows.iter().filter_map(|flow| flow.success.as_ref());
     let flows: String = flows.map(|flow| format!("; flow {flow}")).collect();
     match failure(plan, violations, vacuities) {
         Some(failure) => (Verdict::Fail, format!("FAIL: {failure}{errors}")),
         None if plan.expect.violation.is_empty() => {
-            (Verdict::Pass, format!("PASS: {}{flows}{errors}", describe_counts(plan, run_data, summary)))
+            let unchecked = evidence::describe_unchecked(plan, summary, &run_data.results.state);
+            (Verdict::Pass, format!("PASS: {}{flows}{errors}{unchecked}", describe_counts(plan, run_data, summary)))
         }
         None => match queue::results::describe_expected_loss(plan, summary).filter(|_| plan.has_queues()) {
             Some(loss) => (Verdict::Pass, format!("PASS: {loss}{flows}")),

@@ -26,14 +26,18 @@ pub struct Content {
 
 /// The frame that a channel expects next.
 #[derive(Default)]
-pub(super) enum Assembler {
+pub enum Assembler {
+    /// A method frame.
     #[default]
     Method,
+    /// The content header of this method.
     Header(Method),
+    /// A body frame.
     Body(PartialContent),
 }
 
-pub(super) struct PartialContent {
+/// A command whose body is incomplete.
+pub struct PartialContent {
     method: Method,
     properties: Bytes,
     size: u64,
@@ -44,6 +48,9 @@ pub(super) struct PartialContent {
 
 impl Assembler {
     /// Adds a frame, and returns the command if it is complete. After an error, a method is expected.
+    ///
+    /// # Errors
+    /// If the frame is not the expected one, or the message is larger than `max_message_size`.
     pub fn push(&mut self, payload: Payload, max_message_size: u64) -> Result<Option<Command>, Exception> {
         let unexpected = |text: &str| Exception::new(ReplyCode::UnexpectedFrame, text);
         let partial = match (std::mem::take(self), payload) {

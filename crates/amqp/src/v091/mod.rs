@@ -15,7 +15,7 @@ mod properties;
 
 pub use amq_protocol_types::{AMQPValue, FieldTable, LongString, ShortString};
 
-pub use self::assembler::{Command, Content};
+pub use self::assembler::{Assembler, Command, Content, PartialContent};
 pub use self::channel::{Action, Channel, Prefetch, Publish, Settlement};
 pub use self::client::{ClientConfig, ClientConnection, ClientOutput, CloseReply, Disconnect};
 pub use self::connection::{Connection, Output};

@@ -210,11 +210,12 @@ fn unprocessed(record: &RunRecord, has_queues: bool) -> u64 {
         false => record.groups.contains_key(&row.reader),
     };
     let counts = record.fates.iter().filter(is_counted).flat_map(|row| &row.fates);
-    let is_unprocessed = |fate: &Fate| {
-        !matches!(
-            fate,
-            Fate::Processed | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered | Fate::Lost | Fate::TopicDeleted
-        )
+    let is_unprocessed = |fate: &Fate| match fate {
+        Fate::Processed | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered => false,
+        Fate::Lost | Fate::TopicDeleted => false,
+        // The processing of a program is unknown.
+        Fate::Committed | Fate::Uncommitted | Fate::Acknowledged | Fate::Unchecked => false,
+        _ => true,
     };
     counts.filter(|(fate, _)| is_unprocessed(fate)).map(|(_, count)| count).sum()
 }

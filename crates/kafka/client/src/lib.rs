@@ -34,6 +34,6 @@ pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, 
 pub use error::{ClientError, CommitError, ConfigError, ConsumerError, GroupError, SendError, TransactionError};
 pub use hash::{Partitioner, key_hash, partition_for_key};
 pub use offsets::OffsetSpec;
-pub use origin::ORIGIN_HEADER;
+pub use origin::{ORIGIN_HEADER, OriginLookup, set_origin_lookup};
 pub use producer::{Delivery, Outcome, Producer, Record};
-pub use reader::{read_all, read_identities, read_partitions, read_partitions_as, read_until_error};
+pub use reader::{read_all, read_committed, read_identities, read_partitions, read_partitions_as, read_until_error};

@@ -1,10 +1,33 @@
 //! Writes and reads the origin header, which holds the sending client's name and its sequence number for the record.
 //! The header lets every record be traced from its send to its last read.
 
-use trace::Name;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use trace::{Name, Partition};
+use wire::batch::RecordView;
 
 /// The record header that carries a record's origin as `CLIENT/SEQUENCE`.
 pub const ORIGIN_HEADER: &str = "odradek";
+
+/// Finds the client and sequence number of a record that another client library sent, given the record's partition and the
+/// leader epoch of its batch. The result overrides the origin header, which a service may have copied from its input.
+pub type OriginLookup = Rc<dyn Fn(Partition, i32, &RecordView<'_>) -> Option<(Name, u64)>>;
+
+thread_local! {
+    static LOOKUP: RefCell<Option<OriginLookup>> = const { RefCell::new(None) };
+}
+
+/// Sets the lookup of all consumers that this thread creates from now on. A run has a thread of its own, so this reaches the
+/// built-in services, the final read and the consumers in a user's code alike.
+pub fn set_origin_lookup(lookup: OriginLookup) {
+    LOOKUP.set(Some(lookup));
+}
+
+/// The lookup from [`set_origin_lookup`], if there is one.
+pub(crate) fn origin_lookup() -> Option<OriginLookup> {
+    LOOKUP.with_borrow(Clone::clone)
+}
 
 /// Formats origin header values for one client.
 pub(crate) struct OriginWriter {

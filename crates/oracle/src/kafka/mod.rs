@@ -11,6 +11,7 @@ pub(crate) mod history;
 pub(crate) mod invariant;
 mod lineage;
 mod moves;
+pub(crate) mod programs;
 pub(crate) mod records;
 pub(crate) mod tally;
 #[cfg(test)]

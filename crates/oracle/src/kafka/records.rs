@@ -7,6 +7,7 @@ use crate::kafka::final_read::ReadStats;
 use crate::kafka::fold::{TransactionStatus, World};
 use crate::kafka::lineage::Lineage;
 use crate::kafka::moves::{MoveReason, ReaderHistory, Skip};
+use crate::kafka::programs::ProgramReads;
 use crate::readers::{Overflow, ReadState, ReaderBits, bit};
 use crate::sparse::{HintedTable, Sparse, Table};
 use crate::{Context, EndOfRun};
@@ -193,6 +194,7 @@ pub(crate) struct Records {
     /// One entry for each client of the scenario.
     guarantees: Table<Name, Guarantees>,
     pub lineage: Lineage,
+    pub programs: ProgramReads,
     /// One per final read, filled at the end of the run.
     pub read_stats: Vec<ReadStats>,
 }
@@ -245,6 +247,7 @@ impl Records {
             groups: grouped.collect(),
             guarantees: guarantees.collect(),
             lineage: Lineage::new(context),
+            programs: ProgramReads::new(context),
             ..Records::default()
         }
     }

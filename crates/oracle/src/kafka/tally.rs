@@ -149,6 +149,20 @@ pub struct PartitionRow {
     pub longest_ns: u64,
 }
 
+/// The use that one node of a program really made of the cluster, which may differ from the scenario's declaration.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct ProgramRow {
+    /// The node's name.
+    pub node: Name,
+    /// The consumer groups that the program joined, or whose offsets it requested.
+    pub groups: Set<Name>,
+    /// The topics or queues that the program tried to read.
+    pub subscribed: Set<Name>,
+    /// The topics or queues of which the program was sent records.
+    pub read: Set<Name>,
+}
+
 /// All statistics of a run, as [`Tally::summary`] returns them.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct Summary {
@@ -172,6 +186,9 @@ pub struct Summary {
     /// each of those as its partition 0.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub queues: Vec<QueueRow>,
+    /// By node of a program, sorted by name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub programs: Vec<ProgramRow>,
 }
 
 /// The totals of one client's records in one topic.
@@ -208,6 +225,8 @@ pub struct Tally {
     /// By producer and partition.
     blocked: HintedTable<(Name, u32), Blocked>,
     failures: Map<(Name, Name), u64>,
+    /// The last error of each record of a program, by node and sequence number. Its library may send the record again.
+    program_failures: Table<(Name, u64), (Name, Name)>,
     refusals: Map<(Name, Name), u64>,
     /// The time at which the run ended, in nanoseconds.
     now: u64,
@@ -228,6 +247,7 @@ impl Tally {
             records: Records::new(context),
             blocked: HintedTable::default(),
             failures: Map::new(),
+            program_failures: Table::default(),
             refusals: Map::new(),
             now: 0,
             end_to_end: HintedTable::default(),
@@ -259,6 +279,9 @@ impl Tally {
 
     fn observe_other(&mut self, range: EventRange<'_>) {
         let (event, count) = (range.first(), range.count() as u64);
+        if self.records.programs.is_active() && !self.records.is_verifying() {
+            self.records.programs.observe(event);
+        }
         match event.kind {
             EventKind::RecordAcked { partition, .. } => {
                 self.records.on_acked(range);
@@ -283,9 +306,14 @@ impl Tally {
         self.records.observe(event);
         self.accounting.observe(event);
         match &event.kind {
-            EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {
+            EventKind::RecordFailed { partition, error, sequence }
+            | EventKind::RecordUnknown { partition, error, sequence } => {
                 self.blocked(event.node, *partition).on_failed(event.at);
-                *self.failures.entry((partition.topic, *error)).or_default() += 1;
+                if self.records.programs.is_program(event.node) {
+                    self.program_failures.insert((event.node, *sequence), (partition.topic, *error));
+                } else {
+                    *self.failures.entry((partition.topic, *error)).or_default() += 1;
+                }
             }
             EventKind::ProducerFull { .. } => {
                 self.blocked_states_of(event.node).for_each(|it| it.on_buffer_full(event.at))
@@ -352,6 +380,12 @@ impl Tally {
     pub(crate) fn finish_with(&mut self, end: &EndOfRun, excused: Option<&Set<Partition>>) {
         self.groups.finish(end.now);
         self.now = end.now;
+        for ((node, sequence), error) in std::mem::take(&mut self.program_failures) {
+            let outcome = self.records.record(node, sequence).map(|record| record.producer_outcome());
+            if matches!(outcome, Some(Outcome::Failed | Outcome::Unknown)) {
+                *self.failures.entry(error).or_default() += 1;
+            }
+        }
         self.records.apply_final_read(end);
         self.accounting.assign_dispositions(&mut self.records, end, excused);
     }
@@ -433,6 +467,7 @@ impl Tally {
         let (transactions_begun, transactions_committed) = self.accounting.transaction_counts();
         let mut summary =
             Summary { groups: self.groups.rows(), transactions_begun, transactions_committed, ..Summary::default() };
+        summary.programs = self.records.programs.rows();
         let mut topics: Map<Name, TopicTotals> = Map::new();
         let empty_row =
             |partition: &Partition| PartitionRow { partition: *partition, unavailable_ns: 0, longest_ns: 0 };

@@ -9,7 +9,7 @@ use trace::{DeadLetter, DrainOutcome, EventId, Name, RemovalReason, Settlement};
 use super::ledger::Ledger;
 use super::loss::{self, Loss};
 use super::rules::Rules;
-use super::{MessageLife, MessageStep, StepKind, activemq};
+use super::{MessageLife, MessageStep, StepKind, activemq, programs};
 
 /// The outcome of a confirmed message in one queue.
 #[derive(Clone, Debug)]
@@ -32,6 +32,8 @@ pub(super) enum Disposition {
     BeforeSubscription,
     /// The final read of this queue failed, which proves nothing.
     Unreadable(Name),
+    /// The message went to a queue or exchange that only a program declares, and its outcome there is unknown.
+    Unchecked,
     Lost(Box<Loss>),
 }
 
@@ -77,6 +79,10 @@ impl Arrival {
 pub(super) fn compute(ledger: &Ledger) -> Vec<Account> {
     let mut accounts = Vec::with_capacity(ledger.messages.len());
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| life.publisher.is_some()) {
+        if let Some(account) = programs::unrouted_account(ledger, message) {
+            accounts.push(account);
+            continue;
+        }
         if ledger.context.is_activemq() {
             activemq::accounting::add_accounts(ledger, message, &mut accounts);
             continue;
@@ -116,6 +122,9 @@ fn expected_queues(ledger: &Ledger, life: &MessageLife) -> Vec<Name> {
             || was_subscribed(*queue)
     };
     let mut queues: Vec<Name> = life.queues.iter().copied().filter(is_expected).collect();
+    if !ledger.context.programs.is_empty() {
+        programs::keep_observed(life, &mut queues);
+    }
     if queues.is_empty() {
         // An alternate exchange takes the message while such a queue is absent.
         let accepted = life.steps.iter().filter(|step| !matches!(step.kind, StepKind::Refused(_)));
@@ -137,6 +146,9 @@ struct Trace<'a> {
 impl Trace<'_> {
     fn follow(&mut self, arrival: Arrival) -> Disposition {
         let (ledger, life, queue) = (self.ledger, self.life, arrival.queue);
+        if ledger.context.is_undeclared(queue) {
+            return programs::follow_undeclared(ledger, life, queue);
+        }
         if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
             return Disposition::Consumed;
         }
@@ -212,7 +224,14 @@ impl Trace<'_> {
     fn follow_dead_letter(&mut self, exchange: Name, routing_key: Name, from: MessageStep) -> Option<Disposition> {
         let router = &self.ledger.state.queueing.router;
         let headers = self.life.publisher.map(|node| router.headers(node, self.life.sequence)).unwrap_or_default();
-        let queues = router.route(exchange, routing_key, &headers);
+        let mut queues = router.route(exchange, routing_key, &headers);
+        if !self.ledger.context.programs.is_empty() {
+            // A program may have declared the exchange or its bindings.
+            let mut later = self.life.steps.iter().filter(|step| step.event > from.event);
+            let target = later.find(|step| step.kind == StepKind::Enqueued).and_then(|step| step.queue);
+            queues.extend(target.filter(|queue| !queues.contains(queue)));
+            programs::keep_observed(self.life, &mut queues);
+        }
         if queues.is_empty() {
             return Some(Disposition::Lost(Box::new(loss::unroutable_dead_letter(&from, exchange, routing_key))));
         }

@@ -7,8 +7,10 @@ use sorted::Map;
 use state::Router;
 use trace::Name;
 
-use super::ActiveMqSettings;
-use crate::{Bounds, Context};
+use super::programs::initial_options;
+use super::{ActiveMqSettings, ProgramOptions};
+pub(super) use crate::context::service_of;
+use crate::{Bounds, Context, program_nodes};
 
 /// The queues, routes and clients of a run on a queue broker. The default suits a cluster without a plan.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +27,8 @@ pub struct QueueContext {
     pub visibility: Visibility,
     /// The settings of ActiveMQ's brokers; `None` on RabbitMQ.
     pub activemq: Option<ActiveMqSettings>,
+    /// The nodes that are the user's own programs.
+    pub programs: Map<Name, ProgramOptions>,
 }
 
 /// The nodes whose events the judge gets.
@@ -77,8 +81,19 @@ impl Context {
         let rabbitmq_brokers = (1..=plan.cluster.brokers).filter(|_| activemq.is_none());
         let dead_letter_retry_ns = rabbitmq_brokers.map(|id| retry_ms(id).unsigned_abs() * 1_000_000).max();
         let router = Arc::new(Router::of(plan));
+        let (largest_body, nodes) = (largest_body.filter(|_| plan.programs.is_empty()), program_nodes(plan));
+        let programs = initial_options(&nodes);
         Context {
-            queues: Some(QueueContext { router, consumers, largest_body, dead_letter_retry_ns, visibility, activemq }),
+            queues: Some(QueueContext {
+                router,
+                consumers,
+                largest_body,
+                dead_letter_retry_ns,
+                visibility,
+                activemq,
+                programs,
+            }),
+            programs: nodes,
             allow: plan.expect.allow.iter().cloned().collect(),
             expected: plan.expect.violation.iter().cloned().collect(),
             named: plan.expect.named_oracles().map(str::to_owned).collect(),
@@ -132,9 +147,4 @@ impl QueueContext {
     pub(super) fn sees_brokers(&self) -> bool {
         self.visibility != Visibility::Clients
     }
-}
-
-/// Strips the suffix from a node's name of the form `SERVICE-N`.
-pub(super) fn service_of(node: Name) -> &'static str {
-    node.as_str().rsplit_once('-').map_or(node.as_str(), |(service, _)| service)
 }

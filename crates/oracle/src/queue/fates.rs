@@ -2,12 +2,13 @@
 //! so together they are one reader.
 
 use scenario::Ack;
-use sorted::Map;
+use sorted::{Map, Set};
 use trace::{EventId, Name, RemovalReason};
 
 use super::accounting::{Account, Disposition, copies, is_acknowledgement};
+use super::context::service_of;
 use super::rules::is_delay_queue;
-use super::{QueueTally, StepKind, activemq};
+use super::{MessageStep, QueueTally, StepKind, activemq};
 use crate::{Fate, FateCause, FateRow};
 
 /// The fate of one confirmed message in one queue.
@@ -53,7 +54,10 @@ impl QueueTally {
     }
 
     fn empty_row(&self, queue: Name) -> FateRow {
-        let consumers: Vec<&str> = self.ledger.context.consumers_of(queue).iter().map(|it| it.as_str()).collect();
+        let mut consumers: Vec<&str> = self.ledger.context.consumers_of(queue).iter().map(|it| it.as_str()).collect();
+        let programs: Set<&str> = self.ledger.program_readers(queue).map(service_of).collect();
+        let undeclared: Vec<&str> = programs.into_iter().filter(|it| !consumers.contains(it)).collect();
+        consumers.extend(undeclared);
         let reader = Name::new(&if consumers.is_empty() { "no consumer".into() } else { consumers.join(", ") });
         FateRow { topic: queue, reader, is_group: false, acked: 0, counts: Map::new(), causes: Vec::new() }
     }
@@ -65,6 +69,8 @@ impl QueueTally {
         if let Some((fate, why)) = ledger.context.activemq.and_then(|_| activemq::fates::fate(ledger, account)) {
             return Some(MessageFate { queue, fate, why, event });
         }
+        let is_program_ack =
+            |step: &MessageStep| ledger.context.is_program(step.node) && is_acknowledgement(ledger, step);
         let (fate, why) = match (account.disposition.as_ref()?, life.count(queue, StepKind::Processed)) {
             (Disposition::Lost(loss), _) => {
                 event = loss.event;
@@ -79,12 +85,18 @@ impl QueueTally {
                 (Fate::ProcessedAgain, "the publisher sent them again, and the queue stored both copies".into())
             }
             (_, 2..) => (Fate::ProcessedAgain, "the queue got no acknowledgement, and delivered them again".into()),
+            (Disposition::Consumed, _) if life.steps_in(queue).any(is_program_ack) => {
+                (Fate::Acknowledged, String::new())
+            }
+            (Disposition::Unchecked, _) => (Fate::Unchecked, format!("the scenario does not declare {queue}")),
             (Disposition::Consumed, _) => {
                 let step = life.steps_in(queue).find(|step| is_acknowledgement(ledger, step))?;
                 event = (step.event, step.at);
                 (Fate::AckedOnly, unprocessed_reason(ledger.context.ack_mode(step.node)).into())
             }
-            (Disposition::Left, _) if ledger.context.consumers_of(queue).is_empty() => {
+            (Disposition::Left, _)
+                if ledger.context.consumers_of(queue).is_empty() && ledger.program_readers(queue).next().is_none() =>
+            {
                 match ledger.context.queue(queue).is_some_and(is_delay_queue) {
                     true => (Fate::Unread, "they wait for their time to live to pass".into()),
                     false => (Fate::Unread, format!("{queue} has no consumer")),

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use sorted::Map;
+use sorted::{Map, Set};
 use state::{ClusterState, Table, queue_change};
 use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
 
 use super::activemq::async_sends::AsyncSends;
-use super::{MessageLife, MessageStep, QueueContext, StepKind, Visibility};
+use super::{MessageLife, MessageStep, QueueContext, StepKind, Visibility, programs};
 
 /// The folded state, and the history of messages, queues and nodes.
 pub(super) struct Ledger {
@@ -28,6 +28,10 @@ pub(super) struct Ledger {
     pub overlapping_write: Option<Occurrence>,
     /// The progress of ActiveMQ's brokers through the messages that are sent without waiting for a response.
     pub async_sends: AsyncSends,
+    /// In a run with programs, the queues that may deliver without waiting for an acknowledgement.
+    pub auto_acked: Set<Name>,
+    /// Each node of a program with a queue from which it has got a message.
+    pub program_receipts: Set<(Name, Name)>,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
     reported_entries: BTreeSet<(Name, u64)>,
     /// The state when the final read began.
@@ -85,6 +89,8 @@ impl Ledger {
             takeovers: Vec::new(),
             overlapping_write: None,
             async_sends: AsyncSends::default(),
+            auto_acked: Set::new(),
+            program_receipts: Set::new(),
             reported_entries: BTreeSet::new(),
             before_verify: None,
         }
@@ -93,6 +99,9 @@ impl Ledger {
     pub fn observe(&mut self, event: &Event) {
         if self.state.queueing.is_repeated(&event.kind) {
             return;
+        }
+        if !self.context.programs.is_empty() {
+            self.observe_program(event);
         }
         match MessageStep::of(event) {
             Some(_) if self.context.visibility == Visibility::Brokers => {}
@@ -107,7 +116,9 @@ impl Ledger {
             let copy = self.state.queueing.queues.get(&queue).and_then(|queue| queue.copy_of(event.node, change));
             step.backlog = copy.map_or(0, |copy| copy.ready + copy.held);
         }
-        let life = self.messages.entry(id).or_insert_with(|| {
+        let has_programs = !self.context.programs.is_empty();
+        let key = if has_programs { self.key_of(id, &step, event) } else { id };
+        let life = self.messages.entry(key).or_insert_with(|| {
             let (none, steps) = (Name::new(""), Vec::with_capacity(8));
             MessageLife {
                 id,
@@ -126,13 +137,20 @@ impl Ledger {
             (life.publisher, life.sequence) = (Some(event.node), sequence);
             (life.exchange, life.routing_key) = (exchange, routing_key);
             life.queues = router.route(exchange, routing_key, &router.headers(event.node, sequence));
+            // A program chooses the names of its subscriptions itself.
+            let owner = |queue: &Name| self.context.topic_subscription(*queue).map(|it| Name::new(&it.node));
+            life.queues
+                .retain(|queue| !has_programs || !owner(queue).is_some_and(|node| self.context.is_program(node)));
+        }
+        if has_programs {
+            programs::extend_route(life, &step);
         }
         life.steps.push(step);
         if self.context.is_activemq() {
             if step.is_handling() {
                 self.async_sends.on_handled(life);
             }
-            self.record_storage(id, step, event);
+            self.record_storage(key, step, event);
         }
     }
 
@@ -261,6 +279,7 @@ impl Ledger {
     pub fn running_consumers(&self, queue: Name) -> Vec<Name> {
         let services = self.context.consumers_of(queue);
         let consumes = |node: Name| match self.context.topic_subscription(queue) {
+            _ if self.context.is_program(node) => self.has_read(node, queue),
             Some(subscription) => subscription.node == node.as_str(),
             None => services.iter().any(|it| it.as_str() == super::context::service_of(node)),
         };

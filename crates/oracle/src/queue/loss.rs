@@ -91,7 +91,13 @@ pub(super) fn removed_without_rule(rules: &Rules, removal: &MessageStep, reason:
 
 pub(super) fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
     let subscriber = |name: &Name| ledger.context.router.topology.subscriber(name.as_str());
-    ledger.context.consumers_of(queue).iter().filter_map(subscriber).any(|subscriber| subscriber.ack == Ack::Auto)
+    ledger.auto_acked.contains(&queue)
+        || ledger
+            .context
+            .consumers_of(queue)
+            .iter()
+            .filter_map(subscriber)
+            .any(|subscriber| subscriber.ack == Ack::Auto)
 }
 
 /// The loss of a message that is not in its queue, and that the queue did not report as removed.
@@ -188,7 +194,7 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     };
     let stop = ledger.stops.iter().copied().find(|stop| is_later(stop) && is_holder(stop.name));
     let deletion = history.deletions.iter().copied().find(is_later);
-    let is_persistent = life.publisher.and_then(|node| ledger.context.publisher(node)).is_none_or(|it| it.persistent);
+    let is_persistent = ledger.context.is_persistent(life);
     let has_stopped = |id| ledger.stops.iter().any(|stop| is_later(stop) && stop.name == trace::broker_name(id));
     let have_all_stopped =
         || ledger.state.queueing.queues.get(&queue).is_some_and(|it| it.members.iter().all(has_stopped));

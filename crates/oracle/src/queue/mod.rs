@@ -12,6 +12,7 @@ mod ledger;
 mod life;
 mod loss;
 mod order;
+mod programs;
 mod rules;
 mod tally;
 #[cfg(test)]
@@ -22,6 +23,7 @@ pub use context::{QueueContext, Visibility};
 pub use fates::MessageFate;
 pub use history::{HistoryStep, MessageHistory, MessageOutcome, message_of};
 pub use life::{MessageLife, MessageStep, StepKind};
+pub use programs::{NOT_PERSISTENT, ProgramOptions, SELECTOR};
 pub use tally::QueueRow;
 
 pub(crate) use judge::QueueJudge;

@@ -23,6 +23,10 @@ pub(super) struct FirstDelivery {
 pub(super) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLife) -> bool) -> Vec<FirstDelivery> {
     let mut deliveries = Vec::new();
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| is_compared(life)) {
+        // A program may use several channels and priorities, between which there is no order.
+        if ledger.context.is_from_program(life) {
+            continue;
+        }
         for &queue in &life.queues {
             let first = life.steps_in(queue).find(|step| step.is_receipt()).filter(|step| step.is_unmarked_receipt());
             // ActiveMQ does not mark a message that it takes back from a link that detaches.
@@ -30,7 +34,7 @@ pub(super) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLif
                 ledger.context.is_activemq()
                     && life.steps_in(queue).any(|step| step.kind == StepKind::Requeued && step.event < first.event)
             };
-            let first = first.filter(|step| !was_requeued(step));
+            let first = first.filter(|step| !was_requeued(step) && !ledger.context.is_program(step.node));
             deliveries.extend(first.map(|step| FirstDelivery { message, queue, step: *step, overtaken_by: None }));
         }
     }

@@ -64,6 +64,8 @@ impl Rules<'_> {
     pub fn permit(&self, reason: RemovalReason, at: u64, backlog: u64) -> bool {
         match reason {
             RemovalReason::Rejected => self.life.count(self.queue, StepKind::Settled(Settlement::Reject)) > 0,
+            // The time to live of a program's message is in no event.
+            RemovalReason::Expired if self.ledger.context.is_from_program(self.life) => true,
             RemovalReason::Expired => {
                 self.ttl_ns().is_some_and(|ttl| at + TTL_TOLERANCE_NS >= self.entered_at.saturating_add(ttl))
             }

@@ -91,6 +91,7 @@ impl QueueTally {
         let late: Set<(usize, Name)> =
             deliveries.iter().filter(|it| it.overtaken_by.is_some()).map(|it| (it.message, it.queue)).collect();
         let mut summary = Summary { readers: self.reader_rows(), queues: self.queue_rows(), ..Summary::default() };
+        summary.programs = self.ledger.program_rows();
         let (mut clients, mut queues) = (Map::<(Name, Name), Totals>::new(), Map::<Name, Totals>::new());
         let context = &self.ledger.context;
         for accounts in self.accounts.chunk_by(|a, b| a.message == b.message) {
@@ -204,7 +205,7 @@ impl QueueTally {
                 Some(Disposition::DeadLettered(reason)) => *row.dead_lettered.entry(reason).or_default() += 1,
                 Some(Disposition::Dropped(reason)) => *row.dropped.entry(reason).or_default() += 1,
                 Some(Disposition::Deleted(_) | Disposition::Unreadable(_) | Disposition::Lost(_)) | None => {}
-                Some(Disposition::Unselected | Disposition::BeforeSubscription) => {}
+                Some(Disposition::Unselected | Disposition::BeforeSubscription | Disposition::Unchecked) => {}
             }
         }
         row
@@ -216,7 +217,9 @@ impl Totals {
         self.records.add(counts);
         self.ack.extend(life.acceptance().map(|step| step.at.saturating_sub(life.steps[0].at)));
         self.end_to_end.extend(first_receipt(life, queue).map(|(_, delay)| delay));
-        for step in &life.steps {
+        // The failure of a program's attempt is final only if no later one succeeds.
+        let is_retried = context.is_from_program(life) && life.acceptance().is_some();
+        for step in life.steps.iter().filter(|_| !is_retried) {
             let (errors, reason) = match step.kind {
                 StepKind::Failed(reason, false) => (&mut self.failures, reason),
                 StepKind::Failed(reason @ (PublishFailure::Nacked | PublishFailure::Returned), true) => {

@@ -26,3 +26,4 @@ pub use config::{
 pub use connection::amqp_framing;
 pub use flaws::rabbitmq::{Flaw, Flaws};
 pub use run::{run_broker, run_broker_until};
+pub use v10::address::Address as LinkAddress;

@@ -7,6 +7,7 @@ mod delivery;
 mod link;
 mod message;
 mod nodes;
+pub(crate) mod observer;
 mod producer;
 mod reconnect;
 mod setup;

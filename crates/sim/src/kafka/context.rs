@@ -63,6 +63,13 @@ pub(super) fn context(plan: &Plan) -> Context {
             clients.insert(Name::new(&node), spec);
         }
     }
+    let programs = oracle::program_nodes(plan);
+    let has_built_in =
+        |is_match: fn(&ClientSpec) -> bool| clients.iter().any(|(node, it)| is_match(it) && !programs.contains(node));
+    let (has_groups, has_transactions) = (has_built_in(|it| it.group.is_some()), has_built_in(|it| it.transactional));
+    for (_, spec) in clients.iter_mut().filter(|(node, _)| programs.contains(node)) {
+        *spec = program_spec(spec);
+    }
     let brokers = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id));
     let mut context = Context {
         topics: plan.topics.iter().map(topic_entry).collect(),
@@ -86,17 +93,42 @@ pub(super) fn context(plan: &Plan) -> Context {
         named: plan.expect.named_oracles().map(str::to_owned).collect(),
         ..Context::default()
     };
-    if plan.consumers.iter().any(|consumer| consumer.group.is_some()) {
-        context.topics.entry(Name::new(OFFSETS_TOPIC)).or_insert_with(|| offsets_topic(plan));
+    if !programs.is_empty() {
+        // A program may delete topics, and its records may have any size and any timestamp.
+        context.services_delete_topics = true;
+        context.topics.values_mut().for_each(|topic| topic.retention_ns = 0);
     }
-    if context.clients.values().any(|spec| spec.transactional) {
-        context.topics.entry(Name::new(TRANSACTIONS_TOPIC)).or_insert_with(|| transactions_topic(plan));
+    let internal = [
+        (OFFSETS_TOPIC, has_groups, offsets_topic(plan)),
+        (TRANSACTIONS_TOPIC, has_transactions, transactions_topic(plan)),
+    ];
+    for (name, is_needed, spec) in internal.into_iter().filter(|(_, is_needed, _)| *is_needed || !programs.is_empty()) {
+        // A program may never use the topic, so none of its partitions has to exist.
+        context
+            .topics
+            .entry(Name::new(name))
+            .or_insert(TopicSpec { partitions: if is_needed { spec.partitions } else { 0 }, ..spec });
     }
+    context.programs = programs;
     context.bounds.settle_ns = plan.phases.settle.nanos();
     if let Core::Nodes(names) = &plan.core {
         context.core = Some(names.iter().map(|name| Name::new(name)).collect());
     }
     context
+}
+
+/// The guarantees for a program. Its library's settings are unknown, so it promises nothing, and may use transactions.
+fn program_spec(declared: &ClientSpec) -> ClientSpec {
+    let (kind, group, topics) = (declared.kind, declared.group, declared.topics.clone());
+    ClientSpec {
+        kind,
+        group,
+        topics,
+        acks: -1,
+        transactional: true,
+        max_poll_interval_ns: u64::MAX,
+        ..ClientSpec::default()
+    }
 }
 
 /// The guarantees for a producer with this configuration.

@@ -82,8 +82,11 @@ impl View<'_> {
     /// skips.
     fn lag_from(&self, reader: &Consumer, topics: &Set<&str>, position: impl Fn(&Partition) -> i64) -> Option<i64> {
         // Lazy, because looking a setting up by name is slow and rarely needed.
-        let reads_committed =
-            LazyCell::new(|| reader.config.text("isolation.level").as_deref() == Some("read_committed"));
+        let reads_committed = LazyCell::new(|| {
+            // A program's level is unknown, so aborted records are not held against it.
+            self.plan.program(&reader.name).is_some()
+                || reader.config.text("isolation.level").as_deref() == Some("read_committed")
+        });
         let mut lag = 0;
         for (partition, state) in &self.state.partitions {
             if topics.contains(partition.topic.as_str()) {
@@ -110,7 +113,8 @@ impl View<'_> {
             let committed = |partition: &Partition| group?.committed.get(partition).map(|it| it.offset);
             return self.lag_from(member, &topics, |partition| committed(partition).unwrap_or(0));
         }
-        let consumer = self.plan.consumers.iter().find(|consumer| consumer.name == name)?;
+        // The position of a program is known only by the commits of its group.
+        let consumer = self.plan.consumers.iter().find(|it| it.name == name && self.plan.program(name).is_none())?;
         let topics = consumer.topics.iter().map(String::as_str).collect();
         let lag_of = |node: &String| {
             let client = self.state.clients.get(&Name::new(node));
@@ -171,6 +175,7 @@ impl Metrics for View<'_> {
             "refused" => {
                 Some(self.history.refused(|partition, error| is_counted(error) && is_in(target, partition)) as i64)
             }
+            "delivered" if matches!(target, Target::Name(name) if self.plan.program(name).is_some()) => None,
             "delivered" => self.records(target, |client| client.polled, |counters| counters.polled),
             "sessions" => Some(self.state.sessions.len() as i64),
             "reached" => of_name(&|mark| Some(i64::from(self.history.marks.has(mark)))),

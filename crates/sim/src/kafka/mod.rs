@@ -6,6 +6,7 @@ mod files;
 pub(crate) mod marks;
 mod metrics;
 mod nodes;
+pub(crate) mod observer;
 pub(crate) mod obstacle;
 mod retention;
 mod scan;
@@ -57,6 +58,7 @@ impl System for Kafka {
     }
 
     fn add_services(&self, run: &RunContext) {
+        observer::install_origins(run);
         services::add_services(run, &self.audit);
     }
 

@@ -3,6 +3,7 @@
 //! A node's task drives a [`tracer::Program`] on the simulation's thread, so simulated time stands still while the program computes.
 
 mod connections;
+pub(crate) mod evidence;
 mod exits;
 mod failure;
 mod folder;

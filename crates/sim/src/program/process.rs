@@ -18,7 +18,8 @@ use super::lines::{self, LineBuffer};
 use super::log::OutputLine;
 use super::node::Node;
 use super::routes::Route;
-use super::{Programs, launch, wire};
+use super::wire::observer;
+use super::{Programs, launch};
 use crate::run_state::RunContext;
 
 /// The interval at which a node checks whether the topics or queues exist.
@@ -42,7 +43,7 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
         Ok(started) => started,
         Err(failure) => return node.fail(&run, host.started(), failure),
     };
-    let connections = Connections::new(wire::observer(&run, &host), host.started());
+    let connections = Connections::new(observer(&run, &host), host.started());
     let lines = Default::default();
     let mut process = Process { host: &host, run: &run, node: &node, folder, connections, lines, has_sigterm: false };
     node.launched_at.set(run.world.now_ns());
@@ -89,7 +90,9 @@ impl<'a> Process<'a> {
             self.connections.take_inputs().into_iter().for_each(|input| program.input(input));
             let now = self.host.now();
             let wall_offset_ns = follow_offset(&mut offset_ms, self.host.wall() - now.as_millis() as i64);
-            let step = program.run(Clock { now_ns: now.as_nanos(), wall_offset_ns })?;
+            let step = program.run(Clock { now_ns: now.as_nanos(), wall_offset_ns });
+            let step =
+                step.inspect_err(|_| program.take_outputs().into_iter().for_each(|output| self.apply(output)))?;
             step.outputs.into_iter().for_each(|output| self.apply(output));
             let deadline = match step.next {
                 Next::Exited(exit) => return Ok(exit),
@@ -152,8 +155,8 @@ impl<'a> Process<'a> {
             }
             Output::HalfClosed(id) => self.connections.end(id, Ending::HalfClose),
             Output::Closed(id) => self.connections.end(id, Ending::Close),
-            Output::Unreachable(address) => drop(self.warn("unreachable", address)),
-            Output::UnknownCall(name) => drop(self.warn("unknown-call", name)),
+            Output::Unreachable(address) => _ = self.warn("unreachable", address),
+            Output::UnknownCall(name) => _ = self.warn("unknown-call", name),
             Output::Opened { path, for_writing } => self.on_opened(&path, for_writing),
         }
     }

@@ -2,9 +2,11 @@
 
 use bytes::Bytes;
 use host::Host;
+use scenario::System;
 use trace::{EventId, Name};
 
 use crate::run_state::RunContext;
+use crate::{activemq, kafka, queue, rabbitmq};
 
 /// Reads the frames of one process of a program, on all its connections to brokers. Connections are identified by
 /// `host::Connection::id`. Each method records the events that a built-in client would, and returns the latest or `cause`.
@@ -23,26 +25,10 @@ pub(crate) trait Observer {
 }
 
 /// Creates the observer for a process of a program.
-pub(crate) fn observer(_run: &RunContext, _host: &Host) -> Box<dyn Observer> {
-    Box::new(Silent)
-}
-
-struct Silent;
-
-impl Observer for Silent {
-    fn on_opened(&mut self, _: u32, _: Name, cause: EventId) -> EventId {
-        cause
-    }
-
-    fn on_sent(&mut self, _: u32, _: &Bytes, cause: EventId) -> EventId {
-        cause
-    }
-
-    fn on_received(&mut self, _: u32, _: &Bytes, cause: EventId) -> EventId {
-        cause
-    }
-
-    fn on_closed(&mut self, _: u32, cause: EventId) -> EventId {
-        cause
+pub(crate) fn observer(run: &RunContext, host: &Host) -> Box<dyn Observer> {
+    match run.plan.system {
+        System::Kafka => kafka::observer::observer(run, host),
+        System::RabbitMq => queue::observer::observer(run, host, rabbitmq::observer::new_decoder),
+        System::ActiveMq => queue::observer::observer(run, host, activemq::observer::new_decoder),
     }
 }

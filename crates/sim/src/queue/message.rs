@@ -7,7 +7,7 @@ use scenario::{Publisher, Renderer};
 use trace::{Name, RecordText, Text};
 
 /// The maximum length of a body in a trace, in bytes.
-const MAX_TEXT_BYTES: usize = 256;
+pub const MAX_TEXT_BYTES: usize = 256;
 
 /// Generates the messages of one node. Message `number` depends only on the seed, the node and the number.
 pub struct MessageSource<'a> {

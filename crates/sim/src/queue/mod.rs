@@ -9,6 +9,7 @@ pub(crate) mod marks;
 pub(crate) mod message;
 pub(crate) mod metrics;
 pub(crate) mod nodes;
+pub(crate) mod observer;
 pub(crate) mod obstacle;
 pub(crate) mod outbox;
 pub(crate) mod producer;

@@ -16,6 +16,10 @@ fn accepted(plan: &Plan, count: u64) -> String {
         let is_silent = |it: &Publisher| !it.persistent && plan.queueing.client_kind(&it.name) == ClientKind::Jms;
         return format!("{count} {} messages", if publishers.iter().any(is_silent) { "sent" } else { "accepted" });
     }
+    // The scenario does not say whether a program uses confirms.
+    if !plan.programs.is_empty() {
+        return format!("{count} messages confirmed or sent");
+    }
     match publishers.iter().filter(|publisher| publisher.confirms).count() {
         confirming if confirming == publishers.len() => format!("{count} confirmed messages"),
         0 => format!("{count} messages sent without confirms"),

@@ -1,6 +1,7 @@
 //! Builds a producer's messages, and reads the identity and the history of a delivered one.
 
-use rabbitmq_client::{AMQPValue, Content, FieldTable, Properties};
+use bytes::Bytes;
+use rabbitmq_client::{AMQPValue, Content, FieldTable, Properties, ShortString};
 
 use super::declare::text_table;
 use crate::queue::message::{MessageInfo, MessageSource, number_in};
@@ -18,14 +19,28 @@ pub fn content(source: &mut MessageSource, number: u64) -> Content {
     Content { properties: properties.encode(), body: source.body(number) }
 }
 
+/// The id that a broker gives a message that is published with this content.
+pub fn id(content: &Content) -> u64 {
+    let id = Properties::decode(&content.properties).and_then(|properties| properties.message_id);
+    trace::message_id(id.as_ref().map_or(&content.body, |id| id.as_str().as_bytes()))
+}
+
+/// The body of a message that was published in AMQP 1.0 with a value in place of data. RabbitMQ passes its sections on encoded.
+fn decoded_body(content: &Content, message_type: Option<ShortString>) -> Option<Bytes> {
+    message_type.filter(|it| it.as_str() == "amqp-1.0")?;
+    amqp::v10::Message::decode(content.body.clone()).ok().map(|message| message.body_bytes())
+}
+
 /// A message with invalid properties is named by its body, so that the oracles report it as never published.
 pub fn info(content: &Content) -> MessageInfo {
-    let Properties { message_id, headers, .. } = Properties::decode(&content.properties).unwrap_or_default();
+    let Properties { message_id, headers, message_type, .. } =
+        Properties::decode(&content.properties).unwrap_or_default();
     let (id, headers) = (message_id.as_ref().map(|id| id.as_str()), headers.unwrap_or_default());
     let deaths = headers.inner().get("x-death").and_then(AMQPValue::as_array).into_iter().flatten();
     let deaths = deaths.filter_map(AMQPValue::as_field_table).map(|death| count(death, "count"));
+    let decoded = decoded_body(content, message_type);
     MessageInfo {
-        id: trace::message_id(id.map_or(&content.body, str::as_bytes)),
+        id: trace::message_id(id.map_or(decoded.as_ref().unwrap_or(&content.body), str::as_bytes)),
         number: id.and_then(number_in),
         delivery_count: count(&headers, "x-delivery-count"),
         deaths: deaths.fold(0, u32::saturating_add),
@@ -60,6 +75,6 @@ mod tests {
         let properties = Properties { message_id: Some("shop-0:7".into()), headers, ..Properties::default() }.encode();
         let expected =
             MessageInfo { id: trace::message_id(b"shop-0:7"), number: Some(7), delivery_count: 4, deaths: 5 };
-        assert_eq!(info(&Content { properties, body: bytes::Bytes::new() }), expected);
+        assert_eq!(info(&Content { properties, body: Bytes::new() }), expected);
     }
 }

@@ -6,6 +6,7 @@ mod declare;
 mod link;
 mod message;
 mod nodes;
+pub(crate) mod observer;
 mod producer;
 mod setup;
 #[cfg(test)]

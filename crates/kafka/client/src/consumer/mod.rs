@@ -32,7 +32,7 @@ use crate::error::{ClientError, CommitError, ConsumerError, GroupError};
 use crate::hash::key_hash;
 use crate::network::{Network, timeout_at};
 use crate::offsets::{OffsetSpec, list_offsets};
-use crate::origin::{ORIGIN_HEADER, OriginReader};
+use crate::origin::{ORIGIN_HEADER, OriginLookup, OriginReader, origin_lookup};
 
 /// A consumer's identity in its group, like Java's `ConsumerGroupMetadata`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -79,8 +79,11 @@ struct Shared {
     /// The event of the last response or failure handled; the cause of the next request.
     last_cause: Cell<EventId>,
     origins: RefCell<OriginReader>,
+    origin_lookup: Option<OriginLookup>,
     /// See [`Consumer::without_values`].
     returns_values: Cell<bool>,
+    /// See [`Consumer::without_events`].
+    emits_events: Cell<bool>,
     /// Present if `group.id` is set.
     group: Option<Group>,
     /// Wakes the fetcher.
@@ -112,7 +115,9 @@ impl Consumer {
             assignment_count: Cell::new(0),
             last_cause: Cell::new(EventId::ROOT),
             origins: RefCell::default(),
+            origin_lookup: origin_lookup(),
             returns_values: Cell::new(true),
+            emits_events: Cell::new(true),
             wake,
             poll_wakeup: Notify::new(),
         });
@@ -130,6 +135,12 @@ impl Consumer {
     #[must_use]
     pub fn without_values(self) -> Consumer {
         self.shared.returns_values.set(false);
+        self
+    }
+
+    /// Keeps the consumer's polls and positions out of the trace, so that they do not count as its node's.
+    pub(crate) fn without_events(self) -> Consumer {
+        self.shared.emits_events.set(false);
         self
     }
 
@@ -461,13 +472,15 @@ impl Shared {
 
     fn emit_position_reset(&self, cause: EventId, partition: Partition, change: PositionChange) {
         let PositionChange { from, to, reason } = change;
-        self.host.emit(cause, EventKind::PositionReset { partition, from, to, reason: Name::new(reason) });
+        if self.emits_events.get() {
+            self.host.emit(cause, EventKind::PositionReset { partition, from, to, reason: Name::new(reason) });
+        }
     }
 
     /// Emits `FetchStopped` if the partition has an error that was not reported yet.
     #[inline]
     fn emit_fetch_stopped(&self, cause: EventId, state: &mut PartitionState) {
-        if let Some(error) = state.take_unreported_error() {
+        if let Some(error) = state.take_unreported_error().filter(|_| self.emits_events.get()) {
             let offset = state.position().map_or(-1, |position| position.offset);
             self.host.emit(cause, EventKind::FetchStopped { partition: state.partition, offset, error: error.name() });
         }
@@ -545,11 +558,14 @@ impl Shared {
         leader_epoch: i32,
         cause: EventId,
     ) -> BorrowedRecord<'a> {
-        let origin = view.last_header(ORIGIN_HEADER).and_then(|value| self.origins.borrow_mut().read(value));
+        let origin = match self.origin_lookup.as_ref().and_then(|lookup| lookup(partition, leader_epoch, &view)) {
+            None => view.last_header(ORIGIN_HEADER).and_then(|value| self.origins.borrow_mut().read(value)),
+            found => found,
+        };
         let (producer, sequence) = origin.unwrap_or_else(|| (Name::new("unknown"), 0));
         let (offset, key) = (view.offset, view.borrowed_key().map_or(0, key_hash));
         let polled = || EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key };
-        let cause = self.host.emit_with(cause, polled);
+        let cause = if self.emits_events.get() { self.host.emit_with(cause, polled) } else { cause };
         if let Some(group) = &self.group {
             group.last_record.set(cause);
         }

@@ -71,7 +71,7 @@ struct FinalRead {
 
 impl Accounting {
     pub fn new(context: &Context) -> Accounting {
-        Accounting { removals: Removals::new(context), transactions: Transactions::default() }
+        Accounting { removals: Removals::new(context), transactions: Transactions::new(context) }
     }
 
     /// Folds in an event that is not traffic.

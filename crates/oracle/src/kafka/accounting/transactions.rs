@@ -3,8 +3,10 @@
 use std::fmt;
 
 use serde::Serialize;
+use sorted::Set;
 use trace::{Event, EventId, EventKind, Name};
 
+use crate::Context;
 use crate::sparse::Table;
 
 /// Why a transaction was aborted.
@@ -52,15 +54,23 @@ pub(super) struct Transactions {
     /// The node that began the last transaction of each `transactional.id`.
     owners: Table<Name, Name>,
     has_markers: bool,
+    programs: Set<Name>,
 }
 
 impl Transactions {
+    pub fn new(context: &Context) -> Transactions {
+        Transactions { programs: context.programs.clone(), ..Transactions::default() }
+    }
+
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::TransactionBegan { id } => {
                 let all = self.by_node.entry(event.node).or_default();
                 let other = all.last_mut().filter(|last| last.id != *id && last.result.is_none());
                 let overlaps = other.map(|other| other.overlaps = true).is_some();
+                // A program may have a pool of producers, of which an earlier one is still in its transaction.
+                let has_pool = self.programs.contains(&event.node) && all.last().is_some_and(|last| last.overlaps);
+                let overlaps = overlaps || has_pool;
                 all.push(Transaction { id: *id, began: event.id, result: None, failure: None, overlaps });
                 self.owners.insert(*id, event.node);
             }

@@ -80,6 +80,7 @@ impl CauseFormatter {
         let without_detail = |text: String| Some((text, String::new()));
         match (fate, reason) {
             (Fate::DeadLettered | Fate::Dropped | Fate::AckedOnly | Fate::ProcessedAndDeadLettered, _) => None,
+            (Fate::Committed | Fate::Uncommitted | Fate::Acknowledged | Fate::Unchecked, _) => None,
             (Fate::Processed | Fate::TopicDeleted | Fate::Lost, _) => None,
             (Fate::ProcessedAgain, Reason::StoredTwice) => {
                 without_detail("a retry had stored them twice, since enable.idempotence=false".to_owned())

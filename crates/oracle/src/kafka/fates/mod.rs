@@ -3,6 +3,7 @@
 
 mod cause;
 mod offsets;
+mod programs;
 
 use serde::{Deserialize, Serialize};
 use sorted::Map;
@@ -49,6 +50,14 @@ pub enum Fate {
     AckedOnly,
     /// A consumer processed the message once, and `ActiveMQ.DLQ` has it all the same.
     ProcessedAndDeadLettered,
+    /// A program was sent the record, and its group committed past it.
+    Committed,
+    /// A program was sent the record, and no commit covers it.
+    Uncommitted,
+    /// A program acknowledged the message.
+    Acknowledged,
+    /// The outcome is unknown, as in a queue that only a program declares.
+    Unchecked,
 }
 
 impl Fate {
@@ -69,6 +78,10 @@ impl Fate {
             Fate::Dropped => "dropped",
             Fate::AckedOnly => "acknowledged and never processed",
             Fate::ProcessedAndDeadLettered => "processed and also in ActiveMQ.DLQ",
+            Fate::Committed => "committed",
+            Fate::Uncommitted => "fetched and not committed",
+            Fate::Acknowledged => "acknowledged",
+            Fate::Unchecked => "not checked",
         }
     }
 }
@@ -173,7 +186,8 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
         }
     }
     let rows = by_reason.into_iter().map(|((topic, reader), by_reason)| row(ctx, topic, reader, by_reason));
-    rows.collect()
+    let readings = ctx.records.programs.readings(ctx.context);
+    rows.chain(readings.iter().filter_map(|reading| programs::row(ctx, reading, &mut offsets))).collect()
 }
 
 fn row(ctx: &FinalContext, topic: Name, reader: Name, by_reason: Map<(Fate, Reason), RecordCount>) -> FateRow {
@@ -188,12 +202,12 @@ fn row(ctx: &FinalContext, topic: Name, reader: Name, by_reason: Map<(Fate, Reas
     row
 }
 
-/// The readers of `topic` that the scenario declares.
+/// The readers of `topic` that the scenario declares, without programs.
 fn readers_of(ctx: &FinalContext, topic: Name) -> Vec<Reader> {
     let mut readers: Vec<Reader> = Vec::new();
     for (client, spec) in ctx.context.clients.iter().filter(|(_, spec)| spec.topics.contains(&topic)) {
         let name = spec.group.unwrap_or(*client);
-        if readers.iter().any(|known| known.name == name) {
+        if readers.iter().any(|known| known.name == name) || ctx.context.is_program_reader(name) {
             continue;
         }
         let reader_index = ctx.records.readers.iter().position(|known| known.name == name);

@@ -37,7 +37,7 @@ impl Oracle for ExactlyOnce {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         let mut groups: Map<Name, &ClientSpec> = Map::new();
         for spec in ctx.context.clients.values().filter(|spec| spec.output.is_some()) {
-            groups.extend(spec.group.map(|group| (group, spec)));
+            groups.extend(spec.group.filter(|it| !ctx.context.is_program_reader(*it)).map(|group| (group, spec)));
         }
         for (group, spec) in groups {
             let Some(outputs) = count_outputs(ctx, group, spec) else { continue };

@@ -17,6 +17,7 @@
 use scenario::OracleId;
 use trace::{EventId, EventKind, Name, Partition};
 
+use crate::ClientSpec;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::kafka::accounting::Disposition;
@@ -40,6 +41,8 @@ struct DeposedAck {
 #[derive(Default)]
 pub(crate) struct LostWrite {
     deposed: Vec<DeposedAck>,
+    /// In a run with programs: the event, partition and offsets of each batch that was acknowledged with `acks=1`.
+    acked_by_one: Vec<(EventId, Partition, std::ops::Range<i64>)>,
 }
 
 /// Lost records with the same partition, producer and signature, which are reported as one finding.
@@ -57,9 +60,13 @@ impl Oracle for LostWrite {
     }
 
     fn observe(&mut self, ctx: &EventContext, _: &mut Findings) {
-        let EventKind::ProduceAcked { partition, base_offset, records, leader_epoch, .. } = &ctx.event.kind else {
+        let EventKind::ProduceAcked { partition, base_offset, records, leader_epoch, acks } = &ctx.event.kind else {
             return;
         };
+        if *acks == 1 && !ctx.context.programs.is_empty() {
+            let offsets = *base_offset..base_offset.saturating_add(i64::from(*records));
+            self.acked_by_one.push((ctx.event.id, *partition, offsets));
+        }
         let newest = ctx.partition_index.and_then(|index| ctx.world.partitions[index].newest_term());
         if let Some(term) = newest.filter(|term| term.epoch > *leader_epoch && term.start <= *base_offset) {
             self.deposed.push(DeposedAck {
@@ -93,7 +100,10 @@ impl Oracle for LostWrite {
                 }
             }
             let partition = ctx.records.partition(record.partition);
-            let acks = ctx.context.clients.get(&producer).map_or("acked-all", |spec| spec.acks_label());
+            let acks = match ctx.context.programs.contains(&producer) {
+                true => self.program_acks_label(partition, record),
+                false => ctx.context.clients.get(&producer).map_or("acked-all", |spec| spec.acks_label()),
+            };
             let explanation = self.explain(ctx, partition, record);
             let kind = format!("{acks}/{}", explanation.step);
             let entry = lost.entry((partition, producer, kind)).or_insert_with(|| LostRecords {
@@ -142,6 +152,22 @@ struct LossExplanation {
 }
 
 impl LostWrite {
+    /// The `acks` with which a program sent the record, as in signatures.
+    fn program_acks_label(&self, partition: Partition, record: &Record) -> &'static str {
+        let index_of = |event: EventId| self.acked_by_one.partition_point(|(acked, ..)| *acked < event);
+        let meanwhile = &self.acked_by_one[index_of(record.sent)..index_of(record.resolved)];
+        let is_acked_by_one =
+            meanwhile.iter().any(|(_, of, offsets)| *of == partition && offsets.contains(&record.offset));
+        let acks = if record.offset < 0 {
+            0
+        } else if is_acked_by_one {
+            1
+        } else {
+            -1
+        };
+        ClientSpec { acks, ..ClientSpec::default() }.acks_label()
+    }
+
     fn explain(&self, ctx: &FinalContext, partition: Partition, record: &Record) -> LossExplanation {
         if let Some(explanation) = explain_without_election(ctx, partition, record) {
             return explanation;

@@ -6,10 +6,12 @@
 //!
 //! Legal: nothing by default. A scenario can list these signatures in `allow`: `never-read/retention`,
 //! `never-read/offset-reset`, `never-read/before-start`, `never-read/gave-up`.
+//! A program is judged by its commits: `never-read/never-sent` reports records below its committed offset that no broker sent to
+//! it. Its start at the end of the log is legal, unless the scenario names this oracle.
 //! Not checked: consumers without a group, which store no offsets and guarantee nothing; records that are unread
 //! because the group lags (see `liveness`).
 
-use scenario::FaultType;
+use scenario::{FaultType, OracleId};
 use sorted::Set;
 use trace::{EventId, EventKind, Name, StopReason};
 
@@ -34,11 +36,21 @@ impl Oracle for NeverRead {
     }
 
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
-        for row in ctx.fates.iter().filter(|row| row.is_group) {
+        let readings = ctx.records.programs.readings(ctx.context);
+        let is_requested = ctx.context.is_requested(OracleId::NeverRead.slug());
+        for row in ctx.fates {
+            let program = readings.iter().find(|it| (it.topic, it.reader) == (row.topic, row.reader));
+            if !program.map_or(row.is_group, |reading| reading.group.is_some()) {
+                continue;
+            }
             findings.count_checks(row.acked as usize);
             for cause in &row.causes {
                 let kind = match cause.fate {
                     Fate::DeletedUnread => "retention",
+                    Fate::Skipped if program.is_some() => "never-sent",
+                    Fate::SentBeforeStart if program.is_some() && !is_requested => continue,
+                    // The supervisor restarts a program, and reports one that keeps exiting.
+                    Fate::Unread if program.is_some() => continue,
                     // A skip without an event means that the log changed under its readers. `unseen` and `lost-write`
                     // report that.
                     Fate::Skipped if cause.event.0 != EventId::ROOT => "offset-reset",

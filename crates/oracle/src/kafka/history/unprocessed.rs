@@ -24,7 +24,7 @@ impl Oracle for Unprocessed {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         for (reader_index, reader) in ctx.records.readers.iter().enumerate().filter(|(_, it)| it.alive) {
             let mut members = ctx.context.clients.values().filter(|spec| spec.group == Some(reader.name));
-            let Some(spec) = members.next() else { continue };
+            let Some(spec) = members.next().filter(|_| !ctx.context.is_program_reader(reader.name)) else { continue };
             if spec.commits == Commits::BeforeProcessing && !ctx.context.is_requested(OracleId::Unprocessed.slug()) {
                 continue;
             }

@@ -24,7 +24,10 @@ impl Oracle for Unseen {
                 continue;
             }
             for (reader_index, reader) in ctx.records.readers.iter().enumerate() {
-                if reader.alive && should_read(ctx, reader, read.partition) {
+                if reader.alive
+                    && !ctx.context.is_program_reader(reader.name)
+                    && should_read(ctx, reader, read.partition)
+                {
                     check(ctx, read, (reader_index, reader), findings);
                 }
             }

@@ -103,6 +103,8 @@ impl Outages {
         }
         let client = event.node;
         match &event.kind {
+            // The timeouts of a program's library are unknown.
+            EventKind::RecordSent { .. } if context.programs.contains(&client) => {}
             EventKind::RecordSent { partition, .. } => {
                 let progress = ConditionStart { at: event.at, event: event.id, reported: false };
                 let known = self.waiting.len();

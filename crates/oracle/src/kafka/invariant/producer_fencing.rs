@@ -51,7 +51,10 @@ impl Oracle for ProducerFencing {
     }
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
-        if let EventKind::TransactionBegan { id } = &ctx.event.kind {
+        // A program may have one id for each input partition, which moves between its nodes with the partition.
+        if let EventKind::TransactionBegan { id } = &ctx.event.kind
+            && !ctx.context.programs.contains(&ctx.event.node)
+        {
             self.check_shared_id(ctx, *id, findings);
         }
         let EventKind::Appended { leading: true, partition, .. } = &ctx.event.kind else { return };

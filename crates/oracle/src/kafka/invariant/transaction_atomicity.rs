@@ -7,7 +7,9 @@
 //! Sources: KIP-98, KIP-890; KAFKA-17754 (a delayed EndTxn decides the next transaction), KAFKA-10080 (a completion
 //! written twice).
 //! Legal: a repeated marker that ends nothing; appends by a deposed leader; records that are no longer in the log.
+//! Not checked: the records of a program that has several transactions open at once, or that got no result.
 
+use sorted::Set;
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
 use crate::finding::{Findings, ViolationDraft};
@@ -33,6 +35,10 @@ pub(crate) struct TransactionAtomicity {
     /// The sequence numbers in each client's open transaction; `None` while it has no records.
     open: Table<Name, Option<(u64, u64)>>,
     finished: Vec<ProducerTransaction>,
+    /// The `transactional.id` of each program's last transaction.
+    last_ids: Table<Name, Name>,
+    /// The programs that had two transactions open. Events do not say to which of them a record belongs.
+    interleaving: Set<Name>,
 }
 
 impl Oracle for TransactionAtomicity {
@@ -43,7 +49,13 @@ impl Oracle for TransactionAtomicity {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
         match &event.kind {
-            EventKind::TransactionBegan { .. } => {
+            EventKind::TransactionBegan { id } => {
+                if ctx.context.programs.contains(&event.node)
+                    && self.last_ids.insert(event.node, *id).is_some_and(|last| last != *id)
+                    && self.open.contains_key(&event.node)
+                {
+                    self.interleaving.insert(event.node);
+                }
                 self.end(ctx, None);
                 self.open.insert(event.node, None);
             }
@@ -67,6 +79,11 @@ impl Oracle for TransactionAtomicity {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         let stored = locate_records(ctx);
         for transaction in &self.finished {
+            // A program may have a second producer without transactions, whose failures prove nothing.
+            let is_unknown = transaction.committed.is_none() && ctx.context.programs.contains(&transaction.producer);
+            if is_unknown || self.interleaving.contains(&transaction.producer) {
+                continue;
+            }
             findings.count_check();
             let Some(committed) = transaction.committed else {
                 check_without_result(ctx, &stored, transaction, findings);

@@ -265,6 +265,20 @@ impl TestRun {
         self
     }
 
+    /// Makes every client a program.
+    pub fn use_programs(&mut self) -> &mut TestRun {
+        self.context.programs = self.context.clients.keys().copied().collect();
+        self.not_idempotent()
+    }
+
+    /// The slugs of the oracles that do not apply.
+    pub fn not_applicable(&self) -> Vec<&'static str> {
+        let mut judge = Judge::new(self.context.clone(), &SLUGS);
+        self.events.iter().for_each(|event| judge.observe(event, &mut Vec::new()));
+        judge.finish(&self.end, &mut Vec::new());
+        judge.not_applicable()
+    }
+
     pub fn not_idempotent(&mut self) -> &mut TestRun {
         self.client(PRODUCER).idempotent = false;
         self

@@ -8,7 +8,7 @@ use crate::queue::accounting::{Account, Disposition, is_acknowledgement, is_left
 use crate::queue::ledger::Ledger;
 use crate::queue::loss::{Loss, removed_without_rule};
 use crate::queue::rules::Rules;
-use crate::queue::{MessageLife, MessageStep, StepKind};
+use crate::queue::{MessageLife, MessageStep, StepKind, programs};
 
 /// Adds the accounts of the message with this index in the ledger.
 pub fn add_accounts(ledger: &Ledger, message: usize, accounts: &mut Vec<Account>) {
@@ -16,7 +16,11 @@ pub fn add_accounts(ledger: &Ledger, message: usize, accounts: &mut Vec<Account>
     let is_accepted = life.acceptance().is_some();
     let account = |queue, disposition| Account { message, queue, is_dead_letter: false, disposition };
     let first = accounts.len();
-    for &queue in life.queues.iter().filter(|queue| is_member(ledger, life, **queue)) {
+    let mut queues = life.queues.clone();
+    if ledger.context.is_from_program(life) {
+        programs::keep_observed(life, &mut queues);
+    }
+    for &queue in queues.iter().filter(|queue| is_member(ledger, life, **queue)) {
         accounts.push(account(queue, is_accepted.then(|| follow(ledger, life, queue))));
     }
     if accounts.len() == first {
@@ -56,6 +60,9 @@ fn has_subscribed(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
 }
 
 fn follow(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
+    if ledger.context.is_undeclared(queue) {
+        return programs::follow_undeclared(ledger, life, queue);
+    }
     if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
         return Disposition::Consumed;
     }

@@ -24,12 +24,21 @@ impl QueueContext {
     }
 
     pub(in crate::queue) fn is_persistent(&self, life: &MessageLife) -> bool {
-        life.publisher.and_then(|node| self.publisher(node)).is_none_or(|publisher| publisher.persistent)
+        match life.publisher.and_then(|node| self.programs.get(&node)) {
+            Some(program) => !program.is_transient,
+            None => life.publisher.and_then(|node| self.publisher(node)).is_none_or(|publisher| publisher.persistent),
+        }
     }
 
-    /// Whether the selector of the consumer's node, if it has one, matches the message.
+    /// Whether the selector of the consumer's node, if it has one, matches the message. False if that is unknown, because
+    /// the selector or the message is a program's.
     pub(in crate::queue) fn selects(&self, node: Name, life: &MessageLife) -> bool {
         let receiver = self.router.topology.receiver(service_of(node)).filter(|it| it.selector.is_some());
+        if self.programs.get(&node).is_some_and(|it| it.has_selector)
+            || (receiver.is_some() && self.is_from_program(life))
+        {
+            return false;
+        }
         receiver.zip(life.publisher).is_none_or(|(it, from)| it.selects(&self.router.headers(from, life.sequence)))
     }
 
@@ -37,6 +46,7 @@ impl QueueContext {
     pub(in crate::queue) fn is_audited(&self, life: &MessageLife, producer_nodes: usize) -> bool {
         self.activemq.is_some_and(|settings| settings.audited_producers >= producer_nodes as u64)
             && life.publisher.is_some_and(|node| self.is_jms(node))
+            && !self.is_from_program(life)
             && self.is_persistent(life)
     }
 }

@@ -33,7 +33,10 @@ impl StoredRemovals {
             EventKind::MessageEnqueued { queue, message, .. }
                 if queue != dead_letter_queue() && !ledger.context.is_non_durable_subscription(queue) =>
             {
-                let life = ledger.messages.get(&message).filter(|life| ledger.context.is_persistent(life));
+                let life = ledger
+                    .messages
+                    .get(&message)
+                    .filter(|life| ledger.context.is_persistent(life) && !ledger.context.is_from_program(life));
                 if let Some((life, pending)) = life.zip(self.pending.get_mut(&event.node)) {
                     let count = pending.partition_point(|(_, removal)| *removal < life.steps[0].event);
                     self.stored.extend(pending.drain(..count));

@@ -10,7 +10,7 @@
 //! Sources: AMQP 0-9-1, Basic.Deliver; RabbitMQ's guide on reliability.
 //! Legal: a redelivery after an acknowledgement that never reached the queue; an unmarked second copy of a message that
 //! was sent again; the delivery of a nacked message; the route of an alternate exchange while a queue is absent.
-//! Not checked: the content of messages.
+//! Not checked: the content of messages; in a run with programs, routes and selectors, and queues that only a program declares.
 
 use scenario::Queueing;
 use sorted::Set;
@@ -33,7 +33,7 @@ impl QueueOracle for Delivery {
         for life in ctx.ledger.messages.values() {
             let queues: Set<Name> =
                 life.steps.iter().filter(|step| is_read(step)).filter_map(|step| step.queue).collect();
-            for queue in queues {
+            for queue in queues.into_iter().filter(|queue| !ctx.ledger.context.is_undeclared(*queue)) {
                 findings.count_check();
                 let Some((kind, problem, step)) = check(ctx.ledger, &reduced, life, queue) else { continue };
                 violations.add(queue, kind, &|kind| {
@@ -62,10 +62,15 @@ fn check<'a>(
     if life.publisher.is_none() || is_certainly_failed(life) {
         return Some(("unsent", context.words("which no publisher sent to a queue", "which no producer sent"), first));
     }
-    if let Some(step) = life.steps_in(queue).find(|step| step.is_receipt() && !context.selects(step.node, life)) {
+    let is_planned = context.programs.is_empty();
+    let is_unselected = |step: &&MessageStep| is_planned && step.is_receipt() && !context.selects(step.node, life);
+    if let Some(step) = life.steps_in(queue).find(is_unselected) {
         return Some(("unselected", "which does not match its selector", step));
     }
-    if !life.queues.contains(&queue) && !can_reach(ledger, reduced, life, queue, !first.is_unmarked_receipt()) {
+    if is_planned
+        && !life.queues.contains(&queue)
+        && !can_reach(ledger, reduced, life, queue, !first.is_unmarked_receipt())
+    {
         return Some((
             "misrouted",
             context.words("which no binding routes to this queue", "which was not sent there"),

@@ -11,7 +11,7 @@
 //! Sources: the issues in the catalogue of flaws.
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
 //! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks;
-//! a client that is connected to a broker outside the live core.
+//! a client that is connected to a broker outside the live core; a program without a subscription, while no message waits.
 //! Not checked: the time that recovery takes within settle; progress before settle.
 
 use sorted::{Map, Set};
@@ -136,8 +136,13 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
     let (consumers, queue) = (ctx.served_consumers(name), state.queueing.queues.get(&name));
     let is_deleted = queue.is_some_and(|queue| queue.deleted) && !ledger.context.is_activemq();
+    let stalled = find_stalled(ctx, name, &consumers).filter(|_| !ctx.is_page_unselected(name, &consumers));
     for &client in &consumers {
         let subscription = ledger.subscription(name, client, state.last);
+        // A program may use Basic.Get, or subscribe only from time to time.
+        if ledger.context.is_program(client) && (stalled.is_none() || subscription.is_none()) {
+            continue;
+        }
         let Some(open) = subscription.filter(|it| it.is_open_at(state.last)) else {
             let ended = subscription.and_then(|it| it.ended).unwrap_or(state.nodes[&client].event);
             // A consumer that crashes on a message is between two subscriptions for a moment.
@@ -155,7 +160,7 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
             return Some(("consumer-forgotten", format!("{client} {belief} and gets nothing: {reason}"), evidence));
         }
     }
-    let waiting = find_stalled(ctx, name, &consumers).filter(|_| !ctx.is_page_unselected(name, &consumers))?;
+    let waiting = stalled?;
     let problem = format!("{} waits in the queue, while its consumers are idle and get nothing", waiting.label());
     Some(("no-deliveries", problem, waiting.steps[0].event))
 }
@@ -233,7 +238,12 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
             continue;
         }
         findings.count_check();
-        if first.at >= settle_began {
+        // A program may publish until the very end, and may close its channel without waiting for the confirm.
+        let is_program = ledger.context.is_program(publisher);
+        if is_program && first.at + MAX_STALL_NS > state.at {
+            continue;
+        }
+        if first.at >= settle_began && !is_program {
             last_messages.insert(publisher, life);
         }
         let has_outcome = life.acceptance().is_some() || matches!(life.last_failure(), Some((_, false)));

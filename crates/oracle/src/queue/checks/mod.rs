@@ -54,7 +54,9 @@ pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool 
             // Clients cannot tell a second copy from a delivery by a new primary.
             Id::Duplicate if queues.is_activemq() && !queues.sees_brokers() => context.is_requested(id.slug()),
             Id::SingleActiveConsumer => topology.queues.iter().any(single_active_consumer::is_enabled),
-            Id::Prefetch => has_no_plan || topology.subscribers.iter().any(prefetch::is_limited),
+            Id::Prefetch => {
+                has_no_plan || !queues.programs.is_empty() || topology.subscribers.iter().any(prefetch::is_limited)
+            }
             // RabbitMQ 3 keeps its metadata without Raft.
             Id::Raft => {
                 !topology.is_rabbitmq_3()

@@ -33,7 +33,8 @@ impl QueueOracle for SingleActiveConsumer {
         let Some((previous, assigned)) = previous.filter(|(previous, _)| *previous != id) else { return };
         let Some(active) = state.consumers.get(&previous) else { return };
         let is_busy = state.copy_of(event.node, change).is_some_and(|it| it.unacked.values().any(|id| *id == previous));
-        let has_priorities = ledger.context.router.topology.subscribers.iter().any(|it| it.priority.is_some());
+        let has_priorities = !ledger.context.programs.is_empty()
+            || ledger.context.router.topology.subscribers.iter().any(|it| it.priority.is_some());
         if is_busy || (ledger.state.faults.is_empty() && !has_priorities) {
             let other = state.consumers.get(&id).map_or(format!("consumer {id}"), |it| it.client.to_string());
             let summary = format!("{queue}: {other} gets a message, although {} is the active consumer", active.client);

@@ -4,7 +4,7 @@
 //! Legal: messages in progress when a consumer that acknowledges automatically or before processing stops or fails (at
 //! most once), unless the scenario names this oracle. The fates count them.
 //! On ActiveMQ, a `jms` client must not reject a message as a duplicate that its service has not processed (AMQ-7298).
-//! Not checked: automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
+//! Not checked: the acknowledgements of programs; automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
 
 use scenario::{Ack, QueueOracleId};
 
@@ -39,6 +39,9 @@ impl QueueOracle for Unprocessed {
             let Some(ack) = life.steps_in(account.queue).find(|step| is_acknowledgement(ctx.ledger, step)) else {
                 continue;
             };
+            if ctx.ledger.context.is_program(ack.node) {
+                continue;
+            }
             let mode = ctx.ledger.context.ack_mode(ack.node);
             if mode != Ack::AfterProcessing && !is_requested {
                 continue;

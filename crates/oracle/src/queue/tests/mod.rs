@@ -5,6 +5,7 @@ mod brokers;
 mod clients;
 mod liveness;
 mod losses;
+mod programs;
 mod tally;
 
 use scenario::{Plan, Scenario};

@@ -8,14 +8,22 @@ pub enum Address {
     /// `NAME` or `/queue/NAME`: a queue that is declared if it is missing.
     DeclaredQueue(String),
     /// `/exchanges/X/KEY`, `/exchange/X/KEY` or `/topic/KEY`. Without a key, each message's subject is the key.
-    Exchange { name: String, key: Option<String> },
+    Exchange {
+        /// The exchange's name.
+        name: String,
+        /// The routing key.
+        key: Option<String>,
+    },
 }
 
 /// The longest name of a queue or exchange, and the longest routing key, in bytes.
 pub const MAX_NAME_BYTES: usize = 255;
 
 impl Address {
-    /// Parses a target's address. The error is the reason as RabbitMQ gives it.
+    /// Parses a target's address.
+    ///
+    /// # Errors
+    /// The reason as RabbitMQ gives it.
     pub fn of_target(text: &str) -> Result<Address, String> {
         if text.starts_with("/exchanges/") || text.starts_with("/queues/") {
             Address::parse_v2(text).ok_or_else(|| format!("{{bad_address_string,<<{text:?}>>}}"))
@@ -24,7 +32,10 @@ impl Address {
         }
     }
 
-    /// Parses a source's address. The error is the reason as RabbitMQ gives it.
+    /// Parses a source's address.
+    ///
+    /// # Errors
+    /// The reason as RabbitMQ gives it.
     pub fn of_source(text: &str) -> Result<Address, String> {
         match text.strip_prefix("/queues/").map(percent_decode) {
             Some(name) => name.map(Address::Queue).ok_or_else(|| format!("{{bad_address,{{utf8,<<{text:?}>>}}}}")),

@@ -2,7 +2,7 @@
 //!
 //! Towards the queues each link is a channel of its own, so a link that ends gives its messages back as a channel does.
 
-mod address;
+pub(crate) mod address;
 mod attach;
 mod confirms;
 mod consumer;

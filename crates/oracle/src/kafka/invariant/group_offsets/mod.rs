@@ -6,6 +6,7 @@
 //! - A coordinator serves the last acknowledged commit, also after a failover.
 //! - An offset is expired or deleted only when no member reads its topic.
 //! - A member commits no more than it has polled, and does not go back.
+//! - A program commits no offset beyond those that brokers have sent to its group.
 //!
 //! Sources: KIP-211, KIP-345; KAFKA-5600 (stale after a failover), KAFKA-4682 (expiry), KAFKA-14196 and KAFKA-14024
 //! (polls during the commit before a revocation), librdkafka before 1.9.0 (a stored offset committed after the
@@ -113,6 +114,7 @@ impl Oracle for GroupOffsets {
                 let replicated = true;
                 let commit =
                     Commit { offset: *offset, at: *at, batch, client, generation, coordinator, event, replicated };
+                check_sent(ctx, (*group, *partition), &commit, findings);
                 self.on_accepted(ctx, (*group, *partition), commit, findings);
             }
             EventKind::OffsetServed { group, partition, offset, .. } => {
@@ -415,6 +417,22 @@ fn lost_after_failover(
         format_offset(offset)
     );
     ViolationDraft::at(ctx.event, Some(partition), "lost/after-failover", summary).with_evidence([lost.event])
+}
+
+/// Checks that a program commits no offset beyond all that Fetch, ListOffsets and OffsetFetch have given to its group.
+fn check_sent(ctx: &EventContext, (group, partition): (Name, Partition), commit: &Commit, findings: &mut Findings) {
+    if commit.generation < 0 || !ctx.context.programs.contains(&commit.client) || ctx.records.is_verifying() {
+        return;
+    }
+    findings.count_check();
+    let furthest = ctx.records.programs.furthest(group, partition);
+    if commit.offset > furthest {
+        let summary = format!(
+            "{partition}: {} of group {group} committed {}, and was never sent the record at offset {furthest}",
+            commit.client, commit.offset
+        );
+        findings.raise(ViolationDraft::at(ctx.event, Some(partition), "never-sent", summary));
+    }
 }
 
 /// Checks that a member does not commit past records that it never polled.

@@ -3,6 +3,7 @@
 //! - Within a bound after healing, every partition has a leader and all its live replicas in the ISR.
 //! - When the clients stop, that still holds, every send has an outcome, every producer has made progress (see
 //!   `progress`), and no consumer lags.
+//! - The group of a program has committed its records (see `programs`).
 //! - Every partition can be read to its end.
 //! - No broker exits by itself after healing.
 //! - Every rebalance completes (see `rebalance`).
@@ -20,6 +21,8 @@
 //!
 //! A partition that recovers and becomes unhealthy again is checked only when the clients stop.
 //! Not checked: hanging transactions (see `last-stable-offset`); other delayed operations past their deadline.
+
+mod programs;
 
 use scenario::{FaultType, OracleId};
 use sorted::{Map, Set};
@@ -300,6 +303,9 @@ impl Liveness {
         for (reader, topics) in readers(context) {
             self.check_lag(world, records, context, event, (reader, topics), findings);
         }
+        for reading in records.programs.readings(context) {
+            self.check_commits((world, records), context, event, &reading, findings);
+        }
     }
 
     fn check_outcomes(
@@ -311,7 +317,9 @@ impl Liveness {
         findings: &mut Findings,
     ) {
         records.senders.values().for_each(|sender| findings.count_checks(sender.sent));
-        for (name, sender) in records.senders.iter().filter(|(_, sender)| sender.pending > 0) {
+        // A program may write until the very end.
+        let waiting = records.senders.iter().filter(|(name, it)| it.pending > 0 && !context.programs.contains(name));
+        for (name, sender) in waiting {
             let mut blocked: Map<Partition, bool> = Map::new();
             let mut unresolved: Vec<(u64, &Record)> = Vec::new();
             let is_pending = |record: &Record| record.outcome == Outcome::Pending && record.sent > sender.last_stop();
@@ -384,7 +392,7 @@ fn min_insync(context: &Context, fold: &PartitionFold) -> i32 {
     context.topics.get(&fold.partition.topic).map_or(1, |spec| spec.min_insync)
 }
 
-/// The members and topics of each group, and of each consumer without one.
+/// The members and topics of each group, and of each consumer without one. Programs are left out.
 fn readers(context: &Context) -> Vec<(Vec<Name>, Vec<Name>)> {
     let mut readers: Vec<(Name, Vec<Name>, Vec<Name>)> = Vec::new();
     for (client, spec) in context.clients.iter().filter(|(_, spec)| !spec.topics.is_empty()) {
@@ -394,6 +402,7 @@ fn readers(context: &Context) -> Vec<(Vec<Name>, Vec<Name>)> {
             None => readers.push((name, vec![*client], spec.topics.clone())),
         }
     }
+    readers.retain(|(name, ..)| !context.is_program_reader(*name));
     readers.into_iter().map(|(_, members, topics)| (members, topics)).collect()
 }
 

@@ -1,0 +1,191 @@
+//! The rules for runs with programs, whose topology and messages the scenario does not describe.
+//!
+//! A program may declare exchanges, bindings and queues, so routes come from the brokers' events. It may also forward a message
+//! with its `message-id` or its body, so one id can stand for several messages.
+
+use sorted::{Map, Set};
+use trace::{DeadLetter, Event, EventKind, Name, RemovalReason};
+
+use super::accounting::{Account, Disposition, is_acknowledgement};
+use super::ledger::Ledger;
+use super::{MessageLife, MessageStep, QueueContext, StepKind};
+use crate::ProgramRow;
+
+/// The `problem` of the `ProgramWarned` event that reports a program's first message that is not persistent.
+pub const NOT_PERSISTENT: &str = "not-persistent";
+/// The `problem` of the `ProgramWarned` event that reports a program's first subscription with a selector.
+pub const SELECTOR: &str = "selector";
+
+/// Ids in events have 53 bits. The bits above them number the further messages with the same id.
+const ID_BITS: u32 = 53;
+/// The most messages with one id that are told apart.
+const MAX_NAMESAKES: u64 = 64;
+
+/// The options of a program's node that its frames have shown.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct ProgramOptions {
+    /// Whether the program has published a message that is not persistent.
+    pub is_transient: bool,
+    /// Whether the program has subscribed with a selector.
+    pub has_selector: bool,
+}
+
+impl QueueContext {
+    pub(super) fn is_program(&self, node: Name) -> bool {
+        self.programs.contains_key(&node)
+    }
+
+    /// Whether a program published the message, first or again.
+    pub(super) fn is_from_program(&self, life: &MessageLife) -> bool {
+        !self.programs.is_empty()
+            && life.steps.iter().any(|step| step.kind == StepKind::Published && self.is_program(step.node))
+    }
+
+    /// Whether only a program declares the queue. Its rules are then unknown, and the final read leaves it out.
+    pub(super) fn is_undeclared(&self, queue: Name) -> bool {
+        !self.programs.is_empty() && self.queue(queue).is_none()
+    }
+}
+
+impl Ledger {
+    /// Notes the options of a program's client that an event shows.
+    pub(super) fn observe_program(&mut self, event: &Event) {
+        match event.kind {
+            EventKind::ProgramWarned { problem, .. } => {
+                if let Some(options) = self.context.programs.get_mut(&event.node) {
+                    options.is_transient |= problem.as_str() == NOT_PERSISTENT;
+                    options.has_selector |= problem.as_str() == SELECTOR;
+                }
+            }
+            // Consumer 0 is Basic.Get, which only programs use, and whose `no-ack` is in no event.
+            EventKind::ConsumerAdded { queue, auto_ack: true, .. }
+            | EventKind::MessageAssigned { queue, consumer: 0, .. } => drop(self.auto_acked.insert(queue)),
+            EventKind::MessageReceived { queue, .. } if self.context.is_program(event.node) => {
+                self.program_receipts.insert((event.node, queue));
+            }
+            _ => {}
+        }
+    }
+
+    /// The key in [`Ledger::messages`] of the message that a step with this id is about.
+    ///
+    /// A publish to other queues than before begins a message of its own. A publish to the same ones is another attempt.
+    pub(super) fn key_of(&self, id: u64, step: &MessageStep, event: &Event) -> u64 {
+        let keys = (0..MAX_NAMESAKES).map(|number| id | number << ID_BITS);
+        let lives: Vec<(u64, &MessageLife)> = keys.map_while(|key| Some((key, self.messages.get(&key)?))).collect();
+        let find = |matches: &dyn Fn(&MessageLife) -> bool| lives.iter().find(|it| matches(it.1)).map(|it| it.0);
+        let latest = lives.last().map_or(id, |(key, _)| *key);
+        match (&event.kind, step.queue) {
+            (&EventKind::MessagePublished { exchange, routing_key, .. }, _) => {
+                let is_same = find(&|life| (life.exchange, life.routing_key) == (exchange, routing_key));
+                let overlaps = || {
+                    let queues = self.state.queueing.router.route(exchange, routing_key, &Default::default());
+                    find(&|life| life.publisher.is_none() || queues.iter().any(|queue| life.queues.contains(queue)))
+                };
+                let next = (lives.len() as u64).min(MAX_NAMESAKES - 1);
+                is_same.or_else(overlaps).unwrap_or(id | next << ID_BITS)
+            }
+            _ if lives.len() < 2 => id,
+            (_, Some(queue)) => find(&|life| life.queues.contains(&queue) || life.steps_in(queue).next().is_some())
+                .or_else(|| find(&|life| life.steps.iter().rfind(|it| is_move(it)).is_some_and(is_dead_lettering)))
+                .or_else(|| find(&|life| life.queues.is_empty() && !life.steps.iter().any(MessageStep::is_handling)))
+                .unwrap_or(latest),
+            (_, None) => find(&|life| awaits_outcome(life, step.node))
+                .or_else(|| find(&|life| life.publisher == Some(step.node)))
+                .unwrap_or(latest),
+        }
+    }
+
+    /// Whether a node of a program has subscribed to the queue or got a message from it.
+    pub(super) fn has_read(&self, node: Name, queue: Name) -> bool {
+        self.program_receipts.contains(&(node, queue))
+            || self.history(queue).is_some_and(|history| history.subscriptions.contains_key(&node))
+    }
+
+    /// The programs that have got messages from the queue.
+    pub(super) fn program_readers(&self, queue: Name) -> impl Iterator<Item = Name> {
+        self.program_receipts.iter().filter(move |(_, from)| *from == queue).map(|(node, _)| *node)
+    }
+
+    /// One row for each node of a program.
+    pub(super) fn program_rows(&self) -> Vec<ProgramRow> {
+        let row = |&node: &Name| ProgramRow {
+            node,
+            groups: Set::new(),
+            subscribed: self.state.queueing.queues.keys().copied().filter(|it| self.has_read(node, *it)).collect(),
+            read: self.program_receipts.iter().filter(|(by, _)| *by == node).map(|(_, queue)| *queue).collect(),
+        };
+        self.context.programs.keys().map(row).collect()
+    }
+}
+
+fn is_move(step: &MessageStep) -> bool {
+    matches!(step.kind, StepKind::Enqueued | StepKind::Removed(..))
+}
+
+fn is_dead_lettering(step: &MessageStep) -> bool {
+    matches!(step.kind, StepKind::Removed(_, DeadLetter::AtMostOnce | DeadLetter::AtLeastOnce))
+}
+
+/// Whether the node has published the message more often than it has learned an outcome.
+fn awaits_outcome(life: &MessageLife, node: Name) -> bool {
+    let own = || life.steps.iter().filter(move |step| step.node == node && step.queue.is_none());
+    2 * own().filter(|step| step.kind == StepKind::Published).count() > own().count()
+}
+
+/// Adds a queue to the message's route when a broker puts it there, unless it can be a dead letter.
+pub(super) fn extend_route(life: &mut MessageLife, step: &MessageStep) {
+    if let Some(queue) = step.queue.filter(|queue| step.kind == StepKind::Enqueued && !life.queues.contains(queue))
+        && !life
+            .steps
+            .iter()
+            .any(|it| is_dead_lettering(it) || matches!(it.kind, StepKind::Refused(_)) && it.queue.is_some())
+    {
+        life.queues.push(queue);
+    }
+}
+
+/// Keeps only the queues in which a broker has handled the message, if there are any. The plan's route is a guess.
+pub(super) fn keep_observed(life: &MessageLife, queues: &mut Vec<Name>) {
+    let is_observed = |queue: &Name| life.steps_in(*queue).next().is_some();
+    if queues.iter().any(is_observed) {
+        queues.retain(is_observed);
+    }
+}
+
+/// The account of a program's message whose route is unknown: it went to an exchange, a queue or a topic of the program's own,
+/// and no broker has enqueued it. A message for a missing queue or a declared exchange is left to the usual accounting.
+pub(super) fn unrouted_account(ledger: &Ledger, message: usize) -> Option<Account> {
+    let (life, topology) = (&ledger.messages[message], &ledger.context.router.topology);
+    let is_declared = life.exchange.as_str().is_empty() || topology.exchange(life.exchange.as_str()).is_some();
+    let is_refused = life.steps.iter().any(|step| matches!(step.kind, StepKind::Refused(_)));
+    if !ledger.context.is_from_program(life) || !life.queues.is_empty() || (is_declared && is_refused) {
+        return None;
+    }
+    let queue = if life.exchange.as_str().is_empty() { life.routing_key } else { life.exchange };
+    Some(Account {
+        message,
+        queue,
+        is_dead_letter: false,
+        disposition: life.acceptance().map(|_| Disposition::Unchecked),
+    })
+}
+
+/// The outcome in a queue that only a program declares. The broker's reason for a removal is taken on trust.
+pub(super) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
+    if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
+        return Disposition::Consumed;
+    }
+    match life.steps_in(queue).rfind(|step| is_move(step)).map(|step| step.kind) {
+        Some(StepKind::Removed(RemovalReason::Acked | RemovalReason::Purged, _)) => Disposition::Unchecked,
+        Some(StepKind::Removed(reason, DeadLetter::No)) => Disposition::Dropped(reason),
+        Some(StepKind::Removed(reason, _)) => Disposition::DeadLettered(reason),
+        _ => Disposition::Unchecked,
+    }
+}
+
+/// The nodes of a plan's programs, of which nothing is known yet.
+pub(super) fn initial_options(nodes: &Set<Name>) -> Map<Name, ProgramOptions> {
+    nodes.iter().map(|node| (*node, ProgramOptions::default())).collect()
+}

@@ -1,0 +1,78 @@
+//! Runs in which `mailer` is a program.
+
+use super::*;
+use crate::{Fate, NOT_PERSISTENT};
+
+const PROGRAM: &str = "mailer-0";
+
+impl TestRun {
+    fn with_program() -> TestRun {
+        TestRun::with("", "", r#"command = ["mailer"]"#)
+    }
+
+    /// The program acknowledges a message of `mail`.
+    fn acknowledge(&mut self, message: u64) -> &mut TestRun {
+        self.deliver(message, false).settle(message, Settlement::Ack).remove(
+            message,
+            RemovalReason::Acked,
+            DeadLetter::No,
+        )
+    }
+
+    /// The program publishes a message, which a broker enqueues in `queue` and confirms.
+    fn forward(&mut self, message: u64, exchange: &str, queue: &str) -> &mut TestRun {
+        let (exchange, routing_key, text) = (Name::new(exchange), Name::new(queue), Text(None));
+        self.emit(PROGRAM, K::MessagePublished { message, sequence: 0, exchange, routing_key, attempt: 0, text });
+        self.in_queue(queue).enqueue(message).in_queue("mail").emit(PROGRAM, K::MessageConfirmed { message })
+    }
+
+    #[track_caller]
+    fn assert_fates(&self, expected: &[(&str, Fate)]) {
+        let (judge, findings) = self.judge(&self.plan.oracles());
+        assert_eq!(findings, []);
+        let fates = judge.fates().iter().flat_map(|row| row.counts.keys().map(|fate| (row.topic.as_str(), *fate)));
+        assert_eq!(fates.collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
+fn an_acknowledgement_of_a_program_needs_no_report_of_processing() {
+    TestRun::with_program().store(1).acknowledge(1).drain(&[]).assert_fates(&[("mail", Fate::Acknowledged)]);
+}
+
+#[test]
+fn a_message_that_is_forwarded_with_its_id_is_accounted_for_in_both_queues() {
+    let forwarded = || {
+        let mut run = TestRun::with_program();
+        run.store(1).forward(1, "", "dead").acknowledge(1);
+        run
+    };
+    forwarded().drain(&[("dead", 1)]).assert_fates(&[("dead", Fate::Unread), ("mail", Fate::Acknowledged)]);
+    forwarded().drain(&[]).assert_fires("lost-write/confirmed/unexplained");
+}
+
+#[test]
+fn a_route_that_the_program_declares_is_taken_from_the_broker() {
+    let mut run = TestRun::with_program();
+    run.forward(2, "own-exchange", "dead").forward(3, "own-exchange", "own-queue").drain(&[("dead", 2)]);
+    run.assert_fates(&[("dead", Fate::Unread), ("own-queue", Fate::Unchecked)]);
+}
+
+#[test]
+fn the_loss_of_a_message_that_is_not_persistent_is_explained_as_such() {
+    let mut run = TestRun::with_program();
+    run.emit(PROGRAM, K::ProgramWarned { problem: Name::new(NOT_PERSISTENT), subject: Name::new("dead") });
+    run.forward(2, "", "dead").crash("broker-1").drain(&[]).assert_fires("lost-write/transient");
+}
+
+#[test]
+fn a_program_without_a_subscription_is_reported_only_if_a_message_waits() {
+    let cancelled = || {
+        let mut run = TestRun::with_program();
+        let ended = K::SubscriptionEnded { queue: run.queue, reason: Name::new("cancelled") };
+        run.store(1).acknowledge(1).emit(PROGRAM, ended);
+        run
+    };
+    cancelled().drain(&[]).assert_passes("liveness");
+    cancelled().store(2).drain(&[("mail", 2)]).assert_fires("liveness/unsubscribed");
+}

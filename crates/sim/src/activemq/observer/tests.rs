@@ -1,0 +1,125 @@
+use amqp::v10::{
+    Accepted, Body, DeliveryState, Detach, Disposition, Frame, Handle, Message, PROTOCOL_HEADER, Payload, Performative,
+    Rejected, Role, Sections, Source, Target, Transfer, attach_request, attach_response,
+};
+use bytes::Bytes;
+use trace::Name;
+
+use super::new_decoder;
+use crate::queue::observer::{Decoder, Observation, Peers, describe};
+
+/// A connection with one link, which has handle 0 at the program and handle 5 at the broker.
+struct Connection {
+    decoder: Box<dyn Decoder>,
+    observed: Vec<Observation>,
+}
+
+fn frame(performative: Performative, bytes: Bytes) -> Bytes {
+    Frame { channel: 0, payload: Payload::Amqp(Box::new(performative), bytes) }.encode()
+}
+
+/// The two frames of a message.
+fn transfers(handle: u32, id: u32, settled: bool, body: &'static str) -> [Bytes; 2] {
+    let message = Message::new(Sections { body: Body::Data(body.into()), ..Sections::default() });
+    let transfer = |more: bool| {
+        let (delivery_tag, message_format, rcv_settle_mode, state, resume, aborted, batchable) = Default::default();
+        let (handle, delivery_id, settled) = (Handle(handle), more.then_some(id), more.then_some(settled));
+        Performative::Transfer(Transfer {
+            handle,
+            delivery_id,
+            delivery_tag,
+            message_format,
+            settled,
+            more,
+            rcv_settle_mode,
+            state,
+            resume,
+            aborted,
+            batchable,
+        })
+    };
+    [frame(transfer(true), message.bytes().slice(..3)), frame(transfer(false), message.bytes().slice(3..))]
+}
+
+fn disposition(first: u32, last: u32, state: DeliveryState) -> Bytes {
+    let (role, last, state) = (Role::Receiver, Some(last), Some(state));
+    frame(
+        Performative::Disposition(Disposition { role, first, last, settled: true, state, batchable: false }),
+        Bytes::new(),
+    )
+}
+
+impl Connection {
+    fn new(role: Role, address: &str) -> Connection {
+        let decoder =
+            new_decoder(Peers { node: Name::new("mailer-0"), broker: Name::new("broker-1") }, PROTOCOL_HEADER);
+        let mut connection = Connection { decoder, observed: Vec::new() };
+        let request = attach_request("link", role, Some(Source::from(address)), Some(Target::from(address)));
+        let mut response = attach_response(&request);
+        response.handle = Handle(5);
+        connection.send(&[frame(Performative::Attach(request), Bytes::new())]);
+        connection.receive(&[frame(Performative::Attach(response), Bytes::new())]);
+        connection
+    }
+
+    fn send(&mut self, frames: &[Bytes]) -> &mut Connection {
+        frames.iter().for_each(|frame| self.decoder.on_sent(frame, &mut self.observed));
+        self
+    }
+
+    fn receive(&mut self, frames: &[Bytes]) -> &mut Connection {
+        frames.iter().for_each(|frame| self.decoder.on_received(frame, &mut self.observed));
+        self
+    }
+
+    fn detach(&mut self) -> &mut Connection {
+        self.receive(&[frame(
+            Performative::Detach(Detach { handle: Handle(5), closed: true, error: None }),
+            Bytes::new(),
+        )])
+    }
+
+    fn take(&mut self) -> Vec<String> {
+        describe(&mut self.observed, &["one", "two", "three"])
+    }
+}
+
+#[test]
+fn outcomes_cover_ranges_of_delivery_ids_that_wrap_and_a_detach_fails_the_rest() {
+    let mut connection = Connection::new(Role::Sender, "queue://mail");
+    assert_eq!(connection.send(&transfers(0, u32::MAX, false, "one")).take(), ["published one to /mail"]);
+    connection.send(&transfers(0, 0, false, "two")).send(&transfers(0, 1, false, "three")).take();
+    connection.receive(&[disposition(u32::MAX, 0, DeliveryState::Accepted(Accepted {}))]);
+    assert_eq!(connection.detach().take(), ["confirmed two", "confirmed one", "connection-lost three"]);
+}
+
+#[test]
+fn a_settled_transfer_to_a_topic_is_sent_without_a_confirm() {
+    let observed = Connection::new(Role::Sender, "topic://news").send(&transfers(0, 0, true, "one")).take();
+    assert_eq!(observed, ["published one to news/", "unconfirmed one"]);
+}
+
+#[test]
+fn deliveries_are_settled_by_the_program_or_on_arrival() {
+    let mut connection = Connection::new(Role::Receiver, "orders");
+    connection.receive(&transfers(5, 0, false, "one")).receive(&transfers(5, 1, true, "two"));
+    assert_eq!(
+        connection.take(),
+        ["subscribed to orders", "received one from orders", "received two from orders", "ack two"]
+    );
+    connection.send(&[disposition(0, 1, DeliveryState::Rejected(Rejected { error: None }))]);
+    assert_eq!(connection.detach().take(), ["reject one", "orders cancelled"]);
+}
+
+#[test]
+fn damaged_frames_never_panic_and_the_next_message_is_read() {
+    let mut connection = Connection::new(Role::Sender, "mail");
+    let [first, last] = transfers(0, 0, false, "one");
+    for frame in [first, disposition(0, 0, DeliveryState::Accepted(Accepted {})), last.clone()] {
+        for (index, byte) in (0..frame.len()).flat_map(|index| [0, 0xff].map(|byte| (index, byte))) {
+            let damaged = [[&frame[..index], &[byte], &frame[index + 1..]].concat().into(), frame.slice(..index)];
+            connection.send(&damaged).receive(&damaged);
+        }
+    }
+    assert_eq!(connection.send(&[last]).send(&transfers(0, 9, true, "two")).take().last().unwrap(), "unconfirmed two");
+}

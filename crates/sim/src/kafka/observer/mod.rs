@@ -1,0 +1,70 @@
+//! Records the writes of a program, which it reads from the program's Produce and EndTxn requests and their responses.
+//!
+//! Reads need no observer: the brokers record what they serve, and the coordinators record the commits.
+
+mod origins;
+#[cfg(test)]
+mod tests;
+mod writes;
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use host::Host;
+use trace::{EventId, EventKind, Name};
+
+pub(crate) use self::origins::Origins;
+use self::writes::Writes;
+use crate::program::wire::Observer;
+use crate::run_state::RunContext;
+
+/// Lets the run's consumers and its final read identify the records of programs.
+pub(super) fn install_origins(RunContext { plan, state, .. }: &RunContext) {
+    if !plan.programs.is_empty() {
+        let origins = state.origins.clone();
+        origins.replace(Origins::new(plan));
+        client::set_origin_lookup(Rc::new(move |partition, epoch, record| {
+            origins.borrow_mut().find(partition, epoch, record)
+        }));
+    }
+}
+
+/// Creates the observer for a process of a program.
+pub(crate) fn observer(run: &RunContext, host: &Host) -> Box<dyn Observer> {
+    let writes = Writes::new(host.name(), host.wants_text());
+    Box::new(KafkaObserver { host: host.clone(), origins: run.state.origins.clone(), writes })
+}
+
+struct KafkaObserver {
+    host: Host,
+    origins: Rc<RefCell<Origins>>,
+    writes: Writes,
+}
+
+impl KafkaObserver {
+    fn emit(&self, events: Vec<EventKind>, cause: EventId) -> EventId {
+        events.into_iter().fold(cause, |_, kind| self.host.emit(cause, kind))
+    }
+}
+
+impl Observer for KafkaObserver {
+    fn on_opened(&mut self, _: u32, _: Name, cause: EventId) -> EventId {
+        cause
+    }
+
+    fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
+        let events = self.writes.on_request(connection, frame, &mut self.origins.borrow_mut());
+        self.emit(events, cause)
+    }
+
+    fn on_received(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
+        let events = self.writes.on_response(connection, frame, &mut self.origins.borrow_mut());
+        self.emit(events, cause)
+    }
+
+    fn on_closed(&mut self, connection: u32, cause: EventId) -> EventId {
+        let events = self.writes.on_closed(connection, &mut self.origins.borrow_mut());
+        self.emit(events, cause)
+    }
+}

@@ -1,0 +1,202 @@
+//! Records the publishes, deliveries and settlements of a program, which it reads from the program's AMQP frames.
+
+pub(crate) mod v10;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use host::Host;
+use oracle::{NOT_PERSISTENT, SELECTOR};
+use sorted::{Map, Set};
+use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Text};
+
+use super::message::{MAX_TEXT_BYTES, MessageInfo};
+use crate::flows::Publish;
+use crate::program::wire::Observer;
+use crate::run_state::RunContext;
+
+/// The ends of a connection.
+#[derive(Clone, Copy)]
+pub(crate) struct Peers {
+    pub node: Name,
+    pub broker: Name,
+}
+
+/// The meaning of a frame.
+#[derive(Debug)]
+pub(crate) enum Observation {
+    Published {
+        message: u64,
+        content: Publish,
+        is_persistent: bool,
+    },
+    Subscribed {
+        queue: Name,
+        has_selector: bool,
+    },
+    /// The queue, and the `reason` of `SubscriptionEnded`.
+    Unsubscribed(Name, &'static str),
+    Event(EventKind),
+}
+
+impl Observation {
+    pub fn received(queue: Name, info: MessageInfo, delivery_tag: u64, redelivered: bool) -> Observation {
+        let MessageInfo { id: message, delivery_count, deaths, .. } = info;
+        Observation::Event(EventKind::MessageReceived {
+            queue,
+            message,
+            delivery_tag,
+            redelivered,
+            delivery_count,
+            deaths,
+        })
+    }
+
+    /// The end of an attempt to publish. The wire does not show whether the program will try again.
+    pub fn outcome(message: u64, failure: Option<PublishFailure>) -> Observation {
+        Observation::Event(match failure {
+            None => EventKind::MessageConfirmed { message },
+            Some(reason) => EventKind::PublishFailed { message, reason, will_retry: false },
+        })
+    }
+}
+
+/// Follows one connection in one version of AMQP. A frame that cannot be decoded means nothing.
+pub(crate) trait Decoder {
+    fn on_sent(&mut self, frame: &Bytes, out: &mut Vec<Observation>);
+
+    fn on_received(&mut self, frame: &Bytes, out: &mut Vec<Observation>);
+
+    fn on_closed(&mut self, out: &mut Vec<Observation>);
+}
+
+/// Creates the decoder of a connection, given the protocol header with which the program begins it.
+pub(crate) type NewDecoder = fn(Peers, &[u8]) -> Box<dyn Decoder>;
+
+/// Creates the observer for a process of a program.
+pub(crate) fn observer(run: &RunContext, host: &Host, new_decoder: NewDecoder) -> Box<dyn Observer> {
+    let (connections, subscriptions, warnings) = Default::default();
+    Box::new(QueueObserver { run: run.clone(), host: host.clone(), new_decoder, connections, subscriptions, warnings })
+}
+
+struct Connection {
+    broker: Name,
+    /// `None` before the protocol header.
+    decoder: Option<Box<dyn Decoder>>,
+}
+
+struct QueueObserver {
+    run: RunContext,
+    host: Host,
+    new_decoder: NewDecoder,
+    connections: BTreeMap<u32, Connection>,
+    /// The number of subscriptions to each queue. Events report the start of the first and the end of the last.
+    subscriptions: Map<Name, u32>,
+    /// The problems that this process has reported.
+    warnings: Set<&'static str>,
+}
+
+impl QueueObserver {
+    /// Records what `decode` observes on the connection.
+    fn observe(
+        &mut self,
+        id: u32,
+        cause: EventId,
+        decode: &dyn Fn(&mut dyn Decoder, &mut Vec<Observation>),
+    ) -> EventId {
+        let Some(Connection { broker, decoder: Some(decoder) }) = self.connections.get_mut(&id) else { return cause };
+        let (broker, mut observations) = (*broker, Vec::new());
+        decode(&mut **decoder, &mut observations);
+        let events: Vec<EventKind> =
+            observations.into_iter().flat_map(|it| self.events_of(it, broker)).flatten().collect();
+        events.into_iter().fold(cause, |_, kind| self.host.emit(cause, kind))
+    }
+
+    fn events_of(&mut self, observation: Observation, broker: Name) -> [Option<EventKind>; 2] {
+        match observation {
+            Observation::Event(kind) => [None, Some(kind)],
+            Observation::Published { message, content, is_persistent } => {
+                let target = if content.exchange.as_str().is_empty() { content.routing_key } else { content.exchange };
+                [self.warning(!is_persistent, NOT_PERSISTENT, target), Some(self.published(message, content))]
+            }
+            Observation::Subscribed { queue, has_selector } => {
+                let count = self.subscriptions.entry(queue).or_default();
+                *count += 1;
+                let started = (*count == 1).then_some(EventKind::SubscriptionStarted { queue, broker });
+                [self.warning(has_selector, SELECTOR, queue), started]
+            }
+            Observation::Unsubscribed(queue, reason) => {
+                let count =
+                    self.subscriptions.get_mut(&queue).expect("a decoder ends only a subscription that it has started");
+                *count -= 1;
+                [None, (*count == 0).then(|| EventKind::SubscriptionEnded { queue, reason: Name::new(reason) })]
+            }
+        }
+    }
+
+    /// The first report of a problem, if it applies.
+    fn warning(&mut self, applies: bool, problem: &'static str, subject: Name) -> Option<EventKind> {
+        (applies && self.warnings.insert(problem))
+            .then(|| EventKind::ProgramWarned { problem: Name::new(problem), subject })
+    }
+
+    fn published(&self, message: u64, content: Publish) -> EventKind {
+        let text = |bytes: &[u8]| String::from_utf8_lossy(&bytes[..bytes.len().min(MAX_TEXT_BYTES)]).into_owned();
+        let text = Text(self.host.wants_text().then(|| {
+            let key = text(content.message_id.as_deref().unwrap_or_default());
+            Box::new(RecordText { key, value: text(&content.body), timestamp: self.host.wall() })
+        }));
+        let (Publish { exchange, routing_key, .. }, sequence) = (&content, self.run.state.take_number(&self.host));
+        let (exchange, routing_key) = (*exchange, *routing_key);
+        self.run.state.contents.add_publish(&self.run.plan, message, || content);
+        EventKind::MessagePublished { message, sequence, exchange, routing_key, attempt: 0, text }
+    }
+}
+
+impl Observer for QueueObserver {
+    fn on_opened(&mut self, connection: u32, broker: Name, cause: EventId) -> EventId {
+        self.connections.insert(connection, Connection { broker, decoder: None });
+        cause
+    }
+
+    fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
+        if let Some(Connection { broker, decoder: decoder @ None }) = self.connections.get_mut(&connection) {
+            *decoder = Some((self.new_decoder)(Peers { node: self.host.name(), broker: *broker }, frame));
+        }
+        self.observe(connection, cause, &|decoder, out| decoder.on_sent(frame, out))
+    }
+
+    fn on_received(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
+        self.observe(connection, cause, &|decoder, out| decoder.on_received(frame, out))
+    }
+
+    fn on_closed(&mut self, connection: u32, cause: EventId) -> EventId {
+        let last = self.observe(connection, cause, &|decoder, out| decoder.on_closed(out));
+        self.connections.remove(&connection);
+        last
+    }
+}
+
+/// Describes observations for tests, with each message's id replaced by the text in `ids` that has it.
+#[cfg(test)]
+pub(crate) fn describe(observations: &mut Vec<Observation>, ids: &[&str]) -> Vec<String> {
+    let name = |id: u64| ids.iter().find(|it| trace::message_id(it.as_bytes()) == id).copied().unwrap_or("?");
+    let describe = |observation| match observation {
+        Observation::Published { message, content, .. } => {
+            format!("published {} to {}/{}", name(message), content.exchange, content.routing_key)
+        }
+        Observation::Subscribed { queue, .. } => format!("subscribed to {queue}"),
+        Observation::Unsubscribed(queue, reason) => format!("{queue} {reason}"),
+        Observation::Event(EventKind::MessageConfirmed { message }) => format!("confirmed {}", name(message)),
+        Observation::Event(EventKind::MessageSentUnconfirmed { message }) => format!("unconfirmed {}", name(message)),
+        Observation::Event(EventKind::PublishFailed { message, reason, .. }) => format!("{reason} {}", name(message)),
+        Observation::Event(EventKind::MessageReceived { queue, message, .. }) => {
+            format!("received {} from {queue}", name(message))
+        }
+        Observation::Event(EventKind::MessageSettled { message, outcome, .. }) => {
+            format!("{outcome} {}", name(message))
+        }
+        Observation::Event(other) => other.name().to_owned(),
+    };
+    observations.drain(..).map(describe).collect()
+}

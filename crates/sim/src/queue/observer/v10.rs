@@ -1,0 +1,265 @@
+//! Follows an AMQP 1.0 connection of a program. Section numbers are those of the OASIS standard.
+
+use std::collections::BTreeMap;
+
+use amqp::v10::{
+    Attach, DeliveryState, Disposition, Error, Frame, MAX_FRAME_LENGTH, Message, MessageId, Payload, Performative,
+    Role, Transfer, condition_name, target_of,
+};
+use bytes::{Bytes, BytesMut};
+use trace::{EventKind, Name, PublishFailure, Settlement};
+
+use super::{Decoder, Observation, Peers};
+use crate::flows::Publish;
+use crate::queue::message::MessageInfo;
+
+/// The conventions of one kind of broker.
+#[derive(Clone, Copy)]
+pub(crate) struct Dialect {
+    /// The exchange and the routing key of a message for an address.
+    pub route: fn(address: &str, message: &Message) -> (Name, Name),
+    /// The queue from which a link with this source address receives.
+    pub queue: fn(address: &str, container_id: &str, link_name: &str) -> Name,
+    /// Identifies a message that a queue delivered, and says whether it is marked as redelivered.
+    pub info: fn(message: &Message, queue: &str) -> (MessageInfo, bool),
+}
+
+/// The end of the connection that sent a frame. Each end has its own channels, handles and delivery ids.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Side {
+    Program,
+    Broker,
+}
+
+/// The sender of a link's messages, the program's channel of the session, and the sender's handle or delivery id.
+type Key = (Side, u16, u32);
+
+struct Link {
+    name: String,
+    /// The target of the program's messages; empty if each has its own. For the broker's messages, the queue.
+    address: Name,
+    /// The delivery id, the settled flag and the bytes of a message with further frames to come.
+    partial: Option<(u32, bool, BytesMut)>,
+}
+
+/// A message without an outcome.
+struct Unsettled {
+    handle: u32,
+    message: u64,
+    address: Name,
+}
+
+pub(crate) struct Connection {
+    peers: Peers,
+    dialect: Dialect,
+    container_id: String,
+    /// The program's channel for each of the broker's.
+    channels: BTreeMap<u16, u16>,
+    /// The name and the sender of each link, by the side that has attached it, session and handle.
+    names: BTreeMap<Key, (String, Side)>,
+    /// By the sender's handle.
+    links: BTreeMap<Key, Link>,
+    /// By delivery id.
+    unsettled: BTreeMap<Key, Unsettled>,
+}
+
+impl Connection {
+    pub fn new(peers: Peers, dialect: Dialect) -> Connection {
+        let (container_id, channels, names, links, unsettled) = Default::default();
+        Connection { peers, dialect, container_id, channels, names, links, unsettled }
+    }
+
+    fn on_frame(&mut self, side: Side, frame: &Bytes, out: &mut Vec<Observation>) {
+        let frame = Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH);
+        let Ok(Some(Frame { channel, payload: Payload::Amqp(performative, bytes) })) = frame else { return };
+        let session =
+            if side == Side::Program { channel } else { self.channels.get(&channel).copied().unwrap_or(channel) };
+        match (side, *performative) {
+            (Side::Program, Performative::Open(open)) => self.container_id = open.container_id,
+            (Side::Broker, Performative::Begin(begin)) => {
+                self.channels.extend(begin.remote_channel.map(|own| (channel, own)))
+            }
+            (_, Performative::Attach(attach)) => self.on_attach(side, session, &attach, out),
+            (_, Performative::Transfer(transfer)) => _ = self.on_transfer(side, session, &transfer, &bytes, out),
+            (_, Performative::Disposition(disposition)) => self.on_disposition(side, session, &disposition, out),
+            // The broker may settle messages until it responds to the program's detach, end or close.
+            (Side::Broker, Performative::Detach(detach)) => {
+                self.on_error(detach.error, false, out);
+                if let Some((name, sender)) = self.names.remove(&(side, session, detach.handle.0)) {
+                    self.end_links(
+                        "cancelled",
+                        &|key, link| (key.0, key.1) == (sender, session) && link.name == name,
+                        out,
+                    );
+                }
+            }
+            (Side::Broker, Performative::End(end)) => {
+                self.on_error(end.error, false, out);
+                self.end_links("channel-closed", &|key, _| key.1 == session, out);
+            }
+            (Side::Broker, Performative::Close(close)) => self.on_error(close.error, true, out),
+            _ => {}
+        }
+    }
+
+    fn on_error(&self, error: Option<Error>, closes_connection: bool, out: &mut Vec<Observation>) {
+        out.extend(error.map(|Error { condition, description, .. }| {
+            let (condition, text) =
+                (Name::bounded(&condition_name(&condition)), description.unwrap_or_default().into());
+            Observation::Event(EventKind::AmqpError { peer: self.peers.broker, condition, closes_connection, text })
+        }));
+    }
+
+    /// The broker's attach has the addresses that it chose for a dynamic node, and no source if it refuses the link (2.6.3).
+    fn on_attach(&mut self, side: Side, session: u16, attach: &Attach, out: &mut Vec<Observation>) {
+        let sender =
+            if (side == Side::Program) == (attach.role == Role::Sender) { Side::Program } else { Side::Broker };
+        let (key, name) = ((side, session, attach.handle.0), attach.name.clone());
+        self.names.insert(key, (name.clone(), sender));
+        let target = target_of(attach).and_then(|target| target.address.as_deref()).map(Name::bounded);
+        match (side, sender) {
+            (Side::Program, Side::Program) => {
+                self.links.insert(key, Link { name, address: target.unwrap_or_else(|| Name::new("")), partial: None });
+            }
+            (Side::Broker, Side::Program) => {
+                let mut own = self
+                    .links
+                    .iter_mut()
+                    .filter(|(key, link)| (key.0, key.1) == (sender, session) && link.name == name);
+                own.next().into_iter().for_each(|(_, link)| link.address = target.unwrap_or(link.address));
+            }
+            (Side::Broker, Side::Broker) => {
+                let Some((source, address)) = attach.source.as_ref().and_then(|it| Some((it, it.address.as_ref()?)))
+                else {
+                    return;
+                };
+                let queue = (self.dialect.queue)(address, &self.container_id, &name);
+                out.push(Observation::Subscribed {
+                    queue,
+                    has_selector: source.filter.as_ref().is_some_and(|it| !it.is_empty()),
+                });
+                self.links.insert(key, Link { name, address: queue, partial: None });
+            }
+            (Side::Program, Side::Broker) => {}
+        }
+    }
+
+    /// Returns `None` unless the frame completes a message.
+    fn on_transfer(
+        &mut self,
+        side: Side,
+        session: u16,
+        transfer: &Transfer,
+        bytes: &[u8],
+        out: &mut Vec<Observation>,
+    ) -> Option<()> {
+        let (handle, link) = (transfer.handle.0, self.links.get_mut(&(side, session, transfer.handle.0))?);
+        let (id, is_settled, mut payload) =
+            link.partial.take().or_else(|| Some((transfer.delivery_id?, false, BytesMut::new())))?;
+        let (is_settled, address) = (is_settled || transfer.settled == Some(true), link.address);
+        payload.extend_from_slice(bytes);
+        if transfer.aborted || transfer.more {
+            link.partial = (!transfer.aborted).then_some((id, is_settled, payload));
+            return None;
+        }
+        let sections = Message::decode(payload.freeze()).ok()?;
+        let message = trace::message_id(&sections.id_bytes());
+        if side == Side::Program {
+            out.push(self.published(address, message, &sections));
+        } else {
+            let (info, redelivered) = (self.dialect.info)(&sections, address.as_str());
+            out.push(Observation::received(address, info, id.into(), redelivered));
+        }
+        match (is_settled, side) {
+            (false, _) => drop(self.unsettled.insert((side, session, id), Unsettled { handle, message, address })),
+            (true, Side::Program) => out.push(Observation::Event(EventKind::MessageSentUnconfirmed { message })),
+            (true, Side::Broker) => out.push(settled(address, message, id, Settlement::Ack)),
+        }
+        Some(())
+    }
+
+    fn published(&self, target: Name, message: u64, sections: &Message) -> Observation {
+        let properties = sections.properties();
+        let address = if target.as_str().is_empty() { properties.to.as_deref().unwrap_or("") } else { target.as_str() };
+        let (exchange, routing_key) = (self.dialect.route)(address, sections);
+        let content = Publish {
+            node: self.peers.node,
+            exchange,
+            routing_key,
+            message_id: properties.message_id.as_ref().map(id_bytes),
+            correlation_id: properties.correlation_id.as_ref().map(id_bytes),
+            body: sections.body_bytes(),
+        };
+        Observation::Published { message, content, is_persistent: sections.header().durable }
+    }
+
+    fn on_disposition(&mut self, side: Side, session: u16, disposition: &Disposition, out: &mut Vec<Observation>) {
+        let outcome = match &disposition.state {
+            _ if disposition.role == Role::Sender => return,
+            Some(DeliveryState::Accepted(_)) => Settlement::Ack,
+            Some(DeliveryState::Rejected(_)) => Settlement::Reject,
+            Some(DeliveryState::Modified(it)) if it.undeliverable_here == Some(true) => Settlement::Reject,
+            Some(DeliveryState::Released(_) | DeliveryState::Modified(_)) => Settlement::Requeue,
+            _ => return,
+        };
+        // Delivery ids are serial numbers, which wrap around.
+        let (first, sender) = (disposition.first, if side == Side::Program { Side::Broker } else { Side::Program });
+        let (span, of_session) =
+            (disposition.last.unwrap_or(first).wrapping_sub(first), (sender, session, 0)..=(sender, session, u32::MAX));
+        let range =
+            first.checked_add(span).map_or(of_session, |last| (sender, session, first)..=(sender, session, last));
+        for ((.., id), Unsettled { message, address, .. }) in
+            self.unsettled.extract_if(range, |key, _| key.2.wrapping_sub(first) <= span)
+        {
+            out.push(match (sender, outcome) {
+                (Side::Broker, _) => settled(address, message, id, outcome),
+                (Side::Program, Settlement::Ack) => Observation::outcome(message, None),
+                (Side::Program, Settlement::Reject) => Observation::outcome(message, Some(PublishFailure::Nacked)),
+                // RabbitMQ releases a message that no queue takes.
+                (Side::Program, Settlement::Requeue) => Observation::outcome(message, Some(PublishFailure::Returned)),
+            });
+        }
+    }
+
+    fn end_links(&mut self, reason: &'static str, has_ended: &dyn Fn(&Key, &Link) -> bool, out: &mut Vec<Observation>) {
+        for ((sender, session, handle), link) in self.links.extract_if(.., |key, link| has_ended(key, link)) {
+            let of_session = (sender, session, 0)..=(sender, session, u32::MAX);
+            let unsettled: Vec<u64> =
+                self.unsettled.extract_if(of_session, |_, it| it.handle == handle).map(|it| it.1.message).collect();
+            match sender {
+                Side::Program => out.extend(
+                    unsettled.into_iter().map(|it| Observation::outcome(it, Some(PublishFailure::ConnectionLost))),
+                ),
+                Side::Broker => out.push(Observation::Unsubscribed(link.address, reason)),
+            }
+        }
+    }
+}
+
+fn settled(queue: Name, message: u64, delivery_id: u32, outcome: Settlement) -> Observation {
+    Observation::Event(EventKind::MessageSettled { queue, message, delivery_tag: delivery_id.into(), outcome })
+}
+
+/// The bytes of an id, as in [`Message::id_bytes`].
+fn id_bytes(id: &MessageId) -> Bytes {
+    match id {
+        MessageId::String(text) => text.clone().into(),
+        MessageId::Ulong(number) => number.to_string().into(),
+        MessageId::Binary(bytes) => bytes.to_vec().into(),
+        MessageId::Uuid(uuid) => uuid.as_inner().to_vec().into(),
+    }
+}
+
+impl Decoder for Connection {
+    fn on_sent(&mut self, frame: &Bytes, out: &mut Vec<Observation>) {
+        self.on_frame(Side::Program, frame, out);
+    }
+
+    fn on_received(&mut self, frame: &Bytes, out: &mut Vec<Observation>) {
+        self.on_frame(Side::Broker, frame, out);
+    }
+
+    fn on_closed(&mut self, out: &mut Vec<Observation>) {
+        self.end_links("connection-lost", &|_, _| true, out);
+    }
+}
