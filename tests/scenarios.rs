@@ -95,7 +95,8 @@ fn assert_digest_matches_snapshot(name: &str, digest: &str) {
 }
 
 /// Scenarios that already use KRaft in at least one variant, or that are about ZooKeeper.
-const NOT_RERUN_WITH_KRAFT: [&str; 6] = [
+const NOT_RERUN_WITH_KRAFT: [&str; 7] = [
+    "flows",
     "mail-on-three-brokers",
     "zookeeper-quorum-lost",
     "zookeeper-or-kraft",
@@ -202,6 +203,7 @@ scenarios! {
     commit_modes: "commit-modes",
     nearest_replica: "nearest-replica",
     exactly_once: "exactly-once",
+    flows: "flows",
     duplicates_after_restart: "duplicates-after-restart",
     rabbitmq_mirrored_split_brain: "rabbitmq/mirrored-split-brain",
     more_partitions: "more-partitions",

@@ -180,7 +180,7 @@ pub fn best_by(inputs: &[Item], outputs: &[Item]) -> Option<FlowKey> {
     const MAX_FIELDS: usize = 32;
     let fields = [inputs, outputs].into_iter().filter_map(<[Item]>::first);
     let fields = fields.flat_map(|item| item.fields().into_iter().take(MAX_FIELDS));
-    let candidates = [FlowKey::Key, FlowKey::Value].into_iter().chain(fields);
+    let candidates = std::iter::once(FlowKey::Key).chain(fields).chain([FlowKey::Value]);
     let scored = candidates.map(|by| (Comparison::new(inputs, outputs, &by).matched_ids(), by));
     scored.filter(|(score, _)| *score > 0).min_by_key(|(score, _)| std::cmp::Reverse(*score)).map(|(_, by)| by)
 }

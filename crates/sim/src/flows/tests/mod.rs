@@ -1,5 +1,7 @@
 //! Tests the judging of flows on made-up items.
 
+mod queues;
+
 use scenario::{FlowEnd, FlowKey, Scenario, Times};
 use trace::{DeadLetter, Name, Partition, RemovalReason, StopReason};
 
@@ -214,4 +216,13 @@ fn a_fact_is_compared_as_it_is_unless_it_is_a_json_object() {
     let mut it = example(Times::ExactlyOnce, &[done("a", 10), done("b", 20)], &outputs);
     (it.flow.to, it.flow.by) = (FlowEnd::Facts("charged".into()), FlowKey::Field(vec!["order".into(), "id".into()]));
     it.assert_holds();
+}
+
+#[test]
+fn allow_knows_every_anomaly() {
+    use Anomaly as A;
+    let all =
+        [A::Missing, A::Skipped, A::Duplicate, A::Unexpected, A::DeadLettered, A::Dropped, A::Lost, A::Unfinished];
+    let known: Vec<&str> = Flow::ANOMALIES.iter().map(|it| it.slug).collect();
+    assert_eq!(known, all.map(|anomaly| format!("flow/{}", anomaly.slug())));
 }

@@ -1,0 +1,141 @@
+//! Tests which messages of a queue count as inputs and outputs, on made-up events.
+
+use scenario::{Plan, Scenario};
+use state::ClusterState;
+use trace::{DeadLetter, DrainOutcome, Event, EventId, EventKind, Name, Phase, RemovalReason};
+
+use crate::flows::{Contents, FlowResult, History, Publish, Sources, check};
+
+/// A run in which `billing` reads `orders` and writes `invoices`. All messages have the same `message-id`.
+struct Run {
+    plan: Plan,
+    state: ClusterState,
+    history: History,
+    contents: Contents,
+    events: u64,
+}
+
+const MESSAGE: u64 = 7;
+
+impl Run {
+    fn new() -> Run {
+        let text = "schema = 1\nname = 'it'\nintent = 'A flow.'\ncluster = { system = 'rabbitmq', brokers = 1 }
+            queue = [{ name = 'orders' }, { name = 'invoices' }]
+            producer = [{ name = 'shop', queue = 'orders', rate = '1/s' }]
+            consumer = [{ name = 'billing', queues = ['orders'] }]
+            expect = { flows = [{ from = 'orders', to = 'invoices', by = 'order', times = 'exactly-once' }] }";
+        let plan = Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap();
+        let (state, history) = (crate::initial_state(&plan), History::new(&plan));
+        Run { plan, state, history, contents: Contents::default(), events: 0 }
+    }
+
+    /// Events are ten seconds apart.
+    fn emit(&mut self, node: &str, kind: EventKind) -> &mut Run {
+        self.events += 1;
+        let (id, at) = (EventId(self.events), self.events * 10_000_000_000);
+        self.history.observe(&Event { id, at, node: Name::new(node), cause: EventId::ROOT, kind }, &self.state);
+        self
+    }
+
+    fn publish(&mut self, node: &str, queue: &str, order: u32) -> &mut Run {
+        self.contents.add_publish(&self.plan, MESSAGE, || Publish {
+            node: Name::new(node),
+            exchange: Name::new(""),
+            routing_key: Name::new(queue),
+            message_id: Some("same".into()),
+            correlation_id: None,
+            body: format!(r#"{{"order":{order},"in":"{queue}"}}"#).into(),
+        });
+        self
+    }
+
+    fn enqueue(&mut self, queue: &str, entry: u64) -> &mut Run {
+        self.emit(
+            "broker-1",
+            EventKind::MessageEnqueued { queue: Name::new(queue), entry, message: MESSAGE, change: 0 },
+        )
+    }
+
+    fn confirm(&mut self, node: &str) -> &mut Run {
+        self.emit(node, EventKind::MessageConfirmed { message: MESSAGE })
+    }
+
+    fn ack(&mut self, queue: &str, entry: u64) -> &mut Run {
+        let (queue, reason, dead_letter) = (Name::new(queue), RemovalReason::Acked, DeadLetter::No);
+        self.emit(
+            "broker-1",
+            EventKind::MessageRemoved { queue, entry, message: MESSAGE, reason, dead_letter, change: 0 },
+        )
+    }
+
+    /// Order 1 is confirmed and acknowledged, and its invoice has entered its queue.
+    fn invoiced() -> Run {
+        let mut run = Run::new();
+        run.publish("shop-0", "orders", 1).enqueue("orders", 1).confirm("shop-0");
+        run.publish("billing-0", "invoices", 1).enqueue("invoices", 1).ack("orders", 1);
+        run
+    }
+
+    fn finish(&mut self) -> FlowResult {
+        self.emit("world", EventKind::PhaseBegan { phase: Phase::Verify });
+        for queue in ["orders", "invoices"].map(Name::new) {
+            self.emit("auditor", EventKind::QueueDrained { queue, outcome: DrainOutcome::Complete });
+        }
+        let Run { plan, state, history, contents, .. } = self;
+        check(&Sources { plan, history, contents, facts: &[], router: &state.queueing.router }).remove(0)
+    }
+
+    #[track_caller]
+    fn assert_signatures(&mut self, expected: &[&str]) {
+        let result = self.finish();
+        assert_eq!(result.vacuity, None);
+        assert_eq!(result.findings.iter().map(|it| it.signature.as_str()).collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
+fn an_output_that_the_broker_lost_counts_only_if_its_own_publisher_got_a_confirm() {
+    Run::invoiced().assert_signatures(&["flow/missing/orders/invoices"]);
+    Run::invoiced().confirm("billing-0").assert_signatures(&[]);
+}
+
+#[test]
+fn a_resent_output_is_a_duplicate_only_if_both_copies_survived() {
+    let resent = || {
+        let mut run = Run::invoiced();
+        run.publish("billing-0", "invoices", 1).enqueue("invoices", 2).confirm("billing-0").ack("invoices", 2);
+        run
+    };
+    resent().assert_signatures(&[]);
+    resent().ack("invoices", 1).assert_signatures(&["flow/duplicate/orders/invoices"]);
+}
+
+#[test]
+fn an_input_that_the_broker_lost_needs_an_output_only_if_it_was_confirmed() {
+    let lost = || {
+        let mut run = Run::new();
+        run.publish("shop-0", "orders", 1).enqueue("orders", 1);
+        run
+    };
+    assert_eq!(lost().finish().vacuity.as_deref(), Some("orders has no inputs"));
+    lost().confirm("shop-0").assert_signatures(&["flow/lost/orders/invoices"]);
+}
+
+#[test]
+fn an_input_that_the_final_read_acknowledged_is_unfinished() {
+    let mut run = Run::new();
+    run.publish("shop-0", "orders", 1).enqueue("orders", 1);
+    run.emit("auditor", EventKind::MessageDrained { queue: Name::new("orders"), message: MESSAGE });
+    run.ack("orders", 1).assert_signatures(&["flow/unfinished/orders/invoices"]);
+}
+
+#[test]
+fn different_messages_with_one_id_are_told_apart_only_if_all_arrived() {
+    let second = || {
+        let mut run = Run::invoiced();
+        run.ack("invoices", 1).publish("shop-0", "orders", 2);
+        run
+    };
+    second().enqueue("orders", 2).ack("orders", 2).assert_signatures(&["flow/missing/orders/invoices"]);
+    assert!(second().finish().vacuity.unwrap().contains("shares its message-id"));
+}
