@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use indexmap::IndexSet;
 
-use crate::System;
 use crate::write::{string_array, text};
+use crate::{OFFSETS_TOPIC, System};
 
 /// Describes a user's service, for which [`ProgramTemplate::render`] writes a scenario.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +26,10 @@ pub struct ProgramTemplate {
 
 /// The column at which the comment of a line begins.
 const COMMENT_COLUMN: usize = 36;
+
+const INPUT_RESTARTS: &str = "the leader of the input restarts";
+const OUTPUT_WAITS: &str = "the output has to wait";
+const SERVICE_DIES: &str = "work that is only in memory is lost";
 
 /// The text of a scenario.
 #[derive(Default)]
@@ -89,7 +93,7 @@ impl ProgramTemplate {
         out.add("# One run:     odradek run THIS-FILE\n# Many seeds:  odradek sweep THIS-FILE --seeds 50");
         out.add("# Any word:    odradek explain WORD       (program, flows, stub, faults, ...)\n");
         out.add(format!("schema = 1\nname   = {}", text(name)));
-        out.add(format!("intent = \"{name} loses no {item}, even if it is killed while a broker is away.\"\n"));
+        out.add(format!("intent = \"{name} loses no {item}, even if it is killed while its output has to wait.\"\n"));
         out.add(match self.system {
             System::Kafka => "[cluster]\nbrokers     = 3\ncontrollers = \"combined\"",
             System::RabbitMq => "[cluster]\nsystem  = \"rabbitmq\"\nbrokers = 3",
@@ -101,10 +105,12 @@ impl ProgramTemplate {
         for name in self.reads.iter().chain(&self.writes).collect::<IndexSet<_>>() {
             let quoted = text(name);
             match self.system {
-                System::Kafka => out.add(format!(
-                    "\n[[topic]]\nname        = {quoted}\npartitions  = 3\nreplication = 3\n\
-                     config      = {{ min.insync.replicas = 2 }}"
-                )),
+                System::Kafka => {
+                    let replicas = if self.reads.contains(name) { "[1, 3, 2]" } else { "[2, 1, 3]" };
+                    out.add(format!("\n[[topic]]\nname        = {quoted}\npartitions  = 2\nreplication = 3"));
+                    out.add(format!("assignment  = [{replicas}, {replicas}]"));
+                    out.add("config      = { min.insync.replicas = 2 }");
+                }
                 System::RabbitMq => {
                     out.add(format!("\n[[queue]]\nname   = {quoted}"));
                     out.commented(
@@ -116,6 +122,12 @@ impl ProgramTemplate {
                 }
                 System::ActiveMq => out.add(format!("\n[[queue]]\nname = {quoted}")),
             }
+        }
+        if self.is_kafka() && !self.reads.is_empty() {
+            out.add("");
+            out.commented("[[topic]]", "on another leader than the output, so that commits pass while that is cut off");
+            out.add(format!("name        = \"{OFFSETS_TOPIC}\"\npartitions  = 1\nreplication = 3"));
+            out.add("assignment  = [[3, 1, 2]]");
         }
     }
 
@@ -167,41 +179,55 @@ impl ProgramTemplate {
     /// then loses it.
     fn faults(&self, out: &mut Lines) {
         out.add("\n[phases]\nwarmup = \"15s\"");
-        out.commented("chaos  = \"25s\"", "fault times count from its start");
+        out.commented("chaos  = \"35s\"", "fault times count from its start");
         match self.is_kafka() && !self.reads.is_empty() {
-            true => out.commented("settle = \"80s\"", "a killed member blocks its group for session.timeout.ms: 45s"),
-            false => out.add("settle = \"40s\""),
+            true => out.commented("settle = \"70s\"", "a killed member blocks its group for session.timeout.ms: 45s"),
+            false => out.add("settle = \"70s\""),
         }
-        let leader =
-            |name: &String| if self.is_kafka() { format!("leader({name}/0)") } else { format!("leader({name})") };
-        if let Some(input) = self.reads.first().filter(|_| self.system != System::ActiveMq) {
-            out.stop("the leader of the input restarts", 1, "shutdown", &leader(input), 3);
-        }
-        // Kafka's clients commit every 5 s by default, and the controller notices a crash after 9 s.
-        let kill_at = if self.is_kafka() { 17 } else { 12 };
-        match (self.system, self.output()) {
-            (_, None) => {}
-            (System::Kafka, Some(output)) => out.stop("the output has to wait", 10, "crash", &leader(output), 12),
-            (System::RabbitMq, Some(output)) => {
-                let parameters = format!("node = {}\nfor  = \"10s\"", text(&leader(output)));
-                out.fault("the output has to wait", 10, "isolate", &parameters);
-            }
-            (System::ActiveMq, Some(_)) => {
-                let link = format!("from = {}\nto   = \"brokers\"", text(&self.name));
-                out.fault(
-                    "the output has to wait",
-                    10,
-                    "hold",
-                    &format!("api  = \"transfer\"\n{link}\nuntil = \"5s\""),
-                );
-            }
-        }
-        out.stop("work that is only in memory is lost", kill_at, "kill-client", &self.name, 5);
-        if self.system == System::ActiveMq {
-            out.stop("so is all that has not reached the store", kill_at + 1, "crash", "primary", 2);
+        match self.system {
+            System::Kafka => self.kafka_faults(out),
+            System::RabbitMq => self.rabbitmq_faults(out),
+            System::ActiveMq => self.activemq_faults(out),
         }
         out.add("");
         out.commented("# [chaos]", "with this line, each seed also draws faults of its own");
+    }
+
+    /// The kill comes last, because the service then waits for its old session to expire.
+    fn kafka_faults(&self, out: &mut Lines) {
+        let leader = |topic: &String| format!("leader({topic}/0)");
+        if let Some(input) = self.reads.first() {
+            out.stop(INPUT_RESTARTS, 1, "shutdown", &leader(input), 3);
+        }
+        if let Some(output) = self.output().map(leader) {
+            out.stop("the leader of the output fails", 6, "crash", &output, 12);
+            let link = format!("from = {}\nto   = {}\nfor  = \"10s\"", text(&self.name), text(&output));
+            out.fault(OUTPUT_WAITS, 22, "partition", &link);
+        }
+        // Clients commit every 5 s by default.
+        out.stop(SERVICE_DIES, 29, "kill-client", &self.name, 3);
+    }
+
+    fn rabbitmq_faults(&self, out: &mut Lines) {
+        let leader = |queue: &String| format!("leader({queue})");
+        if let Some(output) = self.output().map(leader) {
+            out.fault(OUTPUT_WAITS, 1, "isolate", &format!("node = {}\nfor  = \"10s\"", text(&output)));
+        }
+        // The service returns after the election. A channel's first publish would wait a net tick for the old leader.
+        out.stop(SERVICE_DIES, 3, "kill-client", &self.name, 12);
+        if let Some(input) = self.reads.first() {
+            out.stop(INPUT_RESTARTS, 25, "shutdown", &leader(input), 3);
+        }
+    }
+
+    fn activemq_faults(&self, out: &mut Lines) {
+        if self.output().is_some() {
+            let link = format!("from = {}\nto   = \"brokers\"", text(&self.name));
+            out.fault(OUTPUT_WAITS, 1, "hold", &format!("api  = \"transfer\"\n{link}\nuntil = \"5s\""));
+        }
+        out.stop(SERVICE_DIES, 3, "kill-client", &self.name, 5);
+        out.stop("so is all that has not reached the store", 4, "crash", "primary", 2);
+        out.stop("the broker restarts under the running service", 25, "shutdown", "primary", 3);
     }
 
     fn flows(&self, out: &mut Lines) {
