@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 
-use crate::{Clock, Error, Input, Options, Step};
+use crate::{Clock, Error, Input, Options, Output, Step};
 
 /// A running program. This system cannot start one.
 pub struct Program(Infallible);
@@ -18,6 +18,11 @@ impl Program {
 
     /// Cannot be called, because no program exists.
     pub fn input(&mut self, _: Input) {
+        match self.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
+    pub fn take_outputs(&mut self) -> Vec<Output> {
         match self.0 {}
     }
 

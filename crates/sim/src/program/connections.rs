@@ -57,13 +57,13 @@ struct Open {
     observed: Option<EventId>,
     /// The written bytes that count against the program's send buffer.
     untaken: usize,
-    ending: Option<Ending>,
+    close: Option<CloseKind>,
     has_peer_closed: bool,
 }
 
 /// An action of the program that takes effect after the unsent frames.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Ending {
+pub enum CloseKind {
     HalfClose,
     Close,
 }
@@ -130,15 +130,15 @@ impl Connections {
             Protocol::Amqp => "AMQP",
             _ => "HTTP/1.1",
         };
-        open.ending = Some(Ending::Close);
+        open.close = Some(CloseKind::Close);
         self.shared.inputs.push(Input::Reset(id));
         Err(format!("{found} to {address}, which expects {expected} in plain text"))
     }
 
-    pub fn end(&mut self, id: ConnectionId, ending: Ending) {
+    pub fn end(&mut self, id: ConnectionId, close: CloseKind) {
         match self.sockets.get_mut(&id).map(|socket| &mut socket.state) {
-            Some(State::Open(open)) if open.ending != Some(Ending::Close) => open.ending = Some(ending),
-            Some(State::Connecting(..)) if ending == Ending::Close => drop(self.sockets.remove(&id)),
+            Some(State::Open(open)) if open.close != Some(CloseKind::Close) => open.close = Some(close),
+            Some(State::Connecting(..)) if close == CloseKind::Close => drop(self.sockets.remove(&id)),
             _ => {}
         }
     }
@@ -146,7 +146,7 @@ impl Connections {
     /// Closes all connections, as the kernel does for a process that has exited.
     pub fn close_all(&mut self) {
         let ids: Vec<ConnectionId> = self.sockets.keys().copied().collect();
-        ids.into_iter().for_each(|id| self.end(id, Ending::Close));
+        ids.into_iter().for_each(|id| self.end(id, CloseKind::Close));
     }
 
     /// Sends the frames that fit, and queues those that have arrived as inputs.
@@ -179,7 +179,7 @@ impl Socket {
         };
         // A broken connection still delivers the frames that arrived before.
         let is_broken = open.send(id, shared, cx).is_err();
-        let is_closed = open.ending == Some(Ending::Close);
+        let is_closed = open.close == Some(CloseKind::Close);
         let is_reset = !is_closed && open.receive(id, shared, cx).is_err();
         if is_broken || is_reset {
             shared.inputs.push(Input::Reset(id));
@@ -206,7 +206,7 @@ impl Open {
             unsent,
             observed: None,
             untaken: 0,
-            ending: None,
+            close: None,
             has_peer_closed: false,
         }
     }
@@ -230,7 +230,7 @@ impl Open {
         if self.untaken >= TAKEN_BYTES {
             shared.inputs.push(Input::Taken(id, std::mem::take(&mut self.untaken)));
         }
-        if self.ending.take_if(|ending| *ending == Ending::HalfClose).is_some() {
+        if self.close.take_if(|close| *close == CloseKind::HalfClose).is_some() {
             self.connection.sender.close();
         }
         Ok(())
@@ -258,7 +258,7 @@ impl Open {
         Ok(())
     }
 
-    /// Tells the observer of the connection's end, and of no later frame.
+    /// Reports the end of the connection to the observer, which gets no later frame.
     fn report_closed(&mut self, shared: &mut Shared) {
         if std::mem::take(&mut self.is_observed) {
             shared.cause = shared.observer.on_closed(self.connection.id, shared.cause);

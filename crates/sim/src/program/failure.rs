@@ -94,11 +94,11 @@ impl Failure {
         (address, port): (&str, u16),
         log: &ProgramLog,
     ) -> Failure {
+        let obstacles = describe_obstacles(log, node);
+        let lines = if obstacles.is_empty() { quote_last_lines(log, node, 0) } else { String::new() };
         let message = format!(
-            "the run proved nothing: {service} never sent a request to a broker{}. Give it the address {address} in `env` or \
-             `command`, or use localhost:{port}, without TLS{}",
-            describe_obstacles(log, node),
-            quote_last_lines(log, node, 0)
+            "the run proved nothing: {service} never sent a request to a broker{obstacles}. Give it the address {address} in \
+             `env` or `command`, or use localhost:{port}, without TLS{lines}"
         );
         Failure::Run { problem: "never-connected", verdict: Verdict::Fail, message }
     }

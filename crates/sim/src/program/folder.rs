@@ -123,10 +123,13 @@ impl Folder {
 
     /// If writing to this path changes a file that outlives the run, returns that file.
     pub fn outside_file(&self, opened: &Path) -> Option<PathBuf> {
+        // A path such as /dev/stderr would resolve to a file of this process.
+        if opened.starts_with("/dev") && !opened.starts_with(&self.path) {
+            return None;
+        }
         // A file that does not exist could not be opened, or has been removed again.
         let target = opened.canonicalize().ok()?;
-        let is_scratch =
-            ["/dev", "/proc", "/tmp"].iter().any(|folder| target.starts_with(folder) || opened.starts_with(folder));
+        let is_scratch = target.starts_with("/dev") || target.starts_with("/tmp") || opened.starts_with("/proc");
         let is_outside = !target.starts_with(&self.path) && (target.starts_with(&self.source) || !is_scratch);
         is_outside.then_some(target)
     }
@@ -137,7 +140,7 @@ fn normalize(path: &Path) -> PathBuf {
     let mut result = PathBuf::new();
     for component in path.components() {
         match component {
-            Component::ParentDir => drop(result.pop()),
+            Component::ParentDir => _ = result.pop(),
             other => result.push(other),
         }
     }
@@ -249,7 +252,7 @@ mod tests {
             "env/pyvenv.cfg",
             "runs/x",
             "out/verdict.json",
-            "loop/x",
+            "data/x",
         ] {
             fs::create_dir_all(source.join(file).parent().unwrap()).unwrap();
             fs::write(source.join(file), file).unwrap();
@@ -259,7 +262,7 @@ mod tests {
         system::link(source.join("missing"), source.join("dangling")).unwrap();
 
         let folder = root.add_folder("app-0", &source).unwrap();
-        assert_eq!(names(&folder.path), [".tmp", "alias.py", "app.py", "env@", "large.jar@", "lib", "loop"]);
+        assert_eq!(names(&folder.path), [".tmp", "alias.py", "app.py", "data", "env@", "large.jar@", "lib"]);
         assert_eq!(names(&folder.path.join("lib")), ["util.py"]);
         let own_file = |path: &str| folder.own_file(&folder.path.join(path));
         assert_eq!(own_file("./lib/../lib/util.py").as_deref(), Some("lib/util.py"));

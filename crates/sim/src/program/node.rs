@@ -139,7 +139,7 @@ impl Node {
         });
     }
 
-    /// Has the program restarted, unless it was told to stop, has finished, or is in a crash loop.
+    /// Schedules a restart, unless the program was sent SIGTERM, has finished, or is in a crash loop.
     pub fn on_exited(&self, run: &RunContext, host: &Host, exit: Exit, event: EventId) {
         let is_clean = exit == Exit::Status(0);
         if self.is_stopping() {

@@ -11,7 +11,7 @@ use host::{Host, Time};
 use trace::{EventId, EventKind};
 use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Output, Stream};
 
-use super::connections::{Connections, Ending};
+use super::connections::{CloseKind, Connections};
 use super::failure::Failure;
 use super::folder::Folder;
 use super::lines::{self, LineBuffer};
@@ -153,8 +153,8 @@ impl<'a> Process<'a> {
                     self.warn("bad-protocol", description);
                 }
             }
-            Output::HalfClosed(id) => self.connections.end(id, Ending::HalfClose),
-            Output::Closed(id) => self.connections.end(id, Ending::Close),
+            Output::HalfClosed(id) => self.connections.end(id, CloseKind::HalfClose),
+            Output::Closed(id) => self.connections.end(id, CloseKind::Close),
             Output::Unreachable(address) => _ = self.warn("unreachable", address),
             Output::UnknownCall(name) => _ = self.warn("unknown-call", name),
             Output::Opened { path, for_writing } => self.on_opened(&path, for_writing),

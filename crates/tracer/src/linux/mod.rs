@@ -93,7 +93,12 @@ impl Program {
             self.watchdog.take_verdict().map_or(Ok(()), Err)?;
         }
         let until_ns = (self.clock.now() - UPTIME_NS) as u64;
-        Ok(Step { next: next?, until_ns, outputs: std::mem::take(&mut self.outputs) })
+        Ok(Step { next: next?, until_ns, outputs: self.take_outputs() })
+    }
+
+    /// Returns the actions that no [`Step`] has returned. After an error of [`Program::run`], these are the program's last.
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
 
     fn apply_inputs(&mut self, clock: Clock) -> io::Result<()> {

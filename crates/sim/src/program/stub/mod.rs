@@ -60,7 +60,7 @@ impl Server {
                     cause = frame.cause;
                 }
                 Parsed::ExpectsContinue => {
-                    drop(self.connection.sender.send(cause, Bytes::from_static(http::CONTINUE)).await?)
+                    self.connection.sender.send(cause, Bytes::from_static(http::CONTINUE)).await?;
                 }
                 Parsed::Request(request) => {
                     self.respond(&request, cause).await?;
