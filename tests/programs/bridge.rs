@@ -124,7 +124,7 @@ fn a_program_that_spins_or_blocks_is_an_error() {
     };
     run("spins", "echo waiting; ./client spin")
         .assert_ends(3, &["ERROR: app-0: the program used 0.4 s of CPU time", "\"waiting\""]);
-    run("blocks", "mkfifo pipe; cat pipe").assert_ends(3, &["ERROR: app-0: the program waits in the system call"]);
+    run("blocks", "./client block").assert_ends(3, &["ERROR: app-0: the program waits in the system call"]);
 }
 
 #[test]

@@ -5,8 +5,10 @@
 //   client hold HOST PORT   connects, and waits until the connection ends
 //   client produce KEY...   writes a record with each key to orders/0 at localhost:9092
 //   client spin             loops without a system call
+//   client block            waits for a lock that it holds itself
 //   client forbid COMMAND   runs a command on a machine that forbids ptrace
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <netdb.h>
@@ -14,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -90,6 +93,7 @@ static void forbid_ptrace(void) {
 int main(int count, char **words) {
     if (!strcmp(words[1], "spin"))
         for (volatile int turns = 0;; turns ^= 1) {}
+    while (!strcmp(words[1], "block")) check(flock(open(".", O_RDONLY), LOCK_EX));
     if (!strcmp(words[1], "forbid")) forbid_ptrace(), check(execv(words[2], words + 2));
     if (!strcmp(words[1], "produce")) {
         int fd = dial("localhost", "9092");
