@@ -58,11 +58,6 @@ def test_a_mark_that_no_seed_reaches_fails_the_sweep() -> None:
         sweep("orders.toml", seeds=1, overrides={"expect.sometimes": '["unclean-election"]'})
 
 
-def test_a_warning_of_a_sweep_that_passes_is_shown() -> None:
-    with pytest.warns(UserWarning, match="zookeeper.session.timeout.ms"):
-        sweep("orders.toml", seeds=1, overrides={"cluster.config.zookeeper.session.timeout.ms": "6s"})
-
-
 def test_bad_input_is_an_error_and_not_a_failed_scenario() -> None:
     with pytest.raises(OdradekError, match="cannot read missing.toml"):
         sweep("missing.toml")
@@ -76,6 +71,12 @@ def test_bad_input_is_an_error_and_not_a_failed_scenario() -> None:
 @runs_programs
 def test_a_correct_program_passes() -> None:
     sweep(BILLING, seeds=range(1, 2), variant="fixed", overrides=with_this_python("billing_fixed.py"))
+
+
+@runs_programs
+def test_a_program_that_no_flow_checks_passes_with_a_warning() -> None:
+    with pytest.warns(UserWarning, match="flow"):
+        sweep(BILLING, seeds=range(1, 2), variant="fixed", overrides={**with_this_python("billing_fixed.py"), "expect.flows": "[]"})
 
 
 @runs_programs
