@@ -66,7 +66,10 @@ pub fn verdict(screen: &mut Screen, prefix: &str, record: &RunRecord) {
 
 /// Explains the column `confirmed` or `accepted` if a producer in one of these runs waits for no response.
 pub fn note_missing_confirms<'a>(screen: &mut Screen, reports: impl IntoIterator<Item = &'a Report>) {
-    let Some(report) = reports.into_iter().find(|report| report.lacks_confirms) else { return };
+    // The scenario does not say whether a program uses confirms.
+    let is_program = |row: &ServiceRow| matches!(row.activity, Activity::ProgramProduces { .. });
+    let may_lack = |it: &Report| it.system() == System::RabbitMq && it.services.iter().any(is_program);
+    let Some(report) = reports.into_iter().find(|report| report.lacks_confirms || may_lack(report)) else { return };
     let note = match report.system() {
         System::ActiveMq => {
             "A JMS client's non-persistent message counts as accepted once it is written to the connection."

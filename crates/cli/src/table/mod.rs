@@ -53,6 +53,9 @@ pub struct Row {
     /// Whether the runs were on a queue broker. The consumers of a queue then count as a group.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_queues: bool,
+    /// Whether a program reads, so that `unprocessed` and `reprocessed` are unknown.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_read_by_program: bool,
     /// The value of `[cluster] system`.
     #[serde(default)]
     pub system: String,
@@ -158,6 +161,7 @@ impl RowBuilder {
             reprocessed: Cell::default(),
             unowned_seconds: Cell::default(),
             grouped: false,
+            is_read_by_program: false,
             has_queues: system != System::Kafka,
             system: system.name().to_owned(),
             measures: None,
@@ -186,6 +190,7 @@ impl RowBuilder {
         row.reprocessed.add(reprocessed as f64, record);
         let unowned = groups.map(|group| group.unowned_seconds).fold(0.0, f64::max);
         row.unowned_seconds.add(unowned, record);
+        row.is_read_by_program |= is_read_by_program(record);
         row.grouped |= !record.groups.is_empty();
         let to_duration = |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default();
         self.unavailable = self.unavailable.saturating_add(to_duration(unavailable));
@@ -220,6 +225,17 @@ fn unprocessed(record: &RunRecord, has_queues: bool) -> u64 {
     counts.filter(|(fate, _)| is_unprocessed(fate)).map(|(_, count)| count).sum()
 }
 
+/// Whether a program is among the run's readers. Its polls and its processing are not visible.
+fn is_read_by_program(record: &RunRecord) -> bool {
+    let mut fates = record.fates.iter().flat_map(|row| row.fates.keys());
+    fates.any(|fate| matches!(fate, Fate::Committed | Fate::Uncommitted | Fate::Acknowledged))
+}
+
+/// Returns the text of a cell, or a dash if its value is unknown.
+fn unless_unknown(is_unknown: bool, text: String) -> String {
+    if is_unknown { "-".to_owned() } else { text }
+}
+
 fn command(again: &str, program: &str) -> String {
     format!("{program} {}", again.strip_prefix("odradek ").unwrap_or(again))
 }
@@ -245,7 +261,10 @@ pub fn render_single_seed(rows: &[Row]) -> String {
     let mut table = Columns::new(&header, 1);
     for row in rows {
         let counts = [&row.failed, &row.lost, &row.unprocessed, row.duplicates(), &row.out_of_order];
-        let counts = counts.map(|cell| cell.total.to_string());
+        let [failed, lost, unprocessed, duplicates, out_of_order] = counts.map(|cell| cell.total.to_string());
+        let unprocessed = unless_unknown(row.is_read_by_program, unprocessed);
+        let duplicates = unless_unknown(row.is_read_by_program && row.has_queues, duplicates);
+        let counts = [failed, lost, unprocessed, duplicates, out_of_order];
         let unavailable = format!("{:.1} s", row.unavailable_seconds.worst);
         table.add([row.variant.clone(), row.acked.to_string()].into_iter().chain(counts).chain([unavailable]));
     }
@@ -277,6 +296,8 @@ pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {
     for record in records {
         let latency = &record.send_to_poll_ms;
         let times = [latency.p50, latency.max, latency.p99].map(|ms| format!("{ms:.1} ms"));
+        let has_program = is_read_by_program(record);
+        let times = times.map(|time| unless_unknown(has_program && latency.max == 0.0, time));
         latencies.add([variant(record), record.hops.to_string()].into_iter().chain(times).take(header.len()));
         for (name, group) in &record.groups {
             let per_minute = group.generations as f64 * 60.0 / record.simulated_seconds.max(1.0);
@@ -284,7 +305,7 @@ pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {
                 variant(record),
                 name.clone(),
                 format!("{per_minute:.1}"),
-                group.reprocessed.to_string(),
+                unless_unknown(has_program && group.reprocessed == 0, group.reprocessed.to_string()),
                 format!("{:.1} s", group.unowned_seconds),
                 format!("{:.1} s", group.unowned_seconds_total),
             ]);
@@ -316,7 +337,7 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
                 row.acked.to_string(),
                 row.failed.text(),
                 row.lost.text(),
-                row.duplicates().text(),
+                unless_unknown(row.is_read_by_program && row.has_queues, row.duplicates().text()),
                 row.out_of_order.text(),
                 unavailable.longest(),
             ]);
@@ -326,7 +347,8 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
             let mut table = Columns::new(&["its groups", "not processed", "done twice", "without owner at worst"], 1);
             let cells = |row: &&Row| {
                 let unowned = row.unowned_seconds.longest();
-                [row.variant.clone(), row.unprocessed.text(), row.reprocessed.text(), unowned]
+                let text = |cell: &Cell| unless_unknown(row.is_read_by_program, cell.text());
+                [row.variant.clone(), text(&row.unprocessed), text(&row.reprocessed), unowned]
             };
             rows.iter().for_each(|row| table.add(cells(row)));
             text += &textwrap::indent(&table.render(), "  ");

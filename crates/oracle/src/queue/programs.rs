@@ -18,8 +18,8 @@ pub const SELECTOR: &str = "selector";
 
 /// Ids in events have 53 bits. The bits above them number the further messages with the same id.
 const ID_BITS: u32 = 53;
-/// The most messages with one id that are told apart.
-const MAX_NAMESAKES: u64 = 64;
+/// The maximum number of messages that are distinguished under one id.
+const MAX_PER_ID: u64 = 64;
 
 /// The options of a program's node that its frames have shown.
 #[derive(Clone, Copy, Debug, Default)]
@@ -72,7 +72,7 @@ impl Ledger {
     ///
     /// A publish to other queues than before begins a message of its own. A publish to the same ones is another attempt.
     pub(super) fn key_of(&self, id: u64, step: &MessageStep, event: &Event) -> u64 {
-        let keys = (0..MAX_NAMESAKES).map(|number| id | number << ID_BITS);
+        let keys = (0..MAX_PER_ID).map(|number| id | number << ID_BITS);
         let lives: Vec<(u64, &MessageLife)> = keys.map_while(|key| Some((key, self.messages.get(&key)?))).collect();
         let find = |matches: &dyn Fn(&MessageLife) -> bool| lives.iter().find(|it| matches(it.1)).map(|it| it.0);
         let latest = lives.last().map_or(id, |(key, _)| *key);
@@ -83,7 +83,7 @@ impl Ledger {
                     let queues = self.state.queueing.router.route(exchange, routing_key, &Default::default());
                     find(&|life| life.publisher.is_none() || queues.iter().any(|queue| life.queues.contains(queue)))
                 };
-                let next = (lives.len() as u64).min(MAX_NAMESAKES - 1);
+                let next = (lives.len() as u64).min(MAX_PER_ID - 1);
                 is_same.or_else(overlaps).unwrap_or(id | next << ID_BITS)
             }
             _ if lives.len() < 2 => id,

@@ -268,7 +268,7 @@ impl TestRun {
     /// Makes every client a program.
     pub fn use_programs(&mut self) -> &mut TestRun {
         self.context.programs = self.context.clients.keys().copied().collect();
-        self.not_idempotent()
+        self.emit(CONSUMER, EventKind::NodeStarted { incarnation: 0 }).not_idempotent()
     }
 
     /// The slugs of the oracles that do not apply.
