@@ -201,6 +201,23 @@ static void nonblocking(void) {
     printf("%d at %ld\n", total, elapsed());
 }
 
+static void loopback(void) {
+    struct sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    int listener = socket(AF_INET, SOCK_STREAM, 0), client = socket(AF_INET, SOCK_STREAM, 0);
+    if (bind(listener, (void *)&address, sizeof address) || listen(listener, 1)) exit(9);
+    getsockname(listener, (void *)&address, &(socklen_t){sizeof address});
+    struct pollfd entry = {listener, POLLIN};
+    printf("%d", poll(&entry, 1, 0));
+    if (connect(client, (void *)&address, sizeof address) || write(client, "ping", 4) != 4) exit(9);
+    printf(" %d", poll(&entry, 1, 0));
+    int server = accept(listener, 0, 0);
+    printf(" %d", poll(&entry, 1, 0));
+    char request[5] = "", response[5] = "";
+    if (read(server, request, 4) != 4 || write(server, "pong", 4) != 4 || read(client, response, 4) != 4) exit(9);
+    close(server);
+    printf(" %s %s %zd\n", request, response, read(client, response, 4));
+}
+
 static void unsupported(void) {
     struct sockaddr_un path = {AF_UNIX, "/nonexistent/db.sock"};
     struct sockaddr_in statsd = {AF_INET, htons(8125), {htonl(INADDR_LOOPBACK)}};
@@ -232,6 +249,6 @@ int main(int count, char **arguments) {
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(clocks) CASE(wall_deadline) CASE(randomness) CASE(identity) CASE(threads) CASE(first_thread_exits) CASE(crash)
     CASE(child) CASE(orphans) CASE(signals) CASE(timers) CASE(request) CASE(nonblocking) CASE(unsupported) CASE(files)
-    CASE(spin) CASE(lock_twice)
+    CASE(spin) CASE(lock_twice) CASE(loopback)
     return 9;
 }

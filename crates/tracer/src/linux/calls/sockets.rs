@@ -6,14 +6,14 @@ use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
 use rustix::event::PollFlags;
+use rustix::net::{RecvFlags, recv};
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
-use crate::linux::descriptors::{Descriptor, is_blocking};
+use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::network::{Kind, SocketState};
-use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
 
 /// The longest value of a socket option, in bytes.
@@ -26,7 +26,7 @@ fn read_address(call: Call, address: u64) -> io::Result<SocketAddrV4> {
     Ok(SocketAddrV4::new(Ipv4Addr::new(a, b, c, d), u16::from_be_bytes([high, low])))
 }
 
-/// Returns a `sockaddr_in` from `getsockname` or `getpeername`.
+/// Returns a `sockaddr_in` from `getsockname`, `getpeername` or `accept`.
 fn return_address(call: Call, address: SocketAddrV4) -> io::Result<Response> {
     let parts =
         [&(libc::AF_INET as u16).to_le_bytes()[..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]];
@@ -42,9 +42,14 @@ impl Program {
             (libc::AF_UNIX, _) => Kind::Unix,
             _ => return Ok(failure(libc::EAFNOSUPPORT)),
         };
+        Ok(self.open_socket(call, kind, flags)?.map_or_else(Response::Return, |(fd, _)| Response::Return(fd.into())))
+    }
+
+    /// Gives the program a new socket. The inner error is the kernel's result, such as `-EMFILE`.
+    fn open_socket(&mut self, call: Call, kind: Kind, flags: i32) -> io::Result<Result<(i32, ConnectionId), i64>> {
         let arguments = [libc::AF_UNIX as u64, (libc::SOCK_STREAM | flags) as u64, 0, SCRATCH];
         if let error @ ..0 = self.inject(call.thread, Sysno::socketpair, &arguments)? {
-            return Ok(Response::Return(error));
+            return Ok(Err(error));
         }
         let (fd, other) = (call.tracee.read_int(SCRATCH)?, call.tracee.read_int(SCRATCH + 4)?);
         let (program_end, tracer_end) =
@@ -52,7 +57,7 @@ impl Program {
         self.inject(call.thread, Sysno::close, &[other as u64])?;
         let id = self.network.add(kind, &program_end, tracer_end)?;
         self.process_of(call.thread).descriptors.insert(fd, Descriptor::Socket(id, Rc::new(program_end)));
-        Ok(Response::Return(fd.into()))
+        Ok(Ok((fd, id)))
     }
 
     pub(super) fn use_socket(&mut self, call: Call) -> io::Result<Response> {
@@ -64,14 +69,17 @@ impl Program {
         let socket = self.network.socket(id);
         match call.name.expect("the call is known") {
             Sysno::connect => self.connect(call, id, copy),
-            // A program may listen, but no client ever connects.
+            // A program may listen, but only the program itself can connect.
             Sysno::bind if socket.kind != Kind::Unix => read_address(call, call.arguments[1]).map(|address| {
                 socket.bind(address);
                 SUCCESS
             }),
-            Sysno::bind | Sysno::listen => Ok(SUCCESS),
-            Sysno::accept | Sysno::accept4 if is_blocking(&copy)? => Ok(Response::Wait(Wait::default())),
-            Sysno::accept | Sysno::accept4 => Ok(Response::Nothing(-i64::from(libc::EAGAIN))),
+            Sysno::bind => Ok(SUCCESS),
+            Sysno::listen => {
+                socket.is_listening = socket.kind == Kind::Tcp;
+                Ok(SUCCESS)
+            }
+            Sysno::accept | Sysno::accept4 => self.accept(call, id, copy),
             Sysno::shutdown => {
                 self.network.shut_down(id, call.int(1), &mut self.outputs);
                 Ok(SUCCESS)
@@ -93,6 +101,30 @@ impl Program {
                 call.tracee.write_sized(call.arguments[3], call.arguments[4], &value).map(|()| SUCCESS)
             }
         }
+    }
+
+    fn accept(&mut self, call: Call, listener: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
+        if !self.network.can_accept(listener) {
+            let timeout = self.network.socket(listener).timeout(libc::SO_RCVTIMEO);
+            return Ok(match is_blocking(&copy)? {
+                // Only `shutdown` makes a listener readable without a connection.
+                _ if !ready_events(&copy, PollFlags::IN)?.is_empty() => failure(libc::EINVAL),
+                true => self.wait_until_ready(call, copy, PollFlags::IN, timeout),
+                false => Response::Nothing(-i64::from(libc::EAGAIN)),
+            });
+        }
+        let flags = if call.name == Some(Sysno::accept4) { call.int(3) } else { 0 };
+        let (fd, id) = match self.open_socket(call, Kind::Tcp, flags)? {
+            Ok(socket) => socket,
+            Err(error) => return Ok(Response::Return(error)),
+        };
+        // The byte that announced this connection.
+        recv(&copy, &mut [0; 1], RecvFlags::DONTWAIT)?;
+        let client = self.network.accept(listener, id)?;
+        if call.arguments[1] != 0 {
+            return_address(call, client)?;
+        }
+        Ok(Response::Return(fd.into()))
     }
 
     fn connect(&mut self, call: Call, id: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {

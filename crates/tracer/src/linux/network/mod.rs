@@ -1,6 +1,7 @@
 //! Connects a program's sockets with the caller's inputs and outputs.
 
 mod dns;
+mod loopback;
 mod names;
 mod socket;
 
@@ -9,6 +10,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::OwnedFd;
 
+use self::loopback::Unaccepted;
 use self::names::Names;
 pub use self::socket::{Kind, Socket, SocketState, Writability};
 use crate::{ConnectError, ConnectionId, Input, Output};
@@ -23,6 +25,10 @@ pub struct Network {
     broken: BTreeMap<ConnectionId, Socket>,
     /// The unanswered bytes of each connection to the name server.
     queries: BTreeMap<ConnectionId, Vec<u8>>,
+    /// The connections to the program's own listeners that wait for `accept`, oldest first.
+    backlog: Vec<Unaccepted>,
+    /// The other end of each accepted connection within the program.
+    peers: BTreeMap<ConnectionId, ConnectionId>,
     next_id: u32,
     /// Whether the program may have closed a socket since the last update.
     expects_close: bool,
@@ -30,8 +36,9 @@ pub struct Network {
 
 impl Network {
     pub fn new(own_name: &str, hosts: &[String]) -> Network {
-        let (sockets, broken, queries) = Default::default();
-        Network { names: Names::new(own_name, hosts), sockets, broken, queries, next_id: 0, expects_close: false }
+        let (sockets, broken, queries, backlog, peers) = Default::default();
+        let names = Names::new(own_name, hosts);
+        Network { names, sockets, broken, queries, backlog, peers, next_id: 0, expects_close: false }
     }
 
     pub fn add(&mut self, kind: Kind, program_end: &OwnedFd, tracer_end: OwnedFd) -> io::Result<ConnectionId> {
@@ -63,7 +70,10 @@ impl Network {
             self.queries.insert(id, Vec::new());
             return self.socket(id).open();
         }
-        socket.is_bridged = true;
+        if host == "localhost" && self.connect_to_listener(id, to)? {
+            return Ok(());
+        }
+        self.socket(id).is_bridged = true;
         outputs.push(Output::Connect { id, host, port: to.port() });
         Ok(())
     }
@@ -75,6 +85,7 @@ impl Network {
                 buffered.extend(bytes);
                 socket.receive(&dns::respond(buffered, |name| self.names.address_of(name)));
             }
+            None if !socket.is_bridged => self.write_to_peer(id, &bytes),
             None => {
                 socket.add_untaken(bytes.len());
                 outputs.push(Output::Wrote(id, bytes));
@@ -88,8 +99,9 @@ impl Network {
         if matches!(how, libc::SHUT_RD | libc::SHUT_RDWR) {
             socket.receive_end();
         }
-        if matches!(how, libc::SHUT_WR | libc::SHUT_RDWR) && socket.stop_writing() && socket.is_bridged {
-            outputs.push(Output::HalfClosed(id));
+        if matches!(how, libc::SHUT_WR | libc::SHUT_RDWR) && socket.stop_writing() {
+            outputs.extend(socket.is_bridged.then_some(Output::HalfClosed(id)));
+            self.end_stream_of_peer(id);
         }
     }
 
@@ -126,8 +138,10 @@ impl Network {
     /// Passes received bytes to the program, and reports the connections that it has closed.
     pub fn update(&mut self, outputs: &mut Vec<Output>) -> io::Result<()> {
         if std::mem::take(&mut self.expects_close) {
-            for (id, socket) in self.sockets.extract_if(.., |_, socket| socket.is_closed()) {
+            let closed: Vec<_> = self.sockets.extract_if(.., |_, socket| socket.is_closed()).collect();
+            for (id, socket) in closed {
                 self.queries.remove(&id);
+                self.close_loopback(id);
                 outputs.extend(socket.is_bridged.then_some(Output::Closed(id)));
             }
         }

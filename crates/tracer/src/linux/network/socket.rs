@@ -65,6 +65,8 @@ pub struct Socket {
     pub peer: Option<SocketAddrV4>,
     /// Whether the caller knows the connection.
     pub is_bridged: bool,
+    /// Whether the socket takes TCP connections from the program itself.
+    pub is_listening: bool,
     /// `None` once the socket is broken.
     tracer_end: Option<OwnedFd>,
     is_filled: bool,
@@ -89,6 +91,7 @@ impl Socket {
             local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, (FIRST_LOCAL_PORT + id.0 % 28_000) as u16),
             peer: None,
             is_bridged: false,
+            is_listening: false,
             tracer_end: Some(tracer_end),
             is_filled: false,
             has_stopped_writing: false,
