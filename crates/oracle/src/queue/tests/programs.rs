@@ -60,9 +60,9 @@ fn a_route_that_the_program_declares_is_taken_from_the_broker() {
 
 #[test]
 fn the_loss_of_a_message_that_is_not_persistent_is_explained_as_such() {
-    let mut run = TestRun::with_program();
-    run.emit(PROGRAM, K::ProgramWarned { problem: Name::new(NOT_PERSISTENT), subject: Name::new("dead") });
-    run.forward(2, "", "dead").crash("broker-1").drain(&[]).assert_fires("lost-write/transient");
+    let mut run = TestRun::with(r#"type = "classic""#, "", r#"command = ["mailer"]"#);
+    run.emit(PROGRAM, K::ProgramWarned { problem: Name::new(NOT_PERSISTENT), subject: run.queue });
+    run.forward(2, "", "mail").crash("broker-1").drain(&[]).assert_fires("lost-write/transient");
 }
 
 #[test]
