@@ -91,7 +91,7 @@ impl Sources<'_> {
         records.sort_by_key(|(stored, ..)| *stored);
         let mut seen = BTreeSet::new();
         for (stored, partition, StoredRecord { offset, key, value, origin, .. }) in records {
-            // A processor numbers a record anew when it writes the record again.
+            // A processor gives a record a new number each time it writes it.
             let number = self.is_built_in_producer(origin.0).then_some(origin);
             let progress = match seen.insert((number, key, value)) {
                 true => self.commit_of(partition, *offset, &workers),
