@@ -103,6 +103,9 @@ fn a_program_that_cannot_be_started_is_bad_input() {
     run("missing", "", &with_command("'no-such-program'"))
         .assert_ends(2, &["`no-such-program` was not found", "help: install it"]);
     run("plain", "", &with_command("'./app.sh'")).assert_ends(2, &["cannot be executed", "chmod +x"]);
+    let crlf = Script::new("crlf", "#!/bin/sh\r\n", &with_command("'./app.sh'"));
+    std::fs::set_permissions(crlf.path("service/app.sh"), std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    crlf.run().assert_ends(2, &["cannot be executed", "not CRLF"]);
     run("no-dir", "", &format!("{PRODUCER}dir = 'gone'")).assert_ends(2, &["gone", "`dir`"]);
 }
 

@@ -206,6 +206,11 @@ impl ProgramTemplate {
         }
         // Clients commit every 5 s by default.
         out.stop(SERVICE_DIES, 29, "kill-client", &self.name, 3);
+        if let Some(output) = self.output().map(leader) {
+            // The kernel would deliver the dead process's last requests after the partition.
+            let link = format!("from = {}\nto   = {}\noptional = true", text(&self.name), text(&output));
+            out.fault("so are the requests that were still on their way", 30, "reset-connections", &link);
+        }
     }
 
     fn rabbitmq_faults(&self, out: &mut Lines) {
@@ -216,6 +221,9 @@ impl ProgramTemplate {
         // The service returns after the election. A channel's first publish would wait a net tick for the old leader.
         out.stop(SERVICE_DIES, 3, "kill-client", &self.name, 12);
         if let Some(input) = self.reads.first() {
+            if self.output().is_none() {
+                out.stop("the service dies again, while it works off the backlog", 16, "kill-client", &self.name, 2);
+            }
             out.stop(INPUT_RESTARTS, 25, "shutdown", &leader(input), 3);
         }
     }

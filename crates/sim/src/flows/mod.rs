@@ -118,6 +118,8 @@ fn judge(flow: &Flow, inputs: &End, outputs: &End, run: &Circumstances<'_>) -> F
     let mut cases = comparison.cases(flow.times, run.end);
     cases.retain(|case| match case.anomaly {
         Anomaly::Unfinished => !has_outputs_without_id,
+        // A write may be stored although its service failed or died before it could report the fact.
+        Anomaly::Unexpected if matches!(flow.from, scenario::FlowEnd::Facts(_)) => false,
         anomaly if anomaly.is_surplus() => !has_input_gap,
         _ => !has_output_gap,
     });

@@ -36,6 +36,11 @@ impl Failure {
                 "install it or add its folder to PATH; for a file beside the scenario, write `./NAME` in `command`"
                     .into()
             }
+            // The file exists, so the kernel has missed its interpreter.
+            tracer::Error::NotExecutable { source, .. } if source.kind() == std::io::ErrorKind::NotFound => {
+                "install the interpreter that its first line names, and save a script with LF line endings, not CRLF"
+                    .into()
+            }
             tracer::Error::NotExecutable { .. } => {
                 "make it executable (`chmod +x`), or begin `command` with its interpreter, such as `python`".into()
             }

@@ -160,6 +160,13 @@ fn an_output_without_input_is_unexpected_unless_another_flow_has_its_input() {
 }
 
 #[test]
+fn a_write_whose_fact_was_never_printed_is_not_unexpected() {
+    let mut it = example(Times::ExactlyOnce, &[done("a", 10)], &[output("a", 11), output("x", 12)]);
+    it.flow.from = FlowEnd::Facts("sent".into());
+    it.assert_holds();
+}
+
+#[test]
 fn allow_takes_whole_parts_of_a_signature_and_the_count_stays_visible() {
     let it = example(Times::AtLeastOnce, &[done("a", 10), done("b", 20)], &[output("a", 11)]);
     let success = |allow: &str| {
