@@ -73,7 +73,7 @@ unsafe fn execute(child: &Child<'_>, parent: i32, arguments: &[*const c_char], e
             return FailedStep::Setup;
         }
         reset_inherited_state();
-        if libc::syscall(libc::SYS_ptrace, u64::from(libc::PTRACE_TRACEME as u32), 0_u64, 0_u64, 0_u64) != 0 {
+        if libc::syscall(libc::SYS_ptrace, libc::PTRACE_TRACEME as u64, 0_u64, 0_u64, 0_u64) != 0 {
             return FailedStep::Ptrace;
         }
         libc::kill(libc::getpid(), libc::SIGSTOP);
