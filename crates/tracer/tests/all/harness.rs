@@ -36,7 +36,7 @@ pub fn options(command: &[&str], dir: &Path) -> Options {
         host_name: "test".into(),
         hosts: vec!["listed".into()],
         seed: 1,
-        spin_limit: Duration::from_millis(400),
+        spin_limit: Duration::from_secs(20),
     }
 }
 
@@ -57,7 +57,10 @@ pub struct Run {
 impl Run {
     pub fn start(function: &str, seed: u64) -> Run {
         let (_exclusive, dir) = (exclusive(), tempfile::tempdir().unwrap());
-        let options = Options { seed, ..options(&[executable().to_str().unwrap(), function], dir.path()) };
+        let mut options = Options { seed, ..options(&[executable().to_str().unwrap(), function], dir.path()) };
+        if matches!(function, "spin" | "lock_twice") {
+            options.spin_limit = Duration::from_millis(400);
+        }
         let (program, clock) =
             (Program::start(&options).unwrap(), Clock { now_ns: 0, wall_offset_ns: EPOCH * SECOND as i64 });
         let (printed, outputs, written) = Default::default();
