@@ -21,5 +21,8 @@ pub use types::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Options, O
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 pub use unsupported::Program;
 
+/// The path at which a program sees [`Options::dir`].
+pub const WORKING_DIRECTORY: &str = "/odradek-work";
+
 /// Whether this build can run programs, which needs Linux on x86-64.
 pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));

@@ -12,7 +12,7 @@ pub struct Options {
     pub command: Vec<OsString>,
     /// The whole environment.
     pub env: Vec<(OsString, OsString)>,
-    /// The working directory.
+    /// The working directory, which the program sees as [`WORKING_DIRECTORY`](crate::WORKING_DIRECTORY).
     pub dir: PathBuf,
     /// The name of the machine that the program sees.
     pub host_name: String,

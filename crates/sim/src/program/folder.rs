@@ -67,7 +67,7 @@ impl Root {
                 None => system::link(&from, &to)?,
             }
         }
-        fs::create_dir_all(folder.temporary())?;
+        fs::create_dir_all(folder.path.join(TEMPORARY))?;
         File::open(&folder.path)?.set_modified(SystemTime::UNIX_EPOCH)?;
         Ok(folder)
     }
@@ -99,17 +99,20 @@ pub struct Folder {
 }
 
 impl Folder {
-    pub fn temporary(&self) -> PathBuf {
-        self.path.join(TEMPORARY)
+    /// The temporary folder, as the program sees it.
+    pub fn shown_temporary() -> PathBuf {
+        Path::new(tracer::WORKING_DIRECTORY).join(TEMPORARY)
     }
 
-    /// Replaces the folder's path, which differs between runs, by `.`.
+    /// Replaces the folder's path by `.`, both the one that the program sees and the real one, which differs between runs.
     pub fn hide_path(&self, text: String) -> String {
-        if !text.contains(ROOT_PREFIX) {
+        if !text.contains(tracer::WORKING_DIRECTORY) {
             return text;
         }
         let root = self.path.parent().expect("a working folder is in a root folder");
-        text.replace(&*self.path.to_string_lossy(), ".").replace(&*root.to_string_lossy(), "..")
+        text.replace(&*self.path.to_string_lossy(), ".")
+            .replace(&*root.to_string_lossy(), "..")
+            .replace(tracer::WORKING_DIRECTORY, ".")
     }
 
     /// If the program has opened one of its own files, returns its path relative to `dir`.
@@ -270,6 +273,7 @@ mod tests {
         assert_eq!(folder.outside_file(&folder.path.join("large.jar")), Some(source.join("large.jar")));
         assert_eq!(folder.outside_file(&folder.path.join("app.py")), None);
         assert_eq!(folder.hide_path(format!("File {}/app.py", folder.path.display())), "File ./app.py");
+        assert_eq!(folder.hide_path("File /odradek-work/app.py".into()), "File ./app.py");
     }
 
     #[test]

@@ -42,7 +42,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     let mut env: IndexMap<&str, OsString> =
         INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))).collect();
     env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
-    env.insert("TMPDIR", folder.temporary().into());
+    env.insert("TMPDIR", Folder::shown_temporary().into());
     env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
     let stubs = plan.stubs.iter().map(|stub| stub.name.clone());
     let options = tracer::Options {

@@ -3,21 +3,18 @@
 use libc::sock_filter;
 use syscalls::Sysno::{self, *};
 
-/// Calls that neither wait nor depend on the clock, on randomness or on ids.
+/// Calls that neither wait nor depend on the clock, on randomness, on ids or on paths.
 #[rustfmt::skip]
 const HARMLESS: &[Sysno] = &[
     // memory
     mprotect, munmap, madvise, mincore, msync, mlock, mlock2, munlock, mlockall, munlockall, membarrier, memfd_create,
     pkey_alloc, pkey_free, pkey_mprotect,
-    // files
-    stat, fstat, lstat, newfstatat, statx, statfs, fstatfs, access, faccessat, faccessat2, readlink, readlinkat, getdents,
-    getdents64, getcwd, chdir, fchdir, lseek, pread64, pwrite64, preadv, pwritev, truncate, ftruncate, fallocate, fadvise64,
-    readahead, flock, mkdir, mkdirat, rmdir, unlink, unlinkat, rename, renameat, renameat2, link, linkat, symlink, symlinkat,
-    chmod, fchmod, fchmodat, chown, fchown, lchown, fchownat, utime, utimes, utimensat, umask, getxattr, lgetxattr, fgetxattr,
-    listxattr, llistxattr, flistxattr, setxattr, lsetxattr, fsetxattr,
+    // open files
+    fstat, fstatfs, getdents, getdents64, fchdir, lseek, pread64, pwrite64, preadv, pwritev, ftruncate, fallocate, fadvise64,
+    readahead, flock, fchmod, fchown, umask, fgetxattr, flistxattr, fsetxattr,
     // new descriptors, which are examined at their first use
     dup, pipe, pipe2, socketpair, eventfd, eventfd2, epoll_create, epoll_create1, epoll_ctl, inotify_init, inotify_init1,
-    inotify_add_watch, inotify_rm_watch,
+    inotify_rm_watch,
     // signals
     rt_sigaction, rt_sigprocmask, rt_sigpending, rt_sigreturn, sigaltstack,
     // the process
@@ -26,8 +23,14 @@ const HARMLESS: &[Sysno] = &[
 ];
 
 /// Calls that are harmless if the argument with this index has this flag.
-const HARMLESS_WITH_FLAG: &[(Sysno, u32, i32)] =
-    &[(recvfrom, 3, libc::MSG_DONTWAIT), (recvmsg, 2, libc::MSG_DONTWAIT), (mmap, 3, libc::MAP_FIXED)];
+const HARMLESS_WITH_FLAG: &[(Sysno, u32, i32)] = &[
+    (recvfrom, 3, libc::MSG_DONTWAIT),
+    (recvmsg, 2, libc::MSG_DONTWAIT),
+    (mmap, 3, libc::MAP_FIXED),
+    // C libraries implement `fstat` with these.
+    (newfstatat, 3, libc::AT_EMPTY_PATH),
+    (statx, 2, libc::AT_EMPTY_PATH),
+];
 
 const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 /// Offsets in `struct seccomp_data`.

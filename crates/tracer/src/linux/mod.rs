@@ -13,6 +13,7 @@ mod machine;
 mod memory;
 mod network;
 mod scheduler;
+mod slack;
 mod start;
 mod sys;
 mod thread;
@@ -57,6 +58,8 @@ pub struct Program {
     random: ChaCha8Rng,
     futex_waits: u64,
     network: Network,
+    /// The real, canonical path of the working directory.
+    directory: PathBuf,
     /// The tracer's end of the socket for copies of descriptors.
     control: OwnedFd,
     /// The inodes of the pipes that stand for the output streams.

@@ -85,6 +85,7 @@ impl Program {
             random: random_stream(1),
             futex_waits: 0,
             network: Network::new(&options.host_name, &options.hosts),
+            directory: options.dir.canonicalize()?,
             control,
             streams: [(Stream::Stdout, fstat(&stdout.0)?.st_ino), (Stream::Stderr, fstat(&stderr.0)?.st_ino)],
             _stream_readers: [stdout.0, stderr.0],

@@ -9,6 +9,7 @@ use rustix::event::PollFlags;
 
 use super::calls::timers::Timer;
 use super::descriptors::Descriptor;
+use super::slack::TimerSlack;
 use super::sys::tracee::{Registers, Tracee};
 use crate::Exit;
 
@@ -36,6 +37,7 @@ pub struct Thread {
     pub empty_polls: u32,
     /// The number of calls that took time, since the thread last waited.
     pub calls_without_wait: u32,
+    pub slack: TimerSlack,
 }
 
 /// The state of a thread that does not run.
@@ -100,6 +102,7 @@ impl Thread {
             exit_futex: 0,
             empty_polls: 0,
             calls_without_wait: 0,
+            slack: TimerSlack::default(),
         })
     }
 

@@ -50,3 +50,10 @@ fn the_machine_is_hidden_and_written_files_are_reported_after_all_descriptors_we
     assert_eq!(run.finish(), "-1 3\n");
     assert_eq!(run.written, [run.dir.path().canonicalize().unwrap().join("state")]);
 }
+
+#[test]
+fn the_working_directory_has_the_same_path_in_every_run() {
+    let mut run = Run::start("paths", 1);
+    assert_eq!(run.finish(), "/odradek-work\n/odradek-work/a/new\n/odradek-work/a\n");
+    assert_eq!(run.written, [run.dir.path().canonicalize().unwrap().join("a/old")]);
+}

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
@@ -15,6 +16,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/un.h>
@@ -235,6 +237,26 @@ static void files(void) {
     printf("%d %d\n", open("/proc/version", O_RDONLY), open("/etc/hosts", O_RDONLY));
 }
 
+static void paths(void) {
+    char path[PATH_MAX] = "";
+    struct stat status;
+    if (getcwd(path, 4) || errno != ERANGE) exit(9);
+    puts(getcwd(path, sizeof path));
+    if (mkdir("/odradek-work/a", 0700) || close(creat("/odradek-work/a/old", 0600))) exit(9);
+    if (rename("/odradek-work/a/old", "/odradek-work/a/new") || stat("a/new", &status) || !stat("/odradek-workx", &status)) exit(9);
+    if (symlink("/odradek-work/a/new", "link") || stat("link", &status) || symlink("/bin/sh", "a/sh")) exit(9);
+    puts(realpath("link", path));
+    if (chdir("/odradek-work/a")) exit(9);
+    execl("/odradek-work/a/sh", "sh", "-c", "pwd -P", (char *)0);
+}
+
+/* Sleeps for 1 ms 2,000 times in an event loop that has nothing to do. */
+static void idle_loop(void) {
+    int instance = epoll_create1(0);
+    for (int i = 0; i < 2000; i++) epoll_wait(instance, &(struct epoll_event){0}, 1, 1);
+    printf("%ld\n", elapsed());
+}
+
 static void spin(void) {
     for (volatile int forever = 1; forever;) {}
 }
@@ -249,6 +271,6 @@ int main(int count, char **arguments) {
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(clocks) CASE(wall_deadline) CASE(randomness) CASE(identity) CASE(threads) CASE(first_thread_exits) CASE(crash)
     CASE(child) CASE(orphans) CASE(signals) CASE(timers) CASE(request) CASE(nonblocking) CASE(unsupported) CASE(files)
-    CASE(spin) CASE(lock_twice) CASE(loopback)
+    CASE(spin) CASE(lock_twice) CASE(loopback) CASE(paths) CASE(idle_loop)
     return 9;
 }

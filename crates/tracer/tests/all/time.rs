@@ -44,3 +44,8 @@ fn the_seed_decides_the_order_of_threads() {
         "{first:?}"
     );
 }
+
+#[test]
+fn an_idle_event_loop_sleeps_for_10_ms_after_a_thousand_timeouts_of_1_ms() {
+    assert_eq!(printed_by("idle_loop", 1), "11\n");
+}

@@ -25,6 +25,7 @@ impl Program {
             _ => (libc::AT_FDCWD, call.arguments[0], libc::O_WRONLY),
         };
         let path = call.tracee.read_string(path)?;
+        let path = self.real_path(&path).unwrap_or(path);
         let mut path = Path::new(OsStr::from_bytes(&path)).to_owned();
         if path.is_relative() {
             let link = if directory == libc::AT_FDCWD { "cwd".to_owned() } else { format!("fd/{directory}") };
@@ -36,7 +37,7 @@ impl Program {
         let content = match machine::replacement(&path.to_string_lossy()) {
             None => {
                 self.report_opened(path, flags & libc::O_ACCMODE != libc::O_RDONLY);
-                return Ok(Response::Execute);
+                return self.use_paths(call);
             }
             Some(Replacement::Missing) => return Ok(failure(libc::ENOENT)),
             Some(Replacement::Content(content)) => content,

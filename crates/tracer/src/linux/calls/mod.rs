@@ -4,6 +4,7 @@ mod files;
 mod futex;
 mod identity;
 mod mappings;
+mod paths;
 mod poll;
 mod processes;
 mod signals;
@@ -85,10 +86,10 @@ impl Program {
             Some(read | readv | write | writev) => {
                 !matches!(self.descriptor(call.thread, call.int(0))?, Some(Descriptor::File | Descriptor::Random))
             }
-            Some(
-                mmap | mremap | brk | open | openat | creat | close | fcntl | ioctl | fsync | fdatasync | getrandom,
-            ) => false,
-            _ => true,
+            Some(mmap | mremap | brk | close | fcntl | ioctl | fsync | fdatasync | getrandom) => false,
+            Some(getcwd) => false,
+            Some(name) => paths::path_arguments(name).is_empty(),
+            None => true,
         })
     }
 
@@ -122,6 +123,8 @@ impl Program {
             brk => self.set_heap_end(call),
 
             open | openat | creat => self.open(call),
+            readlink | readlinkat => self.read_link(call),
+            getcwd => self.current_directory(call),
             close | close_range | dup2 | dup3 => self.close(call),
             fcntl | ioctl => self.control(call),
             sendfile | copy_file_range => self.copy_file(call),
@@ -133,7 +136,7 @@ impl Program {
             | setsockopt => self.use_socket(call),
 
             clone | fork | vfork => self.create_thread(call),
-            execve | execveat => Ok(self.execute(call)),
+            execve | execveat => self.execute(call),
             exit | exit_group => self.exit(call),
             wait4 | waitid => self.wait_for_child(call),
             kill | tkill | tgkill => self.kill(call),
@@ -143,6 +146,7 @@ impl Program {
             // C libraries and runtimes probe for these, and work without them.
             rseq | clone3 | openat2 | io_uring_setup | pidfd_open | pidfd_send_signal | splice | get_mempolicy
             | mseal | fchmodat2 | sched_getattr | map_shadow_stack => Ok(failure(libc::ENOSYS)),
+            _ if !paths::path_arguments(name).is_empty() => self.use_paths(call),
             _ => Ok(self.describe_self(call)?.unwrap_or_else(|| self.unknown(name.name().to_owned()))),
         }
     }

@@ -67,8 +67,13 @@ impl Program {
     ) -> io::Result<Response> {
         let signal_mask =
             (mask_address != 0).then(|| call.tracee.read_words(mask_address)).transpose()?.map(|[mask]| mask);
+        let timeout = if call.is_retry { timeout } else { self.thread(call.thread).slack.begin_wait(timeout) };
         let wait = Wait { descriptors, signal_mask, ..Wait::until(self.deadline(call, timeout)) };
-        Ok(self.wait_or(wait, 0))
+        let response = self.wait_or(wait, 0);
+        if call.is_retry && matches!(response, Response::Nothing(_)) {
+            self.thread(call.thread).slack.on_timeout();
+        }
+        Ok(response)
     }
 
     pub(super) fn poll(&mut self, call: Call) -> io::Result<Response> {

@@ -79,12 +79,16 @@ impl Program {
         self.vfork_parent(process).map_or(Ok(()), |parent| self.return_from_clone(parent, process))
     }
 
-    pub(super) fn execute(&mut self, call: Call) -> Response {
+    pub(super) fn execute(&mut self, call: Call) -> io::Result<Response> {
         // The kernel would give the thread another id during the call.
         if self.thread(call.thread).process != call.thread {
-            return self.unknown("execve in a thread other than the first".to_owned());
+            return Ok(self.unknown("execve in a thread other than the first".to_owned()));
         }
-        Response::Execute
+        // A successful call does not return, so it cannot be injected.
+        let [first, second, ..] = self.real_arguments(call, &[usize::from(call.is(Sysno::execveat))])?;
+        let thread = self.thread(call.thread);
+        (thread.registers.rdi, thread.registers.rsi, thread.has_new_registers) = (first, second, true);
+        Ok(Response::Execute)
     }
 
     /// Handles [`Stop::Executed`]. The kernel has ended the other threads, and closed some descriptors.

@@ -91,7 +91,9 @@ impl Program {
     }
 
     pub(super) fn write(&mut self, call: Call) -> io::Result<Response> {
-        self.thread(call.thread).empty_polls = 0;
+        let thread = self.thread(call.thread);
+        thread.empty_polls = 0;
+        thread.slack.on_write();
         match self.descriptor(call.thread, call.int(0))? {
             Some(Descriptor::Output(stream)) => {
                 let bytes = Buffers::of(call)?.read(call, 0, MAX_CHUNK)?;

@@ -1,0 +1,80 @@
+//! Lengthens the timeouts of an idle event loop that wakes up every millisecond, as kafkajs does for as long as it runs.
+//!
+//! No kernel promises to end a timeout on time, so a program must tolerate this. A ready descriptor still ends the wait at once.
+
+/// The longest timeout that counts as short.
+const SHORT_NS: i64 = 1_000_000;
+/// The number of consecutive short timeouts after which they are lengthened.
+const THRESHOLD: u32 = 1000;
+/// The length of a lengthened timeout.
+const LENGTHENED_NS: i64 = 10_000_000;
+
+/// One thread's recent waits for descriptors.
+#[derive(Default)]
+pub struct TimerSlack {
+    /// The number of consecutive waits with a short timeout.
+    short_waits: u32,
+    /// Whether the latest wait timed out, and the thread has written nothing since.
+    is_idle: bool,
+}
+
+impl TimerSlack {
+    /// Notes the start of a wait, and returns its timeout in nanoseconds.
+    pub fn begin_wait(&mut self, timeout_ns: Option<i64>) -> Option<i64> {
+        if timeout_ns == Some(0) {
+            return timeout_ns;
+        }
+        let is_short = timeout_ns.is_some_and(|timeout| timeout <= SHORT_NS);
+        self.short_waits = if is_short { self.short_waits.saturating_add(1) } else { 0 };
+        let was_idle = std::mem::take(&mut self.is_idle);
+        if was_idle && self.short_waits > THRESHOLD { Some(LENGTHENED_NS) } else { timeout_ns }
+    }
+
+    pub fn on_timeout(&mut self) {
+        self.is_idle = true;
+    }
+
+    pub fn on_write(&mut self) {
+        self.is_idle = false;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The state of a thread after `count` short waits that timed out.
+    fn after_timeouts(count: u32) -> TimerSlack {
+        let mut slack = TimerSlack::default();
+        for _ in 0..count {
+            assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(SHORT_NS));
+            slack.on_timeout();
+        }
+        slack
+    }
+
+    #[test]
+    fn a_short_timeout_is_lengthened_after_a_thousand_idle_ones() {
+        let mut slack = after_timeouts(THRESHOLD);
+        assert_eq!(slack.begin_wait(Some(0)), Some(0));
+        assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(LENGTHENED_NS));
+    }
+
+    #[test]
+    fn the_timeout_after_a_write_or_a_ready_descriptor_is_exact() {
+        let mut slack = after_timeouts(THRESHOLD);
+        slack.on_write();
+        assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(SHORT_NS));
+        assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(SHORT_NS));
+    }
+
+    #[test]
+    fn a_longer_wait_is_exact_and_restarts_the_count() {
+        for timeout in [None, Some(2 * SHORT_NS)] {
+            let mut slack = after_timeouts(THRESHOLD);
+            assert_eq!(slack.begin_wait(timeout), timeout);
+            slack.on_timeout();
+            assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(SHORT_NS));
+        }
+    }
+}
