@@ -73,6 +73,7 @@ enum Command {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum LayoutName {
+    Watch,
     Triage,
     Log,
     Output,
@@ -107,6 +108,7 @@ fn main() -> ExitCode {
     let result = match cli.command {
         Some(Command::Render { view, out, from, to, seconds, layout, theme, size, scale }) => {
             let preset = match layout {
+                LayoutName::Watch => Preset::Watch,
                 LayoutName::Triage => Preset::Triage,
                 LayoutName::Log => Preset::Log,
                 LayoutName::Output => Preset::Output,

@@ -69,6 +69,8 @@ pub struct Tokens {
     pub absent: Color32,
     /// Leader epochs, cycled; the number is always printed too.
     pub epochs: [Color32; 5],
+    /// Brokers, cycled; see [`Tokens::broker`].
+    pub brokers: [u32; figures::colours::BROKERS_ON_DARK.len()],
     /// Kafka's frames.
     pub kafka: Color32,
     /// ZooKeeper's client and quorum frames.
@@ -96,6 +98,7 @@ static DARK: Tokens = Tokens {
     waiting: rgb(0xE69F00),
     absent: rgb(0x7D8790),
     epochs: [rgb(0x56B4E9), rgb(0xE69F00), rgb(0x00A87B), rgb(0xF0E442), rgb(0x2F86C4)],
+    brokers: figures::colours::BROKERS_ON_DARK,
     kafka: rgb(0x56B4E9),
     zookeeper: rgb(0xF0E442),
 };
@@ -117,6 +120,7 @@ static LIGHT: Tokens = Tokens {
     waiting: rgb(0xA87200),
     absent: rgb(0x6B747C),
     epochs: [rgb(0x338BC0), rgb(0xB07A00), rgb(0x008F69), rgb(0x8F8600), rgb(0x00578A)],
+    brokers: figures::colours::BROKERS_ON_LIGHT,
     kafka: rgb(0x0072B2),
     zookeeper: rgb(0x8F8600),
 };
@@ -126,6 +130,16 @@ impl Tokens {
     pub fn epoch(&self, epoch: i32) -> Color32 {
         let count = self.epochs.len() as i32;
         self.epochs[epoch.rem_euclid(count) as usize]
+    }
+
+    /// The colour of the broker with this id, in every panel and in the HTML report.
+    pub fn broker(&self, id: i32) -> Color32 {
+        rgb(self.brokers[figures::colours::broker_index(id)])
+    }
+
+    /// The colour of a node: its own for a broker, and a neutral one for any other.
+    pub fn node(&self, node: trace::Name) -> Color32 {
+        trace::broker_id(node).map_or(self.absent, |id| self.broker(id))
     }
 
     /// Black or white, whichever reads better on `fill`.

@@ -7,7 +7,7 @@ use trace::{Name, Partition};
 
 use crate::app::layouts::Preset;
 use crate::model::{At, Direction, Jump, RecordId};
-use crate::run::Job;
+use crate::run::{Job, QuickFault};
 
 /// The size of a step through the trace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -159,6 +159,12 @@ pub enum Command {
     CloseBeside,
     /// Open the bundled example.
     OpenExample,
+    /// Rerun the plan with this fault at the focus, and show both runs side by side.
+    Inject(QuickFault),
+    /// Show the gallery of scenarios.
+    Gallery,
+    /// Switch to the layout Investigate, at the first violation and its causes.
+    ShowWhy,
     /// Close the overlays, or else clear the selected time range, or else clear the search.
     Clear,
 }

@@ -23,6 +23,12 @@ pub enum Pane {
     Inspector,
     /// The lines that programs printed.
     Output,
+    /// Producers, brokers and consumers, with the flows between them.
+    Map,
+    /// The run's story and notes, as a list.
+    Story,
+    /// The lanes of faults, services and leaders.
+    Overview,
 }
 
 impl Pane {
@@ -37,6 +43,9 @@ impl Pane {
             Pane::Result => "Result",
             Pane::Inspector => "Inspector",
             Pane::Output => "Output",
+            Pane::Map => "Map",
+            Pane::Story => "Story",
+            Pane::Overview => "Timeline",
         }
     }
 
@@ -56,6 +65,8 @@ pub enum Preset {
     Log,
     /// Shows the output of programs below the timeline.
     Output,
+    /// The map, the story, the selected partition and a short timeline, for watching a run.
+    Watch,
 }
 
 impl Preset {
@@ -78,6 +89,7 @@ impl Preset {
             Preset::Triage => "Triage",
             Preset::Log => "Log",
             Preset::Output => "Output",
+            Preset::Watch => "Watch",
         }
     }
 
@@ -111,6 +123,13 @@ impl Preset {
                 let left = column(&mut tiles, &[(timeline, 0.55), (events, 0.45)]);
                 let below = row(&mut tiles, &[(left, 0.62), (inspector, 0.38)]);
                 column(&mut tiles, &[(logs, 0.45), (below, 0.55)])
+            }
+            Preset::Watch => {
+                let [map, story, logs, timeline] =
+                    [Pane::Map, Pane::Story, Pane::Logs, Pane::Overview].map(|pane| tiles.insert_pane(pane));
+                let top = row(&mut tiles, &[(map, 0.68), (story, 0.32)]);
+                let bottom = row(&mut tiles, &[(timeline, 0.68), (logs, 0.32)]);
+                column(&mut tiles, &[(top, 0.66), (bottom, 0.34)])
             }
             Preset::Output => {
                 let [timeline, output, result, cluster, inspector] =

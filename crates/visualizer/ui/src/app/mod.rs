@@ -248,6 +248,7 @@ impl App {
             Command::AskRun => self.open_run_dialog(None),
             Command::Run(job) => self.start_run(*job),
             Command::AskLikelihood => self.start_likelihood(),
+            Command::Inject(_) | Command::Gallery | Command::ShowWhy => {}
             Command::StopRun => self.running = None,
             Command::CopyMoment => {
                 if let Some(session) = &mut self.session {

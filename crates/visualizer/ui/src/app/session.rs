@@ -229,6 +229,9 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
                 Pane::Events => panels::events::ui(scene, ui, commands),
                 Pane::Result => panels::result::ui(scene, ui, commands),
                 Pane::Inspector => panels::inspector::ui(scene, ui, commands),
+                Pane::Map => panels::map::ui(scene, ui, commands),
+                Pane::Story => {}
+                Pane::Overview => panels::timeline::overview(scene, ui, commands),
                 Pane::Output => panels::output::ui(scene, ui, commands),
             }
         });

@@ -5,6 +5,7 @@ mod cluster;
 mod inspector;
 mod kafka;
 mod lanes;
+pub mod map;
 mod queue;
 mod range;
 mod record;

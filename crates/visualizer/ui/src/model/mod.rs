@@ -27,6 +27,7 @@ mod search;
 mod services;
 mod story;
 mod tally;
+mod traffic;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -60,6 +61,7 @@ pub use search::{NAMED, Query};
 pub use services::{Awaited, Reader, Services, Wait, Work, service_of};
 pub use story::{Caption, CaptionKind};
 pub use tally::{Counted, Latency, Tallies};
+pub use traffic::*;
 
 #[allow(deprecated)]
 pub use crate::compat::{Happened, MOST_RECORDS, Parting, parting};
@@ -121,6 +123,7 @@ pub struct Model {
     services: Services,
     queues: Queues,
     tallies: Tallies,
+    traffic: Traffic,
     outline: Outline,
     programs: Programs,
     record: Option<RunRecord>,
@@ -163,6 +166,7 @@ impl Model {
             transactions: Transactions::default(),
             queues,
             tallies: Tallies::default(),
+            traffic: Traffic::default(),
             record: None,
             frames: KeyFrames::new(state),
             last_state_requested: Mutex::new(None),
@@ -211,6 +215,7 @@ impl Model {
         let outages = Services::outages(event, self.frames.state());
         let is_new_for_queues = self.queues.push_before(event, self.frames.state());
         self.frames.push(event);
+        self.traffic.push(&self.events, index, event, self.frames.state());
         if is_new_for_queues {
             self.push_queue(index, event);
         }

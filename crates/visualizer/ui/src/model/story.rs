@@ -41,6 +41,16 @@ impl Model {
         self.history.captioned.iter().map(|entry| self.caption(*entry, language)).collect()
     }
 
+    /// The story that `odradek run` prints, with the notes in `language`.
+    pub fn story(&self, language: &str) -> Vec<figures::story::Entry> {
+        let entry = |caption: Caption| figures::story::Entry {
+            at: caption.at,
+            kind: figures::story::Kind::Heading,
+            text: caption.text,
+        };
+        self.captions(language).into_iter().map(entry).collect()
+    }
+
     /// The newest caption at or before an event.
     pub fn caption_at(&self, index: usize, language: &str) -> Option<Caption> {
         let captioned = &self.history.captioned;

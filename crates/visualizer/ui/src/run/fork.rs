@@ -6,6 +6,19 @@ use trace::{Name, Phase};
 use super::Job;
 use crate::model::Model;
 
+/// A fault that the map's context menu offers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QuickFault {
+    /// Kill the node's process, and restart it later.
+    Crash(Name),
+    /// Pause the node's process.
+    Pause(Name),
+    /// Cut all links of the node.
+    Isolate(Name),
+    /// Cut the link between two nodes.
+    Cut(Name, Name),
+}
+
 /// Writes the TOML for a fault of this kind that targets the selected node or partition.
 pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<trace::Partition>) -> String {
     let node = node.map_or("leader(orders/0)".to_owned(), |node| node.to_string());

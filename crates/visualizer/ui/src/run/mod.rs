@@ -4,7 +4,7 @@ mod fork;
 mod job;
 mod process;
 
-pub use fork::{fault_template, fork};
+pub use fork::{QuickFault, fault_template, fork};
 pub(crate) use job::has_default_variant;
 pub use job::{FinishedRun, Job, RunOptions, variants};
 pub use process::{Running, Scenarios, program};

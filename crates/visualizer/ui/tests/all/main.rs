@@ -2,10 +2,17 @@
 
 mod activemq;
 mod app;
+mod figures;
 mod first_screen;
 mod gallery;
+mod map;
+mod map_content;
+mod panels;
 mod queues;
 mod robustness;
 mod runs;
 mod selected;
+mod start;
 mod support;
+mod timeline;
+mod watch;

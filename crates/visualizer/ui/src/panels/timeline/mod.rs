@@ -24,6 +24,12 @@ pub use messages::traffic;
 
 const RULER_HEIGHT: f32 = 16.0;
 const DENSITY_HEIGHT: f32 = 26.0;
+
+/// Paints the short timeline of the layout Watch: faults, services and leaders.
+pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    self::ui(scene, ui, commands);
+}
+
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let width = (ui.available_width() - GUTTER_WIDTH - 10.0).max(40.0);

@@ -1,0 +1,4 @@
+//! Computes the figures, the story and the colours that the terminal, the HTML report and the desktop app show, so that they agree.
+
+pub mod colours;
+pub mod story;
