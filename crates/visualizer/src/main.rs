@@ -138,7 +138,7 @@ fn open(view: ViewArguments) -> Result<(), (u8, String)> {
         match (&view.trace, &view.beside) {
             (Some(first), Some(second)) => app.open_both(first, second),
             (Some(path), None) => app.open(path),
-            (None, _) => app.show_example(),
+            (None, _) => {}
         }
         app
     };

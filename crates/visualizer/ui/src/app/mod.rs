@@ -11,6 +11,7 @@ pub mod layouts;
 pub mod runs;
 mod session;
 mod settings;
+mod start;
 pub mod story;
 pub mod tour;
 pub mod view;
@@ -25,8 +26,10 @@ use egui::Ui;
 use crate::app::beside::Beside;
 use crate::app::command::Command;
 use crate::app::files::FileDialog;
+use crate::app::layouts::Preset;
 use crate::app::session::{AppContext, Session};
 use crate::app::settings::step_zoom;
+use crate::app::start::StartState;
 use crate::app::story::Story;
 use crate::app::view::{Dialogs, ViewState};
 use crate::app::welcome::Opening;
@@ -55,6 +58,7 @@ pub struct App {
     /// The error shown on the welcome screen or above the panels.
     failure: Option<String>,
     start: Start,
+    start_state: StartState,
     /// The dialogs of the welcome screen. An open trace has its own.
     welcome_dialogs: Dialogs,
     /// The running `odradek` process.
@@ -85,6 +89,7 @@ impl App {
             pending_beside: None,
             failure: None,
             start,
+            start_state: StartState::default(),
             welcome_dialogs: Dialogs::default(),
             running: None,
             last_options: RunOptions::default(),
@@ -164,6 +169,13 @@ impl App {
             if let Some(session) = &mut self.session {
                 session.view.overlays.tour = Some(0);
             }
+        }
+    }
+
+    /// Switches to the layout Watch, and plays the open trace from its beginning.
+    pub fn play_from_start(&mut self) {
+        for command in [Command::Layout(Preset::Watch), Command::First, Command::Play] {
+            self.run(command);
         }
     }
 
@@ -248,7 +260,9 @@ impl App {
             Command::AskRun => self.open_run_dialog(None),
             Command::Run(job) => self.start_run(*job),
             Command::AskLikelihood => self.start_likelihood(),
-            Command::Inject(_) | Command::Gallery | Command::ShowWhy => {}
+            Command::Inject(fault) => self.inject(fault),
+            Command::Gallery => self.show_gallery(),
+            Command::ShowWhy => {}
             Command::StopRun => self.running = None,
             Command::CopyMoment => {
                 if let Some(session) = &mut self.session {
@@ -343,6 +357,7 @@ impl App {
                         self.set_trace_path(&path);
                         self.pending_beside.take().iter().for_each(|second| self.load(second, true));
                     }
+                    self.on_trace_opened(beside);
                 }
                 Some(Err(error)) => {
                     self.failure = Some(error.to_string());

@@ -18,6 +18,7 @@ mod record;
 pub mod result;
 pub mod run;
 pub mod shell;
+pub mod start;
 pub mod timeline;
 
 use std::sync::Arc;
