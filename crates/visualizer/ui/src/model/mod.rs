@@ -71,6 +71,8 @@ use flights::Flights;
 
 /// The bundled trace: with acks=1, an isolated leader loses acknowledged records.
 const EXAMPLE: &[u8] = include_bytes!("../../assets/acks-one-loses.jsonl.zst");
+/// The `verdict.json` of the same run, `odradek run acks-one-loses --seed 1`.
+const EXAMPLE_VERDICT: &str = include_str!("../../assets/acks-one-loses.verdict.json");
 
 /// The direction of a search or step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -173,12 +175,14 @@ impl Model {
         }
     }
 
-    /// Loads the bundled example trace.
+    /// Loads the bundled example trace with its verdict.
     ///
     /// # Panics
     /// If the bundled trace is invalid, which a test rules out.
     pub fn example() -> Model {
-        parse_bytes(EXAMPLE).expect("failed to parse the bundled trace")
+        let mut model = parse_bytes(EXAMPLE).expect("failed to parse the bundled trace");
+        model.set_record(serde_json::from_str(EXAMPLE_VERDICT).ok());
+        model
     }
 
     /// Appends events to the end of the trace.
