@@ -1,9 +1,9 @@
 //! Defines the colour of each broker. None is amber or red, which are reserved for trouble.
 
-/// The colours for a dark background, as `0xRRGGBB`. Brokers take them in turn.
-pub const BROKERS_ON_DARK: [u32; 6] = [0x56B4E9, 0x2FBF9B, 0xA98BF5, 0xC9D98A, 0x5C85F0, 0xB8C4D0];
-/// The same for a light background.
-pub const BROKERS_ON_LIGHT: [u32; 6] = [0x0072B2, 0x007A5E, 0x7446C2, 0x5C6B12, 0x1F3F99, 0x56616C];
+/// The colours for a dark background, as `0xRRGGBB`. Brokers take them in turn. Black text is readable on each.
+pub const BROKERS_ON_DARK: [u32; 6] = [0x64B0EA, 0x4ADB92, 0xA67CF8, 0xA2DB62, 0xC6D2FC, 0xB6F5F5];
+/// The same hues for a light background. White text is readable on each.
+pub const BROKERS_ON_LIGHT: [u32; 6] = [0x0757A8, 0x047B38, 0x6A1BD0, 0x314707, 0x0C1058, 0x054A4A];
 
 /// The index of a broker's colour. Broker 1 has the first.
 pub fn broker_index(id: i32) -> usize {

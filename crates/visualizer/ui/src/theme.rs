@@ -1,7 +1,8 @@
-//! Defines all colours of both themes, based on the Okabe-Ito palette.
+//! Defines all colours of both themes.
 //!
 //! Every colour is a token with one meaning, so tests can check contrast and colour vision once for all panels.
-//! Vermilion is reserved for violations. Colour never carries meaning alone: panels add a glyph, hatching or text.
+//! Blue, green and violet identify brokers, amber and red mean trouble, and everything else is grey. Colour never
+//! carries meaning alone: panels add a glyph, hatching or text.
 
 use egui::Color32;
 
@@ -55,19 +56,19 @@ pub struct Tokens {
     pub link: Color32,
     /// The timeline's cursor.
     pub cursor: Color32,
-    /// Violations, and nothing else.
+    /// Violations, and nothing else. A strong red.
     pub violation: Color32,
     /// Text about violations.
     pub violation_text: Color32,
-    /// Injected faults.
+    /// Injected faults and stopped nodes. A softer red.
     pub fault: Color32,
-    /// Healthy states: up, acknowledged, in sync.
+    /// Healthy states: up, acknowledged, in sync. Neutral, so that trouble and brokers stand out.
     pub good: Color32,
-    /// Out of sync or waiting.
+    /// Out of sync or waiting. Amber.
     pub waiting: Color32,
     /// Down or absent.
     pub absent: Color32,
-    /// Leader epochs, cycled; the number is always printed too.
+    /// Leader epochs, as cycled neutral tones; the number is always printed too.
     pub epochs: [Color32; 5],
     /// Brokers, cycled; see [`Tokens::broker`].
     pub brokers: [u32; figures::colours::BROKERS_ON_DARK.len()],
@@ -91,16 +92,16 @@ static DARK: Tokens = Tokens {
     muted: rgb(0x9DA7B1),
     link: rgb(0x6CC0F0),
     cursor: rgb(0xFFFFFF),
-    violation: rgb(0xD55E00),
-    violation_text: rgb(0xFF8A3D),
-    fault: rgb(0xCC79A7),
-    good: rgb(0x00A87B),
-    waiting: rgb(0xE69F00),
+    violation: rgb(0xFF3B47),
+    violation_text: rgb(0xFF6B72),
+    fault: rgb(0xF47C72),
+    good: rgb(0xA3ADB8),
+    waiting: rgb(0xF0A81C),
     absent: rgb(0x7D8790),
-    epochs: [rgb(0x56B4E9), rgb(0xE69F00), rgb(0x00A87B), rgb(0xF0E442), rgb(0x2F86C4)],
+    epochs: [rgb(0x8FA3B8), rgb(0xD5DDE6), rgb(0x7A8DA2), rgb(0xAEBBC9), rgb(0xE4E9EF)],
     brokers: figures::colours::BROKERS_ON_DARK,
-    kafka: rgb(0x56B4E9),
-    zookeeper: rgb(0xF0E442),
+    kafka: rgb(0x8FA3B8),
+    zookeeper: rgb(0xD5DDE6),
 };
 
 static LIGHT: Tokens = Tokens {
@@ -113,16 +114,16 @@ static LIGHT: Tokens = Tokens {
     muted: rgb(0x525B64),
     link: rgb(0x00588A),
     cursor: rgb(0x000000),
-    violation: rgb(0xD55E00),
-    violation_text: rgb(0xA14600),
-    fault: rgb(0xA84F80),
-    good: rgb(0x00805D),
-    waiting: rgb(0xA87200),
+    violation: rgb(0xE42239),
+    violation_text: rgb(0xBE1228),
+    fault: rgb(0x9F1319),
+    good: rgb(0x56616C),
+    waiting: rgb(0xA86000),
     absent: rgb(0x6B747C),
-    epochs: [rgb(0x338BC0), rgb(0xB07A00), rgb(0x008F69), rgb(0x8F8600), rgb(0x00578A)],
+    epochs: [rgb(0x5B6F85), rgb(0x33404E), rgb(0x62758A), rgb(0x465566), rgb(0x1F2832)],
     brokers: figures::colours::BROKERS_ON_LIGHT,
-    kafka: rgb(0x0072B2),
-    zookeeper: rgb(0x8F8600),
+    kafka: rgb(0x5B6F85),
+    zookeeper: rgb(0x33404E),
 };
 
 impl Tokens {
@@ -142,9 +143,20 @@ impl Tokens {
         trace::broker_id(node).map_or(self.absent, |id| self.broker(id))
     }
 
-    /// Black or white, whichever reads better on `fill`.
+    /// The fill and the text colour of a bar or chip that stands for `colour`.
+    pub fn bar(&self, colour: Color32) -> (Color32, Color32) {
+        (colour, Tokens::on(colour))
+    }
+
+    /// Like [`Tokens::bar`], but calmer: a tint of `colour` under the normal text colour.
+    pub fn tinted_bar(&self, colour: Color32) -> (Color32, Color32) {
+        (self.panel.lerp_to_gamma(colour, 0.28), self.text)
+    }
+
+    /// The colour of text on `fill`. White wherever its contrast suffices, because black on a middle tone is hard to
+    /// read even where its ratio is the higher one.
     pub fn on(fill: Color32) -> Color32 {
-        if contrast(Color32::BLACK, fill) >= contrast(Color32::WHITE, fill) { Color32::BLACK } else { Color32::WHITE }
+        if contrast(Color32::WHITE, fill) >= 4.5 { Color32::WHITE } else { Color32::BLACK }
     }
 }
 
@@ -230,7 +242,20 @@ mod tests {
             ("cursor", tokens.cursor),
         ];
         marks.extend(tokens.epochs.map(|colour| ("epoch", colour)));
+        marks.extend(brokers(tokens).into_iter().map(|colour| ("broker", colour)));
         marks
+    }
+
+    fn brokers(tokens: &Tokens) -> Vec<Color32> {
+        (1..=tokens.brokers.len() as i32).map(|id| tokens.broker(id)).collect()
+    }
+
+    fn assert_distinct(theme: Theme, one: Color32, other: Color32) {
+        for (i, deficiency) in DEFICIENCIES.iter().enumerate() {
+            let (a, b) = (perceived(one, deficiency), perceived(other, deficiency));
+            let distance = a.iter().zip(b).map(|(a, b)| (a - b) * (a - b)).sum::<f32>().sqrt();
+            assert!(distance >= 10.0, "{theme:?} {one:?} {other:?} deficiency {i}: {distance:.1}");
+        }
     }
 
     /// Machado, Oliveira and Fernandes 2009, severity 1, on linear RGB: protan, deutan and tritan vision.
@@ -282,8 +307,10 @@ mod tests {
     fn text_on_filled_marks_has_a_contrast_of_4_5() {
         for theme in [Theme::Dark, Theme::Light] {
             for (name, colour) in marks(theme.tokens()) {
-                let found = contrast(Tokens::on(colour), colour);
-                assert!(found >= 4.5, "{theme:?} {name}: {found:.2}");
+                for (fill, text) in [theme.tokens().bar(colour), theme.tokens().tinted_bar(colour)] {
+                    let found = contrast(text, fill);
+                    assert!(found >= 4.5, "{theme:?} {name}: {found:.2}");
+                }
             }
         }
     }
@@ -311,16 +338,41 @@ mod tests {
                 (0..count).map(|i| (tokens.epochs[i], tokens.epochs[(i + 1) % count])).collect();
             pairs.extend([
                 (tokens.violation, tokens.fault),
+                (tokens.waiting, tokens.fault),
                 (tokens.good, tokens.fault),
                 (tokens.kafka, tokens.zookeeper),
             ]);
             for (one, other) in pairs {
-                for (i, deficiency) in DEFICIENCIES.iter().enumerate() {
-                    let (a, b) = (perceived(one, deficiency), perceived(other, deficiency));
-                    let distance = a.iter().zip(b).map(|(a, b)| (a - b) * (a - b)).sum::<f32>().sqrt();
-                    assert!(distance >= 10.0, "{theme:?} {one:?} {other:?} deficiency {i}: {distance:.1}");
-                }
+                assert_distinct(theme, one, other);
             }
+        }
+    }
+
+    #[test]
+    fn brokers_differ_from_each_other_and_from_trouble_and_health_for_protan_deutan_and_tritan_vision() {
+        for theme in [Theme::Dark, Theme::Light] {
+            let (tokens, brokers) = (theme.tokens(), brokers(theme.tokens()));
+            let states = [tokens.violation, tokens.fault, tokens.waiting, tokens.good, tokens.absent];
+            for (i, broker) in brokers.iter().enumerate() {
+                brokers[..i].iter().chain(&states).for_each(|other| assert_distinct(theme, *broker, *other));
+            }
+        }
+    }
+
+    #[test]
+    fn only_trouble_is_amber_or_red() {
+        for theme in [Theme::Dark, Theme::Light] {
+            for (name, colour) in marks(theme.tokens()) {
+                let is_warm = colour.r() > colour.g() && colour.r() > colour.b();
+                assert_eq!(is_warm, ["violation", "fault", "waiting"].contains(&name), "{theme:?} {name}");
+            }
+        }
+    }
+
+    #[test]
+    fn filled_marks_of_the_light_theme_have_white_text() {
+        for (name, colour) in marks(&LIGHT) {
+            assert_eq!(LIGHT.bar(colour).1, Color32::WHITE, "{name}");
         }
     }
 
