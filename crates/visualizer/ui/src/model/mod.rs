@@ -28,6 +28,7 @@ mod services;
 mod story;
 mod tally;
 mod traffic;
+pub(crate) mod wording;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};

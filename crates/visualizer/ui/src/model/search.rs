@@ -4,7 +4,6 @@ use std::fmt;
 use std::str::FromStr;
 
 use scenario::{FaultType, System};
-use state::describe_on;
 use trace::{DeadLetter, Event, EventId, EventKind, Name, Partition, QuorumRole, StopReason, ZabRole, message_id};
 
 use super::facts::{Class, Severity, classify, offsets_of};
@@ -363,7 +362,7 @@ impl Term {
 fn contains(system: System, event: &Event, text: &str) -> bool {
     message_in(event).is_some_and(|id| id == message_id(text.as_bytes()))
         || event.node.as_str().contains(text)
-        || describe_on(system, &event.kind).to_lowercase().contains(text)
+        || super::wording::describe_kind(system, &event.kind).to_lowercase().contains(text)
 }
 
 struct Search<'a> {

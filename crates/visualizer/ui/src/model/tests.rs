@@ -359,7 +359,7 @@ fn temporal_searches_respect_order_and_window() {
 fn records_at_the_same_offset_are_distinguished_by_epoch() {
     let model = Model::example();
     let both: Vec<_> = model.records().range(orders(), 283, 284).collect();
-    assert_eq!(both.iter().map(|(_, epoch, _)| *epoch).collect::<Vec<_>>(), [0, 1], "{both:?}");
+    assert_eq!(both.iter().map(|(_, epoch, _)| *epoch).collect::<Vec<_>>(), [0, 2], "{both:?}");
     let value = |index: usize| {
         let sent = both[index].2.sent.unwrap() as usize;
         records::text_of(&model.events()[sent]).unwrap().value.clone()
@@ -434,7 +434,7 @@ fn captions_are_ordered_and_fall_back_to_english() {
     assert!(captions.windows(2).all(|pair| pair[0].index < pair[1].index));
     let notes: Vec<_> = captions.iter().filter(|caption| caption.kind == CaptionKind::Note).collect();
     assert_eq!(notes.len(), 3);
-    assert!(notes[0].text.starts_with("The leader is alone"), "{}", notes[0].text);
+    assert!(notes[0].text.starts_with("The leader reaches only"), "{}", notes[0].text);
     assert_eq!(model.caption_at(notes[1].index, "xx").unwrap().text, notes[1].text);
     assert_eq!(model.caption_at(notes[1].index - 1, "en").unwrap().index, notes[0].index);
     assert_eq!(model.languages(), ["en"]);

@@ -36,7 +36,7 @@ impl Model {
 
     /// Describes an event in one line, with a message's name in place of its id.
     pub fn describe(&self, event: &Event) -> String {
-        let text = state::describe_on(self.system(), &event.kind);
+        let text = crate::model::wording::describe(self, event);
         match message_in(event) {
             Some(id) => text.replacen(&id.to_string(), &self.message_name(id), 1),
             None => text,
