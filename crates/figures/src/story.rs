@@ -33,7 +33,7 @@ pub enum Kind {
 impl Entry {
     /// The time, such as `12.000s`.
     pub fn time(&self) -> String {
-        format!("{:.3}s", self.at as f64 / 1e9)
+        crate::text::format_time(self.at)
     }
 }
 

@@ -1,5 +1,6 @@
-//! Builds the headline above the panels: the first violation and the fault that caused it.
+//! Builds the headline above the panels: the result, and the fault behind the first violation.
 
+use figures::outcome::describe_check;
 use trace::EventKind;
 
 use crate::layout::format_time;
@@ -26,34 +27,20 @@ impl Story {
         {
             return Story { sentence: model.describe(event), violation: Some(index), fault: None };
         }
-        let Some(violation) = outline.violations.first() else {
-            let suffix = match model.plan() {
-                Some(plan) if !plan.intent.is_empty() => format!(" The scenario's intent: {}", plan.intent),
-                _ => String::new(),
-            };
-            let faults = outline.faults.len();
-            let sentence = match (model.is_empty(), model.problem()) {
-                (true, _) => "The trace holds no events.".into(),
-                // Violations found later are missing from the file.
-                (_, Some(_)) => {
-                    format!("The trace is cut off; no violation up to there, {}.{suffix}", describe_fault_count(faults))
-                }
-                _ => format!("No oracle found a violation; {}.{suffix}", describe_fault_count(faults)),
-            };
-            return Story { sentence, violation: None, fault: None };
-        };
-        let fault = causing_fault(model, violation.index).map(|index| (index, describe_fault(model, index)));
-        let expected = if violation.expected { " (the scenario expects it)" } else { "" };
-        let sentence = format!("{} violated{expected}: {}.", violation.oracle, violation.summary.trim_end_matches('.'));
-        Story { sentence, violation: Some(violation.index), fault }
+        let violation = outline.violations.first().map(|violation| violation.index);
+        let fault = violation.and_then(|violation| causing_fault(model, violation));
+        Story { sentence: sentence(model), violation, fault: fault.map(|index| (index, describe_fault(model, index))) }
     }
 }
 
-fn describe_fault_count(faults: usize) -> String {
-    match faults {
-        0 => "no fault was injected".into(),
-        1 => "one fault was injected".into(),
-        faults => format!("{faults} faults were injected"),
+fn sentence(model: &Model) -> String {
+    match (model.outcome(), model.outline().violations.iter().min_by_key(|violation| violation.expected)) {
+        _ if model.is_empty() => "The trace holds no events.".into(),
+        (Some(outcome), _) => outcome.headline(model.system()),
+        (None, Some(violation)) => format!("The {}.", describe_check(violation.oracle.as_str(), violation.expected)),
+        // Violations found later are missing from the file.
+        (None, None) if model.problem().is_some() => "The trace is cut off, and shows no violation up to there.".into(),
+        (None, None) => "The trace shows no violation; without a verdict, losses are unknown.".into(),
     }
 }
 
@@ -76,6 +63,6 @@ fn describe_fault(model: &Model, index: usize) -> String {
         EventKind::FaultBegan { fault, kind, target } => {
             format!("{kind} {target} at {} ({fault})", format_time(event.at))
         }
-        other => state::describe(other),
+        _ => model.describe(event),
     }
 }

@@ -129,7 +129,7 @@ fn bars(model: &Model, view: &View, waits: &[Wait]) -> Vec<WaitBar> {
     bars
 }
 
-/// A reader's lag over time: the number of records that it had yet to process.
+/// A reader's lag over time, as [`Model::total_lag`] gives it.
 #[derive(Clone, PartialEq, Debug)]
 pub struct LagLane {
     /// The group, or the consumer if it has no group.

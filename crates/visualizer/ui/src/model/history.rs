@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use figures::kafka::{LeaderSpan, LeaderTracker};
 use state::{ClusterState, may_silence};
 use trace::{Event, EventKind, Name, Partition, Phase, StopReason};
 
 use super::Counted;
-use super::kafka::history::{ControllerSpan, IsrStep, LeaderSpan, Removal};
+use super::kafka::history::{ControllerSpan, IsrStep, Removal};
 use super::story::CaptionKind;
 
 /// A period in which a node's process was down or paused.
@@ -49,6 +50,9 @@ pub struct History {
     pub(crate) captioned: Vec<(u32, CaptionKind)>,
     /// The events of sends that were acknowledged, failed and ended with an unknown outcome, each in order.
     pub(crate) operations: [Vec<u32>; 3],
+    /// The events at which a consumer group changed its state, in order.
+    pub(super) group_changes: Vec<u32>,
+    leader_tracker: LeaderTracker,
 }
 
 impl History {
@@ -67,6 +71,7 @@ impl History {
             }
             _ => {}
         }
+        self.leader_tracker.observe(&mut self.leaders, index, event);
         self.push_kafka(index, event, before);
     }
 

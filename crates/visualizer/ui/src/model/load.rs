@@ -11,7 +11,8 @@ use std::thread;
 
 use trace::{Event, EventId, Header, TraceError, TraceReader};
 
-use super::{Follower, Model, RunRecord};
+use super::record::read_verdict;
+use super::{Follower, Model};
 
 /// Large enough that passing a chunk between threads is cheap, and small enough for smooth progress.
 const CHUNK_BYTES: usize = 1 << 20;
@@ -146,7 +147,9 @@ fn load_file(path: &PathBuf, counters: &Counters) -> Result<Loaded, LoadError> {
     }
     counters.total.store(metadata.len(), Ordering::Relaxed);
     let (mut model, end) = read(file, counters).map_err(|error| LoadError(format!("{}: {error}", path.display())))?;
-    model.set_record(RunRecord::beside(path));
+    if let Some(verdict) = path.parent().and_then(read_verdict) {
+        model.set_verdict(&verdict);
+    }
     let follower = end.map(|end| Follower::new(path.clone(), end));
     Ok(Loaded { model, follower })
 }

@@ -33,18 +33,21 @@ pub(crate) mod wording;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
+use figures::kafka::Lag;
+use figures::outcome::Outcome;
 use scenario::{Plan, System};
 use state::{Causes, ClusterState, KeyFrames, Router};
 use trace::{Event, EventId, EventKind, Header, Name, Partition};
 
 pub use comparison::{Divergence, first_divergence};
 pub use facts::{Class, Severity, classify};
+pub use figures::kafka::LeaderSpan;
 pub use flights::{Fate, Flying};
 pub use follow::Follower;
 pub use history::{Downtime, History};
 pub use index::{BLOCK, Index};
 pub use kafka::groups::{Generation, GroupHistory, Groups, Owned};
-pub use kafka::history::{ControllerSpan, IsrStep, LeaderSpan, Removal};
+pub use kafka::history::{ControllerSpan, IsrStep, Removal};
 pub use kafka::transactions::{Transaction, Transactions};
 pub use life::{Life, LifeStep, ReaderFate};
 pub use life_event::LifeEvent;
@@ -69,6 +72,7 @@ pub use crate::compat::{Happened, MOST_RECORDS, Parting, parting};
 
 use effects::Effects;
 use flights::Flights;
+use story::StoryFold;
 
 /// The bundled trace: with acks=1, an isolated leader loses acknowledged records.
 const EXAMPLE: &[u8] = include_bytes!("../../assets/acks-one-loses.jsonl.zst");
@@ -129,7 +133,10 @@ pub struct Model {
     traffic: Traffic,
     outline: Outline,
     programs: Programs,
+    lag: Lag,
+    story: Mutex<StoryFold>,
     record: Option<RunRecord>,
+    outcome: Option<Outcome>,
     frames: KeyFrames,
     /// The last requested state and the number of events folded into it. Continuing from it is cheaper than from a key
     /// frame.
@@ -156,6 +163,8 @@ impl Model {
             outline: Outline::new(plan.as_ref()),
             programs: Programs::new(plan.as_ref()),
             services: Services::new(plan.as_ref()),
+            lag: Lag::new(plan.as_ref()),
+            story: Mutex::new(StoryFold::new(plan.as_ref())),
             plan,
             header,
             problem: None,
@@ -171,6 +180,7 @@ impl Model {
             tallies: Tallies::default(),
             traffic: Traffic::default(),
             record: None,
+            outcome: None,
             frames: KeyFrames::new(state),
             last_state_requested: Mutex::new(None),
         }
@@ -182,7 +192,7 @@ impl Model {
     /// If the bundled trace is invalid, which a test rules out.
     pub fn example() -> Model {
         let mut model = parse_bytes(EXAMPLE).expect("failed to parse the bundled trace");
-        model.set_record(serde_json::from_str(EXAMPLE_VERDICT).ok());
+        model.set_verdict(EXAMPLE_VERDICT);
         model
     }
 
@@ -220,11 +230,14 @@ impl Model {
         let outages = Services::outages(event, self.frames.state());
         let is_new_for_queues = self.queues.push_before(event, self.frames.state());
         self.frames.push(event);
+        self.lag.observe(event);
+        self.push_story(event);
         self.traffic.push(&self.events, index, event, self.frames.state());
         if is_new_for_queues {
             self.push_queue(index, event);
         }
         self.services.push((index, event), outages, self.frames.state(), &self.transactions);
+        self.services.sample_lag(self.frames.state(), &self.lag);
     }
 
     pub(crate) fn reserve(&mut self, events: usize) {
@@ -233,10 +246,6 @@ impl Model {
 
     pub(crate) fn set_problem(&mut self, problem: Option<String>) {
         self.problem = problem;
-    }
-
-    pub(crate) fn set_record(&mut self, record: Option<RunRecord>) {
-        self.record = record;
     }
 
     /// The first line of the file.
@@ -421,9 +430,15 @@ impl Model {
         self.frames.state()
     }
 
-    /// The `verdict.json` next to the trace, if there is one.
-    pub fn record(&self) -> Option<&RunRecord> {
-        self.record.as_ref()
+    /// A reader's lag in a partition, as `lag()` in a scenario defines it. `reader` is a group or a consumer's node; a
+    /// member stands for its group. `None` if the lag is unknown.
+    pub fn lag(&self, state: &ClusterState, reader: Name, partition: Partition) -> Option<i64> {
+        self.lag.in_partition(state, reader, partition)
+    }
+
+    /// The sum of [`Model::lag`] over all partitions of a reader, or of its group.
+    pub fn total_lag(&self, state: &ClusterState, reader: Name) -> Option<i64> {
+        self.lag.total(state, reader)
     }
 
     /// The lists of the outline panel.

@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
+use figures::outcome::Outcome;
 use serde::Deserialize;
+
+use super::Model;
 
 /// The fields of `verdict.json` that the app shows. Fields that another version lacks get their defaults.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Deserialize)]
@@ -42,7 +45,30 @@ impl RunRecord {
 
     /// Reads the `verdict.json` in a run directory. `None` if it is missing or invalid.
     pub fn in_folder(folder: &Path) -> Option<RunRecord> {
-        let text = std::fs::read_to_string(folder.join("verdict.json")).ok()?;
-        serde_json::from_str(&text).ok()
+        serde_json::from_str(&read_verdict(folder)?).ok()
+    }
+}
+
+/// The text of the `verdict.json` in a run directory.
+pub(super) fn read_verdict(folder: &Path) -> Option<String> {
+    std::fs::read_to_string(folder.join("verdict.json")).ok()
+}
+
+impl Model {
+    /// Takes the text of a `verdict.json`, unless it is invalid or belongs to another run.
+    pub(crate) fn set_verdict(&mut self, text: &str) {
+        let is_own = |record: &RunRecord| record.scenario == self.header.scenario && record.seed == self.header.seed;
+        self.record = serde_json::from_str(text).ok().filter(is_own);
+        self.outcome = self.record.as_ref().and_then(|_| serde_json::from_str(text).ok());
+    }
+
+    /// The `verdict.json` next to the trace, if there is one.
+    pub fn record(&self) -> Option<&RunRecord> {
+        self.record.as_ref()
+    }
+
+    /// The figures of that `verdict.json`. A trace alone does not tell what was lost, because it lacks the final read.
+    pub fn outcome(&self) -> Option<&Outcome> {
+        self.outcome.as_ref()
     }
 }

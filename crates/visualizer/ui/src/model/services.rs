@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use figures::kafka::Lag;
 use scenario::Plan;
 use state::{ClusterState, OUTAGE_THRESHOLD_NS};
 use trace::{Event, EventKind, Name, Partition, Phase};
@@ -54,8 +55,6 @@ struct ReadProgress {
     since: Option<u64>,
     /// The offset after the last record polled.
     position: i64,
-    /// The offset after the last record processed.
-    processed: i64,
 }
 
 /// A consumer group, or a consumer without a group.
@@ -63,7 +62,7 @@ struct ReadProgress {
 pub struct Reader {
     /// The service whose nodes read.
     pub service: Name,
-    /// Samples of the time (ns) and the number of unprocessed records.
+    /// Samples of the time (ns) and the lag, as [`Model::total_lag`](super::Model::total_lag) gives it.
     pub lag: Vec<(u64, i64)>,
     /// The finished waits.
     waits: Vec<Wait>,
@@ -103,7 +102,7 @@ pub struct Services {
     pub work: BTreeMap<Name, Work>,
     /// The finished waits for acknowledgements, by service.
     ack_waits: BTreeMap<Name, Vec<Wait>>,
-    /// The service of each group whose members are programs. Their polls are invisible, so their lag is that of their commits.
+    /// The service of each group whose members are programs. Their polls are invisible, so only a commit shows such a reader.
     program_groups: BTreeMap<Name, Name>,
     next_sample: u64,
     /// Whether the services have stopped. Only the auditor reads from then on.
@@ -193,8 +192,7 @@ impl Services {
                 if let Some(service) = service_of(event.node) {
                     self.work.entry(service).or_default().sent.push(index as u32);
                 }
-                let polling = self.readers.iter_mut().filter(|(name, _)| !self.program_groups.contains_key(name));
-                for progress in polling.filter_map(|(_, reader)| reader.partitions.get_mut(partition)) {
+                for progress in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
                     progress.since.get_or_insert(event.at);
                 }
             }
@@ -220,24 +218,13 @@ impl Services {
                 }
                 self.move_position(event, *partition, offset.saturating_add(1), (state, transactions));
             }
-            EventKind::RecordProcessed { partition, offset, .. } => {
-                let reader = reader(&mut self.readers, event.node, state);
-                if let Some(progress) = reader.and_then(|reader| reader.partitions.get_mut(partition)) {
-                    progress.processed = progress.processed.max(offset.saturating_add(1));
-                }
-            }
-            EventKind::OffsetCommitted { group, partition, offset, .. } => {
+            EventKind::OffsetCommitted { group, .. } => {
                 if let Some(service) = self.program_groups.get(group) {
-                    let reader = self.readers.entry(*group).or_insert_with(|| Reader::new(*service));
-                    reader.partitions.entry(*partition).or_default().processed = *offset;
+                    self.readers.entry(*group).or_insert_with(|| Reader::new(*service));
                 }
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => self.stop(state, transactions),
             _ => {}
-        }
-        if event.at >= self.next_sample {
-            self.next_sample = event.at.saturating_add(LAG_SAMPLE_NANOS);
-            self.sample(state);
         }
     }
 
@@ -269,16 +256,15 @@ impl Services {
         }
     }
 
-    fn sample(&mut self, state: &ClusterState) {
-        let partition_lag = |(partition, progress): (&Partition, &ReadProgress)| {
-            let leader = state.partitions.get(partition).and_then(|state| state.leading_replica());
-            leader.map_or(0, |leader| leader.high_watermark.saturating_sub(progress.processed).max(0))
-        };
-        for reader in self.readers.values_mut() {
-            let lag = reader.partitions.iter().map(partition_lag).fold(0, i64::saturating_add);
-            if reader.lag.last().is_none_or(|(_, last)| *last != lag) {
-                reader.lag.push((state.at, lag));
-            }
+    /// Samples the lag of all readers if a sample is due.
+    pub(super) fn sample_lag(&mut self, state: &ClusterState, lag: &Lag) {
+        if self.stopped || state.at < self.next_sample {
+            return;
+        }
+        self.next_sample = state.at.saturating_add(LAG_SAMPLE_NANOS);
+        for (name, reader) in &mut self.readers {
+            let changed = lag.total(state, *name).filter(|lag| reader.lag.last().is_none_or(|(_, last)| last != lag));
+            reader.lag.extend(changed.map(|lag| (state.at, lag)));
         }
     }
 

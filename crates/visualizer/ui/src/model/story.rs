@@ -1,11 +1,44 @@
-//! Builds the captions of a run: phases, faults, the scenario's notes and violations.
+//! Builds the story of a run, and its captions: phases, faults, the scenario's notes and violations.
 
 use std::collections::BTreeSet;
+use std::sync::PoisonError;
+use std::time::Instant;
 
-use state::describe;
-use trace::{EventKind, Phase};
+use figures::story::{Entry, Kind, entries};
+use scenario::Plan;
+use state::{ClusterState, DigestBuilder};
+use trace::{Event, EventKind, Phase};
 
 use super::Model;
+
+/// The beginning of a note's line in the story.
+const NOTE_PREFIX: &str = "note: ";
+/// The story of a growing trace is refreshed without a pause up to this number of events.
+const SMALL_TRACE_EVENTS: usize = 20_000;
+/// Refreshing the story of a larger trace takes at most one part in this many of the time.
+const REFRESH_PAUSE_FACTOR: u32 = 50;
+
+/// The story in the making. A [`DigestBuilder`] yields its story only once, so a trace that grows afterwards is replayed.
+pub(super) struct StoryFold {
+    /// `None` once the story was requested.
+    builder: Option<DigestBuilder>,
+    /// The story, with the number of each note in place of its text.
+    entries: Vec<Entry>,
+    /// The number of events that `entries` covers.
+    events: usize,
+    next_refresh: Instant,
+}
+
+impl StoryFold {
+    pub(super) fn new(plan: Option<&Plan>) -> StoryFold {
+        StoryFold { builder: Some(new_builder(plan)), entries: Vec::new(), events: 0, next_refresh: Instant::now() }
+    }
+}
+
+fn new_builder(plan: Option<&Plan>) -> DigestBuilder {
+    let notes = 0..plan.map_or(0, |plan| plan.notes.len());
+    DigestBuilder::new(String::new(), notes.map(|note| note.to_string()).collect())
+}
 
 /// The kind of event that a caption describes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,14 +74,53 @@ impl Model {
         self.history.captioned.iter().map(|entry| self.caption(*entry, language)).collect()
     }
 
-    /// The story that `odradek run` prints, with the notes in `language`.
-    pub fn story(&self, language: &str) -> Vec<figures::story::Entry> {
-        let entry = |caption: Caption| figures::story::Entry {
-            at: caption.at,
-            kind: figures::story::Kind::Heading,
-            text: caption.text,
+    /// The story that `odradek run` prints, with all notes in `language`. Cheap enough for every frame. The story of a
+    /// large trace that grows may be a few seconds behind.
+    pub fn story(&self, language: &str) -> Vec<Entry> {
+        let mut fold = self.story.lock().unwrap_or_else(PoisonError::into_inner);
+        let start = Instant::now();
+        let is_due = fold.events != self.len() && (self.len() <= SMALL_TRACE_EVENTS || start >= fold.next_refresh);
+        if let Some(builder) = fold.builder.take().or_else(|| is_due.then(|| self.replay_story())) {
+            (fold.entries, fold.events) = (self.finish_story(builder), self.len());
+            fold.next_refresh = start + start.elapsed() * REFRESH_PAUSE_FACTOR;
+        }
+        let translate = |entry: &Entry| match entry.kind {
+            Kind::Note => {
+                let note = self.note(entry.text.strip_prefix(NOTE_PREFIX)?.parse().ok()?, language)?;
+                Some(Entry { text: format!("{NOTE_PREFIX}{}", state::one_line(note)), ..*entry })
+            }
+            _ => Some(entry.clone()),
         };
-        self.captions(language).into_iter().map(entry).collect()
+        fold.entries.iter().filter_map(translate).collect()
+    }
+
+    /// Adds an event, which the state already includes, to the story.
+    pub(super) fn push_story(&mut self, event: &Event) {
+        if let Some(builder) = &mut self.story.get_mut().unwrap_or_else(PoisonError::into_inner).builder {
+            builder.observe(event, self.frames.state());
+        }
+    }
+
+    fn replay_story(&self) -> DigestBuilder {
+        let mut builder = new_builder(self.plan());
+        let mut state = ClusterState::clone(&self.frames.state_after(&self.events, 0, None));
+        for event in &self.events {
+            state.apply(event);
+            builder.observe(event, &state);
+        }
+        builder
+    }
+
+    fn finish_story(&self, builder: DigestBuilder) -> Vec<Entry> {
+        let mut story = entries(&builder.finish(Vec::new(), self.last_state()));
+        // The digest lacks the last notes if no chapter is open, as in a trace that ends before its first fault.
+        let listed = story.iter().filter(|entry| entry.kind == Kind::Note).count();
+        for event in self.outline.notes.iter().skip(listed).map(|index| &self.events[*index as usize]) {
+            let EventKind::NoteShown { note } = event.kind else { continue };
+            let entry = Entry { at: event.at, kind: Kind::Note, text: format!("{NOTE_PREFIX}{note}") };
+            story.insert(story.partition_point(|it| it.at <= event.at), entry);
+        }
+        story
     }
 
     /// The newest caption at or before an event.
@@ -75,7 +147,7 @@ impl Model {
         let event = &self.events[index as usize];
         let text = match &event.kind {
             EventKind::NoteShown { note } => {
-                self.note(*note, language).map_or_else(|| describe(&event.kind), ToOwned::to_owned)
+                self.note(*note, language).map_or_else(|| self.describe(event), ToOwned::to_owned)
             }
             EventKind::Violation { oracle, summary, .. } => format!("{oracle} violated: {summary}"),
             EventKind::PhaseBegan { phase } => match phase {
@@ -87,7 +159,7 @@ impl Model {
                 }
                 Phase::Verify => "Verify: the clients have stopped; every log is read from start to end.".into(),
             },
-            kind => describe(kind),
+            _ => self.describe(event),
         };
         Caption { index: index as usize, at: event.at, kind, text }
     }

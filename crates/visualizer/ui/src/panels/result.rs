@@ -1,6 +1,7 @@
-//! Paints the result of the run: the verdict, and each service's totals and longest wait.
+//! Paints the result of the run: the figures, the verdict, and each service's totals and longest wait.
 
 use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
+use figures::outcome::{Figure, Outcome};
 
 use crate::app::command::Command;
 use crate::layout::{ResultRow, Thing};
@@ -10,9 +11,17 @@ use crate::panels::Scene;
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         ui.spacing_mut().item_spacing.y = 1.0;
-        if let Some(verdict) = &scene.result.verdict {
-            ui.label(RichText::new(verdict).color(scene.tokens.text));
+        match scene.model.outcome() {
+            Some(outcome) => show_figures(scene, ui, outcome),
+            None => {
+                let text = "Lost, done twice, aborted: unknown, because there is no verdict.json beside the trace.";
+                ui.label(RichText::new(text).color(scene.tokens.muted));
+            }
         }
+        if let Some(verdict) = &scene.result.verdict {
+            ui.label(RichText::new(verdict).small().color(scene.tokens.muted));
+        }
+        ui.add_space(4.0);
         for row in &scene.result.rows {
             show_row(scene, ui, row, commands);
         }
@@ -20,6 +29,27 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             ui.label(RichText::new("No service sent or read anything.").color(scene.tokens.muted));
         }
     });
+}
+
+fn show_figures(scene: &Scene, ui: &mut Ui, outcome: &Outcome) {
+    ui.horizontal_wrapped(|ui| {
+        ui.spacing_mut().item_spacing.x = 14.0;
+        for figure in outcome.figures() {
+            let (text, colour) = match figure.count {
+                None => (format!("{}: unknown", figure.label), scene.tokens.muted),
+                Some(0) => (format!("0 {}", figure.label), scene.tokens.text),
+                Some(_) => {
+                    let colour =
+                        if figure.label == Figure::LOST { scene.tokens.violation_text } else { scene.tokens.waiting };
+                    (format!("{} {}", figure.count_text(), figure.label), colour)
+                }
+            };
+            ui.add(egui::Label::new(RichText::new(text).size(15.0).color(colour)).extend());
+        }
+    });
+    if let Some(done_twice) = outcome.describe_done_twice() {
+        ui.label(RichText::new(done_twice).color(scene.tokens.text));
+    }
 }
 
 fn show_row(scene: &Scene, ui: &mut Ui, row: &ResultRow, commands: &mut Vec<Command>) {

@@ -85,7 +85,7 @@ fn a_partition_without_a_leader_or_live_owner_is_labelled_and_listed_first() {
     assert!(has_label(&harness, "partition email/0: no leader for 2."));
     run(&mut harness, Command::GoTo("35s".parse().unwrap()));
     let dead = harness.get_by_label_contains("its owner mail-service-0 is down, lag ");
-    let healthy = harness.get_by_label_contains(": leader 3, 3 of 3 in sync");
+    let healthy = harness.get_by_label_contains(": broker-3 leads, in sync: 1, 2, 3");
     assert!(dead.rect().top() < healthy.rect().top());
 }
 

@@ -3,17 +3,18 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use figures::kafka::Lag;
 use state::{ClusterState, PartitionState, is_internal};
-use trace::{Name, Partition};
+use trace::{Name, Partition, broker_name};
 
 use crate::model::{Model, Severity};
 
 /// A partition's health at an instant.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Health {
-    /// The leader, or how long there has been none: `no leader for 3.0 s`.
+    /// The leader, or how long there has been none: `broker-3 leads`, `no leader for 3.0 s`.
     pub leader: String,
-    /// The size of the ISR: `2 of 3 in sync`.
+    /// The ISR: `in sync: 1, 3`.
     pub isr: String,
     /// `Error` without a leader, `Warning` if the partition or one of its groups is blocked.
     pub severity: Severity,
@@ -32,7 +33,7 @@ pub struct ReaderHealth {
     pub owner: String,
     /// Whether the partition has no working owner.
     pub unread: bool,
-    /// The leader's high watermark minus the group's committed offset.
+    /// The group's lag, as [`Model::lag`] gives it.
     pub lag: i64,
 }
 
@@ -45,7 +46,7 @@ impl Health {
             }
             _ => {
                 let worst = if self.severity == Severity::Warning { &self.isr } else { &self.leader };
-                [format!("{}, {}", self.leader, self.isr), worst.clone()]
+                [format!("{}, {}", self.leader, self.isr), worst.trim_end_matches(" leads").to_owned()]
             }
         }
     }
@@ -60,15 +61,26 @@ impl Health {
     }
 }
 
-/// Returns a partition's health, or `None` if the partition does not exist.
+impl Model {
+    /// Returns a partition's health, or `None` if the partition does not exist.
+    pub fn health(&self, state: &ClusterState, partition: Partition) -> Option<Health> {
+        health_with_lag(state, partition, |group| self.lag(state, group, partition))
+    }
+}
+
+/// Like [`Model::health`], but the lag includes transaction markers and aborted records, which a state does not know.
 pub fn health(state: &ClusterState, partition: Partition) -> Option<Health> {
+    health_with_lag(state, partition, |group| Lag::default().in_partition(state, group, partition))
+}
+
+fn health_with_lag(state: &ClusterState, partition: Partition, lag: impl Fn(Name) -> Option<i64>) -> Option<Health> {
     let partition_state = state.partitions.get(&partition).filter(|partition_state| !partition_state.deleted)?;
     let leader = match (partition_state.leaderless_since, partition_state.leader) {
         (Some(since), _) => format!("no leader for {:.1} s", state.at.saturating_sub(since) as f64 / 1e9),
-        (None, Some(leader)) => format!("leader {leader}"),
+        (None, Some(leader)) => format!("{} leads", broker_name(leader)),
         (None, None) => "no leader".to_owned(),
     };
-    let because = state.obstacle_of_partition(partition, 0).map(|obstacle| obstacle.words);
+    let because = state.obstacle_of_partition(partition, 0).map(|_| describe_problem(state, partition_state));
     let readers: Vec<ReaderHealth> = state
         .groups
         .iter()
@@ -78,21 +90,47 @@ pub fn health(state: &ClusterState, partition: Partition) -> Option<Health> {
         })
         .map(|(name, group)| {
             let owner = group.members.values().find(|member| member.assigned.contains(&partition));
-            let owner_obstacle = owner.and_then(|owner| state.obstacle_of_node(owner.client));
-            let high_watermark = partition_state.leading_replica().map_or(0, |leader| leader.high_watermark);
-            let committed = group.committed.get(&partition).map_or(0, |committed| committed.offset);
+            let owner_obstacle = owner.and_then(|owner| describe_node_problem(state, owner.client));
             let unread = owner.is_none() || owner_obstacle.is_some();
             let owner = match (owner, owner_obstacle) {
                 (None, _) => "no member owns it".to_owned(),
                 (Some(owner), None) => format!("{} owns it", owner.client),
-                (Some(_), Some(owner_obstacle)) => format!("its owner {}", owner_obstacle.words),
+                (Some(_), Some(owner_obstacle)) => format!("its owner {owner_obstacle}"),
             };
-            ReaderHealth { group: *name, owner, unread, lag: high_watermark.saturating_sub(committed).max(0) }
+            ReaderHealth { group: *name, owner, unread, lag: lag(*name).unwrap_or(0) }
         })
         .collect();
     let severity = severity(partition_state, because.is_some() || readers.iter().any(|reader| reader.unread));
-    let isr = format!("{} of {} in sync", partition_state.isr.len(), partition_state.assignment.len());
+    let isr = format!("in sync: {}", figures::text::broker_ids(partition_state.isr));
     Some(Health { leader, isr, severity, because, readers })
+}
+
+/// Describes why a partition has no working leader, or lacks replicas.
+fn describe_problem(state: &ClusterState, partition: &PartitionState) -> String {
+    let problem = |broker: i32| describe_node_problem(state, broker_name(broker));
+    let Some(leader) = partition.leader else {
+        let problems: Vec<String> = partition.isr.iter().filter_map(problem).collect();
+        return if problems.is_empty() { "no leader is elected yet".to_owned() } else { problems.join(", ") };
+    };
+    if let Some(problem) = problem(leader) {
+        return format!("its leader {problem}");
+    }
+    let missing = partition.assignment.iter().filter(|broker| !partition.isr.contains(*broker));
+    let describe = |broker| match problem(broker) {
+        Some(problem) => format!("{problem} and not in sync"),
+        None => format!("{} is not in sync", broker_name(broker)),
+    };
+    missing.map(describe).collect::<Vec<_>>().join(", ")
+}
+
+/// Describes why a node is unavailable: `broker-1 is cut off`.
+fn describe_node_problem(state: &ClusterState, node: Name) -> Option<String> {
+    let obstacle = state.obstacle_of_node(node)?;
+    Some(match state.faults.values().find(|fault| fault.event == obstacle.event) {
+        Some(fault) if fault.kind.as_str() == "isolate" => format!("{node} is cut off"),
+        Some(fault) => format!("{node} is affected by the fault {}", fault.kind),
+        None => obstacle.words,
+    })
 }
 
 fn severity(partition: &PartitionState, is_blocked: bool) -> Severity {

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use state::ClusterState;
 use trace::{Event, EventKind, GroupState, Name, Partition, Phase};
 
+use crate::model::Model;
+
 /// A period in which a client believed it owned a partition. Another client may have been assigned the partition before
 /// this one noticed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -17,17 +19,24 @@ pub struct Owned {
     pub to: Option<usize>,
 }
 
-/// A period in which a group was stable, or was rebalancing.
+/// A period in which a group was stable, empty or rebalancing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Generation {
     /// The generation id.
     pub number: i32,
     /// The number of members.
     pub members: u32,
-    /// Whether all members had received their assignment.
+    /// Whether no rebalance was in progress.
     pub stable: bool,
     /// The index of the event at which the period starts. The next period ends it.
     pub from: usize,
+}
+
+impl Generation {
+    /// Whether the group had no members and waited for none.
+    pub fn is_empty(&self) -> bool {
+        self.stable && self.members == 0
+    }
 }
 
 /// The history of one consumer group.
@@ -56,11 +65,19 @@ impl Groups {
         }
         match &event.kind {
             EventKind::GroupStateChanged { group, state, generation, members } => {
-                let (number, members, stable) = (*generation, *members, *state == GroupState::Stable);
+                let is_empty = matches!(state, GroupState::Empty | GroupState::Dead);
+                let (stable, members) = (is_empty || *state == GroupState::Stable, if is_empty { 0 } else { *members });
+                let next = Generation { number: *generation, members, stable, from: index };
                 let generations = &mut self.all.entry(*group).or_default().generations;
-                // A rebalance passes through two states but counts as one period.
-                if stable || generations.last().is_none_or(|last| last.stable) {
-                    generations.push(Generation { number, members, stable, from: index });
+                // A rebalance passes through two states, and a new coordinator reports the current generation again.
+                let continues = |last: &Generation| match (last.stable, stable) {
+                    (true, true) => {
+                        (last.number, last.members) == (next.number, members) || (last.is_empty() && is_empty)
+                    }
+                    (was_stable, is_stable) => was_stable == is_stable,
+                };
+                if !generations.last().is_some_and(continues) {
+                    generations.push(next);
                 }
             }
             EventKind::PartitionsAssigned { group, partitions, .. } => {
@@ -96,12 +113,42 @@ impl Groups {
     }
 }
 
+impl Model {
+    /// The number of a group's generations that had members: that of the verdict, or else counted in the same way.
+    pub fn generations(&self, group: Name) -> u64 {
+        let counted = || {
+            let changes = self.history.group_changes.iter().map(|index| &self.events[*index as usize]);
+            figures::kafka::count_generations(changes).get(&group).copied().unwrap_or(0)
+        };
+        self.outcome().and_then(|outcome| outcome.generations(group.as_str())).unwrap_or_else(counted)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use trace::StopReason;
 
     use super::*;
     use crate::model::tests::{TraceBuilder, orders};
+
+    #[test]
+    fn a_new_coordinator_adds_no_generation_and_an_empty_group_is_not_rebalancing() {
+        use GroupState::{CompletingRebalance, Dead, Empty, PreparingRebalance, Stable};
+        let (group, mut builder) = (Name::new("mail"), TraceBuilder::new());
+        let states = [(PreparingRebalance, 0, 1), (CompletingRebalance, 1, 1), (Stable, 1, 1), (Stable, 1, 1)];
+        for (state, generation, members) in
+            states.into_iter().chain([(PreparingRebalance, 1, 0), (Empty, 2, 0), (Dead, 2, 0)])
+        {
+            builder.emit("broker-1", 0, EventKind::GroupStateChanged { group, state, generation, members });
+        }
+        let model = builder.model();
+        let periods = model.groups().all[&group].generations.iter().map(|it| (it.from, it.stable, it.is_empty()));
+        assert_eq!(
+            periods.collect::<Vec<_>>(),
+            [(0, false, false), (2, true, false), (4, false, false), (5, true, true)]
+        );
+        assert_eq!(model.generations(group), 1);
+    }
 
     #[test]
     fn ownership_ends_on_revocation_or_when_the_owner_stops() {

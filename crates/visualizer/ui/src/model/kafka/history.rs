@@ -1,22 +1,9 @@
-//! Fills in Kafka's part of the [`History`]: leaders, controllers, ISRs, removed batches and diverged offsets.
+//! Fills in Kafka's part of the [`History`]: leader changes, controllers, ISRs, removed batches and diverged offsets.
 
 use state::{BatchState, ClusterState};
 use trace::{BrokerList, Event, EventKind, Name, Partition, broker_id};
 
 use crate::model::History;
-
-/// A period in which a broker believed it led a partition.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct LeaderSpan {
-    /// The broker id.
-    pub broker: i32,
-    /// The leader epoch.
-    pub epoch: i32,
-    /// The index of the event at which the period starts.
-    pub from: usize,
-    /// The index of the event that ended the period. `None` if it lasts to the end of the trace.
-    pub to: Option<usize>,
-}
 
 /// A period in which a node believed it was the active controller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -63,19 +50,11 @@ impl History {
         match &event.kind {
             EventKind::BecameLeader { partition, leader_epoch, .. } => {
                 let Some(broker) = broker_id(event.node) else { return };
-                self.end_leadership(Some(*partition), broker, index);
                 // If no event announced the controller's decision, the change first shows when the new leader takes
                 // over.
                 let old = before.partitions.get(partition).filter(|state| !state.isr.is_empty());
                 if old.is_some_and(|old| *leader_epoch > old.leader_epoch && old.leader != Some(broker)) {
                     self.leader_changes.push(index as u32);
-                }
-                let span = LeaderSpan { broker, epoch: *leader_epoch, from: index, to: None };
-                self.leaders.entry(*partition).or_default().push(span);
-            }
-            EventKind::BecameFollower { partition, .. } | EventKind::ReplicaStopped { partition, .. } => {
-                if let Some(broker) = broker_id(event.node) {
-                    self.end_leadership(Some(*partition), broker, index);
                 }
             }
             EventKind::LeadershipDecided { partition, leader, isr, .. } => {
@@ -98,33 +77,20 @@ impl History {
                 let span = ControllerSpan { node: event.node, epoch: *epoch, from: index, to: None };
                 self.controllers.push(span);
             }
-            EventKind::ControllerResigned { .. } => self.end_controller_term(event.node, index),
-            EventKind::NodeStopped { .. } => {
-                self.end_controller_term(event.node, index);
-                if let Some(broker) = broker_id(event.node) {
-                    self.end_leadership(None, broker, index);
-                }
+            EventKind::ControllerResigned { .. } | EventKind::NodeStopped { .. } => {
+                self.end_controller_term(event.node, index)
             }
             EventKind::Appended { partition, base_offset, records, leader_epoch, crc, .. } => {
                 let batch =
                     BatchState { base_offset: *base_offset, records: *records, leader_epoch: *leader_epoch, crc: *crc };
                 self.check_agreement(event.node, *partition, &batch, before);
             }
+            EventKind::GroupStateChanged { .. } => self.group_changes.push(index as u32),
             EventKind::Truncated { partition, to, .. } => self.push_removal(index, event.node, *partition, *to, before),
             EventKind::LogLoaded { partition, log_end, .. } => {
                 self.push_removal(index, event.node, *partition, *log_end, before);
             }
             _ => {}
-        }
-    }
-
-    fn end_leadership(&mut self, partition: Option<Partition>, broker: i32, index: usize) {
-        let is_affected = |known: &Partition| partition.is_none_or(|partition| partition == *known);
-        for (_, spans) in self.leaders.iter_mut().filter(|(known, _)| is_affected(known)) {
-            let open = spans.iter_mut().rev().find(|span| span.broker == broker).filter(|span| span.to.is_none());
-            if let Some(span) = open {
-                span.to = Some(index);
-            }
         }
     }
 
