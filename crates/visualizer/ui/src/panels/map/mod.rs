@@ -1,9 +1,39 @@
 //! Paints the map.
 
+mod canvas;
+mod cards;
+mod input;
+mod wires;
+
 use egui::Ui;
 
 use crate::app::command::Command;
+use crate::layout::map::content::Channel;
+use crate::layout::map::{MapOptions, map_at};
 use crate::panels::Scene;
+use canvas::Canvas;
 
 /// Paints the panel.
-pub fn ui(_scene: &Scene, _ui: &mut Ui, _commands: &mut Vec<Command>) {}
+pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let (rect, _) = ui.allocate_exact_size(ui.available_size().max(egui::Vec2::ZERO), egui::Sense::hover());
+    let (model, view, focus) = (scene.model, scene.view, scene.view.focus);
+    let options = MapOptions {
+        size: (rect.width(), rect.height()),
+        time: (view.clock as u64).max(model.at(focus.event)),
+        selected: focus.queue.map(Channel::Queue).or(focus.partition.map(Channel::Partition)),
+        reduced_motion: view.reduced_motion,
+        can_inject: model.plan().is_some(),
+    };
+    let map = map_at(model, &scene.state, focus.event, &options);
+    let canvas = Canvas { painter: ui.painter_at(rect), origin: rect.min, scale: map.scale, tokens: scene.tokens };
+    let seconds = (view.playing && !view.reduced_motion).then_some(view.clock / 1e9);
+
+    map.wires.iter().for_each(|wire| canvas.wire(wire, seconds));
+    map.cards.iter().for_each(|card| canvas.card(card, card.node().is_some() && card.node() == focus.node));
+    map.chips.iter().for_each(|chip| canvas.chip(chip));
+    map.piles.iter().for_each(|pile| canvas.pile(pile));
+    map.wires.iter().filter_map(|wire| wire.cross).for_each(|at| canvas.cut(at));
+    map.labels.iter().for_each(|label| canvas.label(label));
+    map.crowns.iter().for_each(|(at, broker)| canvas.moving_crown(*at, *broker));
+    input::handle(ui, &canvas, &map, options.can_inject, commands);
+}

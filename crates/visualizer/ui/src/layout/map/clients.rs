@@ -1,0 +1,197 @@
+//! Lays out the producers and the consumers, with the records that pile up beside them.
+
+use super::builder::{Builder, Column, Port, name_tone, rate_text, trouble};
+use super::content::{Client, End, Status};
+use super::geometry::{Rect, point};
+use super::shapes::{Card, Pile, Subject, Tone};
+use super::text::{Align, BODY, SMALL, TITLE, text_width};
+use crate::layout::grouped;
+
+const CARD_HEIGHT: f32 = 46.0;
+/// The least height of a card with the space below it.
+const MIN_PITCH: f32 = 42.0;
+/// A working client's backlog is shown if it exceeds this number, and the records of [`HEALTHY_SECONDS`].
+const HEALTHY_BACKLOG: u64 = 10;
+const HEALTHY_SECONDS: f32 = 2.0;
+/// The side of a box in a pile, with the space beside it.
+const BOX_PITCH: f32 = 6.0;
+/// The boxes of a full pile, as column and row, in the order in which they appear.
+const PILE: [(u8, u8); 18] = [
+    (0, 0),
+    (1, 0),
+    (0, 1),
+    (2, 0),
+    (1, 1),
+    (0, 2),
+    (3, 0),
+    (2, 1),
+    (1, 2),
+    (4, 0),
+    (3, 1),
+    (2, 2),
+    (5, 0),
+    (4, 1),
+    (3, 2),
+    (6, 0),
+    (5, 1),
+    (4, 2),
+];
+
+/// The clients that share a card.
+struct Group<'a> {
+    members: &'a [Client],
+    name: String,
+    subject: Subject,
+}
+
+/// Gives each client a card. If there are more than `room`, merges each service, and then the last services.
+fn group(clients: &[Client], room: usize) -> Vec<Group<'_>> {
+    let services: Vec<&[Client]> = clients.chunk_by(|one, other| one.service == other.service).collect();
+    // The largest services are merged first.
+    let count = |limit: usize| services.iter().map(|all| if all.len() > limit { 1 } else { all.len() }).sum::<usize>();
+    let limit = (1..=room).rev().find(|limit| count(*limit) <= room).unwrap_or(1);
+    let parts = services.iter().flat_map(|all| all.chunks(if all.len() > limit { all.len() } else { 1 }));
+    let mut groups: Vec<Group> = parts
+        .map(|members| match members {
+            [one] => Group { members, name: one.node.name.to_string(), subject: Subject::Node(one.node.name) },
+            _ => {
+                let service = members[0].service;
+                Group { members, name: format!("{service} ({})", members.len()), subject: Subject::Service(service) }
+            }
+        })
+        .collect();
+    if groups.len() > room {
+        let name = format!("and {} more", groups.len() + 1 - room);
+        groups.truncate(room - 1);
+        let shown: usize = groups.iter().map(|group| group.members.len()).sum();
+        groups.push(Group { members: &clients[shown..], name, subject: Subject::Group });
+    }
+    groups
+}
+
+impl Group<'_> {
+    /// The status that all members have, or else [`Status::Up`].
+    fn status(&self) -> Status {
+        let first = self.members[0].node.status;
+        if self.members.iter().all(|client| client.node.status == first) { first } else { Status::Up }
+    }
+
+    fn trouble(&self) -> Option<(String, Tone)> {
+        let troubles = self.members.iter().filter_map(|client| trouble(&client.node));
+        if self.members.len() == 1 || self.status() == Status::Absent {
+            return troubles.map(|(text, tone)| (text.to_owned(), tone)).next();
+        }
+        let count = |status| self.members.iter().filter(|client| client.node.status == status).count();
+        let kinds = [
+            (Status::Down, "down", Tone::Fault),
+            (Status::Isolated, "cut off", Tone::Fault),
+            (Status::Paused, "paused", Tone::Waiting),
+        ];
+        let (status, text, tone) = kinds.into_iter().find(|(status, ..)| count(*status) > 0)?;
+        Some((format!("{} of {} {text}", count(status), self.members.len()), tone))
+    }
+
+    /// The longest wait and its length, such as `4.2 s`.
+    fn wait(&self) -> Option<(&str, String)> {
+        let (text, nanos) = self.members.iter().filter_map(|client| client.wait.as_ref()).max_by_key(|wait| wait.1)?;
+        Some((text, format!("{:.1} s", *nanos as f64 / 1e9)))
+    }
+
+    fn rate(&self) -> f32 {
+        self.members.iter().map(|client| client.rate).sum()
+    }
+
+    fn backlog(&self) -> u64 {
+        self.members.iter().map(|client| client.backlog).sum()
+    }
+}
+
+impl Builder<'_> {
+    /// Adds both columns of clients.
+    pub fn add_clients(&mut self) {
+        let content = self.content;
+        for (clients, area, column) in [
+            (&content.producers, self.columns.producers, Column::Producers),
+            (&content.consumers, self.columns.consumers, Column::Consumers),
+        ] {
+            let groups = group(clients, (area.height() / MIN_PITCH).max(1.0) as usize);
+            for (group, rect) in groups.iter().zip(area.rows(groups.len(), CARD_HEIGHT, (6.0, 52.0))) {
+                self.add_client(group, rect, column);
+            }
+        }
+    }
+
+    fn add_client(&mut self, group: &Group, rect: Rect, column: Column) {
+        let (status, trouble, wait) = (group.status(), group.trouble(), group.wait());
+        let middle = rect.height() / 2.0;
+        // A narrow card shows an icon only for trouble.
+        let has_icon = rect.width() > 110.0 || status != Status::Up;
+        let title = rect.inset(if has_icon { 22.0 } else { 7.0 }, 4.0).band(middle - 17.0, 17.0);
+        let (mut line, tone) = (self.line(title), name_tone(status, Tone::Text));
+        let _ = line.whole(&group.name, TITLE, Align::Left, tone) || line.elided(&group.name, BODY, Align::Left, tone);
+
+        let verb = if column == Column::Producers { "sends" } else { "receives" };
+        let activity =
+            if group.rate() < 0.05 { "idle".to_owned() } else { format!("{verb} {}", rate_text(group.rate())) };
+        let mut line = self.line(rect.inset(7.0, 4.0).band(middle + 1.0, 15.0));
+        match (&trouble, &wait) {
+            (Some((text, tone)), _) => line.phrase(text, SMALL, Align::Left, *tone),
+            (None, Some((text, time))) => {
+                let choices = [format!("{text}, {time}"), (*text).to_owned(), format!("waits {time}"), "waits".into()];
+                // The widest time decides, so that the wording stays while the time grows.
+                let fits = |text: &&String| text_width(&text.replace(time, "00.0 s"), SMALL) <= line.width();
+                let choice = choices.iter().find(fits).unwrap_or(&choices[3]);
+                line.phrase(choice, SMALL, Align::Left, Tone::Waiting)
+            }
+            (None, None) => line.phrase(&activity, SMALL, Align::Left, Tone::Muted),
+        };
+
+        let is_troubled = wait.is_some() || trouble.as_ref().is_some_and(|(_, tone)| *tone != Tone::Muted);
+        let backlog = self.add_backlog(group, rect, column, is_troubled);
+        let is_waiting = wait.is_some();
+        let wait = wait.map(|(text, time)| format!("{text}, {time}"));
+        let parts = [trouble.map(|(text, _)| text), wait, (!is_troubled).then_some(activity), backlog];
+        let description = format!("{}: {}", group.name, parts.into_iter().flatten().collect::<Vec<_>>().join(", "));
+        let icon = has_icon.then(|| point(rect.left + 12.0, title.centre().y));
+        let card = Card { rect, subject: group.subject, status, icon, is_waiting, description };
+        let port = Port { rect, column, node: card.node(), name: group.name.clone() };
+        self.map.cards.push(card);
+        self.add_port(port, group.members.iter().map(|client| End::Node(client.node.name)));
+    }
+
+    /// Adds the pile beside a card, unless the backlog is small and healthy. Returns the pile's text.
+    fn add_backlog(&mut self, group: &Group, card: Rect, column: Column, is_troubled: bool) -> Option<String> {
+        let (backlog, is_producer) = (group.backlog(), column == Column::Producers);
+        let healthy = (HEALTHY_BACKLOG * group.members.len() as u64).max((group.rate() * HEALTHY_SECONDS) as u64);
+        if backlog <= if is_troubled { 0 } else { healthy } {
+            return None;
+        }
+        let number = grouped(backlog);
+        let text = if is_producer { format!("{number} queued") } else { format!("lag {number}") };
+        let columns = self.columns;
+        let room = if is_producer {
+            let next = if self.content.exchanges.is_empty() { columns.brokers } else { columns.exchanges };
+            next.left - card.right
+        } else {
+            card.left - columns.brokers.right
+        };
+        let width = (text_width(&text, SMALL) + 6.0).max(50.0).min(room - 4.0);
+        let left = if is_producer { card.right + 2.0 } else { card.left - 2.0 - width };
+        let tray = Rect::new(left, card.centre().y - 18.0, width, 36.0);
+        let tone = if is_troubled { Tone::Waiting } else { Tone::Muted };
+        let align = if is_producer { Align::Left } else { Align::Right };
+        let mut line = self.line(tray.inset(3.0, 3.0).band(21.5, 14.0));
+        let _ = line.whole(&text, SMALL, align, tone) || line.whole(&number, SMALL, align, tone);
+
+        // The pile grows with the logarithm, and is full at about 500 records.
+        let count = ((2.0 * (backlog as f32 + 1.0).log2()) as usize).min(backlog as usize);
+        let boxes = PILE.iter().take(count).map(|(x, y)| {
+            let offset = 4.0 + f32::from(*x) * BOX_PITCH;
+            let left = if is_producer { tray.left + offset } else { tray.right - offset - (BOX_PITCH - 1.0) };
+            Rect::new(left, tray.top + 15.0 - f32::from(*y) * BOX_PITCH, BOX_PITCH - 1.0, BOX_PITCH - 1.0)
+        });
+        let boxes = boxes.filter(|one| tray.contains(*one)).collect();
+        self.map.piles.push(Pile { tray: Some(tray), boxes, tone });
+        Some(text)
+    }
+}

@@ -1,0 +1,173 @@
+//! Routes the flows. Flows between the same two shapes share a line.
+
+use std::collections::BTreeMap;
+
+use trace::Name;
+
+use super::builder::{Builder, Column, Port, node_of, rate_text};
+use super::content::{Cut, Flow, FlowKind};
+use super::geometry::{Path, Point, Rect, point};
+use super::shapes::{Pile, Tone, Wire, WireStyle};
+use super::text::{SMALL, elide};
+
+/// The distance from the brokers' right edge to the lines of replication.
+const REPLICATION_LANE: f32 = 15.0;
+/// The distance from the brokers' right edge to the lines that lead to metadata nodes.
+pub(super) const METADATA_LANE: f32 = 30.0;
+/// The lines of one client spread over twice this height.
+const SPREAD: f32 = 9.0;
+/// The positions at which a label is tried, as fractions of its line.
+pub(super) const LABEL_POSITIONS: [f32; 7] = [0.5, 0.62, 0.38, 0.72, 0.28, 0.8, 0.2];
+
+/// The flows that share a line.
+#[derive(Default)]
+struct Bundle<'a> {
+    flows: Vec<&'a Flow>,
+    cut: Option<&'a Cut>,
+}
+
+/// The two nodes of a link, in the order of their names.
+pub(super) fn sorted((one, other): (Name, Name)) -> (Name, Name) {
+    (one.min(other), one.max(other))
+}
+
+/// The width of a flow. The scale is logarithmic, because rates range from 1 to 100,000 a second.
+pub(super) fn flow_width(rate: f32) -> f32 {
+    (1.2 + 0.62 * (1.0 + rate.max(0.0)).log2()).min(8.0)
+}
+
+impl Builder<'_> {
+    /// Adds the flows, with a cross on those that a fault cuts.
+    pub fn add_flows(&mut self) {
+        let content = self.content;
+        let cuts: BTreeMap<_, _> = content.cuts.iter().map(|cut| (sorted(cut.nodes), cut)).collect();
+        // Lines with trouble come last, and are painted on top.
+        let mut bundles: BTreeMap<_, Bundle> = BTreeMap::new();
+        for flow in &content.flows {
+            let Some((from, to)) = self.port_of(flow.from).zip(self.port_of(flow.to)) else { continue };
+            let cut = node_of(flow.from).zip(node_of(flow.to)).and_then(|nodes| cuts.get(&sorted(nodes)).copied());
+            if from != to {
+                let bundle = bundles.entry((flow.is_stalled, cut.map(|cut| cut.is_blocked), from, to)).or_default();
+                bundle.flows.push(flow);
+                bundle.cut = cut;
+            }
+        }
+        let first = self.map.wires.len();
+        for ((_, _, from, to), bundle) in &bundles {
+            self.add_bundle(bundle, *from, *to);
+        }
+        for (i, bundle) in bundles.values().enumerate() {
+            self.label_bundle(bundle, first + i);
+        }
+    }
+
+    fn add_bundle(&mut self, bundle: &Bundle, from: usize, to: usize) {
+        let (from, to, flow) = (&self.ports[from], &self.ports[to], bundle.flows[0]);
+        let rate: f32 = bundle.flows.iter().map(|flow| flow.rate).sum();
+        let path = self.route(from, to);
+        let is_blocked = bundle.cut.is_some_and(|cut| cut.is_blocked);
+        let broker = [from, to].into_iter().find(|port| port.column == Column::Brokers).and_then(|port| port.node);
+        let own = broker.map_or(Tone::Muted, Tone::Broker);
+        let (style, tone, width, state) = match flow.kind {
+            _ if flow.is_stalled => (WireStyle::Stalled, Tone::Waiting, 2.0, "stalled".to_owned()),
+            _ if is_blocked => (WireStyle::Broken, Tone::Fault, 1.4, rate_text(rate)),
+            FlowKind::Lock => (WireStyle::Lock, own, 1.6, "holds the lock".to_owned()),
+            _ if rate < 0.05 => (WireStyle::Idle, own, 1.1, "idle".to_owned()),
+            FlowKind::Replicate => (WireStyle::Flowing, own, 1.5, format!("replicates {}", rate_text(rate))),
+            _ => (WireStyle::Flowing, own, flow_width(rate), rate_text(rate)),
+        };
+        let keys = bundle.flows.iter().map(|flow| flow.label.as_str()).filter(|key| !key.is_empty());
+        let parts: Vec<&str> = [state.as_str()].into_iter().chain(bundle.cut.map(|cut| cut.text)).chain(keys).collect();
+        if flow.is_stalled && matches!(to.column, Column::Brokers | Column::Exchanges) && from.column != to.column {
+            let length = path.length();
+            let boxes = [6.0, 13.0, 20.0].map(|back| Rect::around(path.at(length - back), 5.5, 8.0));
+            self.map.piles.push(Pile { tray: None, boxes: boxes.into(), tone: Tone::Waiting });
+        }
+        // Near the end, where lines that share a lane have parted.
+        let shares_lane = from.column == to.column || from.column == Column::Metadata;
+        let cross = if shares_lane { path.at(path.length() - 26.0) } else { path.along(0.5) };
+        self.map.wires.push(Wire {
+            style,
+            tone,
+            width,
+            cross: is_blocked.then_some(cross),
+            nodes: from.node.zip(to.node).filter(|(one, other)| one != other),
+            name: format!("{} to {}", from.name, to.name),
+            state: parts.join(", "),
+            path,
+        });
+    }
+
+    /// Writes a binding's routing key, or the effect of a fault that a cross does not express.
+    fn label_bundle(&mut self, bundle: &Bundle, wire: usize) {
+        let path = self.map.wires[wire].path.clone();
+        if let Some(cut) = bundle.cut {
+            self.label_cut(&path, cut);
+        }
+        let mut keys = bundle.flows.iter().map(|flow| flow.label.as_str()).filter(|key| !key.is_empty());
+        let Some(key) = keys.next() else { return };
+        let text = match keys.count() {
+            0 => key.to_owned(),
+            more => format!("{key} +{more}"),
+        };
+        if let Some(text) = elide(&text, SMALL, self.columns.brokers.left - self.columns.exchanges.right - 8.0) {
+            self.label_path(&path, &LABEL_POSITIONS, &text, Tone::Muted);
+        }
+    }
+
+    /// The line from one port to another.
+    pub fn route(&self, from: &Port, to: &Port) -> Path {
+        let left = |port: &Port| point(port.rect.left, port.rect.centre().y);
+        let right = |port: &Port| point(port.rect.right, port.rect.centre().y);
+        let brokers = self.columns.brokers;
+        match (from.column, to.column) {
+            (Column::Metadata, Column::Metadata) => {
+                let [start, end] = [from, to].map(|port| point(port.rect.centre().x, port.rect.bottom));
+                Path::rounded(&[start, point(start.x, start.y + 9.0), point(end.x, end.y + 9.0), end])
+            }
+            (Column::Metadata, _) => {
+                let start = point(from.rect.centre().x, from.rect.bottom);
+                let (end, x) = match to.column {
+                    Column::Brokers => (right(to), brokers.right + METADATA_LANE),
+                    Column::Consumers => (left(to), to.rect.left - 16.0),
+                    _ => (right(to), to.rect.right + 16.0),
+                };
+                Path::rounded(&[start, point(start.x, start.y + 9.0), point(x, start.y + 9.0), point(x, end.y), end])
+            }
+            (_, Column::Metadata) => Path(self.route(to, from).0.into_iter().rev().collect()),
+            (Column::Consumers, Column::Consumers) => Path::bracket(left(from), left(to), from.rect.left - 22.0),
+            (one, other) if one == other => Path::bracket(right(from), right(to), from.rect.right + REPLICATION_LANE),
+            (Column::Producers | Column::Exchanges, Column::Consumers) => self.below_brokers(right(from), left(to)),
+            (Column::Consumers, Column::Producers | Column::Exchanges) => self.below_brokers(left(from), right(to)),
+            (one, other) if one < other => {
+                Path::curve(self.spread(from, right(from), to), self.spread(to, left(to), from), leads(from, to))
+            }
+            // A processor writes back from right to left, below the lines that it reads.
+            _ => {
+                let (start, end) = (point(from.rect.left, from.rect.bottom - 5.0), right(to));
+                Path::curve(start, point(end.x, end.y + 4.0), leads(from, to))
+            }
+        }
+    }
+
+    /// Moves the end of a line towards `other`, so that the lines of one client lie side by side.
+    fn spread(&self, port: &Port, end: Point, other: &Port) -> Point {
+        // A chip is too low for that.
+        let reach = if port.rect.height() > 30.0 { SPREAD.max(port.rect.height() / 5.0) } else { 0.0 };
+        let offset = (other.rect.centre().y - end.y) / self.rows.body.height().max(1.0) * 2.5;
+        point(end.x, end.y + offset.clamp(-1.0, 1.0) * reach)
+    }
+
+    /// A line between two sides of the brokers.
+    fn below_brokers(&self, from: Point, to: Point) -> Path {
+        let (y, reach) = (self.rows.body.bottom + 3.0, 30f32.copysign(to.x - from.x));
+        let (first, second) = (from.x + reach, to.x - reach);
+        Path::rounded(&[from, point(first, from.y), point(first, y), point(second, y), point(second, to.y), to])
+    }
+}
+
+/// The lengths of the straight pieces at the two ends of a curve.
+fn leads(from: &Port, to: &Port) -> (f32, f32) {
+    let lead = |port: &Port| if port.column == Column::Exchanges { 4.0 } else { 16.0 };
+    (lead(from), lead(to))
+}

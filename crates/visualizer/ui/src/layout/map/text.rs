@@ -1,0 +1,128 @@
+//! Measures text and fits it into rectangles.
+//!
+//! Widths are an upper bound for the built-in font, so the layout is the same with and without a window.
+
+use super::geometry::Rect;
+use super::shapes::Tone;
+
+/// The font size of the names of nodes.
+pub(super) const TITLE: f32 = 13.5;
+/// The font size of the names of chips.
+pub(super) const BODY: f32 = 12.5;
+/// The font size of roles, figures and captions.
+pub(super) const SMALL: f32 = 11.5;
+/// The height of a line of text, in font sizes.
+pub(super) const LINE: f32 = 1.15;
+/// The space between two labels in a row.
+pub(super) const SPACE: f32 = 7.0;
+
+/// The advances of the characters from space to `~` in egui's proportional font, in hundredths of the font size.
+const ADVANCES: [u8; 95] = [
+    23, 28, 40, 66, 57, 84, 65, 24, 31, 31, 48, 57, 25, 29, 25, 36, 57, 57, 57, 57, 57, 57, 57, 57, 57, 57, 25, 25, 57,
+    57, 57, 38, 94, 65, 63, 61, 71, 56, 52, 66, 70, 25, 49, 60, 51, 87, 71, 78, 60, 78, 62, 52, 55, 68, 63, 93, 61, 57,
+    56, 31, 36, 31, 57, 49, 38, 51, 59, 46, 59, 55, 38, 58, 57, 24, 24, 50, 26, 87, 57, 59, 59, 59, 38, 43, 39, 57, 48,
+    78, 50, 48, 46, 32, 27, 32, 57,
+];
+/// The advance of any other character. Hangul, Chinese and the ellipsis are one font size wide.
+const WIDE_ADVANCE: u8 = 105;
+
+/// An upper bound of the painted width of `text`.
+pub(crate) fn text_width(text: &str, size: f32) -> f32 {
+    // The addend covers kerning and rounding to pixels.
+    text.chars().map(advance).sum::<f32>() * size + 2.0
+}
+
+fn advance(character: char) -> f32 {
+    let known = (character as usize).checked_sub(32).and_then(|index| ADVANCES.get(index));
+    f32::from(*known.unwrap_or(&WIDE_ADVANCE)) / 100.0
+}
+
+/// The width of the widest text.
+pub(super) fn widest<'a>(texts: impl IntoIterator<Item = &'a str>, size: f32) -> f32 {
+    texts.into_iter().map(|text| text_width(text, size)).fold(0.0, f32::max)
+}
+
+/// Shortens `text` in its middle, because names differ at both ends. `None` if too little would be left.
+pub(super) fn elide(text: &str, size: f32, width: f32) -> Option<String> {
+    if text_width(text, size) <= width + 0.01 {
+        return Some(text.to_owned());
+    }
+    let mut room = (width - text_width("\u{2026}", size)) / size;
+    let (mut rest, mut head, mut tail) = (text.chars(), Vec::new(), Vec::new());
+    loop {
+        let is_head = head.len() <= tail.len();
+        let Some(next) = (if is_head { rest.next() } else { rest.next_back() }) else { break };
+        room -= advance(next);
+        if room < 0.0 {
+            break;
+        }
+        if is_head { head.push(next) } else { tail.push(next) }
+    }
+    (tail.len() >= 2).then(|| head.iter().chain(&['\u{2026}']).chain(tail.iter().rev()).collect())
+}
+
+/// The edge of its rectangle to which a text keeps.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Align {
+    Left,
+    Centre,
+    Right,
+}
+
+/// One line of text.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Label {
+    pub text: String,
+    pub rect: Rect,
+    pub size: f32,
+    pub align: Align,
+    pub tone: Tone,
+    /// Whether the label lies on lines, and needs a background.
+    pub is_backed: bool,
+}
+
+/// The free part of a line, which labels fill from its ends.
+pub(super) struct Line<'a> {
+    labels: &'a mut Vec<Label>,
+    free: Rect,
+}
+
+impl<'a> Line<'a> {
+    pub fn new(labels: &'a mut Vec<Label>, free: Rect) -> Line<'a> {
+        Line { labels, free }
+    }
+
+    pub fn width(&self) -> f32 {
+        self.free.width()
+    }
+
+    /// Adds `text` if all of it fits, and returns whether it did.
+    pub fn whole(&mut self, text: &str, size: f32, align: Align, tone: Tone) -> bool {
+        let (free, width) = (self.free, text_width(text, size));
+        if text.is_empty() || width > free.width() + 0.01 || size * LINE > free.height() + 0.01 {
+            return false;
+        }
+        let (left, rest) = match align {
+            Align::Left => (free.left, free.inset(width + SPACE, 0.0)),
+            Align::Centre => (free.centre().x - width / 2.0, Rect::default()),
+            Align::Right => (free.right - width, free.inset(0.0, width + SPACE)),
+        };
+        let rect = Rect::new(left, free.centre().y - size * LINE / 2.0, width, size * LINE);
+        self.labels.push(Label { text: text.to_owned(), rect, size, align, tone, is_backed: false });
+        self.free = rest;
+        true
+    }
+
+    /// Adds `text`, elided if necessary.
+    pub fn elided(&mut self, text: &str, size: f32, align: Align, tone: Tone) -> bool {
+        elide(text, size, self.width()).is_some_and(|text| self.whole(&text, size, align, tone))
+    }
+
+    /// Adds as many leading words of `text` as make sense and fit: all, those before a comma or a number, or the first.
+    pub fn phrase(&mut self, text: &str, size: f32, align: Align, tone: Tone) -> bool {
+        let clause = text.split([',', ';']).next().unwrap_or(text);
+        let before_time = clause.strip_suffix(" ago").and_then(|rest| rest.split(|c: char| c.is_ascii_digit()).next());
+        let choices = [text, clause, before_time.unwrap_or(clause).trim_end()];
+        choices.iter().any(|text| self.whole(text, size, align, tone)) || self.elided(choices[2], size, align, tone)
+    }
+}
