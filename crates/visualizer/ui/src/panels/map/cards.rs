@@ -54,8 +54,12 @@ impl Canvas {
     fn status_icon(&self, at: Pos2, status: Status, colour: Color32) {
         let (tokens, radius) = (self.tokens, 4.0 * self.scale);
         match status {
-            Status::Up => drop(self.painter.circle_filled(at, radius, colour)),
-            Status::Absent => drop(self.painter.circle_stroke(at, radius, self.stroke(1.0, tokens.absent))),
+            Status::Up => {
+                self.painter.circle_filled(at, radius, colour);
+            }
+            Status::Absent => {
+                self.painter.circle_stroke(at, radius, self.stroke(1.0, tokens.absent));
+            }
             Status::Down => self.cross(at, 4.0, tokens.fault),
             Status::Isolated => {
                 let (stroke, slash) = (self.stroke(1.5, tokens.fault), vec2(0.8, -0.8) * radius);

@@ -44,7 +44,9 @@ pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool
         }
         response.on_hover_ui(|ui| {
             ui.label(&chip.description);
-            chip.details.iter().for_each(|line| drop(ui.weak(line)));
+            for line in &chip.details {
+                ui.weak(line);
+            }
         });
     }
 }

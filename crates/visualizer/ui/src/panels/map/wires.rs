@@ -16,7 +16,9 @@ impl Canvas {
     pub fn wire(&self, wire: &Wire, seconds: Option<f64>) {
         let points: Vec<Pos2> = wire.path.0.iter().map(|at| self.pos(*at)).collect();
         let colour = self.colour(wire.tone);
-        let solid = |alpha: f32| drop(self.painter.line(points.clone(), self.stroke(wire.width, thin(colour, alpha))));
+        let solid = |alpha: f32| {
+            self.painter.line(points.clone(), self.stroke(wire.width, thin(colour, alpha)));
+        };
         let dashed = |dash: f32, gap: f32| {
             let stroke = self.stroke(wire.width, colour);
             self.painter.extend(Shape::dashed_line(&points, stroke, dash * self.scale, gap * self.scale));
