@@ -24,7 +24,7 @@ struct Cli {
 
 #[derive(Args)]
 struct ViewArguments {
-    /// The trace, or a run's folder; without it the bundled example opens.
+    /// The trace, or a run's folder; without it the window shows the scenarios, and `render` draws the bundled example.
     trace: Option<PathBuf>,
     /// Where to look first: `violation:1`, `12.5s` or `event:48211`.
     #[arg(long)]
@@ -36,6 +36,10 @@ struct ViewArguments {
     /// A second trace, shown beside the first.
     #[arg(long, requires = "trace")]
     beside: Option<PathBuf>,
+    /// Which panels. By default, a link to a violation, an event or a record opens `investigate`, and anything else
+    /// `watch`, or in a window the layout that you chose last.
+    #[arg(long, value_enum)]
+    layout: Option<LayoutName>,
 }
 
 #[derive(Subcommand)]
@@ -56,9 +60,6 @@ enum Command {
         /// How long a GIF plays, seconds.
         #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=120))]
         seconds: u32,
-        /// Which panels.
-        #[arg(long, value_enum, default_value = "triage")]
-        layout: LayoutName,
         /// Light or dark.
         #[arg(long, value_enum, default_value = "dark")]
         theme: ThemeName,
@@ -74,9 +75,26 @@ enum Command {
 #[derive(Clone, Copy, ValueEnum)]
 enum LayoutName {
     Watch,
-    Triage,
+    #[value(alias = "triage")]
+    Investigate,
     Log,
     Output,
+}
+
+impl ViewArguments {
+    /// Creates an app that opens its first trace at these arguments' position and in their layout.
+    fn app(&self, settings: Settings) -> App {
+        let mut app = App::new(settings, Start { at: self.at, focus: self.focus });
+        if let Some(layout) = self.layout {
+            app.start_in(match layout {
+                LayoutName::Watch => Preset::Watch,
+                LayoutName::Investigate => Preset::Triage,
+                LayoutName::Log => Preset::Log,
+                LayoutName::Output => Preset::Output,
+            });
+        }
+        app
+    }
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -106,18 +124,12 @@ const INTERNAL_ERROR: u8 = 3;
 fn main() -> ExitCode {
     let cli = Cli::parse();
     let result = match cli.command {
-        Some(Command::Render { view, out, from, to, seconds, layout, theme, size, scale }) => {
-            let preset = match layout {
-                LayoutName::Watch => Preset::Watch,
-                LayoutName::Triage => Preset::Triage,
-                LayoutName::Log => Preset::Log,
-                LayoutName::Output => Preset::Output,
-            };
+        Some(Command::Render { view, out, from, to, seconds, theme, size, scale }) => {
             let theme = match theme {
                 ThemeName::Dark => Theme::Dark,
                 ThemeName::Light => Theme::Light,
             };
-            let settings = Settings { preset, theme, tour_seen: true, ..Settings::default() };
+            let settings = Settings { theme, ..Settings::default() };
             let screen = Screen::new(size.0, size.1, scale);
             render(view, from.zip(to), seconds, &out, settings, screen)
         }
@@ -134,7 +146,7 @@ fn main() -> ExitCode {
 
 fn open(view: ViewArguments) -> Result<(), (u8, String)> {
     let create_app = move |settings| {
-        let mut app = App::new(settings, Start { at: view.at, focus: view.focus });
+        let mut app = view.app(settings);
         match (&view.trace, &view.beside) {
             (Some(first), Some(second)) => app.open_both(first, second),
             (Some(path), None) => app.open(path),
@@ -166,14 +178,14 @@ fn render(
     if is_gif && range.is_none() {
         return Err((BAD_INPUT, "a GIF needs --from and --to: the time that it plays".to_owned()));
     }
-    let preset = settings.preset;
-    let mut app = App::new(settings, Start { at: view.at, focus: view.focus });
+    // Only the inspector shows the figures of a selected time.
+    let preset = if range.is_some() && !is_gif { Preset::Triage } else { settings.preset };
+    let mut app = view.app(Settings { preset, ..settings });
     app.show(model, None);
     view.trace.iter().for_each(|path| app.set_trace_path(&visualizer::app::trace_in(path)));
     if let Some(second) = second {
         app.show_beside(second, view.beside.as_deref().map(visualizer::app::trace_in));
     }
-    app.run(AppCommand::Layout(preset));
     let fail = |error: String| (BAD_INPUT, format!("{}: {error}", out.display()));
     match range {
         Some((from, to)) if is_gif => {

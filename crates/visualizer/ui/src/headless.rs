@@ -10,6 +10,8 @@ use crate::raster::Rasteriser;
 /// Frames to run until the layout is stable. Panels learn their sizes in the first frame, and text its wrapping in the
 /// second.
 const WARMUP_FRAMES: usize = 6;
+/// The time between two frames. Long enough for egui's scrolling and fading to finish.
+const FRAME_SECONDS: f64 = 0.5;
 
 /// Writes an opaque 256-colour PNG with high compression, because these images are committed to repositories.
 ///
@@ -59,7 +61,7 @@ impl Screen {
         for _ in 0..frames {
             let input = RawInput {
                 screen_rect: Some(Rect::from_min_size(Pos2::ZERO, self.size)),
-                time: Some(f64::from(self.frames) / 60.0),
+                time: Some(f64::from(self.frames) * FRAME_SECONDS),
                 ..RawInput::default()
             };
             self.frames += 1;

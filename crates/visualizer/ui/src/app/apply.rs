@@ -4,7 +4,9 @@ use trace::Name;
 
 use crate::app::command::{Command, Stride};
 use crate::app::focus::Focus;
+use crate::app::layouts::Preset;
 use crate::app::runs::ForkDialog;
+use crate::app::tour;
 use crate::app::view::ViewState;
 use crate::layout::{Axis, Thing, View};
 use crate::model::{At, Direction, Jump, Model, Query, RecordSearch};
@@ -75,6 +77,7 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
         }
         Command::Play => toggle_playback(view, model),
         Command::Speed(speed) => view.speed = speed.clamp(SPEEDS.0, SPEEDS.1),
+        Command::Pace => view.is_paced = !view.is_paced,
         Command::Filter(text) => set_filter(view, &text),
         Command::Want(text) => view.wanted = text,
         Command::Search => view.filter.wants_keyboard = true,
@@ -155,11 +158,10 @@ fn apply_overlay(view: &mut ViewState, command: Command) {
             let palette = &mut overlays.dialogs.palette;
             *palette = if palette.is_some() { None } else { Some((String::new(), 0)) };
         }
-        Command::TourNext => {
-            let next = overlays.tour.map_or(0, |step| step + 1);
-            overlays.tour = (next < crate::app::tour::STEPS.len()).then_some(next);
+        Command::TourNext => show_tour_step(view, view.overlays.tour.map_or(0, |step| step + 1)),
+        Command::TourBack => {
+            view.overlays.tour.into_iter().for_each(|step| show_tour_step(view, step.saturating_sub(1)))
         }
-        Command::TourBack => overlays.tour = overlays.tour.map(|step| step.saturating_sub(1)),
         Command::TourEnd => overlays.tour = None,
         Command::AskTime => overlays.dialogs.time = Some(String::new()),
         Command::AskFork => {
@@ -173,6 +175,13 @@ fn apply_overlay(view: &mut ViewState, command: Command) {
         Command::Clear => set_filter(view, ""),
         _ => {}
     }
+}
+
+/// Shows a step of the tour in its layout, or ends the tour after the last step.
+fn show_tour_step(view: &mut ViewState, number: usize) {
+    let step = tour::STEPS.get(number);
+    view.preset = step.map_or(view.preset, tour::Step::preset);
+    (view.overlays.tour, view.overlays.help) = (step.map(|_| number), false);
 }
 
 fn move_logs(view: &mut ViewState, command: &Command) {
@@ -190,7 +199,8 @@ fn move_logs(view: &mut ViewState, command: &Command) {
 
 fn toggle_playback(view: &mut ViewState, model: &Model) {
     view.playing = !view.playing;
-    if view.playing && view.focus.event + 1 >= model.len() {
+    view.logs.follows |= view.playing;
+    if view.playing && !view.is_live && view.focus.event + 1 >= model.len() {
         scrub(view, model, 0);
         view.playing = true;
     }
@@ -228,7 +238,12 @@ pub fn tick(view: &mut ViewState, model: &Model, seconds: f64) {
         return;
     }
     let (_, end) = model.span();
-    view.clock = (view.clock + seconds * view.speed * 1e9).min(end as f64);
+    let seconds = seconds * view.speed;
+    let clock = match view.is_paced {
+        true => view.narrative(model).pace.advance(view.clock, seconds),
+        false => view.clock + seconds * 1e9,
+    };
+    view.clock = clock.min(end as f64);
     // Never move the focus backwards: it may be on any of several events with the same time.
     let index = model.index_at(view.clock as u64).max(view.focus.event);
     view.focus = focus_at(view, model, index);
@@ -240,9 +255,9 @@ pub fn tick(view: &mut ViewState, model: &Model, seconds: f64) {
 
 /// Shows `time` (ns) as during playback.
 pub fn show_time(view: &mut ViewState, model: &Model, time: u64) {
+    (view.clock, view.playing, view.is_paced) = (time as f64, true, false);
     view.focus = focus_at(view, model, model.index_at(time));
     scroll_into_view(view, model);
-    (view.clock, view.playing) = (time as f64, true);
 }
 
 fn go_to_event(view: &mut ViewState, model: &Model, found: Option<usize>, not_found_message: impl Fn() -> String) {
@@ -266,9 +281,13 @@ fn jump(view: &mut ViewState, model: &Model, focus: Focus) {
     view.logs.follows = true;
 }
 
-/// Returns the focus at the event `index`. The selection stays unless `view.follows` is set.
+/// Returns the focus at the event `index`. The selection stays unless `view.follows` is set, and always in Watch.
 fn focus_at(view: &ViewState, model: &Model, index: usize) -> Focus {
-    if view.follows { view.focus.on_event(model, index) } else { view.focus.at_event(model, index) }
+    match (view.preset.or_default_for(model), view.follows, view.playing) {
+        (Preset::Watch, ..) | (_, false, true) => view.focus.passing(model, index),
+        (_, false, false) => view.focus.at_event(model, index),
+        (_, true, _) => view.focus.on_event(model, index),
+    }
 }
 
 /// Moves the focus without a history entry, as in scrubbing.

@@ -67,6 +67,8 @@ pub enum Command {
     Play,
     /// Set the playback speed, in simulated seconds per second.
     Speed(f64),
+    /// Toggle whether playback slows down around faults and elections. If it does, the speed is a factor.
+    Pace,
     /// Show only events that match; an empty text shows all.
     Filter(String),
     /// Filter the outline to nodes, partitions and groups whose names contain this text.

@@ -1,8 +1,9 @@
 //! The focus that all panels follow: an event, and the selected node, partition and offset.
 
+use state::is_internal;
 use trace::{EventKind, Name, Partition};
 
-use crate::layout::{Thing, diverged, first_lost};
+use crate::layout::{Thing, diverged, first_lost, partitions_by_need};
 use crate::model::{Model, queue_of};
 
 /// The current event and selection.
@@ -25,14 +26,39 @@ pub struct Focus {
 }
 
 impl Focus {
-    /// Moves to `event` and keeps the selection. If the event is about the selected partition, its offset is
-    /// highlighted.
+    /// Moves to `event` and keeps the selection. Unless a record is selected, an event about the selected partition
+    /// highlights its offset.
     pub fn at_event(self, model: &Model, event: usize) -> Focus {
-        let Some(found) = model.events().get(event) else { return self };
-        let (partition, offset) = partition_and_offset(&found.kind);
-        let offset = if partition.is_some() && partition == self.partition { offset } else { self.offset };
-        let violation = violations_of(model, event).next();
-        Focus { event, offset, violation, ..self }
+        let named_offset = |event: usize| {
+            let (partition, offset) = partition_and_offset(&model.events().get(event)?.kind);
+            offset.filter(|_| partition == self.partition)
+        };
+        // An offset that only the previous event highlighted would keep the logs from following their end.
+        let is_chosen = self.violation.is_some() || self.offset != named_offset(self.event);
+        let moved = self.passing(model, event);
+        Focus { offset: moved.offset.or(named_offset(event)).or(self.offset.filter(|_| is_chosen)), ..moved }
+    }
+
+    /// Moves to `event` and keeps the selection. Only a selected record's offset stays highlighted.
+    pub(crate) fn passing(self, model: &Model, event: usize) -> Focus {
+        if event >= model.len() {
+            return self;
+        }
+        let offset = self.offset.filter(|_| matches!(self.thing, Some(Thing::Record(_))));
+        Focus { event, offset, violation: violations_of(model, event).next(), ..self }
+    }
+
+    /// Selects a partition and a queue unless there is one: that whose leader changes first, or else the first partition
+    /// or the busiest queue. An internal topic's partition stays only if the user chose it, or there is no other.
+    pub(crate) fn with_default_selection(self, model: &Model) -> Focus {
+        let changes = || model.history().leader_changes.iter().map(|index| &model.events()[*index as usize].kind);
+        let is_of_user = |partition: &Partition| !is_internal(partition.topic);
+        let partition = (self.partition.filter(|partition| is_of_user(partition) || self.thing.is_some()))
+            .or_else(|| changes().filter_map(EventKind::partition).find(is_of_user))
+            .or_else(|| partitions_by_need(model, &Default::default()).first().copied());
+        let busiest = || model.queues().all.iter().rev().max_by_key(|(_, queue)| queue.depths.len());
+        let queue = self.queue.or_else(|| changes().find_map(queue_of)).or_else(|| busiest().map(|(name, _)| *name));
+        Focus { partition, queue, ..self }
     }
 
     /// Moves to `event` and selects the node, partition and offset that it names. The others stay.

@@ -25,8 +25,9 @@ pub const TABLE: &[(&str, &str)] = &[
     ("C", "dim all that did not lead to the focus"),
     ("/  n  N", "search; next, previous match"),
     ("Ctrl+F", "find a record by key, value or offset, and see its life"),
-    ("t", "go to a time"),
+    ("T", "go to a time"),
     ("+  -", "faster, slower"),
+    ("U", "automatic speed on, off"),
     ("E", "node and partition follow each event, or stay"),
     ("M", "write a note at the event in focus"),
     ("Y", "copy the command that opens this moment"),
@@ -34,7 +35,7 @@ pub const TABLE: &[(&str, &str)] = &[
     ("H", "hide the focused node, show it again"),
     ("G", "show or hide truncated records"),
     ("B", "open a second trace beside this one"),
-    ("1  2", "layout Triage, Log"),
+    ("1  2  3  4", "layout Watch, Investigate, Log, Output (of programs)"),
     ("Ctrl + - 0", "everything larger, smaller, at 100 %"),
     ("Ctrl+K", "command palette"),
     ("Ctrl+O", "open a trace"),
@@ -76,6 +77,10 @@ pub fn commands(context: &egui::Context, view: &ViewState) -> Vec<Command> {
     // A focused text field receives the keys without modifiers.
     if context.text_edit_focused() || view.overlays.dialogs.palette.is_some() {
         return commands;
+    }
+    let is_tour_on_top = view.overlays.tour.is_some() && !view.overlays.dialogs.any();
+    if is_tour_on_top && context.input_mut(|input| input.consume_key(Modifiers::NONE, Key::Enter)) {
+        commands.push(Command::TourNext);
     }
     let events = context.input(|input| input.events.clone());
     for event in &events {
@@ -138,9 +143,11 @@ fn command_for_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<C
         Key::Z => Command::ZoomToRange,
         Key::H => Command::Hide,
         Key::G => Command::Graveyard,
-        Key::Num1 => Command::Layout(Preset::Triage),
-        Key::Num2 => Command::Layout(Preset::Log),
-        Key::Num3 => Command::Layout(Preset::Output),
+        Key::Num1 => Command::Layout(Preset::Watch),
+        Key::Num2 => Command::Layout(Preset::Triage),
+        Key::Num3 => Command::Layout(Preset::Log),
+        Key::Num4 => Command::Layout(Preset::Output),
+        Key::U => Command::Pace,
         Key::Plus | Key::Equals => Command::Speed(view.speed * 2.0),
         Key::Minus => Command::Speed(view.speed / 2.0),
         _ => return None,

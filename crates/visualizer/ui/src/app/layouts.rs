@@ -58,24 +58,24 @@ impl Pane {
 /// A saved arrangement.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub enum Preset {
-    /// All panels, for tracing a violation to its cause.
-    #[default]
+    /// All panels, for tracing a violation to its cause. Shown as "Investigate".
     Triage,
     /// Gives the replica logs the full width.
     Log,
     /// Shows the output of programs below the timeline.
     Output,
     /// The map, the story, the selected partition and a short timeline, for watching a run.
+    #[default]
     Watch,
 }
 
 impl Preset {
-    /// The presets that every trace has, in the order of their number keys.
-    pub const ALL: [Preset; 2] = [Preset::Triage, Preset::Log];
+    /// The presets in the toolbar, in the order of their number keys.
+    pub const ALL: [Preset; 2] = [Preset::Watch, Preset::Triage];
 
     /// The presets for `model`, in the order of their number keys.
     pub(crate) fn all_for(model: &Model) -> impl Iterator<Item = Preset> + use<> {
-        Preset::ALL.into_iter().chain(model.has_programs().then_some(Preset::Output))
+        Preset::ALL.into_iter().chain([Preset::Log]).chain(model.has_programs().then_some(Preset::Output))
     }
 
     /// This preset, or the default one if `model` does not have it.
@@ -86,7 +86,7 @@ impl Preset {
     /// The display name.
     pub fn name(self) -> &'static str {
         match self {
-            Preset::Triage => "Triage",
+            Preset::Triage => "Investigate",
             Preset::Log => "Log",
             Preset::Output => "Output",
             Preset::Watch => "Watch",

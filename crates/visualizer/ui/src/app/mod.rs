@@ -8,6 +8,9 @@ pub mod focus;
 pub mod fonts;
 pub mod keys;
 pub mod layouts;
+pub(crate) mod narrative;
+mod pace;
+mod playback;
 pub mod runs;
 mod session;
 mod settings;
@@ -33,6 +36,7 @@ use crate::app::start::StartState;
 use crate::app::story::Story;
 use crate::app::view::{Dialogs, ViewState};
 use crate::app::welcome::Opening;
+use crate::layout::Thing;
 use crate::model::{At, FocusLink, Follower, Likelihood, Model, OwnNotes, load};
 use crate::run::{RunOptions, Running, program};
 use crate::theme::{self, Theme};
@@ -44,6 +48,34 @@ pub struct Start {
     pub at: Option<At>,
     /// The node, partition or offset to select.
     pub focus: Option<FocusLink>,
+}
+
+impl Start {
+    /// Moves `view` to the link's target. A violation, an event or a record is shown in the layout Investigate.
+    fn apply(self, view: &mut ViewState, model: &Model) {
+        if let Some(at) = self.at {
+            if !matches!(at, At::Time(_)) {
+                // Nothing is selected yet, so select the event's node and partition.
+                (view.preset, view.follows) = (Preset::Triage, true);
+            }
+            apply::apply(view, model, Command::GoTo(at));
+            view.follows = false;
+        }
+        match self.focus {
+            Some(FocusLink::Partition(partition)) => apply::apply(view, model, Command::Partition(partition)),
+            Some(FocusLink::Offset(partition, offset)) => {
+                view.preset = Preset::Triage;
+                apply::apply(view, model, Command::Offset(partition, offset, None));
+            }
+            Some(FocusLink::Node(name)) => apply::select_by_name(view, model, name),
+            Some(FocusLink::Queue(queue)) => apply::apply(view, model, Command::Queue(queue)),
+            None => {}
+        }
+        if matches!(view.focus.thing, Some(Thing::Message(_))) {
+            view.preset = Preset::Triage;
+        }
+        view.history = Default::default();
+    }
 }
 
 /// The application, independent of a window.
@@ -58,6 +90,8 @@ pub struct App {
     /// The error shown on the welcome screen or above the panels.
     failure: Option<String>,
     start: Start,
+    /// The layout in which the next trace opens, from `--layout`.
+    start_layout: Option<Preset>,
     start_state: StartState,
     /// The dialogs of the welcome screen. An open trace has its own.
     welcome_dialogs: Dialogs,
@@ -89,6 +123,7 @@ impl App {
             pending_beside: None,
             failure: None,
             start,
+            start_layout: None,
             start_state: StartState::default(),
             welcome_dialogs: Dialogs::default(),
             running: None,
@@ -106,13 +141,27 @@ impl App {
         self.program = program;
     }
 
+    /// Opens the next trace in this layout, without changing the saved one.
+    pub fn start_in(&mut self, preset: Preset) {
+        self.start_layout = Some(preset);
+    }
+
     fn new_session(&self, model: Model, follower: Option<Follower>) -> Session {
         let mut view = ViewState::open(&model, self.settings.theme);
         view.preset = self.settings.preset;
         view.reduced_motion = self.settings.reduced_motion;
         view.language = self.settings.language.clone();
         let story = Story::of(&model);
-        Session { model, follower, view, story, file: None, notes: OwnNotes::default(), likelihood: None }
+        Session {
+            model,
+            follower,
+            grew_at: None,
+            view,
+            story,
+            file: None,
+            notes: OwnNotes::default(),
+            likelihood: None,
+        }
     }
 
     /// Shows `model` beside the open trace. `file` is its path, if it has one.
@@ -127,24 +176,14 @@ impl App {
     /// Replaces the open trace with `model`.
     pub fn show(&mut self, model: Model, follower: Option<Follower>) {
         let mut session = self.new_session(model, follower);
+        let is_live = session.may_be_live();
         let (view, model) = (&mut session.view, &session.model);
         let start = std::mem::take(&mut self.start);
-        if let Some(at) = start.at {
-            // Nothing is selected yet, so select the event's node and partition.
-            view.follows = !matches!(at, At::Time(_));
-            apply::apply(view, model, Command::GoTo(at));
-            view.follows = false;
+        if is_live && start.at.is_none() {
+            apply::apply(view, model, Command::Last);
         }
-        match start.focus {
-            Some(FocusLink::Partition(partition)) => apply::apply(view, model, Command::Partition(partition)),
-            Some(FocusLink::Offset(partition, offset)) => {
-                apply::apply(view, model, Command::Offset(partition, offset, None));
-            }
-            Some(FocusLink::Node(name)) => apply::select_by_name(view, model, name),
-            Some(FocusLink::Queue(queue)) => apply::apply(view, model, Command::Queue(queue)),
-            None => {}
-        }
-        view.history = Default::default();
+        start.apply(view, model);
+        view.preset = self.start_layout.take().unwrap_or(view.preset);
         self.failure = None;
         self.welcome_dialogs = Dialogs::default();
         self.beside = None;
@@ -161,21 +200,19 @@ impl App {
         }
     }
 
-    /// Shows the bundled example, with the tour on the first start.
+    /// Shows the bundled example.
     pub fn show_example(&mut self) {
         self.show(Model::example(), None);
-        if !self.settings.tour_seen {
-            self.settings.tour_seen = true;
-            if let Some(session) = &mut self.session {
-                session.view.overlays.tour = Some(0);
-            }
-        }
     }
 
     /// Switches to the layout Watch, and plays the open trace from its beginning.
     pub fn play_from_start(&mut self) {
         for command in [Command::Layout(Preset::Watch), Command::First, Command::Play] {
             self.run(command);
+        }
+        if let Some(session) = &mut self.session {
+            // The trace opened with its violation's node selected.
+            session.view.focus.node = None;
         }
     }
 
@@ -213,8 +250,6 @@ impl App {
         let mut settings = self.settings.clone();
         if let Some(session) = &self.session {
             settings.theme = session.view.theme;
-            settings.preset = session.view.preset;
-            settings.language = session.view.language.clone();
         }
         settings
     }
@@ -262,7 +297,10 @@ impl App {
             Command::AskLikelihood => self.start_likelihood(),
             Command::Inject(fault) => self.inject(fault),
             Command::Gallery => self.show_gallery(),
-            Command::ShowWhy => {}
+            Command::ShowWhy => {
+                self.run(Command::CloseBeside);
+                self.session.iter_mut().for_each(Session::show_why);
+            }
             Command::StopRun => self.running = None,
             Command::CopyMoment => {
                 if let Some(session) = &mut self.session {
@@ -277,6 +315,10 @@ impl App {
                 }
             }
             command => {
+                self.settings.tour_seen |= command == Command::TourNext;
+                if let Command::Language(language) = &command {
+                    self.settings.language.clone_from(language);
+                }
                 if let Some(session) = &mut self.session {
                     apply::apply(&mut session.view, &session.model, command);
                     self.settings.theme = session.view.theme;
@@ -366,27 +408,11 @@ impl App {
             }
         }
         let Some(session) = &mut self.session else { return };
-        if let Some(follower) = &mut session.follower {
-            let end = apply::End::of(&session.view, &session.model);
-            match follower.poll(&mut session.model) {
-                Ok(0) => {}
-                Ok(_) => {
-                    session.story = Story::of(&session.model);
-                    end.follow(&mut session.view, &session.model);
-                }
-                Err(error) => {
-                    self.failure = Some(error.to_string());
-                    session.follower = None;
-                }
-            }
-            context.request_repaint_after(std::time::Duration::from_millis(200));
+        if let Err(error) = session.follow_file(context) {
+            self.failure = Some(error.to_string());
         }
         if session.view.playing && !self.is_rendering_gif {
-            let seconds = context.input(|input| f64::from(input.stable_dt));
-            apply::tick(&mut session.view, &session.model, seconds);
-            // Keep playing at the end of a growing trace.
-            session.view.playing |= session.follower.is_some();
-            context.request_repaint();
+            session.play(context);
             self.sync_beside();
         }
     }

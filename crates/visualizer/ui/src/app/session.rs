@@ -8,9 +8,11 @@ use egui_tiles::UiResponse;
 use trace::Name;
 
 use crate::app::Settings;
+use crate::app::apply;
 use crate::app::beside::Beside;
 use crate::app::command::Command;
-use crate::app::layouts::Pane;
+use crate::app::fonts;
+use crate::app::layouts::{Pane, Preset};
 use crate::app::story::Story;
 use crate::app::view::ViewState;
 use crate::app::welcome::Opening;
@@ -23,6 +25,8 @@ use crate::run::Running;
 pub(super) struct Session {
     pub model: Model,
     pub follower: Option<Follower>,
+    /// The time on egui's clock at which the followed file last grew, in seconds.
+    pub grew_at: Option<f64>,
     pub view: ViewState,
     pub story: Story,
     /// The trace's path. `None` for the bundled example.
@@ -60,6 +64,23 @@ impl Session {
         }
     }
 
+    /// Shows the notes in `language` if the installed fonts have its characters, and otherwise in English.
+    fn set_language(&mut self, context: &egui::Context, language: &str) {
+        let notes = self.model.plan().into_iter().flat_map(|plan| &plan.notes);
+        let mut texts = notes.filter_map(|note| note.text.get(language));
+        let lacks_font = language != "en" && texts.any(|text| fonts::readable(context, text).1);
+        self.view.language = if lacks_font { "en" } else { language }.to_owned();
+        self.view.language_without_font = lacks_font.then(|| language.to_owned());
+    }
+
+    /// Switches to Investigate, at the violation or the program's failure that the headline names.
+    pub fn show_why(&mut self) {
+        let is_of_oracle = |index: &usize| self.model.outline().violations.iter().any(|item| item.index == *index);
+        let failure = self.story.violation.filter(|index| !is_of_oracle(index));
+        self.view.preset = if self.story.violation.is_some() { Preset::Triage } else { self.view.preset };
+        apply::apply(&mut self.view, &self.model, failure.map_or(Command::GoTo(At::Violation(1)), Command::Event));
+    }
+
     /// Builds the panels' input for this frame.
     pub fn scene(&mut self) -> (Scene<'_>, &Story) {
         let rows = self.view.rows(&self.model);
@@ -93,12 +114,17 @@ impl Session {
         beside_commands: &mut Vec<Command>,
     ) {
         let AppContext { settings, beside, opening, running, failure } = app;
+        self.set_language(ui.ctx(), &settings.language);
         let mut dialogs = std::mem::take(&mut self.view.overlays.dialogs);
         let is_dialog_open = dialogs.any() || self.view.overlays.help;
         let commands_before = commands.len();
         let preset = self.view.preset.or_default_for(&self.model);
         let (scene, story) = self.scene();
-        show_bars(&scene, story, ui, (opening, running), failure, commands);
+        show_bars(&scene, story, ui, commands);
+        if preset != Preset::Watch {
+            egui::Panel::bottom("caption").show(ui, |ui| panels::shell::caption(&scene, ui));
+        }
+        show_notices(&scene, ui.ctx(), (opening, running), failure, commands);
         // Suppress tooltips while a dialog is open.
         let delay = ui.style().interaction.tooltip_delay;
         if is_dialog_open {
@@ -118,6 +144,7 @@ impl Session {
         };
         ui.style_mut().interaction.tooltip_delay = delay;
         panels::overlays::ui(&scene, ui.ctx(), &mut dialogs, commands);
+        panels::tour::ui(&scene, ui.ctx(), commands);
         self.view.overlays.dialogs = dialogs;
         self.set_pane_rects(rects);
         if commands.len() == commands_before {
@@ -128,7 +155,7 @@ impl Session {
     /// Records where the panels were painted.
     pub fn set_pane_rects(&mut self, rects: BTreeMap<Pane, egui::Rect>) {
         self.view.places = rects;
-        if let Some(timeline) = self.view.places.get(&Pane::Timeline) {
+        if let Some(timeline) = self.view.places.get(&Pane::Timeline).or(self.view.places.get(&Pane::Overview)) {
             self.view.timeline.width = panels::timeline::width(*timeline);
         }
     }
@@ -165,36 +192,43 @@ fn shell_quote(word: &str) -> String {
     }
 }
 
-/// Paints the bars above and below the panels.
-fn show_bars(
+/// Paints the toolbar and the headline.
+fn show_bars(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let frame = egui::Frame::NONE.fill(scene.tokens.ground).inner_margin(egui::Margin::symmetric(8, 6));
+    egui::Panel::top("bar").frame(frame).show_separator_line(false).show(ui, |ui| {
+        panels::shell::bar(scene, ui, commands);
+        ui.add_space(2.0);
+        ui.horizontal_top(|ui| panels::shell::story(scene, story, ui, commands));
+    });
+}
+
+/// Paints the status message, the progress of a load or a run, and an error, if there are any.
+fn show_notices(
     scene: &Scene,
-    story: &Story,
-    ui: &mut Ui,
+    context: &egui::Context,
     (opening, running): (Option<&Opening>, Option<&Running>),
     failure: &mut Option<String>,
     commands: &mut Vec<Command>,
 ) {
-    egui::Panel::top("bar").show(ui, |ui| {
-        panels::shell::bar(scene, ui, commands);
+    let has_text = scene.view.notice.is_some() || scene.view.language_without_font.is_some() || failure.is_some();
+    if !has_text && opening.is_none() && running.is_none() {
+        return;
+    }
+    panels::shell::floating(context, |ui| {
+        panels::shell::notices(scene, ui, commands);
         if let Some(opening) = opening {
-            ui.horizontal(|ui| opening.progress(ui));
+            opening.progress(ui);
         }
         if let Some(running) = running {
             panels::run::progress(ui, running, commands);
         }
-        let mut dismissed = false;
-        if let Some(failure) = failure {
-            ui.horizontal_wrapped(|ui| {
-                ui.label(RichText::new(format!("\u{26a0} {failure}")).color(scene.tokens.violation_text));
-                dismissed = ui.small_button("Dismiss").clicked();
-            });
+        if let Some(message) = failure {
+            ui.label(RichText::new(format!("\u{26a0} {message}")).color(scene.tokens.violation_text));
+            if ui.button("Dismiss").clicked() {
+                *failure = None;
+            }
         }
-        if dismissed {
-            *failure = None;
-        }
-        panels::shell::story(scene, story, ui, commands);
     });
-    egui::Panel::bottom("caption").show(ui, |ui| panels::shell::caption(scene, ui));
 }
 
 /// Paints the panels for `egui_tiles`.
@@ -210,12 +244,16 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
         self.rects.insert(*pane, rect);
         ui.painter().rect_filled(rect, 0.0, self.scene.tokens.panel);
         let partition = self.scene.view.focus.partition.filter(|_| *pane == Pane::Logs);
-        let detail = partition.map_or(String::new(), |partition| match health(&self.scene.state, partition) {
-            Some(health) => format!("{partition}   {}", health.sentence()),
-            None => format!("{partition}   does not exist at this time"),
-        });
-        let heading = panels::heading(ui, pane.title_for(self.scene.model), &detail, self.scene.tokens);
-        let heading = if detail.is_empty() { heading } else { heading.on_hover_text(&detail) };
+        let health = partition.and_then(|partition| health(&self.scene.state, partition));
+        let detail = match (partition, &health) {
+            (Some(partition), Some(health)) => format!("{partition}: {}", health.labels()[0]),
+            (Some(partition), None) => format!("{partition} does not exist at this time"),
+            (None, _) => String::new(),
+        };
+        let mut heading = panels::heading(ui, pane.title_for(self.scene.model), &detail, self.scene.tokens);
+        if let Some(health) = health {
+            heading = heading.on_hover_text(health.sentence());
+        }
         let inner = ui.available_rect_before_wrap().shrink2(egui::vec2(4.0, 2.0));
         ui.scope_builder(egui::UiBuilder::new().max_rect(inner).id_salt(pane.title()), |ui| {
             ui.set_clip_rect(inner.intersect(ui.clip_rect()));
@@ -230,7 +268,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
                 Pane::Result => panels::result::ui(scene, ui, commands),
                 Pane::Inspector => panels::inspector::ui(scene, ui, commands),
                 Pane::Map => panels::map::ui(scene, ui, commands),
-                Pane::Story => {}
+                Pane::Story => panels::story::ui(scene, ui, commands),
                 Pane::Overview => panels::timeline::overview(scene, ui, commands),
                 Pane::Output => panels::output::ui(scene, ui, commands),
             }

@@ -17,11 +17,12 @@ pub const ZOOMS: [u16; 8] = [80, 90, 100, 110, 125, 150, 175, 200];
 pub struct Settings {
     /// The chosen colour scheme.
     pub theme: Theme,
-    /// The chosen layout.
+    /// The layout that the user chose last. Versions without Watch saved theirs as `preset`, which is ignored.
+    #[serde(rename = "layout")]
     pub preset: Preset,
     /// The panel arrangement of each preset, as the user left it.
     pub layouts: BTreeMap<Preset, Tree<Pane>>,
-    /// Whether the tour was shown.
+    /// Whether the user has started the tour.
     pub tour_seen: bool,
     /// The UI zoom in percent, one of [`ZOOMS`].
     pub zoom: u16,

@@ -1,6 +1,6 @@
-//! The guided tour over the bundled example.
+//! The guided tour over the open trace.
 
-use crate::app::layouts::Pane;
+use crate::app::layouts::{Pane, Preset};
 
 /// One step of the tour, which explains a panel.
 pub struct Step {
@@ -12,48 +12,43 @@ pub struct Step {
     pub pane: Option<Pane>,
 }
 
+impl Step {
+    /// The layout that has the step's panel.
+    pub(crate) fn preset(&self) -> Preset {
+        if self.pane == Some(Pane::Inspector) { Preset::Triage } else { Preset::Watch }
+    }
+}
+
 /// The steps in order.
 pub const STEPS: &[Step] = &[
     Step {
-        title: "A replay, and one focus",
-        text: "This is a recorded run of a whole Kafka cluster. All panels show the cluster right after the event in focus. \
-               The line above says what went wrong and names the fault behind it.",
-        pane: None,
+        title: "The map",
+        text: "Data flows from the producers on the left through the brokers to the consumers. Each broker has one colour \
+               in every panel, and a crown marks a leader. Amber and red mean trouble.",
+        pane: Some(Pane::Map),
     },
     Step {
-        title: "Outline",
-        text: "What the oracles found, which faults were injected, every node and partition. A click moves the focus there. \
-               V, L and X go to the next violation, leader change and fault.",
-        pane: Some(Pane::Outline),
+        title: "The story",
+        text: "The faults and their effects, with the scenario's notes. Click a line to go there. Space plays the run, \
+               slowly around faults and elections and fast between them.",
+        pane: Some(Pane::Story),
     },
     Step {
-        title: "Cluster",
-        text: "Every node has a fixed place on a ring. Bars mark the lines that a fault cuts. Messages move along the lines: \
-               triangles are Kafka's, diamonds ZooKeeper's, crosses are lost ones.",
-        pane: Some(Pane::Cluster),
+        title: "The timeline",
+        text: "The whole run: its faults, the times when services waited, and the leaders. Drag to move through time. \
+               The panel beside it shows the partition or queue that is selected on the map.",
+        pane: Some(Pane::Overview),
     },
     Step {
-        title: "Replica logs",
-        text: "One row per replica, one cell per offset, coloured and numbered by leader epoch. A crown marks the leader, a \
-               triangle each replica's high watermark. Cells outlined in red differ from the leader; struck-through ones were truncated.",
-        pane: Some(Pane::Logs),
-    },
-    Step {
-        title: "Timeline",
-        text: "The whole run over time: events and their severity, faults, leaders, replicas in sync. Drag to move the focus. \
-               W and S zoom, Space plays.",
-        pane: Some(Pane::Timeline),
-    },
-    Step {
-        title: "Inspector",
-        text: "The event in focus, what it changed, and why it happened. Click a step under Why to go there; the last \
-               one is the beginning.",
+        title: "Find the cause",
+        text: "The layout Investigate shows every event, and the inspector lists its causes back to a fault. \
+               If a run has a violation, \"Show me why\" leads here.",
         pane: Some(Pane::Inspector),
     },
     Step {
-        title: "Events",
-        text: "Every event, in order. The search takes words such as kind:Truncated, node:broker-1, partition:orders/0 or \
-               `leader-change after crash within 5s`. ? shows all keys, Ctrl+K finds every command.",
-        pane: Some(Pane::Events),
+        title: "Break it yourself",
+        text: "Right-click a node on the map to crash, pause or cut it off at this moment, and compare both runs. \
+               ? shows the keys and the legend, and Ctrl+K finds every command.",
+        pane: Some(Pane::Map),
     },
 ];

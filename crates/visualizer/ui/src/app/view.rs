@@ -11,10 +11,11 @@ use trace::{Name, Partition};
 use crate::app::files::FileDialog;
 use crate::app::focus::{Focus, History};
 use crate::app::layouts::{Pane, Preset};
+use crate::app::narrative::Narrative;
 use crate::app::runs::{ForkDialog, RunDialog};
 use crate::layout::{
-    Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, partitions_by_need,
-    queue_lanes, range_summary, result_table,
+    Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, queue_lanes, range_summary,
+    result_table,
 };
 use crate::model::{At, Life, Model, Query, RecordSearch};
 use crate::theme::{Theme, Tokens};
@@ -115,8 +116,12 @@ pub struct ViewState {
     pub history: History,
     /// Whether playback is running.
     pub playing: bool,
-    /// Simulated seconds per second, from 0.01 to 1000.
+    /// Simulated seconds per second, from 0.01 to 1000. With automatic speed, the factor by which that is multiplied.
     pub speed: f64,
+    /// Whether playback slows down around faults and elections, and hurries between them.
+    pub(crate) is_paced: bool,
+    /// Whether the trace's file is growing.
+    pub(crate) is_live: bool,
     /// The playback time in ns. May be between two events during playback.
     pub clock: f64,
     /// The timeline's visible range.
@@ -147,6 +152,8 @@ pub struct ViewState {
     pub reduced_motion: bool,
     /// The language of notes.
     pub language: String,
+    /// The chosen language, if no installed font can show it. `language` is English then.
+    pub(crate) language_without_font: Option<String>,
     /// The overlays that are open above the panels.
     pub overlays: Overlays,
     /// The last painted rectangle of each panel, for the tour's highlight.
@@ -165,6 +172,8 @@ pub struct ViewState {
     queue_lanes: RefCell<Option<(QueueLanesKey, Rc<QueueLanes>)>>,
     /// The cached history of the selected message, keyed by the number of events in the trace.
     message: RefCell<Option<(usize, Rc<MessageHistory>)>>,
+    /// The cached story, keyed by the number of events in the trace and the language.
+    narrative: RefCell<Option<(usize, String, Rc<Narrative>)>>,
 }
 
 impl ViewState {
@@ -177,6 +186,8 @@ impl ViewState {
             history: History::default(),
             playing: false,
             speed: 1.0,
+            is_paced: true,
+            is_live: false,
             clock: 0.0,
             timeline: View::whole(model, Axis::Time, 800.0),
             parts_at: None,
@@ -192,6 +203,7 @@ impl ViewState {
             theme,
             reduced_motion: false,
             language: "en".into(),
+            language_without_font: None,
             overlays: Overlays::default(),
             places: BTreeMap::new(),
             notice: None,
@@ -202,12 +214,12 @@ impl ViewState {
             lanes: RefCell::default(),
             queue_lanes: RefCell::default(),
             message: RefCell::default(),
+            narrative: RefCell::default(),
         };
-        view.focus.partition = partitions_by_need(model, &view.pinned).first().copied();
-        view.focus.queue = model.queues().by_need().first().copied();
+        view.focus = view.focus.with_default_selection(model);
         let start = model.resolve(At::Violation(1)).unwrap_or_else(|| event_before_first_fault(model));
         let has_violation = !model.outline().violations.is_empty();
-        view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.at_event(model, start) };
+        view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.passing(model, start) };
         view.clock = model.at(start) as f64;
         view
     }
@@ -215,6 +227,19 @@ impl ViewState {
     /// The current theme's colours.
     pub fn tokens(&self) -> &'static Tokens {
         self.theme.tokens()
+    }
+
+    /// The time shown, in ns. During playback it lies between two events.
+    pub(crate) fn now(&self, model: &Model) -> u64 {
+        if self.playing { self.clock as u64 } else { model.at(self.focus.event) }
+    }
+
+    /// The story, cached until the language changes or the trace grows.
+    pub(crate) fn narrative(&self, model: &Model) -> Rc<Narrative> {
+        let mut cache = self.narrative.borrow_mut();
+        cache.take_if(|(count, language, _)| *count != model.len() || *language != self.language);
+        let build = || (model.len(), self.language.clone(), Rc::new(Narrative::of(model, &self.language)));
+        Rc::clone(&cache.get_or_insert_with(build).2)
     }
 
     /// The rows of the event list.

@@ -19,7 +19,10 @@ pub mod result;
 pub mod run;
 pub mod shell;
 pub mod start;
+pub(crate) mod story;
 pub mod timeline;
+mod toolbar;
+pub(crate) mod tour;
 
 use std::sync::Arc;
 
@@ -155,12 +158,24 @@ pub fn heading(ui: &mut Ui, title: &str, detail: &str, tokens: &Tokens) -> Respo
     let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), 20.0), Sense::drag());
     response.widget_info(|| WidgetInfo::labeled(Role::Heading, true, title));
     let painter = ui.painter_at(rect);
-    painter.rect_filled(rect, 0.0, tokens.raised);
-    let left = rect.left_center() + egui::vec2(6.0, 0.0);
-    let end = painter.text(left, egui::Align2::LEFT_CENTER, title, FontId::proportional(12.0), tokens.text).right();
-    let at = Pos2::new(end + 10.0, rect.center().y);
-    painter.text(at, egui::Align2::LEFT_CENTER, detail, small(), tokens.muted);
+    let left = rect.left_center() + egui::vec2(8.0, 1.0);
+    let end = painter.text(left, egui::Align2::LEFT_CENTER, title, body(), tokens.muted).right();
+    let at = Pos2::new(end + 10.0, left.y);
+    let detail = whole_words(ui, detail, &body(), rect.right() - 6.0 - at.x);
+    painter.text(at, egui::Align2::LEFT_CENTER, detail, body(), tokens.text);
     response.on_hover_cursor(egui::CursorIcon::Grab)
+}
+
+/// Shortens `text` to `width` by leaving out words at its end. Empty if not even the first word fits.
+pub(crate) fn whole_words(ui: &Ui, text: &str, font: &FontId, width: f32) -> String {
+    let fits = |text: &str| ui.painter().layout_no_wrap(text.into(), font.clone(), Color32::WHITE).size().x <= width;
+    if fits(text) {
+        return text.to_owned();
+    }
+    let shortened = |end: usize| format!("{} \u{2026}", text[..end].trim_end_matches([' ', ',', ';', ':']));
+    let ends: Vec<usize> = text.match_indices(' ').map(|(end, _)| end).collect();
+    let fitting = ends.partition_point(|end| fits(&shortened(*end)));
+    fitting.checked_sub(1).map_or(String::new(), |last| shortened(ends[last]))
 }
 
 /// Adds a clickable row, with the text `right` at its right end.

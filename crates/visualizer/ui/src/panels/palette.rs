@@ -20,6 +20,8 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
     let backward = Direction::Backward;
     let fixed = [
         ("Play or pause", Command::Play),
+        ("Automatic speed on or off", Command::Pace),
+        ("Show me why: the first violation and its causes", Command::ShowWhy),
         ("Next violation", Command::Jump(Jump::Violation, forward)),
         ("Previous violation", Command::Jump(Jump::Violation, backward)),
         ("Next leader change", Command::Jump(Jump::LeaderChange, forward)),
@@ -51,9 +53,10 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
         ("Reduced motion on or off", Command::ReduceMotion),
         ("Copy the command that opens this moment", Command::CopyMoment),
         ("Write a note at this event", Command::AskNote),
+        ("Scenarios: choose one to watch", Command::Gallery),
         ("Open a trace", Command::AskFile),
         ("Run a scenario, or sweep to the first failure", Command::AskRun),
-        ("Run the same again with another fault from here on", Command::AskFork),
+        ("Fork: run the same again with another fault from here on", Command::AskFork),
         ("Find out from when on the failure was likely", Command::AskLikelihood),
         ("Stop the run", Command::StopRun),
         ("Compare with another trace, side by side", Command::AskBeside),

@@ -1,203 +1,141 @@
-//! Paints the bars around the panels: the toolbar, the headline and the caption.
+//! Paints the bars around the panels, and the notices that float above them.
 
-use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
+use egui::{Align, Align2, Layout, RichText, Ui, WidgetInfo, accesskit::Role, vec2};
+use figures::story::{Entry, Kind};
 
-use crate::app::command::{Command, Stride};
-use crate::app::layouts::Preset;
+use crate::app::command::Command;
+use crate::app::fonts;
 use crate::app::story::Story;
-use crate::layout::{format_time, grouped};
-use crate::model::{At, CaptionKind, Direction, Jump};
-use crate::panels::Scene;
-use crate::theme::Theme;
+use crate::panels::story::short_time;
+use crate::panels::toolbar::{self, language_name, primary_button};
+use crate::panels::{Scene, whole_words};
+
+/// The height of a row of the headline, and of the caption.
+const ROW_HEIGHT: f32 = 20.0;
+const MAX_NOTICE_WIDTH: f32 = 720.0;
 
 /// Paints the toolbar.
 pub fn bar(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    ui.horizontal_wrapped(|ui| {
-        ui.spacing_mut().item_spacing.x = 5.0;
-        if ui.button("Open\u{2026}").on_hover_text("Open a trace (Ctrl+O), or drop a file on the window").clicked() {
-            commands.push(Command::AskFile);
+    toolbar::ui(scene, ui, commands);
+}
+
+/// Paints the headline: the run's name and result, and for a violation the fault that caused it.
+pub fn story(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Command>) {
+    ui.spacing_mut().interact_size.y = ROW_HEIGHT;
+    ui.with_layout(Layout::right_to_left(Align::TOP), |ui| {
+        if story.violation.is_some() {
+            let button = ui.add(primary_button("Show me why", scene.tokens));
+            if button.on_hover_text("Go to the violation and list its causes").clicked() {
+                commands.push(Command::ShowWhy);
+            }
         }
-        if ui.button("Run\u{2026}").on_hover_text("Run a scenario, or sweep to the first failure (Ctrl+R)").clicked() {
-            commands.push(Command::AskRun);
+        if scene.view.is_live {
+            show_live_badge(scene, ui, commands);
         }
-        show_run_summary(scene, ui, commands);
-        ui.separator();
-        show_playback_controls(scene, ui, commands);
-        ui.separator();
-        show_jump_buttons(scene, ui, commands);
-        ui.separator();
-        show_clock(scene, ui, commands);
-        ui.separator();
-        show_settings(scene, ui, commands);
+        ui.vertical(|ui| {
+            ui.horizontal_wrapped(|ui| {
+                ui.spacing_mut().item_spacing.y = 0.0;
+                show_name(scene, ui);
+                show_result(scene, story, ui, commands);
+            });
+        });
     });
 }
 
-fn show_run_summary(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let header = scene.model.header();
-    ui.label(RichText::new(&header.scenario).strong());
-    let commit: String = header.commit.chars().take(9).collect();
-    let seed = ui.label(RichText::new(format!("seed {}", header.seed)).color(scene.tokens.muted));
-    seed.on_hover_text(format!("written by odradek {} ({commit})", header.version));
-    let violations = scene.model.outline().violations.len();
-    let (text, colour) = match violations {
-        0 if scene.model.problem().is_some() => ("no violation so far".to_owned(), scene.tokens.muted),
-        0 => ("\u{2714} no violation".to_owned(), scene.tokens.text),
-        1 => ("\u{26a0} 1 violation".to_owned(), scene.tokens.violation_text),
-        count => (format!("\u{26a0} {count} violations"), scene.tokens.violation_text),
-    };
-    if ui.button(RichText::new(text).color(colour)).clicked() && violations > 0 {
-        commands.push(Command::GoTo(At::Violation(1)));
+fn show_live_badge(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let is_at_end = scene.view.focus.event + 1 >= scene.model.len();
+    let text = RichText::new("\u{25cf} live").color(scene.tokens.link);
+    let badge = ui.add(egui::Button::new(text).selected(is_at_end).corner_radius(ROW_HEIGHT / 2.0));
+    badge.widget_info(|| WidgetInfo::selected(Role::Button, true, is_at_end, "live"));
+    if badge.on_hover_text("The trace is still being written. Click to follow its end (End).").clicked() {
+        commands.push(Command::Last);
     }
+}
+
+fn show_name(scene: &Scene, ui: &mut Ui) {
+    let header = scene.model.header();
+    let commit: String = header.commit.chars().take(9).collect();
+    let name = ui.label(RichText::new(&header.scenario).strong().size(14.0));
+    name.on_hover_text(format!("written by odradek {} ({commit})", header.version));
+    // A trace without a plan was not simulated, so its seed means nothing.
+    if !header.plan.is_empty() {
+        let variant = scene.model.record().and_then(|record| record.variant.as_ref());
+        let variant = variant.map_or(String::new(), |variant| format!("{variant}, "));
+        ui.label(RichText::new(format!("{variant}seed {}", header.seed)).color(scene.tokens.muted));
+    }
+    ui.add_space(6.0);
+}
+
+fn show_result(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Command>) {
     if let Some(problem) = scene.model.problem() {
         let warning = RichText::new("\u{26a0} the file is cut off").color(scene.tokens.waiting);
         ui.label(warning).on_hover_text(problem);
     }
-}
-
-fn icon_button(ui: &mut Ui, glyph: &str, label: &str, tip: &str) -> bool {
-    let response = ui.add(egui::Button::new(glyph).min_size(egui::vec2(24.0, 20.0)));
-    response.widget_info(|| WidgetInfo::labeled(Role::Button, true, label));
-    response.on_hover_text(format!("{label} ({tip})")).clicked()
-}
-
-fn show_playback_controls(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    use Direction::{Backward, Forward};
-    let step = |stride, direction| Command::Step(stride, direction);
-    let mut button = |ui: &mut Ui, glyph: &str, label: &str, tip: &str, command: Command| {
-        if icon_button(ui, glyph, label, tip) {
-            commands.push(command);
-        }
+    let (glyph, colour) = match story.violation {
+        Some(_) => ("\u{26a0} ", scene.tokens.violation_text),
+        None => ("", scene.tokens.text),
     };
-    button(ui, "\u{23ee}", "First event", "Home", Command::First);
-    button(ui, "\u{23ea}", "Back one event", "Left", step(Stride::Events(1), Backward));
-    let (glyph, label) = if scene.view.playing { ("\u{23f8}", "Pause") } else { ("\u{25b6}", "Play") };
-    button(ui, glyph, label, "Space", Command::Play);
-    button(ui, "\u{23e9}", "Forward one event", "Right", step(Stride::Events(1), Forward));
-    button(ui, "\u{23ed}", "Last event", "End", Command::Last);
-    let mut exponent = scene.view.speed.log10();
-    let slider = egui::Slider::new(&mut exponent, -2.0..=3.0).show_value(false);
-    ui.spacing_mut().slider_width = 44.0;
-    let slider = ui.add_sized([44.0, 18.0], slider);
-    slider.widget_info(|| WidgetInfo::slider(true, scene.view.speed, "Speed"));
-    if slider.on_hover_text("Simulated seconds per second (+ and -)").changed() {
-        commands.push(Command::Speed(10f64.powf(exponent)));
-    }
-    let follow = ui.selectable_label(scene.view.follows, "Follow");
-    follow.widget_info(|| WidgetInfo::selected(Role::Button, true, scene.view.follows, "Follow the event"));
-    let noun = if scene.model.has_queues() { "queue" } else { "partition" };
-    if follow.on_hover_text(format!("Node and {noun} go with each event (E); else they stay")).clicked() {
-        commands.push(Command::Follow);
-    }
-    let speed = scene.view.speed;
-    let text = if speed >= 10.0 { format!("{speed:.0}x") } else { format!("{speed:.2}x") };
-    ui.label(RichText::new(text).monospace().color(scene.tokens.muted));
-}
-
-fn show_jump_buttons(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    for (name, key, jump) in [
-        ("violation", "V", Jump::Violation),
-        (scene.model.terms().leader_change, "L", Jump::LeaderChange),
-        ("fault", "X", Jump::Fault),
-    ] {
-        if icon_button(ui, "\u{25c2}", &format!("Previous {name}"), &format!("Shift+{key}")) {
-            commands.push(Command::Jump(jump, Direction::Backward));
-        }
-        ui.label(RichText::new(name).small());
-        if icon_button(ui, "\u{25b8}", &format!("Next {name}"), key) {
-            commands.push(Command::Jump(jump, Direction::Forward));
+    ui.label(RichText::new(format!("{glyph}{}", story.sentence)).color(colour));
+    if let Some((index, fault)) = &story.fault {
+        let text = RichText::new(format!("\u{26a1} {fault}")).color(scene.tokens.link);
+        let link = ui.add(egui::Button::new(text).frame(false).wrap_mode(egui::TextWrapMode::Extend));
+        link.widget_info(|| WidgetInfo::labeled(Role::Link, true, format!("The fault behind it: {fault}")));
+        if link.on_hover_text("Go to the fault behind the violation").clicked() {
+            commands.push(Command::Event(*index));
         }
     }
 }
 
-fn show_clock(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let now = if scene.view.playing { scene.view.clock as u64 } else { scene.model.at(scene.view.focus.event) };
-    let time = egui::Button::new(RichText::new(format!("t={}", format_time(now))).monospace().strong());
-    let response = ui.add(time.min_size(egui::vec2(92.0, 20.0)));
-    response.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("Time {}", format_time(now))));
-    if response.on_hover_text("Go to a time (t)").clicked() {
-        commands.push(Command::AskTime);
-    }
-    let position = format!("{} of {}", grouped(scene.view.focus.event as u64 + 1), grouped(scene.model.len() as u64));
-    ui.add(egui::Label::new(RichText::new(position).monospace().color(scene.tokens.muted)).extend());
-}
-
-fn show_settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let current = scene.view.preset.or_default_for(scene.model);
-    for preset in Preset::all_for(scene.model) {
-        if ui.selectable_label(current == preset, preset.name_for(scene.model)).clicked() {
-            commands.push(Command::Layout(preset));
-        }
-    }
-    let (glyph, label) = match scene.view.theme {
-        Theme::Dark => ("\u{2600}", "Light theme"),
-        Theme::Light => ("\u{1f319}", "Dark theme"),
-    };
-    if icon_button(ui, glyph, label, "switch") {
-        commands.push(Command::Theme);
-    }
-    let languages = scene.model.languages();
-    if languages.len() > 1 {
-        let combo_box = egui::ComboBox::from_id_salt("language")
-            .width(48.0)
-            .selected_text(&scene.view.language)
-            .show_ui(ui, |ui| {
-                for language in languages {
-                    if ui.selectable_label(scene.view.language == language, &language).clicked() {
-                        commands.push(Command::Language(language));
-                    }
-                }
-            });
-        combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Language of notes"));
-    }
-    if ui.button("Commands").on_hover_text("Every command by name (Ctrl+K)").clicked() {
-        commands.push(Command::Palette);
-    }
-    if icon_button(ui, "?", "Help", "?") {
-        commands.push(Command::Help);
-    }
-}
-
-/// Paints the headline: the first violation and the fault that caused it.
-pub fn story(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Command>) {
-    ui.horizontal_wrapped(|ui| {
-        let (glyph, colour) = match story.violation {
-            Some(_) => ("\u{26a0}", scene.tokens.violation_text),
-            None => ("\u{2714}", scene.tokens.text),
-        };
-        ui.label(RichText::new(format!("{glyph} {}", story.sentence)).color(colour));
-        if let Some((index, fault)) = &story.fault {
-            ui.label(RichText::new("Behind it:").color(scene.tokens.muted));
-            let button = ui.link(RichText::new(format!("\u{26a1} {fault}")).color(scene.tokens.link));
-            button.widget_info(|| WidgetInfo::labeled(Role::Link, true, format!("The fault behind it: {fault}")));
-            if button.clicked() {
-                commands.push(Command::Event(*index));
-            }
-        }
-    });
-}
-
-/// Paints the status message and the latest caption.
+/// Paints the story's current moment in one row, for the layouts without the story: its notes, or else its lines.
 pub fn caption(scene: &Scene, ui: &mut Ui) {
+    let story = scene.view.narrative(scene.model);
+    let moment = &story.lines[story.moment_at(scene.view.now(scene.model))];
     ui.horizontal(|ui| {
-        if let Some(notice) = &scene.view.notice {
-            ui.label(RichText::new(notice).color(scene.tokens.waiting));
-            ui.separator();
-        }
-        let Some(caption) = scene.model.caption_at(scene.view.focus.event, &scene.view.language) else {
+        ui.set_height(ROW_HEIGHT);
+        let Some(first) = moment.first() else {
             ui.label(RichText::new("? shows all keys, Ctrl+K every command").color(scene.tokens.muted));
             return;
         };
-        let kind = match caption.kind {
-            CaptionKind::Phase => "phase",
-            CaptionKind::Fault => "fault",
-            CaptionKind::Healed => "healed",
-            CaptionKind::Note => "note",
-            CaptionKind::Violation => "violation",
-        };
-        ui.label(RichText::new(format!("{} {kind}", format_time(caption.at))).monospace().color(scene.tokens.muted));
-        let colour =
-            if caption.kind == CaptionKind::Violation { scene.tokens.violation_text } else { scene.tokens.text };
-        let (text, _) = crate::app::fonts::readable(ui.ctx(), &caption.text);
-        ui.add(egui::Label::new(RichText::new(text.as_ref()).color(colour)).truncate());
+        ui.label(RichText::new(short_time(first.at)).color(scene.tokens.muted));
+        let has = |kind| moment.iter().any(|line| line.kind == kind);
+        let kind = [Kind::Violation, Kind::Note].into_iter().find(|kind| has(*kind));
+        let is_shown = |line: &&Entry| kind.is_none_or(|kind| line.kind == kind);
+        let texts: Vec<&str> = moment.iter().filter(is_shown).take(8).map(|line| line.text.as_str()).collect();
+        let text = fonts::readable(ui.ctx(), &texts.join("  \u{b7}  ")).0.into_owned();
+        let colour = if kind == Some(Kind::Violation) { scene.tokens.violation_text } else { scene.tokens.text };
+        let shown = whole_words(ui, &text, &egui::TextStyle::Body.resolve(ui.style()), ui.available_width());
+        let label = ui.label(RichText::new(&shown).color(colour));
+        if shown != text {
+            label.on_hover_text(text);
+        }
     });
+}
+
+/// Paints a box that floats above the bottom of the window, so that no panel moves when it appears.
+pub(crate) fn floating(context: &egui::Context, contents: impl FnOnce(&mut Ui)) {
+    let area = egui::Area::new(egui::Id::unique("notices")).order(egui::Order::Foreground);
+    area.anchor(Align2::CENTER_BOTTOM, vec2(0.0, -32.0)).show(context, |ui| {
+        egui::Frame::popup(ui.style()).inner_margin(10.0).show(ui, |ui| {
+            ui.set_max_width((context.content_rect().width() - 40.0).clamp(40.0, MAX_NOTICE_WIDTH));
+            contents(ui);
+        });
+    });
+}
+
+/// Paints the view's status message, and the advice about a missing font.
+pub(crate) fn notices(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    if let Some(notice) = &scene.view.notice {
+        ui.label(fonts::readable(ui.ctx(), notice).0);
+    }
+    if let Some(language) = &scene.view.language_without_font {
+        ui.label(format!(
+            "No font for {} is installed, so the notes are in English. Install one, such as Debian's fonts-noto-cjk, \
+             or name a font file in {}. Then start the app again.",
+            language_name(language),
+            fonts::VARIABLE
+        ));
+        if ui.button("Keep English").clicked() {
+            commands.push(Command::Language("en".into()));
+        }
+    }
 }

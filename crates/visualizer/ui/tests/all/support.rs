@@ -2,6 +2,7 @@
 
 use egui_kittest::{Harness, TestRenderer};
 use visualizer_ui::app::command::Command;
+use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::model::{Model, load};
 use visualizer_ui::raster::Rasteriser;
@@ -21,19 +22,26 @@ impl TestRenderer for Renderer {
     }
 }
 
-/// Opens the bundled example, with or without the tour.
+/// The settings that open traces in the layout Investigate.
+pub fn investigating() -> Settings {
+    Settings { preset: Preset::Triage, ..Settings::default() }
+}
+
+/// Opens the bundled example in Investigate, or at the tour's first step.
 pub fn example(tour_seen: bool, theme: Theme) -> Harness<'static, App> {
-    let settings = Settings { tour_seen, theme, ..Settings::default() };
-    let mut app = App::new(settings, Start::default());
+    let mut app = App::new(Settings { theme, ..investigating() }, Start::default());
     app.show_example();
+    if !tour_seen {
+        app.run(Command::TourNext);
+    }
     harness(app)
 }
 
-/// Opens a run in which a leader and then a mail server crash.
+/// Opens a run in which a leader and then a mail server crash, in Investigate.
 pub fn mail() -> Harness<'static, App> {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail/trace.jsonl.zst");
     let model = load(&path).wait().expect("failed to load the mail trace").model;
-    let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, Start::default());
+    let mut app = App::new(investigating(), Start::default());
     app.show(model, None);
     harness(app)
 }

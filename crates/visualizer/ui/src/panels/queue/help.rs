@@ -77,7 +77,7 @@ pub fn key_action(model: &Model, keys: &str, action: &'static str) -> Option<&'s
         "< >" => "previous, next event of the same queue",
         "Ctrl+F" => "find a message by its name or body, and see its life",
         "E" => "node and queue follow each event, or stay",
-        "1  2" => "layout Triage, Queues",
+        "1  2  3  4" => "layout Watch, Investigate, Queues, Output (of programs)",
         _ => action,
     })
 }
@@ -85,7 +85,7 @@ pub fn key_action(model: &Model, keys: &str, action: &'static str) -> Option<&'s
 /// Adapts an entry of the command palette. `None` if the command does nothing with queues.
 pub fn palette_entry(model: &Model, (name, command): (String, Command)) -> Option<(String, Command)> {
     let name = match command {
-        Command::Pin | Command::Graveyard | Command::TourNext => return None,
+        Command::Pin | Command::Graveyard => return None,
         Command::FindRecord(_) => "Find a message by its name or body".to_owned(),
         Command::Jump(..) => name.replace("leader change", model.terms().leader_change),
         Command::Follow => "Node and queue follow the event, or stay".to_owned(),
