@@ -5,6 +5,7 @@ use trace::Name;
 use crate::app::command::{Command, Stride};
 use crate::app::focus::Focus;
 use crate::app::layouts::Preset;
+use crate::app::pace::Pace;
 use crate::app::runs::ForkDialog;
 use crate::app::tour;
 use crate::app::view::ViewState;
@@ -199,7 +200,9 @@ fn move_logs(view: &mut ViewState, command: &Command) {
 
 fn toggle_playback(view: &mut ViewState, model: &Model) {
     view.playing = !view.playing;
-    view.logs.follows |= view.playing;
+    if view.playing {
+        (view.focus.offset, view.logs.follows) = (None, true);
+    }
     if view.playing && !view.is_live && view.focus.event + 1 >= model.len() {
         scrub(view, model, 0);
         view.playing = true;
@@ -234,13 +237,19 @@ impl End {
 
 /// Advances playback by `seconds` of wall-clock time.
 pub fn tick(view: &mut ViewState, model: &Model, seconds: f64) {
+    tick_beside(view, model, seconds, None);
+}
+
+/// Advances playback like [`tick`], and also slows down where the pace of a second trace does.
+pub(super) fn tick_beside(view: &mut ViewState, model: &Model, seconds: f64, second: Option<&Pace>) {
     if !view.playing {
         return;
     }
     let (_, end) = model.span();
     let seconds = seconds * view.speed;
+    let advance = |pace: &Pace| pace.advance(view.clock, seconds);
     let clock = match view.is_paced {
-        true => view.narrative(model).pace.advance(view.clock, seconds),
+        true => advance(&view.narrative(model).pace).min(second.map_or(f64::INFINITY, advance)),
         false => view.clock + seconds * 1e9,
     };
     view.clock = clock.min(end as f64);
@@ -283,11 +292,8 @@ fn jump(view: &mut ViewState, model: &Model, focus: Focus) {
 
 /// Returns the focus at the event `index`. The selection stays unless `view.follows` is set, and always in Watch.
 fn focus_at(view: &ViewState, model: &Model, index: usize) -> Focus {
-    match (view.preset.or_default_for(model), view.follows, view.playing) {
-        (Preset::Watch, ..) | (_, false, true) => view.focus.passing(model, index),
-        (_, false, false) => view.focus.at_event(model, index),
-        (_, true, _) => view.focus.on_event(model, index),
-    }
+    let follows = view.follows && view.preset.or_default_for(model) != Preset::Watch;
+    if follows { view.focus.on_event(model, index) } else { view.focus.at_event(model, index) }
 }
 
 /// Moves the focus without a history entry, as in scrubbing.

@@ -26,21 +26,8 @@ pub struct Focus {
 }
 
 impl Focus {
-    /// Moves to `event` and keeps the selection. Unless a record is selected, an event about the selected partition
-    /// highlights its offset.
+    /// Moves to `event` and keeps the selection. An offset stays selected only with its record.
     pub fn at_event(self, model: &Model, event: usize) -> Focus {
-        let named_offset = |event: usize| {
-            let (partition, offset) = partition_and_offset(&model.events().get(event)?.kind);
-            offset.filter(|_| partition == self.partition)
-        };
-        // An offset that only the previous event highlighted would keep the logs from following their end.
-        let is_chosen = self.violation.is_some() || self.offset != named_offset(self.event);
-        let moved = self.passing(model, event);
-        Focus { offset: moved.offset.or(named_offset(event)).or(self.offset.filter(|_| is_chosen)), ..moved }
-    }
-
-    /// Moves to `event` and keeps the selection. Only a selected record's offset stays highlighted.
-    pub(crate) fn passing(self, model: &Model, event: usize) -> Focus {
         if event >= model.len() {
             return self;
         }

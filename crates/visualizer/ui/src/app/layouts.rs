@@ -112,7 +112,7 @@ impl Preset {
                 let result = tiles.insert_pane(Pane::Result);
                 let middle = row(&mut tiles, &[(cluster, 0.42), (logs, 0.58)]);
                 let centre = column(&mut tiles, &[(middle, 0.44), (timeline, 0.56)]);
-                let right = column(&mut tiles, &[(result, 0.26), (inspector, 0.48), (events, 0.26)]);
+                let right = column(&mut tiles, &[(result, 0.26), (inspector, 0.44), (events, 0.3)]);
                 row(&mut tiles, &[(outline, 0.16), (centre, 0.57), (right, 0.27)])
             }
             Preset::Log => {

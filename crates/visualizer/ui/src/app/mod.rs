@@ -412,7 +412,7 @@ impl App {
             self.failure = Some(error.to_string());
         }
         if session.view.playing && !self.is_rendering_gif {
-            session.play(context);
+            session.play(context, self.beside.as_ref().map(|beside| &beside.session));
             self.sync_beside();
         }
     }

@@ -34,9 +34,11 @@ impl Session {
         Ok(())
     }
 
-    /// Advances playback by one frame.
-    pub fn play(&mut self, context: &egui::Context) {
-        apply::tick(&mut self.view, &self.model, context.input(|input| f64::from(input.stable_dt)));
+    /// Advances playback by one frame. `second` is the trace beside this one.
+    pub fn play(&mut self, context: &egui::Context, second: Option<&Session>) {
+        let seconds = context.input(|input| f64::from(input.stable_dt));
+        let story = second.map(|second| second.view.narrative(&second.model));
+        apply::tick_beside(&mut self.view, &self.model, seconds, story.as_ref().map(|story| &story.pace));
         // Keep playing at the end of a growing trace.
         self.view.playing |= self.view.is_live;
         context.request_repaint();

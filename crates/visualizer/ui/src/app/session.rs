@@ -16,7 +16,7 @@ use crate::app::layouts::{Pane, Preset};
 use crate::app::story::Story;
 use crate::app::view::ViewState;
 use crate::app::welcome::Opening;
-use crate::layout::{Thing, health};
+use crate::layout::Thing;
 use crate::model::{At, FocusLink, Follower, Likelihood, Model, OwnNotes};
 use crate::panels::{self, Scene};
 use crate::run::Running;
@@ -120,7 +120,7 @@ impl Session {
         let commands_before = commands.len();
         let preset = self.view.preset.or_default_for(&self.model);
         let (scene, story) = self.scene();
-        show_bars(&scene, story, ui, commands);
+        show_bars(&scene, beside.is_none().then_some(story), ui, commands);
         if preset != Preset::Watch {
             egui::Panel::bottom("caption").show(ui, |ui| panels::shell::caption(&scene, ui));
         }
@@ -192,13 +192,16 @@ fn shell_quote(word: &str) -> String {
     }
 }
 
-/// Paints the toolbar and the headline.
-fn show_bars(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Paints the toolbar and the headline. A comparison has no `story`, because that describes only one of its runs.
+fn show_bars(scene: &Scene, story: Option<&Story>, ui: &mut Ui, commands: &mut Vec<Command>) {
     let frame = egui::Frame::NONE.fill(scene.tokens.ground).inner_margin(egui::Margin::symmetric(8, 6));
     egui::Panel::top("bar").frame(frame).show_separator_line(false).show(ui, |ui| {
         panels::shell::bar(scene, ui, commands);
         ui.add_space(2.0);
-        ui.horizontal_top(|ui| panels::shell::story(scene, story, ui, commands));
+        ui.horizontal_top(|ui| match story {
+            Some(story) => panels::shell::story(scene, story, ui, commands),
+            None => panels::shell::run_name(scene, ui, commands),
+        });
     });
 }
 
@@ -243,17 +246,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
         let rect = ui.max_rect();
         self.rects.insert(*pane, rect);
         ui.painter().rect_filled(rect, 0.0, self.scene.tokens.panel);
-        let partition = self.scene.view.focus.partition.filter(|_| *pane == Pane::Logs);
-        let health = partition.and_then(|partition| health(&self.scene.state, partition));
-        let detail = match (partition, &health) {
-            (Some(partition), Some(health)) => format!("{partition}: {}", health.labels()[0]),
-            (Some(partition), None) => format!("{partition} does not exist at this time"),
-            (None, _) => String::new(),
-        };
-        let mut heading = panels::heading(ui, pane.title_for(self.scene.model), &detail, self.scene.tokens);
-        if let Some(health) = health {
-            heading = heading.on_hover_text(health.sentence());
-        }
+        let heading = panels::heading(ui, pane.title_for(self.scene.model), "", self.scene.tokens);
         let inner = ui.available_rect_before_wrap().shrink2(egui::vec2(4.0, 2.0));
         ui.scope_builder(egui::UiBuilder::new().max_rect(inner).id_salt(pane.title()), |ui| {
             ui.set_clip_rect(inner.intersect(ui.clip_rect()));

@@ -219,7 +219,7 @@ impl ViewState {
         view.focus = view.focus.with_default_selection(model);
         let start = model.resolve(At::Violation(1)).unwrap_or_else(|| event_before_first_fault(model));
         let has_violation = !model.outline().violations.is_empty();
-        view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.passing(model, start) };
+        view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.at_event(model, start) };
         view.clock = model.at(start) as f64;
         view
     }

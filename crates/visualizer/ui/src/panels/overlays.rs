@@ -1,10 +1,9 @@
-//! Paints the overlays. The tour and the time and file dialogs are here; the others have their own modules.
+//! Paints the overlays. The time and file dialogs are here; the others have their own modules.
 
 use egui::{Align2, Key, RichText, Ui, Vec2, WidgetInfo, accesskit::Role};
 
 use crate::app::command::Command;
 use crate::app::files::{Entry, FileDialog};
-use crate::app::tour;
 use crate::app::view::Dialogs;
 use crate::model::At;
 use crate::panels::{Scene, help, note, palette, record, run};
@@ -19,7 +18,6 @@ pub fn ui(scene: &Scene, context: &egui::Context, dialogs: &mut Dialogs, command
     run::start(context, &mut dialogs.run, commands);
     run::another_fault(scene, context, &mut dialogs.fork, commands);
     help::ui(scene, context, commands);
-    show_tour(scene, context, commands);
 }
 
 /// Positions a dialog at the top centre.
@@ -131,59 +129,4 @@ fn show_file_row(ui: &mut Ui, list: &str, entry: &Entry) -> bool {
     let response = ui.add(egui::Button::selectable(false, &text).truncate().min_size(Vec2::new(width, 18.0)));
     response.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("{list}: {text}")));
     response.on_hover_text(&text).clicked()
-}
-
-fn show_tour(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
-    let Some(step) = scene.view.overlays.tour else { return };
-    let Some(tour_step) = tour::STEPS.get(step) else { return };
-    let screen = context.content_rect();
-    let target = tour_step.pane.and_then(|pane| scene.view.places.get(&pane).copied());
-    if let Some(target) = target {
-        let layer = egui::LayerId::new(egui::Order::Foreground, egui::Id::unique("tour frame"));
-        let painter = context.layer_painter(layer);
-        painter.rect_stroke(
-            target.shrink(1.0),
-            4.0,
-            egui::Stroke::new(3.0, scene.tokens.link),
-            egui::StrokeKind::Inside,
-        );
-    }
-    // Put the text beside its panel: below a panel at the top, above one at the bottom.
-    let (pivot, position) = match target {
-        Some(target) if target.center().y > screen.center().y + 40.0 => {
-            (Align2::CENTER_BOTTOM, egui::pos2(target.center().x, target.top() - 8.0))
-        }
-        Some(target) if target.height() < screen.height() * 0.7 => {
-            (Align2::CENTER_TOP, egui::pos2(target.center().x, target.bottom() + 8.0))
-        }
-        Some(target) if target.center().x < screen.center().x => {
-            (Align2::LEFT_CENTER, target.right_center() + Vec2::X * 8.0)
-        }
-        Some(target) => (Align2::RIGHT_CENTER, target.left_center() - Vec2::X * 8.0),
-        None => (Align2::CENTER_CENTER, screen.center()),
-    };
-    let area = egui::Area::new(egui::Id::unique("tour"))
-        .order(egui::Order::Tooltip)
-        .pivot(pivot)
-        .fixed_pos(position)
-        .constrain(true);
-    area.show(context, |ui| {
-        framed(ui, 340.0, |ui| {
-            ui.label(RichText::new(tour_step.title).strong().size(15.0));
-            ui.label(tour_step.text);
-            ui.horizontal(|ui| {
-                ui.label(RichText::new(format!("{} of {}", step + 1, tour::STEPS.len())).color(scene.tokens.muted));
-                if step > 0 && ui.button("Back").clicked() {
-                    commands.push(Command::TourBack);
-                }
-                let last = step + 1 == tour::STEPS.len();
-                if ui.button(if last { "Done" } else { "Next" }).clicked() {
-                    commands.push(Command::TourNext);
-                }
-                if !last && ui.button("Skip the tour").clicked() {
-                    commands.push(Command::TourEnd);
-                }
-            });
-        });
-    });
 }

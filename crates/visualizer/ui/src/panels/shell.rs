@@ -35,7 +35,7 @@ pub fn story(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Comma
         ui.vertical(|ui| {
             ui.horizontal_wrapped(|ui| {
                 ui.spacing_mut().item_spacing.y = 0.0;
-                show_name(scene, ui);
+                run_name(scene, ui, commands);
                 show_result(scene, story, ui, commands);
             });
         });
@@ -52,7 +52,8 @@ fn show_live_badge(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn show_name(scene: &Scene, ui: &mut Ui) {
+/// Paints the scenario's name, its variant and the seed.
+pub(crate) fn run_name(scene: &Scene, ui: &mut Ui, _commands: &mut Vec<Command>) {
     let header = scene.model.header();
     let commit: String = header.commit.chars().take(9).collect();
     let name = ui.label(RichText::new(&header.scenario).strong().size(14.0));

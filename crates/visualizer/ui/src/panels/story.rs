@@ -106,7 +106,7 @@ fn padding(line: &Entry) -> egui::Vec2 {
     if line.kind == Kind::Note { NOTE_PADDING } else { egui::Vec2::ZERO }
 }
 
-/// Wraps a line's text, with a dot of its colour before each broker's name.
+/// Wraps a line's text, with each broker's name in its colour.
 fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
     let (size, colour) = match line.kind {
         Kind::Heading => (14.0, tokens.text),
@@ -119,10 +119,7 @@ fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
     job.wrap.max_width = (width - TIME_WIDTH - RIGHT_MARGIN - 2.0 * padding(line).x).max(40.0);
     for word in fonts::readable(ui.ctx(), &line.text).0.split_inclusive(' ') {
         let id = word.trim_end_matches([' ', ',', ';', ':', '.', ')']).strip_prefix("broker-");
-        if let Some(id) = id.and_then(|id| id.parse().ok()) {
-            job.append("\u{25cf}\u{a0}", 0.0, format(tokens.broker(id)));
-        }
-        job.append(word, 0.0, format(colour));
+        job.append(word, 0.0, format(id.and_then(|id| id.parse().ok()).map_or(colour, |id| tokens.broker(id))));
     }
     ui.painter().layout_job(job)
 }
