@@ -129,7 +129,7 @@ impl Preset {
                     [Pane::Map, Pane::Story, Pane::Logs, Pane::Overview].map(|pane| tiles.insert_pane(pane));
                 let top = row(&mut tiles, &[(map, 0.68), (story, 0.32)]);
                 let bottom = row(&mut tiles, &[(timeline, 0.68), (logs, 0.32)]);
-                column(&mut tiles, &[(top, 0.66), (bottom, 0.34)])
+                column(&mut tiles, &[(top, 0.69), (bottom, 0.31)])
             }
             Preset::Output => {
                 let [timeline, output, result, cluster, inspector] =
