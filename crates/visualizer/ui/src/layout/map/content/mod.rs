@@ -1,14 +1,82 @@
 //! Collects the nodes, chips and flows that the map shows at one instant.
 
+mod chips;
+mod faults;
+mod flows;
+mod kafka;
+mod nodes;
+mod queue;
 mod types;
 
-use state::ClusterState;
+use std::collections::BTreeMap;
 
+use state::ClusterState;
+use trace::Name;
+
+pub(crate) use faults::{Effect, Faults};
+pub(crate) use nodes::is_runner_node;
 pub use types::*;
 
 use crate::model::Model;
+use chips::ChipPlan;
+use nodes::Roster;
+
+/// The inputs from which each part of the content is built.
+struct Context<'a> {
+    model: &'a Model,
+    state: &'a ClusterState,
+    query: &'a MapQuery,
+    faults: Faults,
+    /// All nodes on the map.
+    nodes: BTreeMap<Name, Node>,
+}
+
+impl Context<'_> {
+    fn status(&self, node: Name) -> Status {
+        self.nodes.get(&node).map_or(Status::Absent, |node| node.status)
+    }
+
+    /// The broker that led a channel last, as of the event `index`. The broker may have stopped since.
+    fn last_leader(&self, channel: Channel, index: usize) -> Option<Name> {
+        self.model.traffic().channels.get(&channel)?.leaders.at(index)
+    }
+}
 
 /// Builds the map's content. `state` is the cluster after the event of `query`.
-pub fn map_content(_model: &Model, _state: &ClusterState, _query: &MapQuery) -> MapContent {
-    MapContent::default()
+pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> MapContent {
+    let roster = Roster::of(model);
+    let names = roster.all();
+    let faults = Faults::of(model, state, &names);
+    let node = |name: &Name| (*name, nodes::node(model, state, query.time, &faults, *name));
+    let nodes = names.iter().map(node).collect();
+    let context = Context { model, state, query, faults, nodes };
+    let plans: BTreeMap<Name, ChipPlan> = roster.brokers.iter().map(|it| (*it, ChipPlan::of(&context, *it))).collect();
+    let (flows, loads) = flows::flows(&context, &plans);
+    let node = |name: &Name| context.nodes[name].clone();
+    let client = |name: &Name| loads.get(name).cloned().unwrap_or_default().into_client(node(name), query.time);
+    let broker = |name: &Name| Broker { node: node(name), chips: plans[name].chips(&context, *name) };
+    MapContent {
+        metadata: roster.metadata.iter().map(node).collect(),
+        producers: roster.producers.iter().map(client).collect(),
+        exchanges: queue::exchanges(model),
+        brokers: roster.brokers.iter().map(broker).collect(),
+        consumers: roster.consumers.iter().map(client).collect(),
+        flows,
+        cuts: context.faults.cuts(),
+        moves: moves(model, query.event),
+    }
+}
+
+fn moves(model: &Model, index: usize) -> Vec<LeaderMove> {
+    let channels = model.traffic().channels.iter();
+    let latest = channels.filter_map(|(channel, placement)| match *placement.leaders.until(index) {
+        [.., (_, from), (index, to)] => Some(LeaderMove { channel: *channel, from, to, at: model.at(index) }),
+        _ => None,
+    });
+    latest.collect()
+}
+
+/// Formats a count with its noun, such as `1 queue` or `1,200 queues`.
+fn counted(count: usize, noun: &str) -> String {
+    format!("{} {noun}{}", crate::layout::grouped(count as u64), if count == 1 { "" } else { "s" })
 }

@@ -1,6 +1,8 @@
 //! Defines the content of the map, which has no positions and is the same for every kind of broker.
 
-use trace::{Name, Partition};
+use trace::Name;
+
+pub use crate::model::Channel;
 
 /// The instant and the selection for which the map is built.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -13,15 +15,6 @@ pub struct MapQuery {
     pub selected: Option<Channel>,
     /// The most chips that fit into one broker, at least 2. Any further ones are merged into summary chips.
     pub max_chips: usize,
-}
-
-/// A partition or a queue.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Channel {
-    /// A Kafka partition.
-    Partition(Partition),
-    /// A queue, or one of ActiveMQ's subscriptions.
-    Queue(Name),
 }
 
 /// The content of the map. The lists of nodes and exchanges are the same at every instant of a trace, so that nothing jumps.
@@ -78,7 +71,7 @@ pub struct Node {
 pub struct Broker {
     /// The process.
     pub node: Node,
-    /// At most [`MapQuery::max_chips`], in an order that does not depend on the instant. A broker that is down keeps its chips.
+    /// At most [`MapQuery::max_chips`], the same ones in the same order at every instant.
     pub chips: Vec<Chip>,
 }
 
@@ -104,7 +97,7 @@ pub enum ChipRole {
     Follower,
     /// A follower that is out of sync.
     Behind,
-    /// The broker is down, or the replica is unavailable.
+    /// The broker is down, or the replica is unavailable or does not exist at this instant.
     Offline,
     /// Several replicas.
     Summary,
@@ -134,7 +127,7 @@ pub struct Client {
     pub node: Node,
     /// The service that the node is an instance of. Instances are adjacent, and are merged if they do not fit.
     pub service: Name,
-    /// Records per second, over the last second.
+    /// Records per second, over the last two seconds.
     pub rate: f32,
     /// A producer's records without a response, or the records that wait for a consumer.
     pub backlog: u64,
@@ -197,7 +190,7 @@ pub struct Flow {
 /// A link that a fault affects.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Cut {
-    /// The two nodes.
+    /// The two nodes. A one-way fault affects the frames from the first to the second.
     pub nodes: (Name, Name),
     /// The effect, such as `cut`, `cut one way` or `slow`.
     pub text: &'static str,

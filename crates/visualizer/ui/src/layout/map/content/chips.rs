@@ -1,0 +1,129 @@
+//! Decides which channels get chips of their own in a broker, and merges the others into summary chips.
+
+use std::collections::BTreeMap;
+
+use trace::Name;
+
+use super::{Channel, Chip, ChipKey, ChipRole, Context, Status, counted, kafka, queue};
+use crate::layout::grouped;
+
+/// The text of a replica that does not exist yet.
+pub(super) const NOT_CREATED: &str = "not created";
+
+/// The channels behind each chip of one broker.
+pub(super) struct ChipPlan(BTreeMap<ChipKey, Vec<Channel>>);
+
+impl ChipPlan {
+    pub fn of(context: &Context, broker: Name) -> ChipPlan {
+        let (model, max_chips) = (context.model, context.query.max_chips.max(2));
+        let is_held = |it: &Channel| model.traffic().channels.get(it).is_some_and(|it| it.holders.contains(&broker));
+        let selected = context.query.selected.filter(is_held);
+        let others = model.ranked_channels(broker).iter().copied().filter(|it| Some(*it) != selected);
+        let ranked: Vec<Channel> = selected.into_iter().chain(others).collect();
+        let own_chips = |channels: &[Channel]| channels.iter().map(|it| (ChipKey::Channel(*it), vec![*it])).collect();
+        if ranked.len() <= max_chips {
+            return ChipPlan(own_chips(&ranked));
+        }
+        // Topics get a summary each if these take at most half of the chips.
+        let mut topics: Vec<ChipKey> = Vec::new();
+        let fits = ranked[usize::from(selected.is_some())..].iter().all(|channel| {
+            if !topics.contains(&topic_key(*channel)) {
+                topics.push(topic_key(*channel));
+            }
+            topics.len() <= max_chips / 2
+        });
+        let (own, merged) = ranked.split_at(max_chips - if fits { topics.len() } else { 1 });
+        let mut plan: BTreeMap<ChipKey, Vec<Channel>> = own_chips(own);
+        for channel in merged {
+            plan.entry(if fits { topic_key(*channel) } else { ChipKey::Others }).or_default().push(*channel);
+        }
+        ChipPlan(plan)
+    }
+
+    /// The chip that stands for a channel which the broker holds. `None` for an internal topic without a chip.
+    pub fn key(&self, channel: Channel) -> Option<ChipKey> {
+        let summaries = [topic_key(channel), ChipKey::Others].into_iter().filter(|_| !channel.is_internal());
+        [ChipKey::Channel(channel)].into_iter().chain(summaries).find(|key| self.0.contains_key(key))
+    }
+
+    pub fn chips(&self, context: &Context, broker: Name) -> Vec<Chip> {
+        let chip = |(key, channels): (&ChipKey, &Vec<Channel>)| match *key {
+            ChipKey::Channel(channel) => own_chip(context, broker, channel),
+            key => summary_chip(context, broker, key, channels, self.0.len() > 1),
+        };
+        self.0.iter().map(chip).collect()
+    }
+}
+
+fn topic_key(channel: Channel) -> ChipKey {
+    match channel {
+        Channel::Partition(partition) => ChipKey::Topic(partition.topic),
+        Channel::Queue(_) => ChipKey::Others,
+    }
+}
+
+/// The role of a broker's replica, also in plain words.
+pub(super) fn role(context: &Context, broker: Name, channel: Channel) -> (ChipRole, &'static str) {
+    if matches!(context.status(broker), Status::Down | Status::Absent) {
+        let stop = context.state.nodes.get(&broker).and_then(|process| context.model.index_of(process.event));
+        let text = match stop {
+            None => NOT_CREATED,
+            Some(stop) if context.last_leader(channel, stop) != Some(broker) => "down",
+            Some(_) if context.model.is_activemq() => "was primary",
+            Some(_) => "was leader",
+        };
+        return (ChipRole::Offline, text);
+    }
+    match channel {
+        Channel::Partition(partition) => kafka::role(context, broker, partition),
+        Channel::Queue(name) => queue::role(context, broker, name),
+    }
+}
+
+fn own_chip(context: &Context, broker: Name, channel: Channel) -> Chip {
+    let (role, role_text) = role(context, broker, channel);
+    let (figure, facts) = match channel {
+        Channel::Partition(partition) => kafka::describe(context, broker, partition),
+        Channel::Queue(name) => queue::describe(context, broker, name, role),
+    };
+    let details = [format!("{channel} on {broker}: {role_text}")].into_iter().chain(facts).collect();
+    Chip {
+        key: ChipKey::Channel(channel),
+        name: channel.to_string(),
+        role,
+        role_text: role_text.into(),
+        figure,
+        details,
+    }
+}
+
+fn summary_chip(context: &Context, broker: Name, key: ChipKey, channels: &[Channel], has_siblings: bool) -> Chip {
+    let roles: Vec<ChipRole> = channels.iter().map(|channel| role(context, broker, *channel).0).collect();
+    let count = |role: ChipRole| roles.iter().filter(|it| **it == role).count() as u64;
+    let (leads, stale, behind) = (count(ChipRole::Leader), count(ChipRole::StaleLeader), count(ChipRole::Behind));
+    let noun = if context.model.has_queues() { "queue" } else { "partition" };
+    let total = grouped(channels.len() as u64);
+    let name = match key {
+        ChipKey::Topic(topic) => format!("{topic} ({total})"),
+        _ if has_siblings => format!("{total} more"),
+        _ => counted(channels.len(), noun),
+    };
+    let (role, role_text) = match context.status(broker) {
+        Status::Down => (ChipRole::Offline, "down".to_owned()),
+        Status::Absent => (ChipRole::Offline, "not running".to_owned()),
+        _ if leads == 0 => (ChipRole::Summary, "leads none".to_owned()),
+        _ => (ChipRole::Summary, format!("leads {}", grouped(leads))),
+    };
+    let problems = [(stale, "stale"), (behind, "behind")].into_iter().filter(|(count, _)| *count > 0);
+    let figure = problems.map(|(count, word)| format!("{} {word}", grouped(count))).next().unwrap_or_default();
+    let counts = [
+        (leads, "leads"),
+        (stale, "thinks it leads"),
+        (count(ChipRole::Follower), "in sync"),
+        (behind, "behind"),
+        (count(ChipRole::Offline), "offline"),
+    ];
+    let lines = counts.into_iter().filter(|it| it.0 > 0).map(|(count, label)| format!("{label}: {}", grouped(count)));
+    let heading = format!("{} on {broker} without a chip", counted(channels.len(), noun));
+    Chip { key, name, role, role_text, figure, details: [heading].into_iter().chain(lines).collect() }
+}

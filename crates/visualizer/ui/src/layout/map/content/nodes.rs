@@ -1,0 +1,134 @@
+//! Sorts the nodes into the map's columns, and describes each node's status, office and trouble.
+
+use scenario::FaultType;
+use state::{ClusterState, NodeState};
+use trace::{Name, Phase, StopReason, broker_id};
+
+use super::faults::ActiveFault;
+use super::{Effect, Faults, Node, Status, counted, kafka, queue};
+use crate::model::{Model, NodeRole, ProgramRole, service_of};
+
+/// The nodes of each column, which do not depend on the instant.
+pub(super) struct Roster {
+    pub metadata: Vec<Name>,
+    pub producers: Vec<Name>,
+    pub brokers: Vec<Name>,
+    pub consumers: Vec<Name>,
+}
+
+impl Roster {
+    pub fn of(model: &Model) -> Roster {
+        let traffic = model.traffic();
+        let with_role = |roles: &[NodeRole]| -> Vec<Name> {
+            model.outline().nodes.iter().filter(|it| roles.contains(&it.role)).map(|it| it.name).collect()
+        };
+        let mut clients = with_role(&[NodeRole::Client]);
+        clients.retain(|name| !is_runner_node(*name));
+        // With a scenario on real sockets, the addresses are those of its own clients.
+        if clients.is_empty() {
+            clients.extend(&traffic.outside);
+        }
+        let writes = |name: Name| {
+            let mut senders = traffic.calls.keys().chain(traffic.publishes.keys());
+            traffic.writes.keys().any(|it| it.0 == name) || senders.any(|it| it.0 == name)
+        };
+        let reads =
+            |name: Name| traffic.reads.keys().any(|it| it.0 == name) || traffic.calls.keys().any(|it| it.1 == name);
+        let is_producer = |name: &Name| match (model.plan(), service_of(*name)) {
+            (Some(plan), Some(service)) => plan.producers.iter().any(|it| it.name == service.as_str()),
+            _ => writes(*name) && !reads(*name),
+        };
+        let (producers, mut consumers): (Vec<Name>, Vec<Name>) = clients.into_iter().partition(is_producer);
+        consumers.sort_by_key(|name| model.programs().role(*name) == Some(ProgramRole::Stub));
+        Roster {
+            metadata: with_role(&[NodeRole::ZooKeeper, NodeRole::Store]),
+            producers,
+            brokers: with_role(&[NodeRole::Broker]),
+            consumers,
+        }
+    }
+
+    pub fn all(&self) -> Vec<Name> {
+        [&self.metadata[..], &self.producers, &self.brokers, &self.consumers].concat()
+    }
+}
+
+/// Whether a node belongs to the runner: `setup` creates the topics, `auditor` reads them at the end, and operators
+/// change them for faults. A service may also be called `operator`, but its nodes are numbered.
+pub(crate) fn is_runner_node(node: Name) -> bool {
+    let fault = node.as_str().strip_prefix("operator-");
+    matches!(node.as_str(), "setup" | "auditor") || fault.is_some_and(|it| it.parse::<u32>().is_err())
+}
+
+/// Describes a node at `time` (ns).
+pub(super) fn node(model: &Model, state: &ClusterState, time: u64, faults: &Faults, name: Name) -> Node {
+    let own_faults = || faults.active.iter().filter(|fault| fault.targets.contains(&name));
+    let elapsed = |process: &NodeState| {
+        let since = model.index_of(process.event).map_or(time, |index| model.at(index));
+        time.saturating_sub(since) / 1_000_000_000
+    };
+    let (status, trouble) = match state.nodes.get(&name) {
+        Some(process) if process.paused => (Status::Paused, Some(format!("paused for {} s", elapsed(process)))),
+        Some(process) if !process.up && process.stopped.is_some() => {
+            match describe_stop(model, state, name, process, own_faults()) {
+                Some(stop) if elapsed(process) == 0 => (Status::Down, Some(stop.to_owned())),
+                Some(stop) => (Status::Down, Some(format!("{stop} {} s ago", elapsed(process)))),
+                None => (Status::Absent, None),
+            }
+        }
+        // A trace may lack the start of a node, and a client outside the trace has none.
+        None if model.header().dropped == 0 && !model.traffic().outside.contains(&name) => (Status::Absent, None),
+        _ if faults.isolated.contains(&name) => (Status::Isolated, Some("cut off".to_owned())),
+        _ => (Status::Up, queue::trouble(state, name).or_else(|| own_faults().find_map(describe_fault))),
+    };
+    let office = if model.has_queues() { queue::office(state, name) } else { kafka::office(state, name) };
+    Node { name, status, office: office.filter(|_| !matches!(status, Status::Down | Status::Absent)), trouble }
+}
+
+/// Describes the end of a process, unless it ended normally.
+fn describe_stop<'a>(
+    model: &Model,
+    state: &ClusterState,
+    name: Name,
+    process: &NodeState,
+    mut faults: impl Iterator<Item = &'a ActiveFault>,
+) -> Option<&'static str> {
+    let has_type = |fault: &ActiveFault, types: &[FaultType]| types.iter().any(|it| it.name() == fault.kind.as_str());
+    match process.stopped? {
+        StopReason::Crash | StopReason::Panic => Some("crashed"),
+        StopReason::PowerLoss => Some("lost power"),
+        StopReason::Exit => match faults.find(|it| it.effect.is_none()) {
+            Some(fault) if has_type(fault, &[FaultType::RemoveMember]) => None,
+            Some(fault) if has_type(fault, &[FaultType::Shutdown, FaultType::RollingRestart]) => Some("shut down"),
+            Some(_) => Some("exited"),
+            // Brokers and programs are meant to run until the services are stopped.
+            None => {
+                let is_lasting = broker_id(name).is_some() || model.programs().role(name) == Some(ProgramRole::Program);
+                (is_lasting && state.phase.is_some_and(|(phase, _)| phase != Phase::Verify)).then_some("exited")
+            }
+        },
+    }
+}
+
+/// Describes a fault on a node that still runs.
+fn describe_fault(fault: &ActiveFault) -> Option<String> {
+    let text = match (fault.effect, FaultType::parse(fault.kind.as_str())?) {
+        (Some(Effect::Blocked), _) => match fault.peers[..] {
+            [] => return None,
+            [peer] => return Some(format!("cut from {peer}")),
+            _ => return Some(format!("cut from {}", counted(fault.peers.len(), "node"))),
+        },
+        (Some(Effect::Flapping), _) => "link flaps",
+        (Some(Effect::Lossy), _) => "lossy link",
+        (Some(Effect::Slow), _) => "slow link",
+        (_, FaultType::SlowConsumer) => "slowed down",
+        (_, FaultType::SlowDisk) => "slow disk",
+        (_, FaultType::StallDisk) => "disk hangs",
+        (_, FaultType::FullDisk) => "disk full",
+        (_, FaultType::DiskError | FaultType::LogDirError) => "disk errors",
+        (_, FaultType::BitRot) => "corrupt log",
+        (_, FaultType::Clock) => "wrong clock",
+        _ => return None,
+    };
+    Some(text.to_owned())
+}

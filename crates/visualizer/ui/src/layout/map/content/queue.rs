@@ -1,0 +1,110 @@
+//! Describes the queues, exchanges and offices of RabbitMQ and ActiveMQ for the map.
+
+use state::{ClusterState, limit_name};
+use trace::{Name, QueueType, QuorumRole, broker_id};
+
+use super::chips::NOT_CREATED;
+use super::{ChipRole, Context, Exchange};
+use crate::layout::{grouped, lock_label};
+use crate::model::Model;
+
+pub(super) fn office(state: &ClusterState, node: Name) -> Option<String> {
+    if state.queueing.store.node == Some(node) {
+        return Some(lock_label(state));
+    }
+    let is_primary = state.queueing.store.primaries.contains(&node);
+    let role = state.broker_role(node).map(|_| if is_primary { "primary" } else { "standby" });
+    role.or((state.metadata_leader() == Some(node)).then_some("metadata leader")).map(str::to_owned)
+}
+
+/// The problem that a running broker or publisher has noticed itself.
+pub(super) fn trouble(state: &ClusterState, node: Name) -> Option<String> {
+    let cluster = &state.queueing;
+    if cluster.store.primaries.contains(&node) && cluster.store.lock_holder != Some(node) {
+        return Some("lost the lock".into());
+    }
+    if cluster.publishers.get(&node).is_some_and(|it| it.is_blocked_by_alarm) {
+        return Some("blocked by an alarm".into());
+    }
+    let view = cluster.brokers.get(&node)?;
+    let alarm = view.alarms.iter().next().map(|resource| match cluster.store.is_in_use() {
+        true => format!("at its {}", limit_name(*resource)),
+        false => format!("{resource} alarm"),
+    });
+    view.is_paused_as_minority.then(|| "paused as a minority".to_owned()).or(alarm)
+}
+
+/// The exchanges or topics that have a binding or a publisher.
+pub(super) fn exchanges(model: &Model) -> Vec<Exchange> {
+    let topology = &model.last_state().queueing.router.topology;
+    let is_used = |name: &str| {
+        topology.bindings.iter().any(|it| it.exchange == name || (it.to_exchange && it.destination == name))
+            || model.traffic().publishes.keys().any(|(_, exchange)| exchange.as_str() == name)
+    };
+    let declared = topology.exchanges.iter().filter(|it| !it.name.is_empty() && is_used(&it.name)).map(|it| {
+        let kind = if model.is_activemq() { "topic" } else { it.exchange_type.name() };
+        Exchange { name: Name::new(&it.name), kind: kind.into() }
+    });
+    let mut exchanges: Vec<Exchange> = declared.collect();
+    // Predeclared exchanges, such as `amq.topic`, have no declaration.
+    let bound = topology.bindings.iter().filter(|it| !it.exchange.is_empty()).map(|it| Name::new(&it.exchange));
+    for name in bound.chain(model.traffic().publishes.keys().map(|(_, exchange)| *exchange)) {
+        if exchanges.iter().all(|known| known.name != name) {
+            exchanges.push(Exchange { name, kind: if model.is_activemq() { "topic" } else { "exchange" }.into() });
+        }
+    }
+    exchanges
+}
+
+/// The role of a running broker in a queue.
+pub(super) fn role(context: &Context, broker: Name, name: Name) -> (ChipRole, &'static str) {
+    let cluster = &context.state.queueing;
+    let queue = cluster.queues.get(&name).filter(|it| it.queue_type.is_some() || it.leader.is_some());
+    let Some(queue) = queue else { return (ChipRole::Offline, NOT_CREATED) };
+    let serves = queue.serving.contains(&broker);
+    let group = cluster.raft.get(&queue.index);
+    match queue.queue_type {
+        _ if queue.deleted => (ChipRole::Offline, "deleted"),
+        _ if cluster.brokers.get(&broker).is_some_and(|it| it.is_paused_as_minority) => (ChipRole::Offline, "paused"),
+        Some(QueueType::Shared) => match serves {
+            true if cluster.store.lock_holder == Some(broker) => (ChipRole::Leader, "primary"),
+            true => (ChipRole::StaleLeader, "lost the lock"),
+            false => (ChipRole::Follower, "standby"),
+        },
+        Some(QueueType::Classic) if serves => (ChipRole::Leader, "only copy"),
+        _ if queue.leader == Some(broker) => (ChipRole::Leader, "leader"),
+        _ if serves => (ChipRole::StaleLeader, "thinks it leads"),
+        _ if !broker_id(broker).is_some_and(|id| queue.members.contains(id)) => (ChipRole::Offline, "no replica"),
+        Some(QueueType::Classic) | None => (ChipRole::Offline, "not serving"),
+        Some(QueueType::Mirrored) => (ChipRole::Follower, "mirror"),
+        Some(QueueType::Quorum) => match group.and_then(|group| Some((group, group.members.get(&broker)?.role))) {
+            None => (ChipRole::Offline, "not serving"),
+            Some((group, _)) if !group.is_in_sync(broker, context.query.time) => (ChipRole::Behind, "behind"),
+            Some((_, QuorumRole::Prospective | QuorumRole::Candidate)) => (ChipRole::Follower, "candidate"),
+            Some(_) => (ChipRole::Follower, "in sync"),
+        },
+    }
+}
+
+/// The figure of a queue's chip, and the lines of its tooltip. Only a broker that serves the queue reports its messages.
+pub(super) fn describe(context: &Context, broker: Name, name: Name, role: ChipRole) -> (String, Vec<String>) {
+    let Some(queue) = context.state.queueing.queues.get(&name) else { return Default::default() };
+    let kind = queue.queue_type.map(|queue_type| match queue_type {
+        QueueType::Shared => context.state.destination_kind(name).to_owned(),
+        other => format!("{other} queue"),
+    });
+    let mut facts: Vec<String> = kind.into_iter().collect();
+    // Without Raft, each side of a split brain has its own messages.
+    let copy = match (queue.copies.get(&Some(broker)), role) {
+        (Some(own), ChipRole::Leader | ChipRole::StaleLeader) => Some(own),
+        (None, ChipRole::Leader) => queue.copy(),
+        _ => return (String::new(), facts),
+    };
+    let (ready, unacked) = copy.map_or((0, 0), |copy| (copy.ready, copy.unacked.len() as u64));
+    facts.extend([
+        format!("ready: {}", grouped(ready)),
+        format!("delivered, not acknowledged: {}", grouped(unacked)),
+        format!("consumers: {}", queue.consumers.len()),
+    ]);
+    (format!("{} ready", grouped(ready)), facts)
+}
