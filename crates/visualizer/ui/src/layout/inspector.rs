@@ -4,6 +4,7 @@ use state::{Change, difference};
 use trace::{EventId, EventKind, Name};
 
 use super::format_time;
+use crate::model::wording::reword_changes;
 use crate::model::{Model, Severity};
 
 /// The limit on listed steps of a causal chain. Further steps are folded, except for the last.
@@ -93,7 +94,7 @@ pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<
         fields,
         cause: model.index_of(event.cause),
         effects: model.effects(index),
-        changes: difference(&model.state_after(index), &model.state_after(index + 1)),
+        changes: reword_changes(difference(&model.state_after(index), &model.state_after(index + 1))),
         why: why(model, index, violation),
     })
 }

@@ -7,7 +7,8 @@ use trace::{EventId, Name, Partition};
 use super::kafka::subject::{broker_facts, describe_group, describe_partition};
 use super::queue::subject::{count_names, describe_message, describe_queue, node_facts};
 use super::{describe_waits, format_time, grouped};
-use crate::model::{Model, RecordId, service_of, text_of};
+use crate::model::wording::node::{condition, runner_job};
+use crate::model::{Model, RecordId, Severity, service_of, text_of};
 
 /// The limit on names in one list.
 const MAX_LISTED: usize = 8;
@@ -75,7 +76,7 @@ pub(super) fn format_list<T: ToString>(all: impl Iterator<Item = T>) -> String {
 }
 
 fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
-    let mut facts = Vec::new();
+    let mut facts = Vec::from_iter(runner_job(model, node).map(|job| fact("job", job)));
     let process_status = match state.nodes.get(&node) {
         None => "not started".to_owned(),
         Some(node_state) => {
@@ -103,7 +104,9 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
             facts.push(fact("owns", format_list(client.membership.owned.iter())));
         }
     }
-    Subject { title: format!("node {node}"), trouble: trouble(model, state.obstacle_of_node(node)), facts }
+    let (words, severity) = condition(state, node);
+    let trouble = trouble(model, state.obstacle_of_node(node).filter(|_| severity > Severity::Normal));
+    Subject { title: format!("node {node}"), trouble: trouble.map(|(_, event)| (words, event)), facts }
 }
 
 /// Sums the clients' record counts, omitting zeros.

@@ -2,6 +2,36 @@
 
 use trace::Name;
 
+/// The reason why a transaction was aborted.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum AbortReason {
+    /// This producer requested the abort.
+    Requested(Name),
+    /// This producer requested the abort after its offset commit was rejected with this error.
+    CommitRejected(Name, Name),
+    /// The transaction was open for longer than this `transaction.timeout.ms`.
+    TimedOut(i32),
+    /// This producer started with the same `transactional.id`.
+    Fenced(Name),
+    /// The trace does not show the reason.
+    Unknown,
+}
+
+impl AbortReason {
+    /// Describes the reason as a clause.
+    pub fn describe(self) -> String {
+        match self {
+            AbortReason::Requested(client) => format!("{client} requested the abort"),
+            AbortReason::CommitRejected(client, error) => {
+                format!("the offset commit of {client} was rejected with {error}")
+            }
+            AbortReason::TimedOut(ms) => format!("transaction.timeout.ms={ms} had passed"),
+            AbortReason::Fenced(client) => format!("{client} started anew with the same transactional.id"),
+            AbortReason::Unknown => "the trace does not show why".into(),
+        }
+    }
+}
+
 /// An event in a record's life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LifeEvent {
@@ -37,6 +67,8 @@ pub enum LifeEvent {
     Expired,
     /// A replica that had the record was deleted.
     ReplicaDeleted,
+    /// The leader wrote the marker that aborts the record's transaction.
+    Aborted(AbortReason),
 }
 
 impl LifeEvent {
@@ -60,6 +92,7 @@ impl LifeEvent {
             LifeEvent::NotOnDisk => "started again, and its disk did not have it".into(),
             LifeEvent::Expired => "deleted it: retention was over".into(),
             LifeEvent::ReplicaDeleted => "deleted its replica".into(),
+            LifeEvent::Aborted(reason) => format!("marked its transaction as aborted: {}", reason.describe()),
         }
     }
 

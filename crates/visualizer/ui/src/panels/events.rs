@@ -2,14 +2,23 @@
 
 use std::ops::Range;
 
-use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
+use egui::text::LayoutJob;
+use egui::{Align2, Color32, FontId, RichText, TextFormat, Ui, WidgetInfo, accesskit::Role};
+use trace::Name;
 
 use crate::app::command::Command;
 use crate::layout::{EventRow, event_rows, grouped};
-use crate::model::{Direction, Query};
-use crate::panels::{Scene, queue, severity_colour, severity_glyph};
+use crate::model::wording::node;
+use crate::model::{Direction, Query, Severity};
+use crate::panels::{Scene, queue, severity_colour, severity_glyph, small};
 
 pub(super) const ROW_HEIGHT: f32 = 18.0;
+/// The height of a row with two lines of text.
+const TALL_ROW_HEIGHT: f32 = 29.0;
+/// The panel's width from which most texts fit into one line.
+const WIDE: f32 = 560.0;
+/// The width of the time and the severity before an event's text.
+const TEXT_LEFT: f32 = 62.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -20,9 +29,10 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         return;
     }
     let focus = scene.view.focus.event;
-    show_following(ui, count, (focus, scene.rows.row_of(focus).unwrap_or(0)), &mut |ui, range| {
+    let height = if ui.available_width() >= WIDE { ROW_HEIGHT } else { TALL_ROW_HEIGHT };
+    show_following(ui, (count, height), (focus, scene.rows.row_of(focus).unwrap_or(0)), &mut |ui, range| {
         for row in event_rows(scene.model, &scene.rows, range.start, range.len()) {
-            show_row(scene, ui, &row, commands);
+            show_row(scene, ui, &row, height, commands);
         }
     });
 }
@@ -30,7 +40,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 /// Paints the visible ones of `count` rows. Scrolls to `row` whenever the focused event or the count changes.
 pub(super) fn show_following(
     ui: &mut Ui,
-    count: usize,
+    (count, row_height): (usize, f32),
     (focus, row): (usize, usize),
     show_rows: &mut dyn FnMut(&mut Ui, Range<usize>),
 ) {
@@ -44,9 +54,11 @@ pub(super) fn show_following(
         if let Some((_, area)) = remembered {
             ui.data_mut(|data| data.remove::<egui::scroll_area::State>(area));
         }
-        area = area.vertical_scroll_offset((row as f32 * ROW_HEIGHT - ui.available_height() * 0.45).max(0.0));
+        area = area.vertical_scroll_offset(
+            ((row as f32 - (ui.available_height() * 0.45 / row_height).floor()) * row_height).max(0.0),
+        );
     }
-    let scroll_output = area.show_rows(ui, ROW_HEIGHT, count, show_rows);
+    let scroll_output = area.show_rows(ui, row_height, count, show_rows);
     ui.data_mut(|data| data.insert_temp(memory_id, (key, scroll_output.id)));
 }
 
@@ -82,10 +94,10 @@ fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Command>) {
+fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, height: f32, commands: &mut Vec<Command>) {
     let tokens = scene.tokens;
     let selected = row.index == scene.view.focus.event;
-    let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), ROW_HEIGHT), egui::Sense::click());
+    let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), height), egui::Sense::click());
     response.widget_info(|| {
         let label = format!("event {} {} {}: {}", row.id, row.time, row.node, row.text);
         WidgetInfo::selected(Role::Row, true, selected, label)
@@ -98,22 +110,32 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Comma
     }
     let is_dimmed = scene.view.dimmed(row.index);
     let dim = |colour| if is_dimmed { crate::theme::thin(colour, 0.4) } else { colour };
-    let y = rect.center().y;
-    let paint_text = |x: f32, text: &str, font: egui::FontId, colour| {
-        let at = egui::pos2(rect.left() + x, y);
-        painter.text(at, egui::Align2::LEFT_CENTER, text, font, dim(colour)).right() - rect.left()
-    };
-    let mono = egui::FontId::monospace(11.0);
-    paint_text(4.0, &row.time, mono.clone(), tokens.muted);
-    paint_text(70.0, severity_glyph(row.severity), mono.clone(), severity_colour(tokens, row.severity));
-    let left = (paint_text(84.0, row.node.as_str(), mono, tokens.link) + 8.0).max(190.0);
-    let (text, _) = crate::app::fonts::readable(ui.ctx(), &row.text);
-    let mut job = egui::text::LayoutJob::simple_singleline(text.into_owned(), crate::panels::body(), dim(tokens.text));
-    job.wrap = egui::text::TextWrapping::truncate_at_width((rect.width() - left - 4.0).max(20.0));
-    let text_galley = painter.layout_job(job);
-    painter.galley(egui::pos2(rect.left() + left, y - text_galley.size().y / 2.0), text_galley, tokens.text);
+    let (rows, font) = if height > ROW_HEIGHT { (2, FontId::proportional(11.0)) } else { (1, crate::panels::body()) };
+    let mut job = LayoutJob::default();
+    append_node(scene, &mut job, row.node, font.clone(), tokens.muted);
+    job.append(&crate::app::fonts::readable(ui.ctx(), &row.text).0, 0.0, text_format(font, tokens.text));
+    job.sections.iter_mut().for_each(|section| section.format.color = dim(section.format.color));
+    (job.wrap.max_width, job.wrap.max_rows) = ((rect.width() - TEXT_LEFT - 6.0).max(20.0), rows);
+    let text = painter.layout_job(job);
+    let at = |x: f32| egui::pos2(rect.left() + x, rect.center().y);
+    painter.galley(at(TEXT_LEFT) - egui::vec2(0.0, text.size().y / 2.0), text, tokens.text);
+    painter.text(at(TEXT_LEFT - 15.0), Align2::RIGHT_CENTER, &row.time, small(), dim(tokens.muted));
+    if row.severity > Severity::Normal {
+        let (glyph, colour) = (severity_glyph(row.severity), severity_colour(tokens, row.severity));
+        painter.text(at(TEXT_LEFT - 7.0), Align2::CENTER_CENTER, glyph, small(), dim(colour));
+    }
     let response = response.on_hover_text_at_pointer(format!("{} {}\n{}", row.kind, row.id, row.text));
     if response.clicked() {
         commands.push(Command::Event(row.index));
     }
+}
+
+pub(super) fn text_format(font_id: FontId, color: Color32) -> TextFormat {
+    TextFormat { font_id, color, ..TextFormat::default() }
+}
+
+/// Appends a node's name and a space to a text. A broker has its own colour, and any other node has `neutral`.
+pub(super) fn append_node(scene: &Scene, job: &mut LayoutJob, node: Name, font: FontId, neutral: Color32) {
+    let colour = trace::broker_id(node).map_or(neutral, |id| scene.tokens.broker(id));
+    job.append(&format!("{} ", node::label(scene.model, node)), 0.0, text_format(font, colour));
 }

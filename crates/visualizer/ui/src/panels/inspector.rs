@@ -1,12 +1,16 @@
 //! Paints the inspector: the selection, and the focused event's fields, changes, causes and effects.
 
-use egui::{RichText, Ui};
+use egui::text::LayoutJob;
+use egui::{Color32, Response, RichText, Ui};
+use trace::Name;
 
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::{Inspection, RangeSummary, Thing, WhyLink, WhyStep, format_time, grouped, subject};
+use crate::model::wording::{counted, node};
 use crate::model::{RecordId, Severity};
-use crate::panels::{Scene, line, queue, severity_colour, severity_glyph};
+use crate::panels::events::{append_node, text_format};
+use crate::panels::{Scene, queue, severity_colour, severity_glyph};
 
 /// Further effects are only counted.
 const MAX_EFFECTS: usize = 12;
@@ -107,7 +111,9 @@ fn show_headline(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     ui.horizontal_wrapped(|ui| {
         ui.label(RichText::new(severity_glyph(severity)).color(severity_colour(tokens, severity)));
         ui.label(RichText::new(inspection.kind.to_string()).strong());
-        ui.label(RichText::new(format!("{}  {}", inspection.time, inspection.node)).color(tokens.link));
+        ui.label(RichText::new(&inspection.time).color(tokens.muted));
+        let colour = trace::broker_id(inspection.node).map_or(tokens.text, |id| tokens.broker(id));
+        ui.label(RichText::new(node::label(scene.model, inspection.node)).color(colour));
         ui.label(RichText::new(format!("event {}", inspection.id)).small().color(tokens.muted));
     });
     let (text, has_missing_glyphs) = fonts::readable(ui.ctx(), &inspection.text);
@@ -136,7 +142,7 @@ fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let steps = &inspection.why;
-    section(ui, "Why", &format!("{} steps", steps.len()), true, |ui| {
+    section(ui, "Why", &counted(steps.len(), "step"), true, |ui| {
         let mut seen_subjects = std::collections::BTreeSet::new();
         let mut repeats = 0;
         for (i, step) in steps.iter().enumerate().skip(1) {
@@ -151,7 +157,11 @@ fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &m
             }
         }
         if repeats > 0 {
-            ui.label(RichText::new(format!("and {repeats} steps that repeat these")).small().color(scene.tokens.muted));
+            ui.label(
+                RichText::new(format!("and {} like these", counted(repeats, "more step")))
+                    .small()
+                    .color(scene.tokens.muted),
+            );
         }
         if steps.len() <= 1 {
             ui.label(RichText::new("The trace has no cause for this event.").color(scene.tokens.muted));
@@ -162,7 +172,7 @@ fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &m
 fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &mut Vec<Command>) {
     let tokens = scene.tokens;
     if step.folded > 0 {
-        let folded = format!("   \u{2026} {} steps between, such as frames", step.folded);
+        let folded = format!("   \u{2026} {} between, such as frames", counted(step.folded, "step"));
         ui.label(RichText::new(folded).small().color(tokens.muted));
     }
     let link_caption = match step.link {
@@ -175,11 +185,9 @@ fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &m
     }
     let glyph = if step.fault { "\u{26a1}" } else { "\u{2190}" };
     let colour = if step.fault { tokens.fault } else { tokens.text };
-    let (text, _) = fonts::readable(ui.ctx(), &step.text);
-    let rich_text = RichText::new(format!("{glyph} {}: {text}", step.node)).color(colour);
-    let rich_text = if step.fault { rich_text.strong() } else { rich_text };
     let label = format!("why {i}: {} {}", step.node, step.text);
-    let response = line(ui, false, rich_text, &step.time.to_string(), &label).on_hover_text(&step.text);
+    let response =
+        Entry { glyph, node: step.node, text: &step.text, colour, time: &step.time }.show(scene, ui, false, &label);
     if response.clicked() {
         commands.push(Command::Event(step.index));
     }
@@ -194,9 +202,8 @@ fn show_changes(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
         }
         for change in changes {
             ui.horizontal_wrapped(|ui| {
-                ui.label(RichText::new(&change.subject).color(tokens.link));
-                ui.label(RichText::new(change.field).color(tokens.muted));
-                ui.label(RichText::new(&change.before).strikethrough().color(tokens.muted));
+                ui.label(&change.subject);
+                ui.label(RichText::new(format!("{}: {}", change.field, change.before)).color(tokens.muted));
                 ui.label("\u{2192}");
                 ui.label(RichText::new(&change.after).strong());
             });
@@ -231,10 +238,10 @@ fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &
         for (i, index) in effects.iter().copied().enumerate().take(MAX_EFFECTS) {
             let Some(event) = scene.model.events().get(index) else { continue };
             let description = scene.model.describe(event);
-            let (text, _) = fonts::readable(ui.ctx(), &description);
-            let rich_text = RichText::new(format!("\u{2192} {}: {text}", event.node)).color(scene.tokens.text);
             let label = format!("effect {}: {} {description}", i + 1, event.node);
-            if line(ui, false, rich_text, &format_time(event.at), &label).clicked() {
+            let (colour, time) = (scene.tokens.text, &format_time(event.at));
+            let entry = Entry { glyph: "\u{2192}", node: event.node, text: &description, colour, time };
+            if entry.show(scene, ui, false, &label).clicked() {
                 commands.push(Command::Event(index));
             }
         }
@@ -243,6 +250,39 @@ fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &
             ui.label(RichText::new(rest).color(scene.tokens.muted));
         }
     });
+}
+
+/// An event in one of the inspector's lists.
+pub(super) struct Entry<'a> {
+    pub glyph: &'a str,
+    pub node: Name,
+    pub text: &'a str,
+    pub colour: Color32,
+    pub time: &'a str,
+}
+
+impl Entry<'_> {
+    /// Adds the entry as a clickable row whose text wraps. `label` is for screen readers.
+    pub fn show(&self, scene: &Scene, ui: &mut Ui, selected: bool, label: &str) -> Response {
+        const GLYPH_WIDTH: f32 = 18.0;
+        let (tokens, width) = (scene.tokens, ui.available_width());
+        let time = ui.painter().layout_no_wrap(self.time.into(), super::small(), tokens.muted);
+        let mut job = LayoutJob::default();
+        append_node(scene, &mut job, self.node, super::body(), self.colour);
+        job.append(&fonts::readable(ui.ctx(), self.text).0, 0.0, text_format(super::body(), self.colour));
+        job.wrap.max_width = (width - GLYPH_WIDTH - time.size().x - 12.0).max(40.0);
+        let text = ui.painter().layout_job(job);
+        let (rect, response) = ui.allocate_exact_size(egui::vec2(width, text.size().y + 2.0), egui::Sense::click());
+        response.widget_info(|| egui::WidgetInfo::selected(egui::accesskit::Role::Button, true, selected, label));
+        let painter = ui.painter();
+        if selected || response.hovered() || response.has_focus() {
+            painter.rect_filled(rect, 2.0, if selected { tokens.selected } else { tokens.raised });
+        }
+        painter.text(rect.min + egui::vec2(3.0, 1.0), egui::Align2::LEFT_TOP, self.glyph, super::body(), self.colour);
+        painter.galley(rect.min + egui::vec2(GLYPH_WIDTH, 1.0), text, self.colour);
+        painter.galley(rect.right_top() + egui::vec2(-time.size().x - 6.0, 2.0), time, tokens.muted);
+        response
+    }
 }
 
 fn section(ui: &mut Ui, title: &str, count: &str, open: bool, contents: impl FnOnce(&mut Ui)) {

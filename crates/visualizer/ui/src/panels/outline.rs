@@ -1,13 +1,14 @@
 //! Paints the outline: violations, faults, partitions and groups or queues, nodes and marks, with their state at the focus.
 
 use egui::{RichText, Ui};
-use trace::StopReason;
+use trace::Name;
 
 use crate::app::command::Command;
 use crate::layout::{format_time, is_controller};
-use crate::model::At;
-use crate::panels::kafka::outline::{show_groups, show_partitions};
-use crate::panels::{Scene, line, queues};
+use crate::model::wording::node::{condition, runner_job};
+use crate::model::{At, Severity};
+use crate::panels::kafka::outline::{show_aborts, show_groups, show_partitions};
+use crate::panels::{Scene, line, queues, severity_colour, severity_glyph, small};
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -15,6 +16,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ui.spacing_mut().item_spacing.y = 1.0;
         show_violations(scene, ui, commands);
         show_faults(scene, ui, commands);
+        show_aborts(scene, ui, commands);
         show_filter(scene, ui, commands);
         if scene.model.has_queues() {
             queues::show_outline(scene, ui, commands);
@@ -74,8 +76,11 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             } else {
                 "\u{25cb}"
             };
-            let text = RichText::new(format!("{glyph} {} {}", item.kind, item.target)).color(scene.tokens.text);
-            let text = if active { text.strong() } else { text };
+            let name = match item.without_effect {
+                Some(_) => format!("{glyph} {}: no effect", item.fault),
+                None => format!("{glyph} {} {}", item.kind, item.target),
+            };
+            let text = RichText::new(&name).color(if active { scene.tokens.fault } else { scene.tokens.text });
             let until = item.ended.map_or("open".into(), |(_, at)| format_time(at));
             let label = format!("fault {}: {} {}", item.fault, item.kind, item.target);
             let mut tip =
@@ -85,7 +90,8 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             }
             let active_for =
                 if active { format!("+{}", format_time(now.saturating_sub(item.at))) } else { format_time(item.at) };
-            let response = line(ui, scene.view.focus.event == item.index, text, &active_for, &label).on_hover_text(tip);
+            let shown = first_that_fits(ui, name.split_once(' ').map_or("", |(_, name)| name), [&active_for, ""]);
+            let response = line(ui, scene.view.focus.event == item.index, text, shown, &label).on_hover_text(tip);
             if response.clicked() {
                 commands.push(Command::Event(item.index));
             }
@@ -95,55 +101,59 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 /// Returns the first candidate that fits beside `name`, or an empty string.
 pub(super) fn first_that_fits<'a>(ui: &Ui, name: &str, candidates: [&'a str; 2]) -> &'a str {
-    // Estimated widths of a letter and of the glyph before the name.
-    let room = ui.available_width() - 6.8 * name.chars().count() as f32 - 34.0;
-    candidates.into_iter().find(|candidate| 5.4 * candidate.chars().count() as f32 <= room).unwrap_or("")
+    /// The width of the glyph before the name, the row's padding and the gap between the two texts, in points.
+    const MARGINS: f32 = 36.0;
+    let width = |text: &str, font| ui.painter().layout_no_wrap(text.into(), font, egui::Color32::PLACEHOLDER).size().x;
+    let room = ui.available_width() - width(name, egui::TextStyle::Button.resolve(ui.style())) - MARGINS;
+    candidates.into_iter().find(|candidate| width(candidate, small()) <= room).unwrap_or("")
 }
 
+/// Lists the nodes of the cluster and of the services, and then those of the runner, collapsed.
 fn show_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let items = &scene.model.outline().nodes;
-    section(ui, "Nodes", items.len(), true, |ui| {
-        for item in items.iter().filter(|item| matches_filter(scene, item.name.as_str())) {
-            let node_state = scene.state.nodes.get(&item.name);
-            let (glyph, status, colour) = match node_state {
-                Some(node) if node.paused => ("\u{23f8}", "paused", scene.tokens.waiting),
-                Some(node) if node.up => ("\u{25cf}", "up", scene.tokens.good),
-                Some(node) if node.stopped == Some(StopReason::Exit) => ("\u{25cb}", "ended", scene.tokens.absent),
-                Some(_) => ("\u{2716}", "down", scene.tokens.fault),
-                None => ("\u{25cb}", "not started", scene.tokens.absent),
-            };
-            let mut right = status.to_owned();
-            if is_controller(&scene.state, item.name) {
-                right = format!("controller, {status}");
-            } else if scene.state.zookeeper_leader() == Some(item.name) {
-                right = format!("ZooKeeper leader, {status}");
-            } else if scene.state.metadata_leader() == Some(item.name) {
-                right = format!("metadata leader, {status}");
-            } else if let Some(role) = scene.state.broker_role(item.name) {
-                right = format!("{role}, {status}");
-            } else if let Some(role) = scene.model.programs().role(item.name) {
-                right = format!("{}, {status}", role.name());
-            }
-            let shown = first_that_fits(ui, item.name.as_str(), [&right, status]);
-            let mut text = egui::text::LayoutJob::default();
-            let format =
-                |colour| egui::TextFormat { color: colour, font_id: crate::panels::body(), ..Default::default() };
-            text.append(glyph, 0.0, format(colour));
-            text.append(item.name.as_str(), 6.0, format(scene.tokens.text));
-            let selected = scene.view.focus.node == Some(item.name);
-            let label = format!("node {}: {right}", item.name);
-            let muted = scene.tokens.muted;
-            let button = egui::Button::selectable(selected, text)
-                .truncate()
-                .min_size(egui::vec2(ui.available_width(), 18.0))
-                .right_text(RichText::new(shown).small().color(muted));
-            let response = ui.add(button);
-            response.widget_info(|| egui::WidgetInfo::selected(egui::accesskit::Role::Button, true, selected, &label));
-            if response.clicked() {
-                commands.push(Command::Node(item.name));
-            }
+    let all = scene.model.outline().nodes.iter().map(|item| item.name);
+    let (runner, nodes): (Vec<Name>, Vec<Name>) = all.partition(|node| runner_job(scene.model, *node).is_some());
+    for (title, nodes, open) in [("Nodes", nodes, true), ("Runner", runner, false)] {
+        if open || !nodes.is_empty() {
+            section(ui, title, nodes.len(), open, |ui| {
+                let matching = nodes.iter().filter(|node| matches_filter(scene, node.as_str()));
+                matching.for_each(|node| show_node(scene, ui, *node, commands));
+            });
         }
-    });
+    }
+}
+
+fn role_of(scene: &Scene, node: Name) -> Option<&'static str> {
+    let state = &scene.state;
+    match () {
+        () if is_controller(state, node) => Some("controller"),
+        () if state.zookeeper_leader() == Some(node) => Some("ZooKeeper leader"),
+        () if state.metadata_leader() == Some(node) => Some("metadata leader"),
+        () => state.broker_role(node).or_else(|| Some(scene.model.programs().role(node)?.name())),
+    }
+}
+
+fn show_node(scene: &Scene, ui: &mut Ui, node: Name, commands: &mut Vec<Command>) {
+    let tokens = scene.tokens;
+    let (status, severity) = condition(&scene.state, node);
+    let (glyph, glyph_colour, status_colour) = match severity {
+        Severity::Trace => ("\u{25cb}", tokens.absent, tokens.muted),
+        Severity::Normal => ("\u{25cf}", tokens.node(node), tokens.muted),
+        _ => (severity_glyph(severity), severity_colour(tokens, severity), severity_colour(tokens, severity)),
+    };
+    let job = runner_job(scene.model, node);
+    let long = job.or_else(|| role_of(scene, node)).map_or(status.clone(), |role| format!("{role}, {status}"));
+    let shown = first_that_fits(ui, node.as_str(), [&long, job.unwrap_or(&status)]);
+    let mut text = egui::text::LayoutJob::default();
+    let name_colour = trace::broker_id(node).map_or(tokens.text, |id| tokens.broker(id));
+    text.append(glyph, 0.0, super::events::text_format(super::body(), glyph_colour));
+    text.append(node.as_str(), 6.0, super::events::text_format(super::body(), name_colour));
+    let (selected, label) = (scene.view.focus.node == Some(node), format!("node {node}: {long}"));
+    let button = egui::Button::selectable(selected, text).truncate().min_size(egui::vec2(ui.available_width(), 18.0));
+    let response = ui.add(button.right_text(RichText::new(shown).small().color(status_colour)));
+    response.widget_info(|| egui::WidgetInfo::selected(egui::accesskit::Role::Button, true, selected, &label));
+    if response.on_hover_text(&label).clicked() {
+        commands.push(Command::Node(node));
+    }
 }
 
 pub(super) fn matches_filter(scene: &Scene, name: &str) -> bool {

@@ -31,7 +31,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
     let focus = scene.view.focus.event;
     let current = lines.partition_point(|index| *index as usize <= focus).checked_sub(1);
-    show_following(ui, lines.len(), (focus, current.unwrap_or(0)), &mut |ui, rows| {
+    show_following(ui, (lines.len(), ROW_HEIGHT), (focus, current.unwrap_or(0)), &mut |ui, rows| {
         rows.for_each(|row| show_line(scene, ui, lines[row] as usize, current == Some(row), commands));
     });
 }

@@ -5,7 +5,8 @@ use egui::{Key, Modifiers, RichText, Ui, WidgetInfo, accesskit::Role};
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::{describe_fates, format_time};
-use crate::model::{Life, MAX_RECORDS, RecordId, RecordSearch, text_of};
+use crate::model::{Life, LifeEvent, MAX_RECORDS, RecordId, RecordSearch, text_of};
+use crate::panels::inspector::Entry;
 use crate::panels::overlays::{dialog, framed};
 use crate::panels::{Scene, line, queue};
 
@@ -118,6 +119,11 @@ pub fn steps_of(life: &Life) -> Vec<Step> {
 /// Shows the selected record's fates and the steps of its life.
 pub fn show_life(scene: &Scene, life: &Life, ui: &mut Ui, commands: &mut Vec<Command>) {
     describe_fates(life).iter().for_each(|fate| show_fate(scene, ui, &fate.words, fate.bad));
+    for step in &life.steps {
+        if let LifeEvent::Aborted(reason) = step.what {
+            ui.label(RichText::new(format!("\u{25b2} aborted: {}", reason.describe())).color(scene.tokens.waiting));
+        }
+    }
     if let Some((_, fault)) = life.blame {
         show_blame(scene, ui, "record", fault, commands);
     }
@@ -134,7 +140,7 @@ pub fn show_fate(scene: &Scene, ui: &mut Ui, text: &str, is_bad: bool) {
 /// Links to the fault behind a bad outcome. `noun` is `record` or `message`.
 pub fn show_blame(scene: &Scene, ui: &mut Ui, noun: &str, fault: usize, commands: &mut Vec<Command>) {
     let event = &scene.model.events()[fault];
-    let description = format!("\u{26a1} Behind it: {}", state::describe(&event.kind));
+    let description = format!("\u{26a1} Behind it: {}", scene.model.describe(event));
     let link = ui.link(RichText::new(&description).color(scene.tokens.fault));
     link.widget_info(|| {
         WidgetInfo::labeled(Role::Link, true, format!("the fault that ended the {noun}: {description}"))
@@ -170,10 +176,8 @@ fn show_step(scene: &Scene, ui: &mut Ui, i: usize, step: &Step, commands: &mut V
         (false, false) => "\u{25cb}",
     };
     let description = format!("{} {}", event.node, step.text);
-    let rich_text = RichText::new(format!("{glyph} {description}")).color(colour);
-    let response =
-        line(ui, step.index == now, rich_text, &format_time(event.at), &format!("life {}: {description}", i + 1));
-    if response.on_hover_text(&description).clicked() {
+    let entry = Entry { glyph, node: event.node, text: &step.text, colour, time: &format_time(event.at) };
+    if entry.show(scene, ui, step.index == now, &format!("life {}: {description}", i + 1)).clicked() {
         commands.push(Command::Scrub(step.index));
     }
 }

@@ -1,11 +1,12 @@
 //! Describes a selected partition, consumer group or broker for the inspector.
 
 use state::{ClusterState, is_internal};
-use trace::{Name, Partition, broker_id};
+use trace::{Name, Partition, broker_id, broker_name};
 
 use crate::layout::subject::{fact, format_list, trouble};
 use crate::layout::{Subject, grouped, health, is_controller};
 use crate::model::Model;
+use crate::model::wording::kafka::group_state as state_name;
 
 /// Lists whether a node is the controller, the partitions that it leads, and those whose ISR lacks it.
 pub fn broker_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
@@ -36,16 +37,22 @@ pub fn describe_partition(model: &Model, state: &ClusterState, partition: Partit
     let Some(health) = health(state, partition) else {
         return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
     };
-    let mut facts = vec![fact("leader", health.leader), fact("replicas", health.isr)];
-    if let Some(partition_state) = state.partitions.get(&partition) {
-        facts.push(fact("leader epoch", partition_state.leader_epoch.to_string()));
-        facts.push(fact("in sync", format_list(partition_state.isr.sorted().iter().map(trace::broker_name))));
+    let mut facts = Vec::new();
+    if let Some(stored) = state.partitions.get(&partition) {
+        let leader = stored.leader.filter(|_| stored.leaderless_since.is_none()).map(broker_name);
+        facts.extend([
+            fact("leader", leader.map_or(health.leader, |leader| leader.to_string())),
+            fact("leader epoch", stored.leader_epoch.to_string()),
+            fact("replicas", format_list(stored.assignment.sorted().iter())),
+            fact("in sync", format_list(stored.isr.sorted().iter())),
+        ]);
     }
     for reader in health.readers {
         let lag = grouped(reader.lag.unsigned_abs());
         facts.push((format!("group {}", reader.group), format!("{}, lag {lag}", reader.owner)));
     }
-    Subject { title, trouble: trouble(model, state.obstacle_of_partition(partition, 0)), facts }
+    let event = trouble(model, state.obstacle_of_partition(partition, 0)).and_then(|(_, event)| event);
+    Subject { title, trouble: health.because.map(|because| (because, event)), facts }
 }
 
 pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
@@ -53,9 +60,8 @@ pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subje
     let Some(group_state) = state.groups.get(&group) else {
         return Subject { title, facts: vec![fact("members", "none yet")], ..Subject::default() };
     };
-    let state_name = format!("{:?}", group_state.state).to_lowercase();
     let mut facts = vec![
-        fact("state", format!("{state_name}, generation {}", group_state.generation)),
+        fact("state", format!("{}, generation {}", state_name(group_state.state), group_state.generation)),
         fact("coordinator", group_state.coordinator.as_str()),
     ];
     for member in group_state.members.values() {

@@ -95,6 +95,11 @@ impl Model {
         readers.chain(owners.map(|(group, _)| *group)).map(|reader| (reader, ReaderProgress::default())).collect()
     }
 
+    /// The number of groups and standalone consumers that read a partition during the run.
+    pub(crate) fn reader_count(&self, partition: Partition) -> usize {
+        self.readers_of(partition).len()
+    }
+
     fn reader(&self, node: Name) -> Name {
         let client = self.last_state().clients.get(&node);
         client.and_then(|client| client.membership.group).unwrap_or(node)
@@ -208,7 +213,7 @@ impl Tracker<'_> {
         later.any(|(_, _, joined)| joined.sent.is_some_and(|sent| key(sent as usize) == key(sent_index)))
     }
 
-    fn into_life(self, partition: Option<Partition>) -> Life {
+    fn into_life(mut self, partition: Option<Partition>) -> Life {
         let state = partition.and_then(|partition| self.model.last_state().partitions.get(&partition));
         let is_in_log = match state.and_then(|state| state.leader).map(broker_name) {
             Some(leader) => self.holders.contains_key(&leader),
@@ -243,9 +248,12 @@ impl Tracker<'_> {
         let first_loss = self.steps.iter().find(|step| step.what.is_loss()).filter(|_| !succeeded);
         let blame = first_loss.and_then(|step| Some((step.index, self.model.fault_behind(step.index)?)));
         let transactions = self.model.transactions();
-        let aborted = self.locations.last().is_some_and(|(partition, offset, _)| {
-            transactions.is_aborted(*partition, *offset, self.model.events().len())
-        });
+        let abort = self.locations.last().and_then(|(partition, offset, _)| transactions.abort_of(*partition, *offset));
+        if let Some((index, reason)) = abort {
+            let position = self.steps.partition_point(|step| step.index < index);
+            self.steps.insert(position, LifeStep { index, what: LifeEvent::Aborted(reason) });
+        }
+        let aborted = abort.is_some();
         Life { record: self.record, steps: self.steps, fates, lost, aborted, blame }
     }
 }

@@ -1,8 +1,10 @@
 //! Indexes transactions over time, with their markers and their open and aborted records.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use trace::{Event, EventKind, Name, Partition, TransactionState};
+use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, TransactionState};
+
+use crate::model::life_event::AbortReason;
 
 /// A transaction, from the addition of its first partition until all its markers were written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -15,6 +17,32 @@ pub struct Transaction {
     pub committed: Option<bool>,
 }
 
+/// An aborted transaction.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Abort {
+    /// The `transactional.id`.
+    pub id: Name,
+    /// The index of the event that began the transaction.
+    began: usize,
+    /// The index of the event that decided the abort.
+    pub index: usize,
+    pub reason: AbortReason,
+    /// The number of aborted records outside of internal topics.
+    pub records: usize,
+    /// The partition and offset of one of these records, and the index of the event that wrote its marker.
+    pub first: Option<(Partition, i64, usize)>,
+}
+
+/// Consecutive aborted offsets.
+#[derive(Clone, Copy)]
+struct AbortedRange {
+    end: i64,
+    /// The index of the event that wrote the marker.
+    marker: usize,
+    /// The index into [`Transactions::aborts`].
+    abort: Option<usize>,
+}
+
 /// Offsets `from..to` of a partition.
 type OffsetRange = (i64, i64);
 
@@ -23,14 +51,24 @@ type OffsetRange = (i64, i64);
 pub struct Transactions {
     /// By `transactional.id`, in order.
     pub all: BTreeMap<Name, Vec<Transaction>>,
-    /// The ids of transactional producers.
-    producers: BTreeSet<i64>,
+    /// The `transactional.id` of each transactional producer id.
+    producers: BTreeMap<i64, Name>,
+    /// In the order of their decisions.
+    pub(crate) aborts: Vec<Abort>,
+    /// The event that decided the last abort. The response that it causes shows which request led to it.
+    last_decision: Option<EventId>,
+    /// The last rejection of an offset commit, with its error. The response that it causes names the client.
+    last_rejection: Option<(EventId, Name)>,
+    /// The event index and error of each client's last rejected offset commit.
+    rejections: BTreeMap<Name, (usize, Name)>,
+    /// The event index and `transaction.timeout.ms` of each `transactional.id`'s last timeout.
+    timeouts: BTreeMap<Name, (usize, i32)>,
     /// The offsets of transactions without a marker yet, by partition and producer id.
     open: BTreeMap<Partition, BTreeMap<i64, Vec<OffsetRange>>>,
     /// Each change of a partition's first open offset, with the event's index.
     first_open: BTreeMap<Partition, Vec<(usize, Option<i64>)>>,
-    /// Aborted ranges, each with the index of its marker's event.
-    aborted: BTreeMap<Partition, Vec<(OffsetRange, usize)>>,
+    /// The aborted ranges by their first offsets.
+    aborted: BTreeMap<Partition, BTreeMap<i64, AbortedRange>>,
     /// For each marker's offset, whether it commits and its event's index.
     markers: BTreeMap<Partition, BTreeMap<i64, (bool, usize)>>,
 }
@@ -40,11 +78,17 @@ impl Transactions {
     pub fn push(&mut self, index: usize, event: &Event) {
         match &event.kind {
             EventKind::TransactionStored { id, producer_id, state, .. } => {
-                self.producers.insert(*producer_id);
+                self.producers.insert(*producer_id, *id);
+                if *state == TransactionState::PrepareAbort {
+                    self.on_abort_decided(index, event.id, *id);
+                }
                 self.on_state_stored(index, *id, *state);
             }
+            EventKind::TransactionTimedOut { id, timeout_ms } => drop(self.timeouts.insert(*id, (index, *timeout_ms))),
+            EventKind::OffsetCommitRefused { error, .. } => self.last_rejection = Some((event.id, *error)),
+            EventKind::FrameSent(frame) if frame.response => self.on_response(index, event.cause, frame),
             EventKind::Appended { leading: true, partition, base_offset, records, producer_id, sequence, .. }
-                if self.producers.contains(producer_id) && *sequence >= 0 =>
+                if self.producers.contains_key(producer_id) && *sequence >= 0 =>
             {
                 let open = self.open.entry(*partition).or_default();
                 // A new leader overwrites what only the previous leader had.
@@ -61,12 +105,51 @@ impl Transactions {
                 self.markers.entry(*partition).or_default().insert(*offset, (*committed, index));
                 let ended = self.open.get_mut(partition).and_then(|open| open.remove(producer_id)).unwrap_or_default();
                 if !committed {
-                    let aborted = self.aborted.entry(*partition).or_default();
-                    aborted.extend(ended.into_iter().map(|range| (range, index)));
+                    self.on_abort_marked(index, *partition, *producer_id, ended);
                 }
                 self.update_first_open(index, *partition);
             }
             _ => {}
+        }
+    }
+
+    fn on_abort_decided(&mut self, index: usize, event: EventId, id: Name) {
+        let ongoing = self.all.get(&id).and_then(|all| all.last()).filter(|last| last.to.is_none());
+        // A new coordinator may store the decision again.
+        if ongoing.is_some_and(|ongoing| ongoing.committed.is_some()) {
+            return;
+        }
+        let began = ongoing.map_or(index, |ongoing| ongoing.from);
+        let timeout = self.timeouts.get(&id).filter(|(at, _)| *at > began);
+        let reason = timeout.map_or(AbortReason::Unknown, |(_, ms)| AbortReason::TimedOut(*ms));
+        self.aborts.push(Abort { id, began, index, reason, records: 0, first: None });
+        self.last_decision = Some(event);
+    }
+
+    fn on_response(&mut self, index: usize, cause: EventId, frame: &FrameInfo) {
+        if let Some((_, error)) = self.last_rejection.filter(|(event, _)| *event == cause) {
+            self.rejections.insert(frame.peer, (index, error));
+        }
+        let Some(abort) = self.aborts.last_mut().filter(|_| self.last_decision == Some(cause)) else { return };
+        let rejection = self.rejections.get(&frame.peer).filter(|(at, _)| *at > abort.began);
+        abort.reason = match (frame.api.as_str(), rejection) {
+            _ if abort.reason != AbortReason::Unknown => abort.reason,
+            ("EndTxn", Some((_, error))) => AbortReason::CommitRejected(frame.peer, *error),
+            ("EndTxn", None) => AbortReason::Requested(frame.peer),
+            ("InitProducerId", _) => AbortReason::Fenced(frame.peer),
+            _ => AbortReason::Unknown,
+        };
+    }
+
+    fn on_abort_marked(&mut self, marker: usize, partition: Partition, producer_id: i64, ranges: Vec<OffsetRange>) {
+        let id = self.producers.get(&producer_id);
+        let abort = self.aborts.iter().rposition(|abort| Some(&abort.id) == id);
+        for (from, end) in ranges {
+            self.aborted.entry(partition).or_default().insert(from, AbortedRange { end, marker, abort });
+            if let Some(abort) = abort.filter(|_| !state::is_internal(partition.topic)) {
+                self.aborts[abort].records += (end - from) as usize;
+                self.aborts[abort].first.get_or_insert((partition, from, marker));
+            }
         }
     }
 
@@ -104,17 +187,30 @@ impl Transactions {
 
     /// Whether the record at `offset` had been aborted as of the event `index`.
     pub fn is_aborted(&self, partition: Partition, offset: i64, index: usize) -> bool {
-        let aborted = self.aborted.get(&partition).map_or(&[][..], Vec::as_slice);
-        let past = &aborted[..aborted.partition_point(|(_, event)| *event <= index)];
-        past.iter().any(|((from, to), _)| (*from..*to).contains(&offset))
+        self.aborted_range(partition, offset).is_some_and(|range| range.marker <= index)
+    }
+
+    /// For an aborted record, the index of the event that wrote its marker, and the reason.
+    pub(crate) fn abort_of(&self, partition: Partition, offset: i64) -> Option<(usize, AbortReason)> {
+        let range = self.aborted_range(partition, offset)?;
+        Some((range.marker, range.abort.map_or(AbortReason::Unknown, |abort| self.aborts[abort].reason)))
+    }
+
+    fn aborted_range(&self, partition: Partition, offset: i64) -> Option<AbortedRange> {
+        let (_, range) = self.aborted.get(&partition)?.range(..=offset).next_back()?;
+        (offset < range.end).then_some(*range)
+    }
+
+    /// Whether any transaction ends in a partition.
+    pub(crate) fn has_markers(&self, partition: Partition) -> bool {
+        self.markers.contains_key(&partition)
     }
 
     /// The first offset at or after `from` that holds neither a marker nor a record known to be aborted.
     pub fn next_record(&self, partition: Partition, from: i64) -> i64 {
-        let aborted = self.aborted.get(&partition).map_or(&[][..], Vec::as_slice);
         let skip_hidden = |offset: i64| match self.marker(partition, offset) {
             Some(_) => Some(offset + 1),
-            None => aborted.iter().map(|(range, _)| *range).find(|it| (it.0..it.1).contains(&offset)).map(|it| it.1),
+            None => self.aborted_range(partition, offset).map(|range| range.end),
         };
         std::iter::successors(Some(from), |offset| skip_hidden(*offset)).last().unwrap_or(from)
     }

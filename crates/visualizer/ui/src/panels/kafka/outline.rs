@@ -1,17 +1,23 @@
-//! Paints the outline's sections for partitions and consumer groups.
+//! Paints the outline's sections for partitions, consumer groups and aborted transactions.
 
 use egui::{RichText, Ui};
 use state::is_internal;
-use trace::Partition;
+use trace::{GroupState, Partition};
 
 use crate::app::command::Command;
-use crate::layout::{Health, Thing, health, worst_first};
+use crate::layout::{Health, Thing, format_time, health, worst_first};
 use crate::model::Severity;
+use crate::model::wording::counted;
+use crate::model::wording::kafka::group_state;
 use crate::panels::outline::{first_that_fits, matches_filter, section};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
 /// The limit on partitions in one list. The filter finds the others.
 const MAX_PARTITIONS: usize = 100;
+/// The limit on listed aborts. The list is centred on the focus.
+const MAX_ABORTS: usize = 50;
+/// A longer list of aborts starts collapsed, so that it does not push the partitions out of sight.
+const MAX_ABORTS_OPEN: usize = 4;
 
 /// Lists the user's partitions, unhealthy ones first, and then the internal topics, collapsed.
 pub fn show_partitions(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -69,9 +75,12 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
     section(ui, "Groups", groups.len(), true, |ui| {
         for (name, group) in groups.iter().filter(|(name, _)| matches_filter(scene, name.as_str())) {
-            let state = format!("{:?}", group.state);
+            let state = group_state(group.state);
+            let is_rebalancing =
+                matches!(group.state, GroupState::PreparingRebalance | GroupState::CompletingRebalance);
             let right = format!("{state}, generation {}", group.generation);
-            let shown = first_that_fits(ui, name.as_str(), [&right, &state]);
+            let shown =
+                first_that_fits(ui, name.as_str(), [&right, if is_rebalancing { "rebalancing" } else { state }]);
             let label = format!("group {name}: {right}");
             let text = RichText::new(name.as_str()).color(scene.tokens.text);
             let tip = format!("coordinated by {}", group.coordinator);
@@ -81,7 +90,7 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             }
             for member in group.members.values() {
                 let (selected, owns) = (scene.view.focus.node == Some(member.client), member.describe_assignment());
-                let count = member.assigned.len().to_string();
+                let count = counted(member.assigned.len(), "partition");
                 let text = RichText::new(format!("   {}", member.client)).color(scene.tokens.muted);
                 let label = format!("member {} of {name}: {owns}", member.client);
                 let shown = first_that_fits(ui, member.client.as_str(), [&owns, &count]);
@@ -89,6 +98,33 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                     commands.push(Command::Node(member.client));
                 }
             }
+        }
+    });
+}
+
+/// Lists the aborted transactions. A click shows the life of one of their records at the time of its marker.
+pub fn show_aborts(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let aborts = &scene.model.transactions().aborts;
+    if aborts.is_empty() {
+        return;
+    }
+    section(ui, "Aborted transactions", aborts.len(), aborts.len() <= MAX_ABORTS_OPEN, |ui| {
+        let past = aborts.partition_point(|abort| abort.index <= scene.view.focus.event);
+        let first = past.saturating_sub(MAX_ABORTS / 2).min(aborts.len().saturating_sub(MAX_ABORTS));
+        for abort in aborts.iter().skip(first).take(MAX_ABORTS) {
+            let (time, records) = (format_time(scene.model.at(abort.index)), counted(abort.records, "record"));
+            let label =
+                format!("transaction of {} with {records}, aborted at {time}: {}", abort.id, abort.reason.describe());
+            let text = RichText::new(format!("{}, {records}", abort.id)).color(scene.tokens.text);
+            let event = abort.first.map_or(abort.index, |(_, _, marker)| marker);
+            if line(ui, scene.view.focus.event == event, text, &time, &label).on_hover_text(&label).clicked() {
+                commands.push(Command::Event(event));
+                commands.extend(abort.first.map(|(partition, offset, _)| Command::Offset(partition, offset, None)));
+            }
+        }
+        if aborts.len() > MAX_ABORTS {
+            let rest = format!("and {} more at other times", aborts.len() - MAX_ABORTS);
+            ui.label(RichText::new(rest).color(scene.tokens.muted));
         }
     });
 }

@@ -4,8 +4,10 @@ use egui::{Color32, RichText, Ui, WidgetInfo, accesskit::Role};
 use trace::Name;
 
 use crate::app::command::Command;
+use crate::app::layouts::Preset;
 use crate::layout::{QueueRow, Thing, grouped, queue_details, queue_rows};
 use crate::model::Severity;
+use crate::model::wording::node::condition;
 use crate::panels::outline::{first_that_fits, matches_filter, section};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
@@ -16,15 +18,18 @@ const WIDE: f32 = 520.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let rows = matching_rows(scene);
+    let mut rows = matching_rows(scene);
+    // A row keeps its position when its queue fails. The outline lists the unhealthy queues first.
+    rows.sort_by_key(|row| row.queue);
     if rows.is_empty() {
         ui.label(RichText::new("There is no queue at this time.").color(scene.tokens.muted));
         return;
     }
     let leader = scene.model.terms().leader;
-    let headers = match ui.available_width() >= WIDE {
+    let is_wide = ui.available_width() >= WIDE;
+    let headers = match is_wide {
         true => vec!["queue", "type", leader, "ready", "unacknowledged", "dead-lettered", "consumers"],
-        false => vec!["queue", "type", leader, "ready", "unacked", "dead"],
+        false => vec!["queue", leader, "ready", "unacknowledged", "dead"],
     };
     egui::ScrollArea::both().auto_shrink(false).show(ui, |ui| {
         egui::Grid::new("queues").striped(true).spacing([12.0, 1.0]).min_col_width(24.0).show(ui, |ui| {
@@ -32,7 +37,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 ui.label(RichText::new(*header).small().color(scene.tokens.muted));
             }
             ui.end_row();
-            rows.iter().take(MAX_QUEUES).for_each(|row| show_row(scene, ui, row, headers.len(), commands));
+            rows.iter().take(MAX_QUEUES).for_each(|row| show_row(scene, ui, row, is_wide, commands));
         });
         show_rest(scene, ui, rows.len());
         if let Some(row) = rows.iter().find(|row| Some(row.queue) == scene.view.focus.queue) {
@@ -63,7 +68,7 @@ fn name_with_glyph(scene: &Scene, row: &QueueRow) -> RichText {
     RichText::new(format!("{glyph} {}", row.queue)).color(colour)
 }
 
-fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, columns: usize, commands: &mut Vec<Command>) {
+fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, is_wide: bool, commands: &mut Vec<Command>) {
     let selected = scene.view.focus.queue == Some(row.queue);
     let response = ui.selectable_label(selected, name_with_glyph(scene, row));
     let label = format!("row of queue {}: {}", row.queue, row.sentence_with(scene.model.terms().leader));
@@ -71,9 +76,23 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, columns: usize, commands
     if response.clicked() {
         commands.push(Command::Queue(row.queue));
     }
-    ui.label(RichText::new(&row.queue_type).color(scene.tokens.muted));
-    ui.label(&row.leader);
-    for count in [row.ready, row.unacked, row.dead_letters, row.consumers as u64].into_iter().take(columns - 3) {
+    if is_wide {
+        ui.label(RichText::new(&row.queue_type).color(scene.tokens.muted));
+    }
+    let leader = scene.state.queueing.queues.get(&row.queue).and_then(|queue| queue.leader);
+    let colour = match (row.severity, leader) {
+        (Severity::Error, _) => scene.tokens.fault,
+        (Severity::Trace, _) | (_, None) => scene.tokens.muted,
+        (_, Some(leader)) => scene.tokens.node(leader),
+    };
+    // The width suffices for `none for 10.0 s`, so that the columns stay in position.
+    ui.horizontal(|ui| {
+        ui.set_min_width(84.0);
+        ui.label(RichText::new(&row.leader).color(colour));
+    });
+    for count in
+        [row.ready, row.unacked, row.dead_letters, row.consumers as u64].into_iter().take(if is_wide { 4 } else { 3 })
+    {
         ui.label(RichText::new(grouped(count)).color(if count == 0 { scene.tokens.muted } else { scene.tokens.text }));
     }
     ui.end_row();
@@ -82,9 +101,7 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &QueueRow, columns: usize, commands
 fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<Command>) {
     ui.spacing_mut().item_spacing.y = 0.0;
     ui.set_max_width(ui.available_width().min(WIDE));
-    if let Some(problem) = &row.problem {
-        ui.add(egui::Label::new(RichText::new(format!("\u{25b2} {problem}")).color(scene.tokens.waiting)).wrap());
-    }
+    let is_compact = scene.view.preset == Preset::Watch;
     let details = queue_details(scene.model, &scene.state, scene.view.focus.event, row.queue);
     let caption = |ui: &mut Ui, text: &str| {
         ui.label(RichText::new(format!("{text} of {}", row.queue)).small().color(scene.tokens.muted));
@@ -93,21 +110,37 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
         if !nodes.is_empty() {
             caption(ui, title);
         }
-        nodes.iter().for_each(|(node, text)| show_node(scene, ui, *node, text, commands));
+        for (node, text) in nodes {
+            // The role comes first in the text of a member. Its term and index change too often to be watched.
+            let is_shortened = is_compact && title != "consumers";
+            let text = text.split_once(", ").filter(|_| is_shortened).map_or(text.as_str(), |(role, _)| role);
+            show_node(scene, ui, *node, text, commands);
+        }
+    }
+    if let Some(problem) = &row.problem {
+        ui.add(egui::Label::new(RichText::new(format!("\u{25b2} {problem}")).color(scene.tokens.waiting)).wrap());
+    }
+    if is_compact {
+        return;
     }
     if !details.messages.is_empty() {
         caption(ui, "latest messages");
     }
     for (message, text) in &details.messages {
         let (name, selected) = (scene.model.message_name(*message), Some(Thing::Message(*message)));
-        if show_line(ui, scene.view.focus.thing == selected, &name, scene.tokens.link, text) {
+        if show_line(ui, scene.view.focus.thing == selected, &name, scene.tokens.text, text) {
             commands.push(Command::Message(*message));
         }
     }
 }
 
 fn show_node(scene: &Scene, ui: &mut Ui, node: Name, text: &str, commands: &mut Vec<Command>) {
-    if show_line(ui, scene.view.focus.thing == Some(Thing::Node(node)), node.as_str(), scene.tokens.text, text) {
+    let colour = trace::broker_id(node).map_or(scene.tokens.text, |id| scene.tokens.broker(id));
+    let text = match condition(&scene.state, node) {
+        (problem, Severity::Warning | Severity::Error) if !text.starts_with(&problem) => format!("{text}, {problem}"),
+        _ => text.to_owned(),
+    };
+    if show_line(ui, scene.view.focus.thing == Some(Thing::Node(node)), node.as_str(), colour, &text) {
         commands.push(Command::Node(node));
     }
 }

@@ -1,7 +1,7 @@
 //! Lays out the contents of one replica's row: cells, epoch runs and removed offsets.
 
 use state::ReplicaState;
-use trace::{EventKind, Name};
+use trace::{EventKind, Name, Partition};
 
 use super::{LogView, LostCell, MAX_RUNS, ReplicaRow};
 use crate::layout::{Detail, format_time};
@@ -9,6 +9,8 @@ use crate::model::{Joined, Model, text_of};
 
 /// How long a removal counts as fresh, in ns.
 const FRESH_NANOS: u64 = 1_000_000_000;
+/// The number of records whose keys decide the width of a cell.
+const KEY_SAMPLES: usize = 256;
 
 /// An offset of a replica's log.
 #[derive(Clone, PartialEq, Debug)]
@@ -123,6 +125,20 @@ pub struct Ghost {
     pub label: String,
 }
 
+impl Model {
+    /// The broker that led a partition in an epoch, if the trace names it.
+    pub(crate) fn leader_of_epoch(&self, partition: Partition, epoch: i32) -> Option<i32> {
+        self.history().leaders.get(&partition)?.iter().rfind(|span| span.epoch == epoch).map(|span| span.broker)
+    }
+
+    /// The longest key among the first records of a partition.
+    pub(crate) fn long_key(&self, partition: Partition) -> Option<&str> {
+        let records = self.records().range(partition, 0, i64::MAX).take(KEY_SAMPLES);
+        let texts = records.filter_map(|(_, _, joined)| text_of(self.events().get(joined.sent? as usize)?));
+        texts.map(|text| text.key.as_str()).max_by_key(|key| key.len())
+    }
+}
+
 pub(super) fn fill_row(
     row: &mut ReplicaRow,
     model: &Model,
@@ -158,7 +174,8 @@ pub(super) fn fill_row(
                     lost: lost.iter().any(|lost| lost.offset == offset && lost.epoch == batch.leader_epoch),
                     committed: offset < replica.high_watermark,
                     aborted: model.transactions().is_aborted(view.partition, offset, index),
-                    marker: model.transactions().marker(view.partition, offset),
+                    // A replica that has diverged may hold a record where the leader has a marker.
+                    marker: model.transactions().marker(view.partition, offset).filter(|_| joined.is_none()),
                     text: joined.and_then(|joined| cell_text(model, joined, index)),
                 });
             }

@@ -17,7 +17,8 @@ use self::cells::fill_row;
 use self::divergence::{differences, lost_cells, merge_ranges, reference};
 use self::view::max_log_end;
 use crate::layout::Detail;
-use crate::model::Model;
+use crate::model::wording::node::condition;
+use crate::model::{Model, Severity};
 
 /// The limit on epoch runs, ghosts and diverged ranges in a row. More could not be distinguished on screen.
 const MAX_RUNS: usize = 2_000;
@@ -79,6 +80,15 @@ pub struct ReplicaLogs {
     pub consumers: Vec<ConsumerFlag>,
 }
 
+impl ReplicaLogs {
+    /// The rows in an order that a failover does not change.
+    pub(crate) fn rows_by_broker(&self) -> Vec<&ReplicaRow> {
+        let mut rows: Vec<&ReplicaRow> = self.rows.iter().collect();
+        rows.sort_by_key(|row| row.broker);
+        rows
+    }
+}
+
 /// One replica's row.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ReplicaRow {
@@ -110,6 +120,23 @@ pub struct ReplicaRow {
     pub runs: Vec<EpochRun>,
     /// The visible offset ranges that the replica has truncated, drawn struck through below the row.
     pub ghosts: Vec<Ghost>,
+}
+
+impl ReplicaRow {
+    /// Describes the replica's role and its problems, such as `leader, cut off`, with the severity of the worst.
+    pub(crate) fn role(&self, state: &ClusterState) -> (String, Severity) {
+        let node = Some(condition(state, self.node)).filter(|(_, severity)| *severity > Severity::Normal);
+        let standing = match self.standing {
+            Standing::Offline if node.is_some() => None,
+            Standing::InSync | Standing::OutOfSync if self.believes_leader => Some(("also leads", Severity::Error)),
+            Standing::Leader | Standing::InSync => Some((self.standing.name(), Severity::Normal)),
+            Standing::OutOfSync | Standing::Offline => Some((self.standing.name(), Severity::Warning)),
+        };
+        let differs = (!self.diverged.is_empty()).then_some(("\u{2260} log differs", Severity::Error));
+        let node = node.as_ref().map(|(text, severity)| (text.as_str(), *severity));
+        let (texts, severities): (Vec<_>, Vec<_>) = [standing, node, differs].into_iter().flatten().unzip();
+        (texts.join(", "), severities.into_iter().max().unwrap_or(Severity::Normal))
+    }
 }
 
 /// A consumer's position in the log.

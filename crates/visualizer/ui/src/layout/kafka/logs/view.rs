@@ -36,6 +36,17 @@ impl LogView {
         LogView { partition, first: first as f64, cell, width, graveyard: false }
     }
 
+    /// Scrolls to the selected offset, or else to the end of the longest log.
+    pub(crate) fn following(self, state: &ClusterState, selected: Option<i64>) -> LogView {
+        /// The space after the end of the log, for its marks and the consumers' flags, in points.
+        const MARGIN: f32 = 10.0;
+        let visible = f64::from((self.width - MARGIN) / self.cell);
+        let at_end = (max_log_end(state, self.partition) as f64 - visible).ceil();
+        // A selected offset may be past the end, and is then shown as an empty frame.
+        let first = selected.map_or(at_end, |offset| (offset as f64 - visible * 0.45).floor().min(at_end + 2.0));
+        LogView { first: first.max(0.0), ..self }
+    }
+
     /// The left edge of an offset's cell.
     pub fn x(&self, offset: i64) -> f32 {
         ((offset as f64 - self.first) * f64::from(self.cell)) as f32

@@ -1,0 +1,93 @@
+//! Paints the lanes below the replicas: the open transaction, and how far each consumer has read.
+
+use egui::{Align2, Color32, Pos2, Rangef, Rect, Shape, Stroke};
+use trace::Partition;
+
+use super::frame::Frame;
+use crate::layout::{ConsumerFlag, ReplicaLogs, health};
+use crate::panels::{Scene, mark, small};
+use crate::theme::thin;
+
+pub(super) const LANE_HEIGHT: f32 = 21.0;
+/// The limit on lanes for which the replicas give up height. Further lanes are reached by scrolling.
+const MAX_RESERVED: usize = 3;
+
+pub(super) enum Lane {
+    /// The first offset of the oldest open transaction, if one is open.
+    Transaction(Option<i64>),
+    Consumer(ConsumerFlag),
+    /// The description of a group in which no working member owns the partition.
+    Unread(String),
+}
+
+/// The height for the lanes. Depends on the whole run, so that the rows keep their size while consumers come and go.
+pub(super) fn reserved_height(scene: &Scene, partition: Partition) -> f32 {
+    let count = scene.model.reader_count(partition) + usize::from(scene.model.transactions().has_markers(partition));
+    LANE_HEIGHT * count.min(MAX_RESERVED) as f32
+}
+
+pub(super) fn lanes(scene: &Scene, logs: &ReplicaLogs) -> Vec<Lane> {
+    let has_transactions = scene.model.transactions().has_markers(logs.partition) || logs.first_open.is_some();
+    let transaction = has_transactions.then_some(Lane::Transaction(logs.first_open));
+    let groups = health(&scene.state, logs.partition).map_or(Vec::new(), |health| health.readers);
+    let unread: Vec<_> = groups.into_iter().filter(|group| group.unread).collect();
+    let is_reading = |consumer: &&ConsumerFlag| {
+        let group = scene.state.clients.get(&consumer.client).and_then(|client| client.membership.group);
+        !unread.iter().any(|unread| Some(unread.group) == group)
+    };
+    let consumers = logs.consumers.iter().filter(is_reading).map(|consumer| Lane::Consumer(*consumer));
+    let unread = unread.iter().map(|it| Lane::Unread(format!("group {}: {}, lag {}", it.group, it.owner, it.lag)));
+    consumers.chain(unread).chain(transaction).collect()
+}
+
+pub(super) fn paint(frame: &Frame, lanes: &[Lane], top: f32) {
+    let tokens = frame.scene.tokens;
+    for (i, lane) in lanes.iter().enumerate() {
+        let top = top + LANE_HEIGHT * i as f32;
+        let strip = Rangef::new(top, top + 8.0);
+        let (long, short, colour) = match lane {
+            Lane::Transaction(None) => ("no transaction is open".to_owned(), String::new(), tokens.muted),
+            Lane::Transaction(Some(first)) => {
+                paint_open_transaction(frame, *first, strip);
+                let text = format!("open transaction from offset {first}");
+                (format!("{text}: read_committed stops there"), text, tokens.muted)
+            }
+            Lane::Consumer(consumer) => {
+                paint_consumer(frame, consumer, strip);
+                let ConsumerFlag { client, processed_to, lag, .. } = consumer;
+                let long = format!("{client} has processed up to offset {processed_to}, lag {lag}");
+                (long, format!("{client}, lag {lag}"), tokens.muted)
+            }
+            Lane::Unread(text) => (format!("\u{25b2} {text}"), "\u{25b2} not read".to_owned(), tokens.waiting),
+        };
+        let at = (Pos2::new(frame.area.left() + 2.0, top + LANE_HEIGHT), Align2::LEFT_BOTTOM);
+        frame.first_that_fits(at, frame.area.width() - 4.0, &[&long, &short], small(), colour);
+        let rect = Rect::from_x_y_ranges(frame.area.x_range(), top..=top + LANE_HEIGHT);
+        mark(frame.ui, rect, ("reader", i), &long).on_hover_text(&long);
+    }
+}
+
+/// Underlines the offsets from the start of the oldest open transaction on.
+fn paint_open_transaction(frame: &Frame, first: i64, strip: Rangef) {
+    let (rect, stroke) = (frame.span(first, frame.logs.end, strip), Stroke::new(1.0, frame.scene.tokens.muted));
+    if rect.is_positive() {
+        frame.painter.extend(Shape::dashed_line(&[rect.left_center(), rect.right_center()], stroke, 3.0, 2.0));
+        frame.painter.vline(frame.x(first), strip, stroke);
+    }
+}
+
+/// Paints a hollow flag at the next offset to poll, a filled one after the last processed record, and a bar from there
+/// to the high watermark.
+fn paint_consumer(frame: &Frame, consumer: &ConsumerFlag, strip: Rangef) {
+    let colour = frame.scene.tokens.text;
+    let behind = frame.span(consumer.processed_to, frame.logs.full_hw.unwrap_or(0), strip.shrink(2.5));
+    if behind.is_positive() && consumer.lag > 0 {
+        frame.painter.rect_filled(behind, 0.0, thin(colour, 0.25));
+    }
+    for (offset, fill) in [(consumer.position, Color32::TRANSPARENT), (Some(consumer.processed_to), colour)] {
+        let Some(x) = offset.map(|offset| frame.x(offset)).filter(|x| frame.is_visible(*x)) else { continue };
+        let corners = vec![Pos2::new(x, strip.min), Pos2::new(x + 7.0, strip.min + 2.5), Pos2::new(x, strip.min + 5.0)];
+        frame.painter.vline(x, strip, Stroke::new(1.0, colour));
+        frame.painter.add(Shape::convex_polygon(corners, fill, Stroke::new(1.0, colour)));
+    }
+}
