@@ -4,7 +4,7 @@ use state::{ClusterState, is_internal};
 use trace::{Name, Partition, broker_id, broker_name};
 
 use crate::layout::subject::{fact, format_list, trouble};
-use crate::layout::{Subject, grouped, health, is_controller};
+use crate::layout::{Subject, grouped, is_controller};
 use crate::model::Model;
 use crate::model::wording::kafka::group_state as state_name;
 
@@ -34,7 +34,7 @@ pub fn broker_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
 
 pub fn describe_partition(model: &Model, state: &ClusterState, partition: Partition) -> Subject {
     let title = format!("partition {partition}");
-    let Some(health) = health(state, partition) else {
+    let Some(health) = model.health(state, partition) else {
         return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
     };
     let mut facts = Vec::new();

@@ -225,6 +225,7 @@ impl Transactions {
 mod tests {
     use super::*;
     use crate::model::tests::{TraceBuilder, orders};
+    use crate::model::{LifeEvent, LifeStep, RecordId};
 
     fn store_state(builder: &mut TraceBuilder, state: TransactionState) {
         let (id, partitions) = (Name::new("shop"), vec![orders()].into_boxed_slice());
@@ -245,6 +246,55 @@ mod tests {
             leading: true,
         };
         builder.emit("broker-1", 0, appended);
+    }
+
+    fn respond(builder: &mut TraceBuilder, cause: u64, api: &str) {
+        let (peer, api, protocol) = (Name::new("shop-0"), Name::new(api), trace::Protocol::Kafka);
+        let frame = FrameInfo { connection: 1, peer, api, correlation: 1, bytes: 9, protocol, response: true };
+        builder.emit("broker-1", cause, EventKind::FrameSent(frame));
+    }
+
+    #[test]
+    fn an_aborted_record_has_a_step_with_the_reason_of_the_abort() {
+        let (shop, partition, error) = (Name::new("shop-0"), orders(), Name::new("UNKNOWN_MEMBER_ID"));
+        let rejected = EventKind::OffsetCommitRefused { group: shop, partition, member: shop, generation: 1, error };
+        let timed_out = EventKind::TransactionTimedOut { id: Name::new("shop"), timeout_ms: 500 };
+        for (earlier, request, reason) in [
+            (None, "EndTxn", AbortReason::Requested(shop)),
+            (None, "InitProducerId", AbortReason::Fenced(shop)),
+            (None, "Fetch", AbortReason::Unknown),
+            (Some(rejected), "EndTxn", AbortReason::CommitRejected(shop, error)),
+            (Some(timed_out), "Fetch", AbortReason::TimedOut(500)),
+        ] {
+            let mut builder = TraceBuilder::new();
+            store_state(&mut builder, TransactionState::Ongoing);
+            builder.emit(
+                "shop-0",
+                0,
+                EventKind::RecordSent { partition, sequence: 0, key: 0, text: trace::Text(None) },
+            );
+            append(&mut builder, 5, 2);
+            builder.emit("shop-0", 0, EventKind::RecordAcked { partition, offset: 5, sequence: 0 });
+            if let Some(kind) = earlier {
+                let id = builder.emit("broker-1", 0, kind);
+                respond(&mut builder, id, "TxnOffsetCommit");
+            }
+            store_state(&mut builder, TransactionState::PrepareAbort);
+            let marked = EventKind::TransactionMarked {
+                partition,
+                offset: 7,
+                producer_id: 7,
+                producer_epoch: 0,
+                committed: false,
+            };
+            let marker = builder.emit("broker-1", 0, marked);
+            respond(&mut builder, marker - 1, request);
+            let (model, marker) = (builder.model(), marker as usize - 1);
+            let abort = model.transactions().aborts[0];
+            assert_eq!((abort.reason, abort.records, abort.first), (reason, 2, Some((partition, 5, marker))));
+            let life = model.life(RecordId { producer: shop, sequence: 0 });
+            assert_eq!(life.steps.last(), Some(&LifeStep { index: marker, what: LifeEvent::Aborted(reason) }));
+        }
     }
 
     #[test]

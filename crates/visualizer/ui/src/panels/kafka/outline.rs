@@ -5,7 +5,7 @@ use state::is_internal;
 use trace::{GroupState, Partition};
 
 use crate::app::command::Command;
-use crate::layout::{Health, Thing, format_time, health, worst_first};
+use crate::layout::{Health, Thing, format_time, worst_first};
 use crate::model::Severity;
 use crate::model::wording::counted;
 use crate::model::wording::kafka::group_state;
@@ -47,7 +47,7 @@ fn show_list(scene: &Scene, ui: &mut Ui, partitions: &[Partition], commands: &mu
 }
 
 fn show_partition(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &mut Vec<Command>) {
-    let health = health(&scene.state, partition);
+    let health = scene.model.health(&scene.state, partition);
     let severity = health.as_ref().map_or(Severity::Trace, |health| health.severity);
     let [long, short] = health.as_ref().map_or(["not created".into(), String::new()], Health::labels);
     let (glyph, colour) = match severity {

@@ -148,7 +148,7 @@ pub struct ConsumerFlag {
     pub position: Option<i64>,
     /// The offset after the last processed record.
     pub processed_to: i64,
-    /// The number of unprocessed records below the leader's high watermark.
+    /// The lag of the consumer's group, or its own if it has no group. See [`Model::lag`].
     pub lag: i64,
 }
 
@@ -193,7 +193,7 @@ pub fn replica_logs(model: &Model, state: &ClusterState, index: usize, view: &Lo
         first_open: model.transactions().first_open(view.partition, index),
         rows,
         lost,
-        consumers: consumers(state, partition, view),
+        consumers: consumers(model, state, view),
     }
 }
 
@@ -230,8 +230,7 @@ fn empty_row(partition: &PartitionState, broker: i32, replica: &ReplicaState, is
     }
 }
 
-fn consumers(state: &ClusterState, partition: &PartitionState, view: &LogView) -> Vec<ConsumerFlag> {
-    let committed = partition.leading_replica().map_or(0, |leader| leader.high_watermark);
+fn consumers(model: &Model, state: &ClusterState, view: &LogView) -> Vec<ConsumerFlag> {
     let mut flags: BTreeMap<Name, ConsumerFlag> = BTreeMap::new();
     for (client, client_state) in &state.clients {
         let Some(client_partition) = client_state.partitions.get(&view.partition) else { continue };
@@ -245,7 +244,7 @@ fn consumers(state: &ClusterState, partition: &PartitionState, view: &LogView) -
             client: *client,
             position: client_partition.position,
             processed_to: client_partition.processed_to,
-            lag: committed.saturating_sub(client_partition.processed_to).max(0),
+            lag: model.lag(state, *client, view.partition).unwrap_or(0),
         };
         flags.insert(*client, flag);
     }

@@ -4,7 +4,7 @@ use egui::{Align2, Color32, Pos2, Rangef, Rect, Shape, Stroke};
 use trace::Partition;
 
 use super::frame::Frame;
-use crate::layout::{ConsumerFlag, ReplicaLogs, health};
+use crate::layout::{ConsumerFlag, ReaderHealth, ReplicaLogs};
 use crate::panels::{Scene, mark, small};
 use crate::theme::thin;
 
@@ -16,28 +16,33 @@ pub(super) enum Lane {
     /// The first offset of the oldest open transaction, if one is open.
     Transaction(Option<i64>),
     Consumer(ConsumerFlag),
-    /// The description of a group in which no working member owns the partition.
-    Unread(String),
+    /// A group without a working owner of the partition, or whose owner records no events.
+    Group(ReaderHealth),
+    /// The note that the trace has only the brokers' events.
+    NoKeys,
 }
 
 /// The height for the lanes. Depends on the whole run, so that the rows keep their size while consumers come and go.
 pub(super) fn reserved_height(scene: &Scene, partition: Partition) -> f32 {
     let count = scene.model.reader_count(partition) + usize::from(scene.model.transactions().has_markers(partition));
-    LANE_HEIGHT * count.min(MAX_RESERVED) as f32
+    LANE_HEIGHT * (count + usize::from(lacks_keys(scene, partition))).min(MAX_RESERVED) as f32
+}
+
+/// The trace of `odradek serve` has no plan, and no events of clients.
+fn lacks_keys(scene: &Scene, partition: Partition) -> bool {
+    scene.model.plan().is_none() && scene.model.long_key(partition).is_none()
 }
 
 pub(super) fn lanes(scene: &Scene, logs: &ReplicaLogs) -> Vec<Lane> {
     let has_transactions = scene.model.transactions().has_markers(logs.partition) || logs.first_open.is_some();
     let transaction = has_transactions.then_some(Lane::Transaction(logs.first_open));
-    let groups = health(&scene.state, logs.partition).map_or(Vec::new(), |health| health.readers);
-    let unread: Vec<_> = groups.into_iter().filter(|group| group.unread).collect();
-    let is_reading = |consumer: &&ConsumerFlag| {
-        let group = scene.state.clients.get(&consumer.client).and_then(|client| client.membership.group);
-        !unread.iter().any(|unread| Some(unread.group) == group)
-    };
-    let consumers = logs.consumers.iter().filter(is_reading).map(|consumer| Lane::Consumer(*consumer));
-    let unread = unread.iter().map(|it| Lane::Unread(format!("group {}: {}, lag {}", it.group, it.owner, it.lag)));
-    consumers.chain(unread).chain(transaction).collect()
+    let mut groups = scene.model.health(&scene.state, logs.partition).map_or(Vec::new(), |health| health.readers);
+    let group_of = |consumer: &ConsumerFlag| scene.state.clients.get(&consumer.client)?.membership.group;
+    groups.retain(|it| it.unread || !logs.consumers.iter().any(|consumer| group_of(consumer) == Some(it.group)));
+    let mut consumers = logs.consumers.clone();
+    consumers.retain(|consumer| !groups.iter().any(|it| Some(it.group) == group_of(consumer)));
+    let readers = consumers.into_iter().map(Lane::Consumer).chain(groups.into_iter().map(Lane::Group));
+    readers.chain(transaction).chain(lacks_keys(scene, logs.partition).then_some(Lane::NoKeys)).collect()
 }
 
 pub(super) fn paint(frame: &Frame, lanes: &[Lane], top: f32) {
@@ -58,7 +63,11 @@ pub(super) fn paint(frame: &Frame, lanes: &[Lane], top: f32) {
                 let long = format!("{client} has processed up to offset {processed_to}, lag {lag}");
                 (long, format!("{client}, lag {lag}"), tokens.muted)
             }
-            Lane::Unread(text) => (format!("\u{25b2} {text}"), "\u{25b2} not read".to_owned(), tokens.waiting),
+            Lane::Group(ReaderHealth { group, owner, unread, lag }) => {
+                let (sign, colour) = if *unread { ("\u{25b2} ", tokens.waiting) } else { ("", tokens.muted) };
+                (format!("{sign}group {group}: {owner}, lag {lag}"), format!("{sign}group {group}, lag {lag}"), colour)
+            }
+            Lane::NoKeys => ("This trace records no keys or values.".to_owned(), String::new(), tokens.muted),
         };
         let at = (Pos2::new(frame.area.left() + 2.0, top + LANE_HEIGHT), Align2::LEFT_BOTTOM);
         frame.first_that_fits(at, frame.area.width() - 4.0, &[&long, &short], small(), colour);

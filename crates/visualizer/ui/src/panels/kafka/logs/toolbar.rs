@@ -5,7 +5,7 @@ use trace::Partition;
 
 use crate::app::command::Command;
 use crate::app::layouts::Preset;
-use crate::layout::{ReplicaLogs, health};
+use crate::layout::ReplicaLogs;
 use crate::model::Severity;
 use crate::panels::{Scene, severity_colour, severity_glyph, small};
 
@@ -51,7 +51,7 @@ fn show_buttons(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 /// Shows as much of the partition's health as fits. The tooltip has all of it.
 fn show_health(scene: &Scene, ui: &mut Ui, logs: &ReplicaLogs) {
-    let Some(health) = health(&scene.state, logs.partition) else {
+    let Some(health) = scene.model.health(&scene.state, logs.partition) else {
         ui.label(RichText::new("does not exist at this time").small().color(scene.tokens.muted));
         return;
     };
