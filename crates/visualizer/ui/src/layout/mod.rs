@@ -14,7 +14,7 @@ mod rows;
 mod services;
 mod spans;
 mod subject;
-mod timeline;
+pub(crate) mod timeline;
 mod traffic;
 mod view;
 
@@ -41,7 +41,6 @@ pub use rows::{EventRow, EventRows, event_rows};
 pub use services::{Activity, LagLane, ServiceLane, WaitBar, describe_waits, lag_lanes, service_lanes};
 pub use spans::Span;
 pub use subject::{Subject, Thing, subject};
-pub(crate) use timeline::counts_by_column;
 pub use timeline::{
     DensityColumn, Downed, FaultBar, Marker, NodeLane, OperationColumn, PhaseBand, density, fault_bars, markers,
     node_lanes, operations, phases,

@@ -24,6 +24,16 @@ impl Span {
         let end = to.map_or(model.span().1, |to| model.at(to));
         Some(Span { x, width, index: from, lasted: end.saturating_sub(model.at(from)) })
     }
+
+    /// The right edge, in points.
+    pub(crate) fn end(&self) -> f32 {
+        self.x + self.width
+    }
+
+    /// The duration, such as `7.1 s`.
+    pub(crate) fn seconds(&self) -> String {
+        format!("{:.1} s", self.lasted as f64 / 1e9)
+    }
 }
 
 /// Yields `(from, to, count)` for each period, after the first start, that is covered by no interval or by several.

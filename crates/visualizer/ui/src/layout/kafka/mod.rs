@@ -6,6 +6,7 @@ pub(super) mod groups;
 pub(super) mod health;
 pub(super) mod logs;
 pub(super) mod partitions;
+pub(super) mod rows;
 pub(super) mod subject;
 pub(super) mod transactions;
 

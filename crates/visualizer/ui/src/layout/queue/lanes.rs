@@ -79,9 +79,7 @@ impl QueueLane {
 /// Lays out the lanes for a visible range.
 pub fn queue_lanes(model: &Model, view: &View, selected: Option<Name>) -> QueueLanes {
     let queues = model.queues();
-    let mut names = queues.by_need();
-    let rest = names.split_off(names.len().min(MAX_QUEUES));
-    let names: Vec<Name> = selected.filter(|name| rest.contains(name)).into_iter().chain(names).collect();
+    let names = shown_queues(model, selected);
     let bounds = bounds(model, view, ((view.width / COLUMN_WIDTH) as usize).clamp(1, 8_192));
     let lane = |queue: &Name| {
         let history = &queues.all[queue];
@@ -98,6 +96,13 @@ pub fn queue_lanes(model: &Model, view: &View, selected: Option<Name>) -> QueueL
         queues: names.iter().map(lane).collect(),
         omitted: queues.all.len() - names.len(),
     }
+}
+
+/// The queues that get lanes: those whose leader changed come first, and the selected one is never left out.
+pub(super) fn shown_queues(model: &Model, selected: Option<Name>) -> Vec<Name> {
+    let mut names = model.queues().by_need();
+    let rest = names.split_off(names.len().min(MAX_QUEUES));
+    selected.filter(|name| rest.contains(name)).into_iter().chain(names).collect()
 }
 
 /// The column of the events `from..to`.
@@ -117,7 +122,7 @@ pub(super) fn leader_lane(model: &Model, view: &View, history: &QueueHistory) ->
 }
 
 /// A gap ends at the first of `deletions` in it, because a deleted queue does not lack a leader.
-fn period_lane(model: &Model, view: &View, periods: &Periods, deletions: &[usize]) -> PeriodLane {
+pub(super) fn period_lane(model: &Model, view: &View, periods: &Periods, deletions: &[usize]) -> PeriodLane {
     let block = |period: &Period| Some((*period, Span::of(model, view, period.from, period.to)?));
     let mut lane = PeriodLane { blocks: periods.all().iter().filter_map(block).collect(), ..PeriodLane::default() };
     for (from, to, count) in gaps_and_overlaps(periods.all().iter().map(|period| (period.from, period.to))) {

@@ -3,6 +3,7 @@
 pub(super) mod activemq;
 pub(super) mod cluster;
 pub(super) mod lanes;
+pub(super) mod rows;
 pub(super) mod subject;
 pub(super) mod table;
 

@@ -1,27 +1,20 @@
-//! Drawing helpers for all timeline lanes: coordinates, names, labels, blocks and gaps.
+//! Drawing helpers for all timeline lanes: coordinates, names and columns.
 
 use egui::epaint::Mesh;
 use egui::text::{LayoutJob, TextWrapping};
-use egui::{Align2, Color32, Pos2, Rect, Ui, Vec2};
+use egui::{Color32, FontId, Pos2, Rect, Response, Sense, Ui, WidgetInfo, accesskit::Role};
 
-use crate::app::command::Command;
-use crate::layout::Span;
-use crate::panels::{hatch, mark, quad, small};
-use crate::theme::{Tokens, thin};
+use crate::panels::{mark, quad};
+use crate::theme::Tokens;
 
-/// The width of the name column, in points.
-pub const GUTTER_WIDTH: f32 = 120.0;
-/// The height of a lane.
-pub const LANE_HEIGHT: f32 = 15.0;
+pub use crate::layout::timeline::row::ROW_HEIGHT as LANE_HEIGHT;
 
-/// A period of leadership or ownership on a lane.
-pub struct Block {
-    pub x: f32,
-    pub width: f32,
-    pub fill: Color32,
-    /// A long and a short name for the leader or owner.
-    pub labels: [String; 2],
-}
+/// The least width of the name column, in points.
+pub const MIN_GUTTER_WIDTH: f32 = 110.0;
+/// The room right of the lanes, for the scroll bar.
+pub const RIGHT_MARGIN: f32 = 10.0;
+/// The room left and right of a name.
+const NAME_MARGIN: f32 = 6.0;
 
 /// The painter and coordinates that all lanes share.
 pub struct Frame<'a> {
@@ -31,6 +24,18 @@ pub struct Frame<'a> {
     /// The area right of the name column.
     pub area: Rect,
     pub left: f32,
+    /// The font of names and labels.
+    pub font: FontId,
+    /// Whether a click on a bar goes to the bar's start. Otherwise it moves the cursor to the pointer.
+    pub has_clickable_bars: bool,
+}
+
+/// The part of `rect` right of a name column in which `names` fit, unless they need more than a third of it.
+pub fn lane_area<'a>(ui: &Ui, rect: Rect, font: &FontId, names: impl Iterator<Item = &'a str>) -> Rect {
+    let widths = names.map(|name| ui.painter().layout_no_wrap(name.to_owned(), font.clone(), Color32::WHITE).size().x);
+    let needed = widths.fold(0.0, f32::max).ceil() + 2.0 * NAME_MARGIN + 1.0;
+    let left = rect.left() + needed.min(rect.width() / 3.0).max(MIN_GUTTER_WIDTH);
+    Rect::from_x_y_ranges(left..=(rect.right() - RIGHT_MARGIN).max(left + 40.0), rect.y_range())
 }
 
 impl Frame<'_> {
@@ -49,75 +54,41 @@ impl Frame<'_> {
 
     /// Paints a lane's name and returns whether it was clicked. A long name is truncated and gets a tooltip.
     pub fn paint_name(&self, top: f32, height: f32, text: &str) -> bool {
-        let room = self.area.left() - self.left - 10.0;
-        let mut job = LayoutJob::simple_singleline(text.to_owned(), small(), self.tokens.muted);
-        job.wrap = TextWrapping::truncate_at_width(room);
+        self.paint_name_in(self.tokens.muted, top, height, text)
+    }
+
+    /// Like [`Frame::paint_name`], in another colour.
+    pub fn paint_name_in(&self, colour: Color32, top: f32, height: f32, text: &str) -> bool {
+        let mut job = LayoutJob::simple_singleline(text.to_owned(), self.font.clone(), colour);
+        job.wrap = TextWrapping::truncate_at_width(self.area.left() - self.left - 2.0 * NAME_MARGIN);
         let galley = self.painter.layout_job(job);
-        let at = Pos2::new(self.left + 6.0, top + (height - galley.size().y) / 2.0);
-        let response = mark(self.ui, Rect::from_min_size(at, galley.size()), ("lane", text), &format!("lane {text}"));
+        let at = Pos2::new(self.left + NAME_MARGIN, top + (height - galley.size().y) / 2.0);
+        let salt = ("lane", text, (top - self.area.top()) as i32);
+        let response = mark(self.ui, Rect::from_min_size(at, galley.size()), salt, &format!("lane {text}"));
         let clicked = response.clicked();
         if galley.elided {
             response.on_hover_text(text);
         }
-        self.painter.galley(at, galley, self.tokens.muted);
+        self.painter.galley(at, galley, colour);
         clicked
     }
 
-    /// Paints the first candidate that fits into `rect`, centred on its own background.
-    pub fn paint_label(&self, rect: Rect, candidates: &[&str], colour: Color32) {
-        for label in candidates {
-            let galley = self.painter.layout_no_wrap((*label).to_owned(), small(), colour);
-            if galley.size().x + 6.0 <= rect.width() {
-                let ground = Rect::from_center_size(rect.center(), galley.size() + Vec2::new(5.0, -2.0));
-                self.painter.rect_filled(ground, 2.0, thin(self.tokens.panel, 0.9));
-                self.painter.galley(rect.center() - galley.size() / 2.0, galley, colour);
-                return;
-            }
-        }
+    /// Paints a line of text from the left edge across all columns. It is truncated at the right edge.
+    pub fn paint_line(&self, top: f32, height: f32, text: &str, colour: Color32) -> Rect {
+        let mut job = LayoutJob::simple_singleline(text.to_owned(), crate::panels::small(), colour);
+        job.wrap = TextWrapping::truncate_at_width(self.area.right() - self.left - NAME_MARGIN);
+        let galley = self.painter.layout_job(job);
+        let at = Pos2::new(self.left + NAME_MARGIN, top + (height - galley.size().y) / 2.0);
+        let rect = Rect::from_min_size(at, galley.size());
+        self.painter.galley(at, galley, colour);
+        rect
     }
 
-    /// Paints blocks, which must be sorted by start. Where two overlap, the earlier one gets the upper half.
-    pub fn paint_blocks(&self, top: f32, blocks: &[Block], overlaps: &[Span]) {
-        let height = LANE_HEIGHT - 3.0;
-        let mut layer = Mesh::default();
-        for block in blocks {
-            quad(&mut layer, self.rect(block.x, block.width - 1.0, top + 1.0, height), block.fill);
-        }
-        for overlap in overlaps {
-            let covers =
-                |block: &&Block| block.x <= overlap.x + 1.0 && block.x + block.width >= overlap.x + overlap.width - 1.0;
-            if let Some(earlier) = blocks.iter().find(covers) {
-                quad(&mut layer, self.rect(overlap.x, overlap.width, top + 1.0, height / 2.0), earlier.fill);
-            }
-        }
-        self.painter.add(layer);
-        for block in blocks {
-            // Put the label in the part that overlaps no other block.
-            let (mut from, mut to) = (block.x, block.x + block.width);
-            for overlap in overlaps {
-                let end = overlap.x + overlap.width;
-                if overlap.x <= from + 1.0 && end > from {
-                    from = end;
-                } else if overlap.x < to && end >= to - 1.0 {
-                    to = overlap.x;
-                }
-            }
-            if to > from {
-                self.paint_block_label(self.rect(from, to - from - 1.0, top + 1.0, height), block.fill, &block.labels);
-            }
-        }
-    }
-
-    /// Paints the first candidate that fits at the left of a block of colour `fill`.
-    fn paint_block_label(&self, rect: Rect, fill: Color32, candidates: &[String]) {
-        for label in candidates {
-            let galley = self.painter.layout_no_wrap(label.clone(), small(), Tokens::on(fill));
-            if galley.size().x + 5.0 <= rect.width() {
-                let at = rect.left_center() + Vec2::new(3.0, -galley.size().y / 2.0);
-                self.painter.galley(at, galley, Tokens::on(fill));
-                return;
-            }
-        }
+    /// Labels a painted area for screen readers and tests, without taking its clicks.
+    pub fn describe(&self, rect: Rect, salt: impl egui::AsIdSalt, label: &str) -> Response {
+        let response = self.ui.interact(rect, self.ui.scope_id().with(salt), Sense::hover());
+        response.widget_info(|| WidgetInfo::labeled(Role::Label, true, label));
+        response
     }
 
     /// Paints a bar chart. Each column is its x, its width and its fraction of `height`.
@@ -134,27 +105,5 @@ impl Frame<'_> {
             quad(&mut layer, self.rect(x, width, top + height - bar_height, bar_height), colour);
         }
         self.painter.add(layer);
-    }
-
-    /// Paints small text at the right end of a lane.
-    pub fn paint_end_label(&self, top: f32, height: f32, text: &str) {
-        let at = Pos2::new(self.area.right() - 3.0, top + height / 2.0);
-        self.painter.text(at, Align2::RIGHT_CENTER, text, small(), self.tokens.muted);
-    }
-}
-
-/// Paints a period without a leader or owner: hatched, and labelled with its duration.
-pub fn paint_gap(frame: &Frame, gap: &Span, top: f32, prefixes: &[&str], label: &str, commands: &mut Vec<Command>) {
-    let rect = frame.rect(gap.x, gap.width, top + 1.0, LANE_HEIGHT - 3.0);
-    let mut layer = Mesh::default();
-    hatch(&mut layer, rect, 4.0, frame.tokens.waiting);
-    frame.painter.add(layer);
-    let lasted = format!("{:.1} s", gap.lasted as f64 / 1e9);
-    let candidates: Vec<String> =
-        prefixes.iter().map(|prefix| format!("{prefix} {lasted}").trim().to_owned()).collect();
-    let candidates: Vec<&str> = candidates.iter().map(String::as_str).collect();
-    frame.paint_label(rect, &candidates, frame.tokens.text);
-    if mark(frame.ui, rect, ("gap", label, gap.index), label).on_hover_text(label).clicked() {
-        commands.push(Command::Event(gap.index));
     }
 }

@@ -7,6 +7,7 @@ use egui::{Color32, Pos2, Shape, Stroke, Vec2};
 use trace::Name;
 
 use super::frame::Frame;
+use crate::layout::timeline::rows::cluster_nodes;
 use crate::layout::{Burst, SpaceTime, View, messages};
 use crate::model::Fate;
 use crate::panels::{Scene, hatch};
@@ -23,14 +24,10 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -
     if !frame.is_visible(top, NODE_LANE_HEIGHT * nodes.len() as f32) {
         return top + NODE_LANE_HEIGHT * nodes.len() as f32;
     }
-    let diagram = diagram(scene, frame.painter.ctx(), view, nodes);
+    let diagram = diagram(scene, frame.painter.ctx(), "lanes", view, nodes);
     let y = |lane: usize| top + NODE_LANE_HEIGHT * (lane as f32 + 0.5);
     for (i, node) in nodes.iter().enumerate() {
-        frame.paint_name(
-            y(i) - NODE_LANE_HEIGHT / 2.0,
-            NODE_LANE_HEIGHT,
-            &format!("{} {node}", scene.model.frames_noun()),
-        );
+        frame.paint_name(y(i) - NODE_LANE_HEIGHT / 2.0, NODE_LANE_HEIGHT, &lane_name(scene, *node));
         frame.painter.hline(frame.area.x_range(), y(i), Stroke::new(0.5, frame.tokens.line));
     }
     for cut in &diagram.cuts {
@@ -46,7 +43,7 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -
         // A square root keeps quiet columns visible beside busy ones.
         let share = |burst: &Burst| (burst.sent as f32 / peak).sqrt();
         let columns = bursts.iter().map(|burst| (burst.x, burst.width, share(burst)));
-        frame.paint_columns(base, height, columns, thin(frame.tokens.kafka, 0.7));
+        frame.paint_columns(base, height, columns, thin(frame.tokens.node(nodes[lane]), 0.6));
         let mut shown_to = f32::NEG_INFINITY;
         for burst in bursts.iter().filter(|burst| burst.lost > 0) {
             let x = frame.area.left() + burst.x + burst.width / 2.0;
@@ -59,8 +56,7 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -
     for arrow in &diagram.arrows {
         let from = Pos2::new(frame.area.left() + arrow.x0, y(arrow.from));
         let to = Pos2::new(frame.area.left() + arrow.x1, y(arrow.to));
-        let colour =
-            if scene.view.dimmed(arrow.index) { thin(frame.tokens.kafka, 0.2) } else { thin(frame.tokens.kafka, 0.8) };
+        let colour = thin(frame.tokens.node(nodes[arrow.from]), if scene.view.dimmed(arrow.index) { 0.2 } else { 0.8 });
         match arrow.fate {
             Fate::Dropped => {
                 let stop = from + (to - from) * 0.6;
@@ -77,6 +73,11 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -
     top + NODE_LANE_HEIGHT * nodes.len() as f32
 }
 
+/// The name of a node's lane.
+pub fn lane_name(scene: &Scene, node: Name) -> String {
+    format!("{node} {}", scene.model.frames_noun())
+}
+
 /// Paints the cross that marks a loss.
 pub fn paint_cross(painter: &egui::Painter, at: Pos2, colour: Color32) {
     for (dx, dy) in [(3.0, 3.0), (3.0, -3.0)] {
@@ -85,11 +86,11 @@ pub fn paint_cross(painter: &egui::Painter, at: Pos2, colour: Color32) {
     }
 }
 
-/// The diagram of the visible messages. Cached until the view changes, because it is expensive to build.
-fn diagram(scene: &Scene, context: &egui::Context, view: &View, nodes: &[Name]) -> Arc<SpaceTime> {
+/// The diagram of the visible messages. Cached for each `user` until the view changes, because it is expensive to build.
+fn diagram(scene: &Scene, context: &egui::Context, user: &str, view: &View, nodes: &[Name]) -> Arc<SpaceTime> {
     type Cached = Arc<(View, Vec<Name>, usize, (u64, u64), Arc<SpaceTime>)>;
     // Key the cache by the model's address, because two traces may be open.
-    let id = egui::Id::unique(("messages in view", std::ptr::from_ref(scene.model) as usize));
+    let id = egui::Id::unique(("messages in view", user, std::ptr::from_ref(scene.model) as usize));
     let (count, span) = (scene.model.len(), scene.model.span());
     let cached: Option<Cached> = context.data(|data| data.get_temp(id));
     if let Some(cached) = cached
@@ -105,9 +106,9 @@ fn diagram(scene: &Scene, context: &egui::Context, view: &View, nodes: &[Name]) 
 
 /// The number of messages that `node` sent to each other node in the timeline's visible range, highest first.
 pub fn traffic(scene: &Scene, context: &egui::Context, node: Name) -> Vec<(Name, u32)> {
-    let nodes = super::shown_nodes(scene);
+    let nodes = cluster_nodes(scene.model, &scene.view.hidden);
     let Some(row) = nodes.iter().position(|other| *other == node) else { return Vec::new() };
-    let diagram = diagram(scene, context, &scene.view.timeline, &nodes);
+    let diagram = diagram(scene, context, "traffic", &scene.view.timeline, &nodes);
     let counts = diagram.traffic.get(row).into_iter().flatten();
     let mut sent: Vec<(Name, u32)> =
         nodes.iter().copied().zip(counts.copied()).filter(|(_, count)| *count > 0).collect();

@@ -1,226 +1,148 @@
-//! Paints the timeline: stacks all lanes, and draws the ruler, markers and cursor over them.
+//! Paints the full timeline: a fixed ruler above all lanes, of which the quiet ones are folded behind one line.
 
-mod cluster;
+mod axis;
+mod bars;
 pub(super) mod frame;
 mod likelihood;
+mod memory;
 mod messages;
-mod programs;
+mod overview;
 pub(super) mod record;
-mod services;
+mod row;
 
 use egui::epaint::Mesh;
-use egui::{Align2, Pos2, Rect, Sense, Shape, Stroke, Ui, Vec2};
-use trace::Name;
+use egui::{Align2, Id, Pos2, Rect, Sense, Ui, Vec2};
 
-use self::frame::{Frame, GUTTER_WIDTH};
+use self::axis::{RULER_HEIGHT, handle_input, paint_background, paint_foreground};
+use self::frame::{Frame, LANE_HEIGHT, MIN_GUTTER_WIDTH, RIGHT_MARGIN, lane_area};
+use self::memory::Pair;
+use self::row::paint_row;
 use crate::app::command::Command;
-use crate::layout::{Axis, DensityColumn, View, fault_bars, markers, phases, ticks};
-use crate::model::{CaptionKind, Class, NodeRole, Severity};
-use crate::panels::kafka::timeline as kafka;
-use crate::panels::{Scene, mark, quad, queue, severity_colour, small};
+use crate::layout::timeline::row::counted;
+use crate::layout::timeline::rows::{Rows, cluster_nodes, program_nodes};
+use crate::layout::timeline::stack::Slot;
+use crate::layout::{DensityColumn, View};
+use crate::model::Severity;
+use crate::panels::{Scene, body, mark, quad, queue, severity_colour, small};
 use crate::theme::thin;
 
 pub use messages::traffic;
+pub use overview::overview;
 
-const RULER_HEIGHT: f32 = 16.0;
-const DENSITY_HEIGHT: f32 = 26.0;
-
-/// Paints the short timeline of the layout Watch: faults, services and leaders.
-pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    self::ui(scene, ui, commands);
-}
+const DENSITY_HEIGHT: f32 = 18.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let width = (ui.available_width() - GUTTER_WIDTH - 10.0).max(40.0);
-    let view = View { width, ..scene.view.timeline };
-    let partitions = kafka::partitions::partitions_with_lanes(scene);
-    let bars = fault_bars(scene.model, &view);
-    let nodes = shown_nodes(scene);
-    let program_nodes = scene.model.programs().nodes.iter().map(|(node, _)| *node);
-    let program_nodes: Vec<Name> = program_nodes.filter(|node| !scene.view.hidden.contains(node)).collect();
-    let cached = scene.view.lanes(scene.model, view);
-    let height_id = ui.scope_id().with("height of all lanes");
-    let lanes: f32 = ui.data(|data| data.get_temp(height_id)).unwrap_or(0.0);
-    egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
-        let height = lanes.max(ui.available_height());
-        let (rect, response) = ui.allocate_exact_size(Vec2::new(ui.available_width(), height), Sense::click_and_drag());
-        let area = Rect::from_min_size(rect.min + Vec2::new(GUTTER_WIDTH, 0.0), Vec2::new(width, height));
+    let (model, rect) = (scene.model, ui.available_rect_before_wrap());
+    let nodes = [cluster_nodes(model, &scene.view.hidden), program_nodes(model, &scene.view.hidden)].concat();
+    let longest = nodes.iter().max_by_key(|node| node.as_str().len()).map(|node| messages::lane_name(scene, *node));
+    let mut pair = Pair::recall(ui, "full");
+    let area = lane_area(ui, rect, &small(), pair.names().chain(longest.as_deref()));
+    let view = View { width: area.width(), ..scene.view.timeline };
+    let lanes = scene.view.lanes(model, view);
+    let rows = pair.rows(scene, ui, view, |options| {
+        let queues = model.has_queues().then(|| scene.view.queue_lanes(model, view));
+        Rows::full(model, &view, options, &lanes, queues.as_deref())
+    });
+
+    let header = Vec2::new(rect.width().max(0.0), RULER_HEIGHT + DENSITY_HEIGHT);
+    let (_, response) = ui.allocate_exact_size(header, Sense::click_and_drag());
+    handle_input(scene, ui, &response, &view, area, commands);
+    let painter = ui.painter_at(rect);
+    let frame = new_frame(scene, ui, &painter, area, rect.left());
+    paint_background(&frame, &view, &rows, commands);
+    paint_density(&frame, &lanes.density, rect.top() + RULER_HEIGHT);
+    paint_notes(scene, &frame, &view, commands);
+
+    let mut extra_height = 0.0;
+    scroll(ui, pair.other.is_some(), |ui, rect, response| {
+        handle_input(scene, ui, response, &view, area, commands);
         let painter = ui.painter_at(rect);
-        let frame = Frame { ui, painter: &painter, tokens: scene.tokens, area, left: rect.left() };
-        handle_input(scene, ui, &response, &view, area, commands);
-        paint_ruler(scene, &frame, &view);
-        paint_fault_tint(&frame, &bars, rect.top() + RULER_HEIGHT);
-        let mut top = paint_density(&frame, &cached.density, rect.top() + RULER_HEIGHT);
-        top = likelihood::ui(scene, &frame, &view, top, commands);
+        let frame = new_frame(scene, ui, &painter, Rect::from_x_y_ranges(area.x_range(), rect.y_range()), rect.left());
+        let mut top = likelihood::ui(scene, &frame, &view, rect.top(), commands);
         top = record::ui(scene, &frame, &view, top, commands);
         top = queue::message::paint_lane(scene, &frame, &view, top, commands);
-        top = cluster::paint_faults(scene, &frame, &bars, top, commands);
-        top = programs::ui(scene, &frame, &view, &program_nodes, top, commands);
-        top = services::paint_services(&frame, &cached.services, top, commands);
-        top = kafka::groups::paint_groups(&frame, &cached.groups, top, commands);
-        top = services::paint_lags(&frame, &cached.lags, top);
-        top = kafka::transactions::ui(&frame, &cached.transactions, top, commands);
-        top = kafka::controllers::ui(scene, &frame, &view, top, commands);
-        top = kafka::partitions::paint_leaders(scene, &frame, &view, &partitions, top, commands);
-        if scene.model.has_queues() {
-            top = queue::timeline::ui(scene, &frame, &view, top, commands);
-        }
-        top = cluster::paint_nodes(scene, &frame, &view, &nodes, top + 2.0);
-        top = kafka::partitions::paint_isr(scene, &frame, &view, &partitions, top + 2.0);
-        top = cluster::paint_operations(&frame, &cached.operations, top);
-        top = messages::ui(scene, &frame, &view, &[nodes, program_nodes].concat(), top + 4.0);
-        paint_markers(scene, ui, &frame, &view, rect.top(), commands);
-        paint_notes(scene, &frame, &view, commands);
-        paint_divergence(scene, &frame, &view);
-        paint_selected_time(scene, &frame, &view);
-        paint_cursor(scene, &frame, &view);
-        // The total height is known only after painting, so allocate it in the next frame.
-        let used_height = top + 4.0 - rect.top();
-        if used_height != lanes {
-            ui.data_mut(|data| data.insert_temp(height_id, used_height));
-            ui.ctx().request_repaint();
-        }
+        extra_height = (top - rect.top()).round();
+        top = rect.top() + extra_height.max(pair.other.as_ref().map_or(0.0, |other| other.extra_height));
+        top = paint_rows(&frame, pair.slots(&rows), top, commands);
+        messages::ui(scene, &frame, &view, &nodes, top + 4.0) + 4.0
     });
+    paint_foreground(scene, &new_frame(scene, ui, &painter, area, rect.left()), &view, &rows.phases);
+    pair.store(ui, extra_height);
 }
 
-fn shown_nodes(scene: &Scene) -> Vec<Name> {
-    let nodes = scene.model.outline().nodes.iter();
-    let cluster_nodes = nodes.filter(|node| node.role != NodeRole::Client);
-    cluster_nodes.map(|node| node.name).filter(|name| !scene.view.hidden.contains(name)).collect()
+fn new_frame<'a>(scene: &Scene, ui: &'a Ui, painter: &'a egui::Painter, area: Rect, left: f32) -> Frame<'a> {
+    Frame { ui, painter, tokens: scene.tokens, area, left, font: small(), has_clickable_bars: true }
 }
 
-fn handle_input(
-    scene: &Scene,
-    ui: &Ui,
-    response: &egui::Response,
-    view: &View,
-    area: Rect,
-    commands: &mut Vec<Command>,
-) {
-    let pointer = response.interact_pointer_pos().or(response.hover_pos());
-    let Some(pointer) = pointer else { return };
-    let inside = area.expand(4.0).contains(pointer);
-    let origin = ui.input(|input| input.pointer.press_origin().filter(|_| input.modifiers.shift));
-    if let Some(origin) = origin.filter(|_| response.dragged()) {
-        let mut ends =
-            [origin.x, pointer.x].map(|x| view.time_at_x(scene.model, (x - area.left()).clamp(0.0, view.width)));
-        ends.sort_unstable();
-        commands.push(Command::Select(Some((ends[0], ends[1])).filter(|(from, to)| from < to)));
-    } else if (response.dragged() || response.clicked()) && inside {
-        commands.push(Command::Scrub(view.index_at_x(scene.model, pointer.x - area.left())));
+/// Shows a scroll area whose content `paint` draws into a rectangle, returning its bottom. Paired timelines scroll
+/// together.
+fn scroll(ui: &mut Ui, is_paired: bool, paint: impl FnOnce(&Ui, Rect, &egui::Response) -> f32) {
+    let (height_id, offset_id) = (ui.scope_id().with("height of all lanes"), Id::unique("offset of both timelines"));
+    let height: f32 = ui.data(|data| data.get_temp(height_id)).unwrap_or(0.0);
+    let shared: f32 = ui.data(|data| data.get_temp(offset_id)).unwrap_or(0.0);
+    let area = egui::ScrollArea::vertical().auto_shrink(false);
+    let area = if is_paired { area.vertical_scroll_offset(shared) } else { area };
+    let output = area.show(ui, |ui| {
+        let size = Vec2::new(ui.available_width(), height.max(ui.available_height()));
+        let (rect, response) = ui.allocate_exact_size(size, Sense::click_and_drag());
+        (paint(ui, rect, &response) - rect.top()).round()
+    });
+    // The total height is known only after painting, so allocate it in the next frame.
+    if output.inner != height {
+        ui.data_mut(|data| data.insert_temp(height_id, output.inner));
+        ui.ctx().request_repaint();
     }
-    if !response.hovered() {
-        return;
-    }
-    let (zoom, scroll) = ui.input(|input| (input.zoom_delta(), input.smooth_scroll_delta));
-    if zoom != 1.0 {
-        commands.push(Command::Zoom(1.0 / f64::from(zoom)));
-    }
-    if scroll.x != 0.0 {
-        commands.push(Command::Pan(-scroll.x / view.width));
+    // Only the timeline under the pointer leads, because the shorter one would otherwise pull the other back.
+    if is_paired && output.state.offset.y != shared && ui.rect_contains_pointer(ui.max_rect()) {
+        ui.data_mut(|data| data.insert_temp(offset_id, output.state.offset.y));
+        ui.ctx().request_repaint();
     }
 }
 
-fn paint_ruler(scene: &Scene, frame: &Frame, view: &View) {
-    for tick in ticks(view) {
-        let x = frame.area.left() + tick.x;
-        frame.painter.vline(x, frame.area.y_range(), Stroke::new(0.5, thin(frame.tokens.line, 0.6)));
-        if tick.x > view.width - 26.0 {
-            continue;
-        }
-        let at = Pos2::new(x + 2.0, frame.area.top() + 7.0);
-        frame.painter.text(at, Align2::LEFT_CENTER, tick.label, small(), frame.tokens.muted);
+/// Paints the rows on which something happens, and below them a line that unfolds the others.
+fn paint_rows(frame: &Frame, slots: Vec<Slot>, top: f32, commands: &mut Vec<Command>) -> f32 {
+    let (quiet, shown): (Vec<Slot>, Vec<Slot>) = slots.into_iter().partition(|it| it.is_quiet && !it.is_selected);
+    let mut paint =
+        |slots: &[Slot], top: f32| slots.iter().fold(top, |top, slot| paint_row(frame, slot, top, commands));
+    let top = paint(&shown, top);
+    if quiet.is_empty() {
+        return top;
     }
-    let title = if view.axis == Axis::Time { "time" } else { "events in order" };
-    frame.paint_name(frame.area.top(), RULER_HEIGHT, title);
-    for band in phases(scene.model, view) {
-        let x = frame.area.left() + band.x;
-        if band.x > 0.0 {
-            frame.painter.extend(Shape::dashed_line(
-                &[Pos2::new(x, frame.area.top()), Pos2::new(x, frame.area.bottom())],
-                Stroke::new(1.0, frame.tokens.absent),
-                2.0,
-                3.0,
-            ));
-        }
-        if band.width > 48.0 {
-            let at = Pos2::new(frame.area.left() + band.x + band.width / 2.0, frame.area.top() + RULER_HEIGHT + 5.0);
-            let name = format!("{:?}", band.phase).to_lowercase();
-            frame.painter.text(at, Align2::CENTER_CENTER, name, small(), frame.tokens.muted);
-        }
+    let id = Id::unique("quiet lanes are shown");
+    let is_open: bool = frame.ui.data(|data| data.get_temp(id)).unwrap_or(false);
+    let label = format!("{} {}", if is_open { "hide" } else { "show" }, counted(quiet.len(), "quiet lane"));
+    let rect = frame.paint_line(top + 2.0, LANE_HEIGHT, &label, frame.tokens.link);
+    let response = mark(frame.ui, rect, "fold", &label).on_hover_cursor(egui::CursorIcon::PointingHand);
+    let response = response.on_hover_ui(|ui| {
+        let names: Vec<&str> = quiet.iter().map(|slot| slot.row.name.as_str()).collect();
+        ui.set_max_width(ui.spacing().tooltip_width);
+        ui.label(format!("Nothing changes or fails on these lanes: {}", names.join(", ")));
+    });
+    if response.clicked() {
+        frame.ui.data_mut(|data| data.insert_temp(id, !is_open));
+        frame.ui.ctx().request_repaint();
     }
+    paint(if is_open { &quiet } else { &[] }, top + 2.0 + LANE_HEIGHT)
 }
 
-/// Tints the background of all lanes during each fault.
-fn paint_fault_tint(frame: &Frame, bars: &[crate::layout::FaultBar], top: f32) {
-    let mut layer = Mesh::default();
-    for bar in bars {
-        quad(&mut layer, frame.rect(bar.x, bar.width, top, frame.area.bottom() - top), thin(frame.tokens.fault, 0.05));
-    }
-    frame.painter.add(layer);
-}
-
-fn paint_density(frame: &Frame, columns: &[DensityColumn], top: f32) -> f32 {
+/// Paints the number of events upwards, and below it the worst severity from warnings on.
+fn paint_density(frame: &Frame, columns: &[DensityColumn], top: f32) {
     frame.paint_name(top, DENSITY_HEIGHT, "events, severity");
-    let total = |counts: &[u32; Class::COUNT]| counts.iter().map(|count| f64::from(*count)).sum::<f64>();
     // A square root keeps quiet columns visible beside busy ones.
-    let peak = columns.iter().map(|column| total(&column.counts)).fold(1.0, f64::max).sqrt();
+    let peak = columns.iter().map(DensityColumn::total).max().unwrap_or(0).max(1) as f32;
+    let shares = columns.iter().map(|column| (column.x, column.width, (column.total() as f32 / peak).sqrt()));
+    let base = top + DENSITY_HEIGHT - 4.0;
+    frame.paint_columns(top + 1.0, base - top - 1.0, shares, thin(frame.tokens.good, 0.5));
     let mut layer = Mesh::default();
-    let bottom = top + DENSITY_HEIGHT - 4.0;
-    for column in columns {
-        let share = (total(&column.counts).sqrt() / peak) as f32;
-        if share > 0.0 {
-            let height = (share * (DENSITY_HEIGHT - 12.0)).max(1.0);
-            quad(
-                &mut layer,
-                frame.rect(column.x, column.width, bottom - height, height),
-                thin(frame.tokens.kafka, 0.75),
-            );
-            if column.worst >= Severity::Warning {
-                let marker_height = if column.worst >= Severity::Violation { DENSITY_HEIGHT - 4.0 } else { 4.0 };
-                let width = if column.worst >= Severity::Violation { column.width.max(3.0) } else { column.width };
-                quad(
-                    &mut layer,
-                    frame.rect(
-                        column.x,
-                        width,
-                        bottom - marker_height.max(4.0) + if marker_height < 5.0 { 4.0 } else { 0.0 },
-                        marker_height,
-                    ),
-                    severity_colour(frame.tokens, column.worst),
-                );
-            }
-        }
+    for column in columns.iter().filter(|column| column.worst >= Severity::Warning) {
+        let rect = match column.worst {
+            Severity::Violation => frame.rect(column.x, column.width.max(3.0), top, DENSITY_HEIGHT),
+            _ => frame.rect(column.x, column.width, base, 4.0),
+        };
+        quad(&mut layer, rect, severity_colour(frame.tokens, column.worst));
     }
     frame.painter.add(layer);
-    top + DENSITY_HEIGHT
-}
-
-/// Marks violations and the scenario's notes below the ruler.
-fn paint_markers(scene: &Scene, ui: &Ui, frame: &Frame, view: &View, top: f32, commands: &mut Vec<Command>) {
-    for marker in markers(scene.model, view, &scene.view.language) {
-        let x = frame.area.left() + marker.x;
-        if !frame.area.x_range().contains(x) {
-            continue;
-        }
-        let (glyph, colour) = match marker.kind {
-            CaptionKind::Violation => ("\u{26a0}", frame.tokens.violation_text),
-            CaptionKind::Note => ("\u{25bc}", frame.tokens.link),
-            _ => continue,
-        };
-        if marker.kind == CaptionKind::Violation {
-            frame.painter.vline(x, top + RULER_HEIGHT..=frame.area.bottom(), Stroke::new(1.5, frame.tokens.violation));
-        }
-        let rect = Rect::from_center_size(Pos2::new(x, top + RULER_HEIGHT + 6.0), Vec2::splat(13.0));
-        frame.painter.rect_filled(rect, 2.0, frame.tokens.panel);
-        frame.painter.text(rect.center(), Align2::CENTER_CENTER, glyph, crate::panels::body(), colour);
-        let label = format!("{:?}: {}", marker.kind, marker.text);
-        let response = mark(ui, rect, ("marker", marker.index), &label).on_hover_text(&marker.text);
-        if response.clicked() {
-            commands.push(Command::Event(marker.index));
-        }
-    }
 }
 
 /// Marks the user's notes with pencils below the ruler.
@@ -230,10 +152,10 @@ fn paint_notes(scene: &Scene, frame: &Frame, view: &View, commands: &mut Vec<Com
         if !(0.0..=view.width).contains(&x) {
             continue;
         }
-        let at = Pos2::new(frame.area.left() + x, frame.area.top() + RULER_HEIGHT + 20.0);
+        let at = Pos2::new(frame.area.left() + x, frame.area.top() + RULER_HEIGHT + 7.0);
         let rect = Rect::from_center_size(at, Vec2::splat(13.0));
         frame.painter.rect_filled(rect, 2.0, frame.tokens.panel);
-        frame.painter.text(at, Align2::CENTER_CENTER, "\u{270f}", crate::panels::body(), frame.tokens.link);
+        frame.painter.text(at, Align2::CENTER_CENTER, "\u{270f}", body(), frame.tokens.link);
         let response = mark(frame.ui, rect, ("own note", index), &format!("your note: {}", note.text));
         let (text, _) = crate::app::fonts::readable(frame.ui.ctx(), &note.text);
         if response.on_hover_text(text.as_ref()).clicked() {
@@ -242,60 +164,7 @@ fn paint_notes(scene: &Scene, frame: &Frame, view: &View, commands: &mut Vec<Com
     }
 }
 
-/// Marks the first difference from the trace beside this one.
-fn paint_divergence(scene: &Scene, frame: &Frame, view: &View) {
-    let Some(x) = scene.view.parts_at.map(|event| view.x_of(scene.model, event)) else { return };
-    if !(0.0..=view.width).contains(&x) {
-        return;
-    }
-    let x = frame.area.left() + x;
-    let ends = [Pos2::new(x, frame.area.top()), Pos2::new(x, frame.area.bottom())];
-    frame.painter.extend(Shape::dashed_line(&ends, Stroke::new(1.5, frame.tokens.link), 6.0, 3.0));
-    let rect = Rect::from_min_size(Pos2::new(x + 2.0, frame.area.top() + RULER_HEIGHT + 13.0), Vec2::splat(13.0));
-    frame.painter.rect_filled(rect, 2.0, frame.tokens.panel);
-    frame.painter.text(rect.center(), Align2::CENTER_CENTER, "\u{2260}", crate::panels::body(), frame.tokens.link);
-    let response = frame.ui.interact(rect, frame.ui.scope_id().with("parting"), Sense::hover());
-    let label = "from here on the two traces differ";
-    response.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Label, true, label));
-    response.on_hover_text(label);
-}
-
-/// Paints the selected time range as a band over all lanes, with a bar on the ruler.
-fn paint_selected_time(scene: &Scene, frame: &Frame, view: &View) {
-    let Some(figures) = &scene.figures else { return };
-    let (from, to) = figures.range;
-    let [from, to] = [from, to].map(|time| view.x_at_time(scene.model, time).clamp(0.0, view.width));
-    let band = frame.rect(from, to - from, frame.area.top(), frame.area.height());
-    frame.painter.rect_filled(band, 0.0, thin(frame.tokens.link, 0.10));
-    for x in [band.left(), band.right()] {
-        frame.painter.vline(x, frame.area.y_range(), Stroke::new(1.0, frame.tokens.link));
-    }
-    let handle = Rect::from_min_size(band.min, Vec2::new(band.width(), 4.0));
-    frame.painter.rect_filled(handle, 0.0, frame.tokens.link);
-    let response = frame.ui.interact(handle, frame.ui.scope_id().with("selected time"), Sense::hover());
-    let label = format!("selected: {}", figures.title);
-    response.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Label, true, &label));
-    response.on_hover_text(label);
-}
-
-fn paint_cursor(scene: &Scene, frame: &Frame, view: &View) {
-    let x = match view.axis {
-        Axis::Time if scene.view.playing => view.x_at_time(scene.model, scene.view.clock as u64),
-        _ => view.x_of(scene.model, scene.view.focus.event),
-    };
-    if (0.0..=view.width).contains(&x) {
-        let x = frame.area.left() + x;
-        frame.painter.vline(x, frame.area.y_range(), Stroke::new(1.2, frame.tokens.cursor));
-        let tip = vec![
-            Pos2::new(x - 5.0, frame.area.top()),
-            Pos2::new(x + 5.0, frame.area.top()),
-            Pos2::new(x, frame.area.top() + 7.0),
-        ];
-        frame.painter.add(Shape::convex_polygon(tip, frame.tokens.cursor, Stroke::NONE));
-    }
-}
-
-/// The width of the lanes in a timeline panel that occupies `rect`.
+/// The width of the lanes in a timeline panel that occupies `rect`, if their names are short.
 pub fn width(rect: Rect) -> f32 {
-    (rect.width() - 8.0 - GUTTER_WIDTH - 10.0).max(40.0)
+    (rect.width() - 8.0 - MIN_GUTTER_WIDTH - RIGHT_MARGIN).max(40.0)
 }

@@ -1,6 +1,1 @@
-//! The timeline lanes that only Kafka needs. Each function takes the top of its lanes and returns their bottom.
-
-pub mod controllers;
-pub mod groups;
-pub mod partitions;
-pub mod transactions;
+//! Kafka has no painters of its own: `layout/kafka/rows.rs` builds its rows.

@@ -1,4 +1,11 @@
 //! Lays out the timeline's general lanes: event density, faults, phases, downtimes, operations and markers.
+//! The submodules turn all lanes into rows of one form, and stack them.
+
+mod general;
+pub(crate) mod labels;
+pub(crate) mod row;
+pub(crate) mod rows;
+pub(crate) mod stack;
 
 use std::ops::Range;
 
@@ -159,7 +166,7 @@ pub fn node_lanes(model: &Model, view: &View) -> Vec<NodeLane> {
 }
 
 /// Counts these events, which are indexes in order, in each of the equally wide columns of the visible range.
-pub(crate) fn counts_by_column(model: &Model, view: &View, columns: usize, events: &[u32]) -> Vec<usize> {
+fn counts_by_column(model: &Model, view: &View, columns: usize, events: &[u32]) -> Vec<usize> {
     let before = |bound: usize| events.partition_point(|index| (*index as usize) < bound);
     let bounds = bounds(model, view, columns.clamp(1, 8_192));
     bounds.windows(2).map(|pair| before(pair[1]).saturating_sub(before(pair[0]))).collect()

@@ -1,0 +1,82 @@
+//! Chooses the rows of the full timeline and of the overview.
+
+use std::collections::BTreeSet;
+
+use trace::{Name, Partition};
+
+use super::general::{COLUMN_WIDTH, fault_rows, lag_row, node_row, outcome_row, phase_row, program_row, service_row};
+use super::row::Row;
+use crate::layout::{Lanes, QueueLanes, View, kafka, queue, service_lanes};
+use crate::model::{CaptionKind, Model, NodeRole};
+
+/// The number of rows over which faults spread to make room for their labels.
+const FAULT_LABEL_ROWS: usize = 3;
+/// With more services and leaders than this, the overview gives faults one row less.
+const MAX_ROOMY_ROWS: usize = 6;
+
+/// The view options on which the rows depend.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct Options {
+    pub partition: Option<Partition>,
+    pub queue: Option<Name>,
+    pub pinned: BTreeSet<Partition>,
+    pub hidden: BTreeSet<Name>,
+    /// The language of notes.
+    pub language: String,
+    /// The index of the first event that differs from the run beside this one.
+    pub parts_at: Option<usize>,
+}
+
+/// The rows of one timeline.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct Rows {
+    /// The row below the ruler, with the glyphs of notes and violations.
+    pub phases: Row,
+    /// Sorted by section.
+    pub all: Vec<Row>,
+    /// The number of partitions or queues for which the overview built no row.
+    pub omitted: usize,
+}
+
+impl Rows {
+    /// The rows of the full timeline.
+    pub fn full(model: &Model, view: &View, options: &Options, lanes: &Lanes, queues: Option<&QueueLanes>) -> Rows {
+        let mut all = fault_rows(model, view, FAULT_LABEL_ROWS, usize::MAX);
+        all.extend(program_nodes(model, &options.hidden).into_iter().map(|node| program_row(model, view, node)));
+        all.extend(lanes.services.iter().map(|lane| Row { is_quiet: false, ..service_row(model, lane) }));
+        all.extend(lanes.lags.iter().map(lag_row));
+        all.extend(kafka::rows::full(model, view, options, lanes));
+        all.extend(queues.into_iter().flat_map(|lanes| queue::rows::full(model, options, lanes)));
+        all.extend(cluster_nodes(model, &options.hidden).into_iter().map(|node| node_row(model, view, node)));
+        all.extend(outcome_row(model, &lanes.operations));
+        all.sort_by_key(|row| row.section);
+        let kinds = [CaptionKind::Violation, CaptionKind::Note];
+        Rows { phases: phase_row(model, view, &options.language, &kinds, options.parts_at), all, omitted: 0 }
+    }
+
+    /// The rows of the overview: faults, services and leaders.
+    pub fn overview(model: &Model, view: &View, options: &Options) -> Rows {
+        let services = service_lanes(model, view, (view.width / COLUMN_WIDTH) as usize);
+        let (leaders, omitted) = match model.has_queues() {
+            true => queue::rows::overview(model, view, options),
+            false => kafka::rows::overview(model, view, options),
+        };
+        let limit = FAULT_LABEL_ROWS - usize::from(services.len() + leaders.len() > MAX_ROOMY_ROWS);
+        let mut all = fault_rows(model, view, limit, limit);
+        all.extend(services.iter().map(|lane| service_row(model, lane)));
+        all.extend(leaders);
+        let phases = phase_row(model, view, &options.language, &[CaptionKind::Violation], options.parts_at);
+        Rows { phases, all, omitted }
+    }
+}
+
+/// The brokers, metadata nodes and stores that are not hidden.
+pub fn cluster_nodes(model: &Model, hidden: &BTreeSet<Name>) -> Vec<Name> {
+    let nodes = model.outline().nodes.iter().filter(|node| node.role != NodeRole::Client);
+    nodes.map(|node| node.name).filter(|name| !hidden.contains(name)).collect()
+}
+
+/// The nodes of programs and stubs that are not hidden.
+pub fn program_nodes(model: &Model, hidden: &BTreeSet<Name>) -> Vec<Name> {
+    model.programs().nodes.iter().map(|(node, _)| *node).filter(|node| !hidden.contains(node)).collect()
+}

@@ -1,0 +1,87 @@
+//! Stacks rows: lines them up with those of the run beside this one, and fits them into a height.
+
+use super::row::{Chart, Row, Section, counted};
+
+/// The least lag or depth that fills a chart, so that a few records in transit do not look like a backlog.
+const MIN_SCALE: u64 = 10;
+
+/// The place of one row in a stack.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Slot<'a> {
+    /// The row of this run, or else that of the other run.
+    pub row: &'a Row,
+    /// Whether this run has the row.
+    pub is_own: bool,
+    /// In points.
+    pub height: f32,
+    /// Whether the row is quiet in both runs.
+    pub is_quiet: bool,
+    /// Whether the row is selected in either run.
+    pub is_selected: bool,
+    /// The lag or depth that fills the row.
+    pub scale: u64,
+}
+
+/// Gives a slot to each row of the left and of the right run, and returns those of the run `own`, 0 or 1. Both runs get
+/// the same order, heights and scales. All lags have one scale.
+pub fn line_up(runs: [&[Row]; 2], own: usize) -> Vec<Slot<'_>> {
+    let mut pairs: Vec<(&Row, [Option<&Row>; 2])> = runs[0].iter().map(|row| (row, [Some(row), None])).collect();
+    let mut next = 0;
+    for row in runs[1] {
+        let same = pairs.iter().position(|(other, _)| other.section == row.section && other.name == row.name);
+        let position = same.unwrap_or(next);
+        if same.is_none() {
+            pairs.insert(position, (row, [None, None]));
+        }
+        pairs[position].1[1] = Some(row);
+        next = position + 1;
+    }
+    pairs.sort_by_key(|(row, _)| row.section);
+    let is_lag = |row: &Row| matches!(row.chart, Chart::Lag(_));
+    let lags = runs.into_iter().flatten().filter(|row| is_lag(row));
+    let greatest_lag = lags.map(|row| row.chart.peak()).max().unwrap_or(0);
+    let slots = pairs.into_iter().map(|(any, pair)| {
+        let both = pair.into_iter().flatten();
+        let peak = if is_lag(any) { greatest_lag } else { both.clone().map(|row| row.chart.peak()).max().unwrap_or(0) };
+        Slot {
+            row: pair[own].unwrap_or(any),
+            is_own: pair[own].is_some(),
+            height: both.clone().map(|row| row.height).fold(0.0, f32::max),
+            is_quiet: both.clone().all(|row| row.is_quiet),
+            is_selected: both.clone().any(|row| row.is_selected),
+            scale: peak.max(MIN_SCALE),
+        }
+    });
+    slots.collect()
+}
+
+/// Removes slots until at most `capacity` are left, and returns them. Quiet ones go first, then the last ones of the
+/// longest section. Faults and the selection stay, and each section keeps one slot for as long as possible.
+pub fn trim<'a>(slots: &mut Vec<Slot<'a>>, capacity: usize) -> Vec<Slot<'a>> {
+    let mut removed = Vec::new();
+    while slots.len() > capacity {
+        let is_removable = |slot: &Slot| !slot.is_selected && !matches!(slot.row.section, Section::Faults(_));
+        let removable = slots.iter().enumerate().filter(|(_, slot)| is_removable(slot));
+        let least_needed = removable.max_by_key(|(_, slot)| {
+            let length = slots.iter().filter(|other| other.row.section == slot.row.section).count();
+            (length > 1, slot.is_quiet, length)
+        });
+        let Some((position, _)) = least_needed else { break };
+        removed.push(slots.remove(position));
+    }
+    removed
+}
+
+/// Counts this run's rows among `removed`, and `omitted` further ones, in a line such as `and 2 more partitions`. `noun`
+/// is the subject of a leader row.
+pub fn describe_omitted(removed: &[Slot], omitted: usize, noun: &str) -> Option<String> {
+    let count = |section: Section| removed.iter().filter(|slot| slot.is_own && slot.row.section == section).count();
+    let counts = [
+        (count(Section::Services), "service"),
+        (count(Section::Control), "lane"),
+        (count(Section::Leaders) + omitted, noun),
+    ];
+    let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+    let parts: Vec<String> = counts.map(|(count, noun)| counted(count, &format!("more {noun}"))).collect();
+    (!parts.is_empty()).then(|| format!("and {}", parts.join(", ")))
+}

@@ -1,0 +1,59 @@
+//! Paints the short timeline of the layout Watch, which fills its panel without scrolling.
+
+use egui::{Sense, Ui};
+
+use super::axis::{RULER_HEIGHT, handle_input, paint_background, paint_foreground};
+use super::frame::{Frame, lane_area};
+use super::memory::Pair;
+use super::row::paint_row;
+use crate::app::command::Command;
+use crate::layout::View;
+use crate::layout::timeline::rows::Rows;
+use crate::layout::timeline::stack::{Slot, describe_omitted, trim};
+use crate::panels::{Scene, body, small};
+
+/// The least and the greatest height of a row, in points.
+const ROW_HEIGHTS: [f32; 2] = [14.0, 32.0];
+/// From this height on, rows have the larger font.
+const LARGE_FONT_HEIGHT: f32 = 20.0;
+
+/// Paints the faults, each service's waits, and the leaders of partitions or queues.
+pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let (rect, response) = ui.allocate_exact_size(ui.available_size().max(egui::Vec2::ZERO), Sense::click_and_drag());
+    let mut pair = Pair::recall(ui, "overview");
+    let area = lane_area(ui, rect, &body(), pair.names());
+    let view = View { width: area.width(), ..scene.view.timeline };
+    let rows = pair.rows(scene, ui, view, |options| Rows::overview(scene.model, &view, options));
+    handle_input(scene, ui, &response, &view, area, commands);
+
+    let room = rect.height() - RULER_HEIGHT - 2.0;
+    let capacity = (room / ROW_HEIGHTS[0]) as usize;
+    let mut slots = pair.slots(&rows);
+    let is_trimmed = slots.len() > capacity || rows.omitted > 0;
+    let removed = if is_trimmed { trim(&mut slots, capacity.saturating_sub(1)) } else { Vec::new() };
+    let room = room - if is_trimmed { ROW_HEIGHTS[0] } else { 0.0 };
+    let height = (room / slots.len().max(1) as f32).floor().clamp(ROW_HEIGHTS[0], ROW_HEIGHTS[1]);
+
+    let painter = ui.painter_at(rect);
+    let mut top = rect.top() + RULER_HEIGHT + 2.0;
+    let frame = Frame {
+        ui,
+        painter: &painter,
+        tokens: scene.tokens,
+        area: area.with_max_y(top + height * slots.len() as f32),
+        left: rect.left(),
+        font: if height >= LARGE_FONT_HEIGHT { body() } else { small() },
+        has_clickable_bars: false,
+    };
+    paint_background(&frame, &view, &rows, commands);
+    for slot in slots {
+        top = paint_row(&frame, &Slot { height, ..slot }, top, commands);
+    }
+    let noun = if scene.model.has_queues() { "queue" } else { "partition" };
+    if let Some(text) = describe_omitted(&removed, rows.omitted, noun) {
+        let rect = frame.paint_line(top, ROW_HEIGHTS[0], &text, scene.tokens.muted);
+        frame.describe(rect, "omitted", &text).on_hover_text("Select one on the map, or switch to Investigate.");
+    }
+    paint_foreground(scene, &frame, &view, &rows.phases);
+    pair.store(ui, 0.0);
+}
