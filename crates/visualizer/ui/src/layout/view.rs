@@ -1,5 +1,7 @@
 //! The shared horizontal axis of the timeline's lanes.
 
+pub use figures::text::{format_time, grouped};
+
 use crate::model::Model;
 
 /// The unit of the horizontal axis.
@@ -250,22 +252,4 @@ pub fn ticks(view: &View) -> Vec<Tick> {
         }
     };
     values.map(|value| Tick { x: view.x(value), label: label(value) }).collect()
-}
-
-/// Formats a time in ns as seconds: `12.482s`.
-pub fn format_time(ns: u64) -> String {
-    format!("{}.{:03}s", ns / 1_000_000_000, ns / 1_000_000 % 1_000)
-}
-
-/// Formats a count with thousands separators.
-pub fn grouped(count: u64) -> String {
-    let digits = count.to_string();
-    let mut text = String::new();
-    for (i, digit) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
 }

@@ -1,9 +1,10 @@
 //! Builds the timeline rows that only Kafka has: groups, transactions, the controller, leaders and in-sync replicas.
 
+use figures::text::{broker_ids, counted};
 use state::is_internal;
 use trace::{BrokerList, Partition, broker_name};
 
-use crate::layout::timeline::row::{Bar, Row, Section, Style, Target, counted, node_labels};
+use crate::layout::timeline::row::{Bar, Row, Section, Style, Target, node_labels};
 use crate::layout::timeline::rows::Options;
 use crate::layout::{
     GroupLanes, IsrLane, Lanes, LeaderLane, OwnerLane, Rebalance, Span, TransactionLane, View, controller_lane,
@@ -117,8 +118,7 @@ fn replica_row(model: &Model, options: &Options, lane: &IsrLane) -> Row {
         }
     }
     let bar = |(span, isr): (Span, BrokerList)| {
-        let ids: Vec<String> = isr.iter().map(|id| id.to_string()).collect();
-        let ids = if ids.is_empty() { "none".to_owned() } else { ids.join(", ") };
+        let ids = broker_ids(isr);
         let style = if isr.len() >= lane.replication { Style::Neutral(0) } else { Style::Degraded };
         Bar::new(span, style, [format!("in sync: {ids}"), ids.clone()], format!("{} in sync: {ids}", lane.partition))
     };
@@ -163,11 +163,11 @@ fn group_rows(model: &Model, lanes: &GroupLanes) -> Vec<Row> {
 }
 
 fn generation_bar(lanes: &GroupLanes, Rebalance { span, generation }: &Rebalance) -> Bar {
-    let (style, labels) = if generation.members == 0 {
+    let (style, labels) = if generation.is_empty() {
         (Style::Plain, ["no members".to_owned(), "empty".to_owned()])
     } else if generation.stable {
         let name = format!("generation {}", generation.number);
-        (Style::Neutral(0), [format!("{name}, {}", counted(generation.members as usize, "member")), name])
+        (Style::Neutral(0), [format!("{name}, {}", counted(generation.members.into(), "member")), name])
     } else {
         (Style::Waiting, [format!("rebalance, {}", span.seconds()), "rebalance".to_owned()])
     };

@@ -1,5 +1,6 @@
 //! Defines the rows that both timelines stack: a name, an optional chart, and bars with their texts.
 
+use figures::text::counted;
 use trace::Name;
 
 use crate::layout::{OperationColumn, QueueLane, Span};
@@ -112,11 +113,6 @@ pub fn node_labels(node: Name) -> Vec<String> {
     std::iter::once(node.to_string()).chain(short).collect()
 }
 
-/// A count with its noun, such as `1 member` or `2 members`.
-pub fn counted(count: usize, noun: &str) -> String {
-    format!("{} {noun}{}", crate::layout::grouped(count as u64), if count == 1 { "" } else { "s" })
-}
-
 /// The chart behind a row's bars. Columns are equally wide and fill the row.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub enum Chart {
@@ -207,6 +203,6 @@ impl Row {
 
     /// The last row of a section whose other rows are left out.
     pub fn more(section: Section, count: usize, noun: &str) -> Row {
-        Row::new(section, format!("and {}", counted(count, &format!("more {noun}"))), Vec::new())
+        Row::new(section, format!("and {}", counted(count as u64, &format!("more {noun}"))), Vec::new())
     }
 }

@@ -1,6 +1,8 @@
 //! Stacks rows: lines them up with those of the run beside this one, and fits them into a height.
 
-use super::row::{Chart, Row, Section, counted};
+use figures::text::counted;
+
+use super::row::{Chart, Row, Section};
 
 /// The least lag or depth that fills a chart, so that a few records in transit do not look like a backlog.
 const MIN_SCALE: u64 = 10;
@@ -82,6 +84,6 @@ pub fn describe_omitted(removed: &[Slot], omitted: usize, noun: &str) -> Option<
         (count(Section::Leaders) + omitted, noun),
     ];
     let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-    let parts: Vec<String> = counts.map(|(count, noun)| counted(count, &format!("more {noun}"))).collect();
+    let parts: Vec<String> = counts.map(|(count, noun)| counted(count as u64, &format!("more {noun}"))).collect();
     (!parts.is_empty()).then(|| format!("and {}", parts.join(", ")))
 }

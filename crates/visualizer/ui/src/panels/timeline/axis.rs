@@ -2,7 +2,7 @@
 //! the pointer.
 
 use egui::epaint::Mesh;
-use egui::{Align2, Pos2, Rect, Sense, Shape, Stroke, Ui};
+use egui::{Align2, Pos2, Rect, Sense, Shape, Stroke, Ui, Vec2};
 
 use super::bars::paint_bars;
 use super::frame::Frame;

@@ -12,13 +12,13 @@ mod row;
 
 use egui::epaint::Mesh;
 use egui::{Align2, Id, Pos2, Rect, Sense, Ui, Vec2};
+use figures::text::counted;
 
 use self::axis::{RULER_HEIGHT, handle_input, paint_background, paint_foreground};
 use self::frame::{Frame, LANE_HEIGHT, MIN_GUTTER_WIDTH, RIGHT_MARGIN, lane_area};
 use self::memory::Pair;
 use self::row::paint_row;
 use crate::app::command::Command;
-use crate::layout::timeline::row::counted;
 use crate::layout::timeline::rows::{Rows, cluster_nodes, program_nodes};
 use crate::layout::timeline::stack::Slot;
 use crate::layout::{DensityColumn, View};
@@ -94,8 +94,8 @@ fn scroll(ui: &mut Ui, is_paired: bool, paint: impl FnOnce(&Ui, Rect, &egui::Res
         ui.ctx().request_repaint();
     }
     // Only the timeline under the pointer leads, because the shorter one would otherwise pull the other back.
-    if is_paired && output.state.offset.y != shared && ui.rect_contains_pointer(ui.max_rect()) {
-        ui.data_mut(|data| data.insert_temp(offset_id, output.state.offset.y));
+    if is_paired && output.state.clamped_offset().y != shared && ui.rect_contains_pointer(ui.max_rect()) {
+        ui.data_mut(|data| data.insert_temp(offset_id, output.state.clamped_offset().y));
         ui.ctx().request_repaint();
     }
 }
@@ -111,7 +111,7 @@ fn paint_rows(frame: &Frame, slots: Vec<Slot>, top: f32, commands: &mut Vec<Comm
     }
     let id = Id::unique("quiet lanes are shown");
     let is_open: bool = frame.ui.data(|data| data.get_temp(id)).unwrap_or(false);
-    let label = format!("{} {}", if is_open { "hide" } else { "show" }, counted(quiet.len(), "quiet lane"));
+    let label = format!("{} {}", if is_open { "hide" } else { "show" }, counted(quiet.len() as u64, "quiet lane"));
     let rect = frame.paint_line(top + 2.0, LANE_HEIGHT, &label, frame.tokens.link);
     let response = mark(frame.ui, rect, "fold", &label).on_hover_cursor(egui::CursorIcon::PointingHand);
     let response = response.on_hover_ui(|ui| {
