@@ -4,6 +4,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod activemq;
+mod app;
 mod as_kafka;
 mod buggify;
 mod causes;

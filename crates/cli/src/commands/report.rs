@@ -40,6 +40,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let queues = (plan.system != System::Kafka).then(|| QueueReport::new(&plan, &events, violation, lanes.as_mut()));
     let page = html(&Report {
         record: &record,
+        system: plan.system,
         intent: &plan.intent,
         story: has_trace.then(|| sim::story(&plan, &events)),
         digest: &digest,

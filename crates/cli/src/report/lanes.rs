@@ -1,16 +1,19 @@
 //! Builds the lanes of the report's timeline from a trace: faults, nodes, and each partition's leader and ISR.
 
+use figures::colours::broker_index;
+use figures::text::broker_ids;
 use sorted::Map;
-use trace::{BrokerList, Event, EventKind, Name, Partition, Phase};
+use trace::{BrokerList, Event, EventKind, Name, Partition, Phase, broker_id};
 
 use super::internal_topics::InternalTopicLanes;
+use super::leaders::LeaderLanes;
 use super::queue::chart::DepthChart;
 
 /// Partitions beyond this many get no lane.
 const MAX_PARTITIONS: usize = 16;
 
-/// A stale leader is shown only if it lasts at least this long, because a short overlap is normal.
-const MIN_STALE_LEADER_NS: u64 = 1_000_000_000;
+/// The class, text and tooltip of a bar.
+pub(super) type Bar = (String, String, String);
 
 /// A time range of a lane, drawn as one bar.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -52,7 +55,7 @@ pub struct Lanes {
     pub lanes: Vec<Lane>,
     /// The start of each phase in nanoseconds, and its name.
     pub phases: Vec<(u64, String)>,
-    /// The time of each violation in nanoseconds, and its oracle.
+    /// The time in nanoseconds at which each violation was committed, and its oracle.
     pub violations: Vec<(u64, String)>,
     /// The end of the run, in nanoseconds.
     pub end: u64,
@@ -79,8 +82,8 @@ pub(super) struct LaneBuilder {
 }
 
 impl LaneBuilder {
-    /// Ends the open segment at `at` and begins `next` (class, text, tooltip), unless both look the same.
-    pub fn transition(&mut self, at: u64, next: Option<(String, String, String)>) {
+    /// Ends the open segment at `at` and begins `next`, unless both look the same.
+    pub fn transition(&mut self, at: u64, next: Option<Bar>) {
         if let Some(mut open) = self.open.take() {
             let same = next.as_ref().is_some_and(|(class, text, _)| *class == open.class && *text == open.text);
             if same {
@@ -106,42 +109,42 @@ impl LaneBuilder {
 pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
     let end = events.last().map_or(0, |event| event.at);
     let mut found = Lanes { end, ..Lanes::default() };
-    let mut faults: Vec<(Name, LaneBuilder)> = Vec::new();
+    let mut faults: Vec<(Name, Segment)> = Vec::new();
     let mut nodes: Map<(bool, Name), LaneBuilder> = Map::new();
-    let mut leaders: Map<Partition, LaneBuilder> = Map::new();
+    let mut leaders = LeaderLanes::default();
     let mut isrs: Map<Partition, LaneBuilder> = Map::new();
     let mut replicas: Map<Partition, usize> = Map::new();
-    let mut stale_leaders = StaleLeaders::default();
     let mut internal = InternalTopicLanes::default();
     // Only its events tell ActiveMQ's store from a service that is called `store`.
     let store = events.iter().find(|event| matches!(event.kind, EventKind::StoreLockChanged { .. })).map(|it| it.node);
     let is_shown =
         |node: Name| is_cluster_node(node) || Some(node) == store || own_nodes.iter().any(|own| own == node.as_str());
-    for event in events {
+    for (index, event) in events.iter().enumerate() {
         let at = event.at;
-        stale_leaders.observe(event);
+        leaders.observe(index, event);
         let key = (!is_metadata_node(event.node), event.node);
         match &event.kind {
             EventKind::PhaseBegan { phase } => found.phases.push((at, phase_name(*phase).into())),
-            EventKind::Violation { oracle, .. } => found.violations.push((at, oracle.to_string())),
+            EventKind::Violation { oracle, .. } => {
+                // An oracle may report at the end of the run; the cause is the event that broke the property.
+                let cause = events.binary_search_by_key(&event.cause, |it| it.id);
+                found.violations.push((cause.map_or(at, |cause| events[cause].at), oracle.to_string()));
+            }
             EventKind::FaultBegan { fault, kind, target } => {
-                let mut lane = LaneBuilder::default();
-                lane.transition(
-                    at,
-                    Some(("fault".into(), format!("{kind} {target}"), format!("{fault}: {kind} {target}"))),
-                );
-                faults.push((*fault, lane));
+                let (text, tooltip) = (format!("{kind} {target}"), format!("{fault}: {kind} {target}"));
+                faults.push((*fault, Segment { from: at, to: end, class: "fault".into(), text, tooltip }));
             }
             EventKind::FaultEnded { fault } => {
-                let lane = faults.iter_mut().rev().find(|(name, _)| name == fault);
-                lane.into_iter().for_each(|(_, lane)| lane.transition(at, None));
+                if let Some((_, segment)) = faults.iter_mut().rfind(|(name, _)| name == fault) {
+                    segment.to = segment.to.min(at);
+                }
             }
             EventKind::NodeStopped { reason } if is_shown(event.node) => {
                 let tooltip = format!("{} is down: {reason:?}", event.node);
                 nodes.entry(key).or_default().transition(at, Some(("down".into(), "down".into(), tooltip)));
             }
             EventKind::NodePaused if is_shown(event.node) => {
-                let tooltip = format!("{} stands still", event.node);
+                let tooltip = format!("{} is paused", event.node);
                 nodes.entry(key).or_default().transition(at, Some(("paused".into(), "paused".into(), tooltip)));
             }
             EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_shown(event.node) => {
@@ -157,95 +160,32 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
             EventKind::IsrChanged { partition, isr, .. } if state::is_internal(partition.topic) => {
                 internal.on_isr(at, *partition, None, *isr, replicas.get(partition).copied().unwrap_or(0));
             }
-            EventKind::LeadershipDecided { partition, leader, leader_epoch, isr, unclean, .. } => {
-                let lane = leaders.entry(*partition).or_default();
-                lane.transition(at, Some(leader_segment(*partition, *leader, *leader_epoch, *unclean)));
-                isrs.entry(*partition).or_default().transition(at, Some(isr_segment(*partition, *isr, &replicas)));
-            }
-            EventKind::IsrChanged { partition, isr, .. } => {
+            EventKind::LeadershipDecided { partition, isr, .. } | EventKind::IsrChanged { partition, isr, .. } => {
                 isrs.entry(*partition).or_default().transition(at, Some(isr_segment(*partition, *isr, &replicas)));
             }
             _ => {}
         }
     }
     let lane = |name: String, builder: LaneBuilder| Lane::of_bars(name, builder.finish(end));
-    found.lanes.extend(faults.into_iter().map(|(name, builder)| lane(name.to_string(), builder)));
+    found.lanes.extend(faults.into_iter().map(|(name, segment)| Lane::of_bars(name.to_string(), vec![segment])));
     found.lanes.extend(
         nodes
             .into_iter()
             .map(|((_, name), builder)| lane(name.to_string(), builder))
             .filter(|it| !it.segments.is_empty()),
     );
-    found.omitted_partitions = leaders.len().saturating_sub(MAX_PARTITIONS);
-    for (partition, builder) in leaders.into_iter().take(MAX_PARTITIONS) {
-        found.lanes.push(lane(format!("{partition} leader"), builder));
-        let stale = stale_leaders.segments(partition, end);
-        if !stale.is_empty() {
-            found.lanes.push(Lane::of_bars(format!("{partition} deposed"), stale));
-        }
-        found.lanes.extend(isrs.remove(&partition).map(|isr| lane(format!("{partition} ISR"), isr)));
+    found.omitted_partitions = isrs.len().saturating_sub(MAX_PARTITIONS);
+    for (partition, isr) in isrs.into_iter().take(MAX_PARTITIONS) {
+        found.lanes.extend(leaders.lanes(partition, events));
+        found.lanes.push(lane(format!("{partition} in sync"), isr));
     }
     found.lanes.extend(internal.finish(end));
     found
 }
 
-/// Tracks brokers that still act as a partition's leader after the controller has deposed them, and since when.
-#[derive(Default)]
-struct StaleLeaders {
-    leading: Map<(Partition, Name), Option<u64>>,
-    finished: Map<Partition, Vec<Segment>>,
-}
-
-impl StaleLeaders {
-    fn observe(&mut self, event: &Event) {
-        match &event.kind {
-            EventKind::BecameLeader { partition, .. } => {
-                self.leading.entry((*partition, event.node)).or_insert(None);
-            }
-            EventKind::BecameFollower { partition, .. } => self.step_down(*partition, event.node, event.at),
-            EventKind::NodeStopped { .. } => {
-                let led: Vec<Partition> = self
-                    .leading
-                    .keys()
-                    .filter(|(_, node)| *node == event.node)
-                    .map(|(partition, _)| *partition)
-                    .collect();
-                led.into_iter().for_each(|partition| self.step_down(partition, event.node, event.at));
-            }
-            EventKind::LeadershipDecided { partition, leader, .. } => {
-                for ((of, node), since) in self.leading.iter_mut() {
-                    if of == partition {
-                        let deposed = trace::broker_id(*node) != Some(*leader);
-                        *since = deposed.then(|| since.unwrap_or(event.at));
-                    }
-                }
-            }
-            _ => {}
-        }
-    }
-
-    fn step_down(&mut self, partition: Partition, node: Name, at: u64) {
-        let Some(Some(since)) = self.leading.remove(&(partition, node)) else { return };
-        if at - since < MIN_STALE_LEADER_NS {
-            return;
-        }
-        self.finished.entry(partition).or_default().push(Segment {
-            from: since,
-            to: at,
-            class: "down".into(),
-            text: format!("{node} leads on"),
-            tooltip: format!("{node} still leads {partition} in its own view, and is deposed"),
-        });
-    }
-
-    /// Returns the periods in which a partition had a stale leader, including those that last until the end of the run.
-    fn segments(&mut self, partition: Partition, end: u64) -> Vec<Segment> {
-        let open: Vec<Name> = self.leading.keys().filter(|(of, _)| *of == partition).map(|(_, node)| *node).collect();
-        open.into_iter().for_each(|node| self.step_down(partition, node, end));
-        let mut segments = self.finished.remove(&partition).unwrap_or_default();
-        segments.sort_by_key(|segment| segment.from);
-        segments
-    }
+/// The CSS class with a broker's colour.
+pub(super) fn broker_class(broker: Name) -> String {
+    format!("broker{}", broker_index(broker_id(broker).unwrap_or(0)))
 }
 
 fn is_metadata_node(node: Name) -> bool {
@@ -265,25 +205,14 @@ fn phase_name(phase: Phase) -> &'static str {
     }
 }
 
-fn leader_segment(partition: Partition, leader: i32, epoch: i32, unclean: bool) -> (String, String, String) {
-    if leader < 0 {
-        return ("down".into(), "no leader".into(), format!("{partition} has no leader, epoch {epoch}"));
-    }
-    let note = if unclean { ", elected from outside the ISR" } else { "" };
-    let class = format!("broker{}", leader.rem_euclid(8));
-    (class, format!("{leader} (epoch {epoch})"), format!("broker {leader} leads {partition}, epoch {epoch}{note}"))
-}
-
-fn isr_segment(partition: Partition, isr: BrokerList, replicas: &Map<Partition, usize>) -> (String, String, String) {
-    let members: Vec<String> = isr.iter().map(|id| id.to_string()).collect();
-    let all = replicas.get(&partition).copied().unwrap_or(members.len());
-    let class = match members.len() {
-        count if count >= all => "whole",
+fn isr_segment(partition: Partition, isr: BrokerList, replicas: &Map<Partition, usize>) -> Bar {
+    let class = match isr.len() {
+        count if replicas.get(&partition).is_none_or(|all| count >= *all) => "whole",
         0 | 1 => "alone",
         _ => "short",
     };
-    let text = members.join(" ");
-    (class.into(), text.clone(), format!("ISR of {partition}: {text}"))
+    let text = broker_ids(isr);
+    (class.into(), text.clone(), format!("{partition} in sync: {text}"))
 }
 
 #[cfg(test)]
@@ -307,6 +236,11 @@ mod tests {
         }
     }
 
+    fn became_leader(leader_epoch: i32) -> EventKind {
+        let (partition, isr) = (Partition::new("orders", 0), BrokerList::new([1, 2]));
+        EventKind::BecameLeader { partition, leader_epoch, log_end: 0, isr, partition_epoch: 0 }
+    }
+
     fn crash_and_failover() -> Vec<Event> {
         let name = Name::new;
         let replicas = BrokerList::new([1, 2, 3]);
@@ -314,16 +248,18 @@ mod tests {
             event(1, 0, "world", EventKind::PhaseBegan { phase: Phase::Warmup }),
             event(2, 1, "broker-1", EventKind::PartitionCreated { partition: Partition::new("orders", 0), replicas }),
             event(3, 1, "broker-1", decided(1, 0, &[1, 2, 3])),
+            event(4, 1, "broker-1", became_leader(0)),
             event(
-                4,
+                5,
                 4,
                 "world",
                 EventKind::FaultBegan { fault: name("<b>"), kind: name("crash"), target: name("broker-1") },
             ),
-            event(5, 4, "broker-1", EventKind::NodeStopped { reason: StopReason::Crash }),
-            event(6, 6, "broker-2", decided(2, 1, &[2, 3])),
-            event(7, 8, "broker-1", EventKind::NodeStarted { incarnation: 1 }),
-            event(8, 10, "world", EventKind::RunEnded),
+            event(6, 4, "broker-1", EventKind::NodeStopped { reason: StopReason::Crash }),
+            event(7, 6, "broker-2", decided(2, 1, &[2, 3])),
+            event(8, 6, "broker-2", became_leader(1)),
+            event(9, 8, "broker-1", EventKind::NodeStarted { incarnation: 1 }),
+            event(10, 10, "world", EventKind::RunEnded),
         ]
     }
 
@@ -342,8 +278,8 @@ mod tests {
         let expected = [
             lane("<b>", &[(4, 10, "fault")]),
             lane("broker-1", &[(4, 8, "down")]),
-            lane("orders/0 leader", &[(1, 6, "broker1"), (6, 10, "broker2")]),
-            lane("orders/0 ISR", &[(1, 6, "whole"), (6, 10, "short")]),
+            lane("orders/0 leader", &[(1, 4, "broker0"), (4, 6, "down"), (6, 10, "broker1")]),
+            lane("orders/0 in sync", &[(1, 6, "whole"), (6, 10, "short")]),
         ];
         assert_eq!(brief, expected);
     }
@@ -356,25 +292,18 @@ mod tests {
         for index in 0..20 {
             let (partition, isr) = (offsets(index), BrokerList::new([1]));
             let kind = EventKind::IsrChanged { partition, isr, leader_epoch: 0, partition_epoch: 1 };
-            events.push(event(8 + index as u64, 8, "broker-1", kind));
+            events.push(event(10 + index as u64, 8, "broker-1", kind));
         }
         events.push(event(30, 10, "world", EventKind::RunEnded));
         let names: Vec<String> = lanes(&events, &[]).lanes.into_iter().map(|lane| lane.name).collect();
-        assert_eq!(names[names.len() - 3..], ["orders/0 leader", "orders/0 ISR", "__consumer_offsets"]);
+        assert_eq!(names[names.len() - 3..], ["orders/0 leader", "orders/0 in sync", "__consumer_offsets"]);
     }
 
     #[test]
     fn a_stale_leader_gets_a_lane() {
-        let became_leader = EventKind::BecameLeader {
-            partition: Partition::new("orders", 0),
-            leader_epoch: 0,
-            log_end: 0,
-            isr: BrokerList::new([1, 2]),
-            partition_epoch: 0,
-        };
         let end = |second| event(9, second, "world", EventKind::RunEnded);
-        let start = [event(1, 1, "broker-1", decided(1, 0, &[1, 2])), event(2, 1, "broker-1", became_leader)];
-        let deposed = event(3, 5, "broker-2", decided(2, 1, &[2]));
+        let start = [event(1, 1, "broker-1", decided(1, 0, &[1, 2])), event(2, 1, "broker-1", became_leader(0))];
+        let deposed = event(3, 5, "broker-2", became_leader(1));
         let became_follower = EventKind::BecameFollower {
             partition: Partition::new("orders", 0),
             leader_epoch: 1,
@@ -382,7 +311,7 @@ mod tests {
             log_end: 0,
         };
         let stale = |events: Vec<Event>| {
-            let found = lanes(&events, &[]).lanes.into_iter().find(|lane| lane.name == "orders/0 deposed");
+            let found = lanes(&events, &[]).lanes.into_iter().find(|lane| lane.name == "orders/0 old leader");
             found.map(|lane| (lane.segments[0].from / 1_000_000_000, lane.segments[0].to / 1_000_000_000))
         };
         let with = |more: Vec<Event>| start.iter().cloned().chain(more).collect::<Vec<_>>();
@@ -400,9 +329,23 @@ mod tests {
     }
 
     #[test]
+    fn an_instant_fault_has_a_labelled_mark_and_a_violation_is_drawn_at_its_cause() {
+        let (fault, kind, target) = (Name::new("scale-out"), Name::new("add-member"), Name::new("mail-2"));
+        let (oracle, summary, evidence) = (Name::new("lost-write"), "lost".into(), Box::default());
+        let violation = EventKind::Violation { oracle, signature: oracle, summary, evidence };
+        let events = [
+            event(1, 2, "world", EventKind::FaultBegan { fault, kind, target }),
+            event(2, 2, "world", EventKind::FaultEnded { fault }),
+            Event { cause: EventId(2), ..event(3, 9, "world", violation) },
+        ];
+        let svg = crate::report::timeline::render(&lanes(&events, &[])).into_string();
+        assert!(svg.contains(">add-member mail-2</text>") && svg.contains("lost-write, 2.000s"), "{svg}");
+    }
+
+    #[test]
     fn the_timeline_escapes_names() {
         let svg = crate::report::timeline::render(&lanes(&crash_and_failover(), &[])).into_string();
         assert!(svg.contains("&lt;b&gt;") && !svg.contains("<b>"), "{svg}");
-        assert_eq!(svg.matches("<rect class=\"down\"").count(), 1);
+        assert_eq!(svg.matches("<rect class=\"down\"").count(), 2, "the broker, and the partition without a leader");
     }
 }

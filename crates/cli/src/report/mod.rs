@@ -2,10 +2,14 @@
 
 mod internal_topics;
 pub mod lanes;
+mod leaders;
 pub mod queue;
 mod timeline;
 
+use figures::colours::{BROKERS_ON_DARK, BROKERS_ON_LIGHT};
+use figures::outcome::Outcome;
 use maud::{Markup, PreEscaped, html};
+use scenario::System;
 use sim::{RunRecord, Verdict};
 use state::Digest;
 
@@ -26,6 +30,7 @@ pub const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<met
 /// The content of a report.
 pub struct Report<'a> {
     pub record: &'a RunRecord,
+    pub system: System,
     /// The scenario's purpose, in a sentence.
     pub intent: &'a str,
     /// The story with times. `None` without a complete trace.
@@ -50,20 +55,27 @@ pub struct Report<'a> {
 pub fn html(report: &Report<'_>) -> String {
     let record = report.record;
     let title = format!("{}, seed {}", record.scenario, record.seed);
+    // The desktop app reads its figures from `verdict.json` in the same way.
+    let outcome: Outcome = serde_json::to_value(record).and_then(serde_json::from_value).unwrap_or_default();
     let (word, class) = match record.verdict {
+        Verdict::Pass if outcome.has_trouble() => ("PASS", "warn"),
         Verdict::Pass => ("PASS", "pass"),
         Verdict::Fail => ("FAIL", "fail"),
         Verdict::Error => ("ERROR", "fail"),
     };
     let page = html! {
         (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
-        style { (PreEscaped(STYLE)) @if report.queues.is_some() { (PreEscaped(queue::chart::STYLE)) } }
+        style { (PreEscaped(STYLE)) (PreEscaped(broker_style())) @if report.queues.is_some() { (PreEscaped(queue::chart::STYLE)) } }
         (PreEscaped("</head>"))
         body {
             header {
                 h1 { (title) }
                 p.intent { (report.intent) }
-                p class={ "verdict " (class) } { (record.verdict_line()) }
+                div class={ "verdict " (class) } {
+                    p.headline { (outcome.headline(report.system)) }
+                    @if let Some(done_twice) = outcome.describe_done_twice() { p { (done_twice) } }
+                    p { (record.verdict_line()) }
+                }
                 p.quiet {
                     (format!("{:.1}", record.simulated_seconds)) " s simulated, " (record.events) " events, "
                     "faults with an effect: " (record.faults) "; fingerprint " (record.fingerprint)
@@ -72,7 +84,7 @@ pub fn html(report: &Report<'_>) -> String {
             }
             (section("What happened", story(report)))
             @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes))) }
-            @if let Some(queues) = &report.queues { (queues.render(record)) } @else { (records_section(record)) }
+            @if let Some(queues) = &report.queues { (queues.render(record)) } @else { (records_section(record, &outcome)) }
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
             @if let Some(why) = &report.why {
                 (section("Why", html! {
@@ -87,6 +99,14 @@ pub fn html(report: &Report<'_>) -> String {
     };
     // HTML forbids control characters, which maud does not escape.
     page.0.replace(|character| state::is_unprintable(character) && !matches!(character, '\t' | '\n'), "\u{fffd}")
+}
+
+/// The rules that give each broker's bars its colour, in both colour schemes.
+fn broker_style() -> String {
+    let rules = |colours: &[u32]| -> String {
+        colours.iter().enumerate().map(|(index, colour)| format!("rect.broker{index}{{fill:#{colour:06x}}}")).collect()
+    };
+    format!("{}\n@media(prefers-color-scheme:dark){{{}}}\n", rules(&BROKERS_ON_LIGHT), rules(&BROKERS_ON_DARK))
 }
 
 fn section(title: &str, content: Markup) -> Markup {
@@ -150,20 +170,20 @@ fn output(lines: &[Printed]) -> Markup {
 fn timeline_section(lanes: &lanes::Lanes) -> Markup {
     html! {
         div.wide { (timeline::render(lanes)) }
-        p.quiet { "Point at a bar for its times. A red line is a violation." }
+        p.quiet { "Point at a bar for its times. Each broker has its own colour; amber and red mean trouble. A red line marks the event that caused a violation." }
         @if lanes.has_charts() {
-            p.quiet { "Depth: ready messages are blue, unacknowledged ones green. A strip below marks dead-lettered messages." }
+            p.quiet { "Depth: the strong band at the base is unacknowledged messages, the grey area above it ready ones. An amber strip below marks dead-lettered messages." }
         }
         @if lanes.omitted_queues > 0 { p.quiet { (lanes.omitted_queues) " more queues are not shown." } }
         @if lanes.omitted_partitions > 0 { p.quiet { (lanes.omitted_partitions) " more partitions are not shown." } }
     }
 }
 
-fn records_section(record: &RunRecord) -> Markup {
+fn records_section(record: &RunRecord, outcome: &Outcome) -> Markup {
     let counts = ["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"];
     let content = html! {
         (records(record, &counts, &["topic", "longest without a successful write"]))
-        (groups(record))
+        (groups(record, outcome))
         (fates(record, &["topic", "reader", "acked", "fate"]))
     };
     section("Records", content)
@@ -187,10 +207,17 @@ fn records(record: &RunRecord, count_headers: &[&str; 7], outage_headers: &[&str
     }
 }
 
-fn groups(record: &RunRecord) -> Markup {
+fn groups(record: &RunRecord, outcome: &Outcome) -> Markup {
     let rows = html! {
         @for (name, it) in &record.groups {
-            tr { td { (name) } td { (it.generations) } td { (it.reprocessed) } td { (seconds(it.unowned_seconds)) } }
+            tr {
+                td { (name) } td { (it.generations) }
+                // The work of a program and its own view of its partitions are not visible.
+                @match outcome.done_twice(name) {
+                    Some(count) => { td { (count) } td { (seconds(it.unowned_seconds)) } }
+                    None => { td { "unknown" } td { "unknown" } }
+                }
+            }
         }
     };
     html! { @if !record.groups.is_empty() { (numbers(&["group", "generations", "done twice", "longest without an owner"], rows)) } }
@@ -276,6 +303,7 @@ mod tests {
         let record = record();
         let report = Report {
             record: &record,
+            system: System::Kafka,
             intent: "<b>intent</b>",
             story: None,
             digest: "<u>digest</u>",

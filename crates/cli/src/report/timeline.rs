@@ -1,5 +1,6 @@
 //! Draws the lanes of a run as inline SVG.
 
+use figures::text::format_time;
 use maud::{Markup, html};
 
 use super::lanes::{Lane, Lanes, Segment};
@@ -9,6 +10,8 @@ const LABEL_WIDTH: f64 = 170.0;
 const WIDTH: f64 = 900.0;
 const ROW_HEIGHT: f64 = 20.0;
 const BAR_HEIGHT: f64 = 14.0;
+/// The approximate width of a character of a label.
+const CHARACTER_WIDTH: f64 = 6.2;
 
 /// Renders the lanes with phases, violations and a time axis.
 pub fn render(lanes: &Lanes) -> Markup {
@@ -20,7 +23,7 @@ pub fn render(lanes: &Lanes) -> Markup {
     let subjects = match lanes.has_charts() {
         true if lanes.has_primary => "depths and primaries",
         true => "depths and leaders",
-        false => "leaders and ISRs",
+        false => "leaders and replicas in sync",
     };
     let bottom = rounded(height - 20.0);
     html! {
@@ -43,7 +46,7 @@ pub fn render(lanes: &Lanes) -> Markup {
             }
             @for (at, oracle) in &lanes.violations {
                 line.violation x1=(rounded(x(*at))) x2=(rounded(x(*at))) y1="0" y2=(bottom) {
-                    title { "violation of " (oracle) ", " (time(*at)) }
+                    title { "violation of " (oracle) ", " (format_time(*at)) }
                 }
             }
             @for tick in ticks(lanes.end) {
@@ -55,24 +58,32 @@ pub fn render(lanes: &Lanes) -> Markup {
 
 fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
     let width = (right - left).max(1.5);
-    // A character is about 6 units wide.
-    let max_chars = (width / 6.2) as usize;
+    let (chars, max_chars) = (segment.text.chars().count(), (width / CHARACTER_WIDTH) as usize);
+    // A fault has its row to itself, so a label that does not fit goes beside the bar.
+    let beside_width = chars as f64 * CHARACTER_WIDTH + 4.0;
+    let has_room = |x: &f64| *x >= LABEL_WIDTH && x + beside_width <= LABEL_WIDTH + WIDTH;
+    let beside = [left + width + 4.0, left - beside_width].into_iter().find(has_room);
+    let beside = beside.filter(|_| segment.class == "fault" && chars > max_chars);
     html! {
         rect class=(segment.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR_HEIGHT) {
-            title { (segment.tooltip) ", " (time(segment.from)) " to " (time(segment.to)) }
+            title { (segment.tooltip) ", " (format_time(segment.from)) " to " (format_time(segment.to)) }
         }
-        @if max_chars >= 3 && (segment.text.chars().count() <= max_chars || max_chars >= 12) {
-            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (truncate(&segment.text, max_chars)) }
+        @if let Some(x) = beside {
+            text x=(rounded(x)) y=(y + 10.5) { (segment.text) }
+        } @else if max_chars >= 3 && (chars <= max_chars || max_chars >= 8) {
+            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (shorten(&segment.text, max_chars)) }
         }
     }
 }
 
-fn rounded(coordinate: f64) -> String {
-    format!("{coordinate:.1}")
+/// Drops a bar's remark in parentheses if the text does not fit, and truncates the rest.
+fn shorten(text: &str, max_chars: usize) -> String {
+    let is_long = text.chars().count() > max_chars;
+    truncate(text.split_once(" (").filter(|_| is_long).map_or(text, |(start, _)| start), max_chars)
 }
 
-pub(super) fn time(nanos: u64) -> String {
-    format!("{:.3}s", nanos as f64 / 1e9)
+fn rounded(coordinate: f64) -> String {
+    format!("{coordinate:.1}")
 }
 
 /// Chooses round times for the axis, with at most 12 intervals.

@@ -12,7 +12,7 @@ const COLUMNS: usize = 450;
 const MIN_SCALE: u64 = 10;
 
 /// The styles of the charts.
-pub const STYLE: &str = ".ready{fill:#3b73d1}.unacked{fill:var(--good)}.dead{fill:var(--warn)}";
+pub const STYLE: &str = ".ready{fill:var(--quiet)}.unacked{fill:var(--text)}.dead{fill:var(--warn)}";
 
 /// A queue's size after a change.
 #[derive(Clone, Copy, Default)]

@@ -4,17 +4,14 @@
 use scenario::{Plan, System};
 use sorted::Map;
 use state::{ClusterState, QueueState, Router, limit_name, queue_change};
-use trace::{Event, EventKind, Name, Phase, broker_id};
+use trace::{Event, EventKind, Name, Phase};
 
 use super::chart::{DepthChart, Sample};
 use super::primary::PrimaryLanes;
-use crate::report::lanes::{Lane, LaneBuilder};
+use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
 
 /// Queues beyond this many get no lanes.
 const MAX_QUEUES: usize = 16;
-
-/// The class, text and tooltip of a bar.
-pub(super) type Bar = (String, String, String);
 
 /// The lanes and totals of a run's queues.
 pub struct QueueLanes {
@@ -175,9 +172,4 @@ fn leader_bar(subject: &str, leader: Option<Name>, term: u64) -> Bar {
     let Some(leader) = leader else { return ("down".into(), "no leader".into(), format!("{subject} has no leader")) };
     let term = if term == 0 { String::new() } else { format!(" (term {term})") };
     (broker_class(leader), format!("{leader}{term}"), format!("{leader} leads {subject}{term}"))
-}
-
-/// The CSS class with a broker's colour.
-pub(super) fn broker_class(broker: Name) -> String {
-    format!("broker{}", broker_id(broker).unwrap_or(0).rem_euclid(8))
 }

@@ -4,6 +4,7 @@ pub mod chart;
 mod lanes;
 mod primary;
 
+use figures::text::format_time;
 use maud::{Markup, html};
 use oracle::{MessageHistory, message_of};
 use scenario::{Plan, System};
@@ -111,7 +112,7 @@ fn life(reason: &str, history: &MessageHistory) -> Markup {
         table.story {
             @for step in history.steps.iter().take(MAX_STEPS) {
                 tr class=[step.is_failure.then_some("bad")] {
-                    td { (super::timeline::time(step.at)) } td { (step.node) " " (step.text) }
+                    td { (format_time(step.at)) } td { (step.node) " " (step.text) }
                 } "\n"
             }
         }

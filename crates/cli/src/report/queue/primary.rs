@@ -3,8 +3,7 @@
 use state::ClusterState;
 use trace::{Event, EventKind, Name};
 
-use super::lanes::{Bar, broker_class};
-use crate::report::lanes::{Lane, LaneBuilder};
+use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
 
 /// The two lanes. They differ while a dead broker still holds the lock, or a primary has lost it.
 #[derive(Default)]
