@@ -17,7 +17,7 @@ use crate::support::{example, model, run};
 #[test]
 fn the_banner_and_the_result_lead_with_the_number_of_lost_records() {
     let mut harness = example(true, Theme::Dark);
-    run(&mut harness, Command::Preset(Preset::Investigate));
+    run(&mut harness, Command::Layout(Preset::Triage));
     let banner = "507 of 1,283 acknowledged records were lost, as the scenario expects.";
     assert_eq!(Story::of(model(&harness)).sentence, banner);
     harness.get_by_label("507 lost");
