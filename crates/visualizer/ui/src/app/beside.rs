@@ -4,28 +4,34 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use egui::{Rect, Ui, UiBuilder};
-use egui_tiles::Tree;
+use egui_tiles::{Container, Linear, LinearDir, Tiles, Tree};
 use state::{Change, difference};
 
 use crate::app::apply;
 use crate::app::command::Command;
-use crate::app::layouts::{Pane, compared};
+use crate::app::layouts::{Pane, Preset};
 use crate::app::session::{Panes, Session};
 use crate::layout::Axis;
-use crate::model::{Divergence, first_divergence};
+use crate::model::first_divergence;
 use crate::panels::{self, Scene};
+use crate::run::added_faults;
 
-/// The limit on listed differences. Runs with more have little in common.
-const MAX_DIFFERENCES: usize = 500;
+/// The panels of one side in the layout Watch, from the top, with their shares of the height.
+const WATCH: [(Pane, f32); 3] = [(Pane::Map, 0.56), (Pane::Overview, 0.28), (Pane::Result, 0.16)];
+/// The panels of one side in every other layout.
+const INVESTIGATE: [(Pane, f32); 3] = [(Pane::Result, 0.17), (Pane::Timeline, 0.39), (Pane::Logs, 0.44)];
 
 /// The second trace of a comparison.
 pub(super) struct Beside {
     pub session: Session,
-    /// The first difference between the traces.
-    pub divergence: Option<Divergence>,
+    /// Whether the pending [`Command::Inject`] comes from the map of the second trace.
+    pub is_fault_target: bool,
+    /// The headline and the detail of the first difference. `None` if the traces are equal.
+    description: Option<[String; 2]>,
     /// Display names that distinguish the two traces.
     names: [String; 2],
-    trees: [Tree<Pane>; 2],
+    watch_trees: [Tree<Pane>; 2],
+    investigate_trees: [Tree<Pane>; 2],
     /// The cached differences, with the event index in each trace at which they were computed.
     cached_differences: Option<([usize; 2], Arc<Vec<Change>>)>,
 }
@@ -34,37 +40,32 @@ impl Beside {
     /// Puts `session` beside `first`.
     pub fn new(first: &mut Session, mut session: Session) -> Beside {
         let divergence = first_divergence(&first.model, &session.model);
-        if let Some(divergence) = &divergence {
-            let index_in =
-                |event: Option<usize>, session: &Session| event.unwrap_or(session.model.index_at(divergence.at));
-            first.view.parts_at = Some(index_in(divergence.events[0], first));
-            session.view.parts_at = Some(index_in(divergence.events[1], &session));
+        for side in [&mut *first, &mut session] {
+            let (model, last) = (&side.model, side.model.len().saturating_sub(1));
+            side.view.parts_at = divergence.as_ref().map(|it| model.first_after(it.at.saturating_sub(1)).min(last));
         }
         sync_view(first, &mut session);
-        let names = match [first.name(), session.name()] {
-            [one, other] if one == other => [first.name_and_file(), session.name_and_file()],
-            names => names,
-        };
-        Beside { session, divergence, names, trees: [compared("left"), compared("right")], cached_differences: None }
+        Beside {
+            description: divergence.map(|divergence| divergence.describe(&first.model, &session.model)),
+            names: names(first, &session),
+            session,
+            is_fault_target: false,
+            watch_trees: ["watch left", "watch right"].map(|id| column(id, WATCH)),
+            investigate_trees: ["left", "right"].map(|id| column(id, INVESTIGATE)),
+            cached_differences: None,
+        }
     }
 
-    /// Returns the differences at the focus. Reuses the last result during playback, because computing it takes longer
-    /// than a frame.
+    /// Returns the differences after all events of the instant in focus, so that equal runs show none.
     fn differences(&mut self, first: &Scene) -> Arc<Vec<Change>> {
-        let events = [first.view.focus.event, self.session.view.focus.event];
-        match &self.cached_differences {
-            Some((cached_events, cached_differences)) if *cached_events == events || first.view.playing => {
-                Arc::clone(cached_differences)
-            }
-            _ => {
-                let mut all = difference(&first.state, &self.session.model.state_at(events[1]));
-                all.sort_by_key(|change| !is_significant(change));
-                all.truncate(MAX_DIFFERENCES);
-                let all = Arc::new(all);
-                self.cached_differences = Some((events, Arc::clone(&all)));
-                all
-            }
+        let (models, time) = ([first.model, &self.session.model], first.model.at(first.view.focus.event));
+        let events = models.map(|model| model.index_at(time));
+        if let Some((_, changes)) = self.cached_differences.as_ref().filter(|(cached, _)| *cached == events) {
+            return Arc::clone(changes);
         }
+        let mut all = difference(&models[0].state_at(events[0]), &models[1].state_at(events[1]));
+        all.sort_by_key(|change| !is_significant(change));
+        Arc::clone(&self.cached_differences.insert((events, Arc::new(all))).1)
     }
 
     /// Paints both traces. `commands` are for the first, `beside_commands` for the second.
@@ -75,28 +76,37 @@ impl Beside {
         commands: &mut Vec<Command>,
         beside_commands: &mut Vec<Command>,
     ) -> PaneRects {
-        let changes = self.differences(first);
-        let names = &self.names;
+        let is_watching = first.view.preset == Preset::Watch;
         egui::Panel::top("comparison").show(ui, |ui| {
-            panels::beside::first_difference(first, &self.session.model, self.divergence.as_ref(), ui, commands);
+            panels::beside::summary(first, self.description.as_ref(), ui, commands);
         });
-        egui::Panel::bottom("differences").resizable(true).default_size(130.0).show(ui, |ui| {
-            panels::beside::differences(first, names, &changes, ui);
-        });
+        if !is_watching {
+            egui::Panel::bottom("differences").resizable(true).default_size(96.0).show(ui, |ui| {
+                ui.take_available_height();
+                // Comparing two states takes longer than a frame.
+                if first.view.playing {
+                    ui.weak("Pause to list the values that differ.");
+                } else {
+                    let changes = self.differences(first);
+                    panels::beside::differences(first, &self.names, &changes, ui);
+                }
+            });
+        }
         let ground = egui::Frame::NONE.fill(first.tokens.ground);
-        egui::CentralPanel::default()
-            .frame(ground)
-            .show(ui, |ui| {
-                let (left, right) = ui.available_rect_before_wrap().split_left_right_at_fraction(0.5);
-                let [one, other] = &mut self.trees;
-                let rects = show_side(first, one, left.with_max_x(left.right() - 2.0), &names[0], ui, commands);
-                let (scene, _) = self.session.scene();
-                let second =
-                    show_side(&scene, other, right.with_min_x(right.left() + 2.0), &names[1], ui, beside_commands);
-                self.session.set_pane_rects(second);
-                rects
-            })
-            .inner
+        let panel = egui::CentralPanel::default().frame(ground).show(ui, |ui| {
+            let (left, right) = ui.available_rect_before_wrap().split_left_right_at_fraction(0.5);
+            let (left, right) = (left.with_max_x(left.right() - 2.0), right.with_min_x(right.left() + 2.0));
+            let [one, other] = if is_watching { &mut self.watch_trees } else { &mut self.investigate_trees };
+            let rects = show_side(first, one, left, &self.names[0], ui, commands);
+            let (scene, _) = self.session.scene();
+            let second = show_side(&scene, other, right, &self.names[1], ui, beside_commands);
+            self.session.set_pane_rects(second);
+            rects
+        });
+        let is_fault = |command: &Command| matches!(command, Command::Inject(_));
+        self.is_fault_target = beside_commands.iter().any(is_fault);
+        commands.extend(beside_commands.extract_if(.., |command| is_fault(command)));
+        panel.inner
     }
 
     /// Applies the commands from the second trace's panels and syncs the first trace's view.
@@ -113,6 +123,33 @@ impl Beside {
 
 type PaneRects = BTreeMap<Pane, Rect>;
 
+fn column(id: &str, panes: [(Pane, f32); 3]) -> Tree<Pane> {
+    let mut tiles = Tiles::default();
+    let mut column = Linear::new(LinearDir::Vertical, Vec::new());
+    for (pane, share) in panes {
+        let tile = tiles.insert_pane(pane);
+        column.add_child(tile);
+        column.shares.set_share(tile, share);
+    }
+    let root = tiles.insert_container(Container::Linear(column));
+    Tree::new(egui::Id::unique(("beside", id)), root, tiles)
+}
+
+/// Names both runs with the faults that forks have added, or with their folders if nothing else differs.
+fn names(first: &Session, second: &Session) -> [String; 2] {
+    let added = |session: &Session| session.model.plan().map(added_faults).unwrap_or_default();
+    let name = |session: &Session| [vec![session.name()], added(session)].concat().join(" + ");
+    let mut without_last_fault = second.model.plan().cloned();
+    without_last_fault.iter_mut().for_each(|plan| drop(plan.faults.pop()));
+    match ([name(first), name(second)], added(second).last()) {
+        ([one, _], Some(fault)) if without_last_fault.as_ref() == first.model.plan() => {
+            [one, format!("The same run + {fault}")]
+        }
+        ([one, other], _) if one == other => [first.name_and_file(), second.name_and_file()],
+        (names, _) => names,
+    }
+}
+
 fn show_side(
     scene: &Scene,
     tree: &mut Tree<Pane>,
@@ -125,7 +162,7 @@ fn show_side(
     ui.scope_builder(UiBuilder::new().max_rect(area).id_salt(tree.id()), |ui| {
         ui.horizontal(|ui| {
             ui.add_space(6.0);
-            ui.label(egui::RichText::new(name).strong());
+            ui.add(egui::Label::new(egui::RichText::new(name).size(14.0)).truncate());
         });
         tree.ui(&mut Panes { scene, commands, rects: &mut rects }, ui);
     });
@@ -165,7 +202,8 @@ pub(super) fn sync_view(from: &Session, to: &mut Session) {
     view.focus.queue = source_view.focus.queue.filter(|it| to.model.queues().all.contains_key(it)).or(view.focus.queue);
     (view.clock, view.playing, view.speed, view.range) =
         (source_view.clock, source_view.playing, source_view.speed, source_view.range);
-    (view.theme, view.reduced_motion) = (source_view.theme, source_view.reduced_motion);
+    (view.theme, view.reduced_motion, view.preset) =
+        (source_view.theme, source_view.reduced_motion, source_view.preset);
     (view.logs, view.pinned, view.hidden) = (source_view.logs, source_view.pinned.clone(), source_view.hidden.clone());
     let (axis, width) = (source_view.timeline.axis, view.timeline.width);
     // Show the same time range on both sides, even if one run has ended.

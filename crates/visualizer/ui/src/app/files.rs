@@ -5,9 +5,8 @@ use std::time::SystemTime;
 
 use crate::app::trace_in;
 use crate::model::RunRecord;
+use crate::run::RUNS_DIR;
 
-/// The output directory of `odradek run`.
-const RUNS_DIR: &str = "runs";
 /// The search depth below [`RUNS_DIR`]: scenario, seed, variant, and one spare level.
 const MAX_DEPTH: usize = 4;
 /// The limit on rows in one list.
@@ -42,8 +41,12 @@ pub struct FileDialog {
 impl FileDialog {
     /// Looks for runs below `runs/` of the current folder.
     pub fn new(recent: &[PathBuf], beside: bool) -> FileDialog {
-        let recent = recent.iter().filter(|path| path.exists()).map(|path| entry(path.clone())).collect();
-        FileDialog { beside, recent, runs: runs_below(Path::new(RUNS_DIR)), ..FileDialog::default() }
+        FileDialog {
+            beside,
+            recent: recent_entries(recent),
+            runs: runs_below(Path::new(RUNS_DIR)),
+            ..FileDialog::default()
+        }
     }
 
     /// Returns the three lists with their titles: the typed folder's contents, and the recent files and runs that match
@@ -65,6 +68,22 @@ impl FileDialog {
             ("Runs", filter_entries(&self.runs)),
         ]
     }
+
+    /// The path that Enter opens: the typed one if it is a trace or a run, or else the best match in the lists.
+    pub(crate) fn best_match(&mut self) -> Option<PathBuf> {
+        let typed = self.text.trim().to_owned();
+        if trace_in(Path::new(&typed)).is_file() {
+            return Some(typed.into());
+        }
+        let [_, (_, recent), (_, runs)] = self.lists();
+        let is_exact = |entry: &Entry| entry.detail.split([',', ':']).any(|name| name.trim() == typed);
+        recent.into_iter().chain(runs).min_by_key(|entry| !is_exact(entry)).map(|entry| entry.path)
+    }
+}
+
+/// The entries of the recent files that still exist.
+pub(crate) fn recent_entries(recent: &[PathBuf]) -> Vec<Entry> {
+    recent.iter().filter(|path| path.exists()).map(|path| entry(path.clone())).collect()
 }
 
 /// Moves an opened file to the front of the recent files.
@@ -82,7 +101,9 @@ fn entry(path: PathBuf) -> Entry {
     let detail = record.map_or(String::new(), |record| {
         let variant = record.variant.map_or(String::new(), |variant| format!(", {variant}"));
         let verdict = if record.reason.is_empty() { record.verdict } else { record.reason };
-        format!("{}, seed {}{variant}: {verdict}", record.scenario, record.seed)
+        let parent = folder.and_then(Path::parent).and_then(|parent| parent.file_name()?.to_str());
+        let fork = parent.filter(|name| name.starts_with("fork-")).map_or(String::new(), |name| format!(", {name}"));
+        format!("{}, seed {}{variant}{fork}: {verdict}", record.scenario, record.seed)
     });
     Entry { path, detail, opens: true }
 }
@@ -155,6 +176,15 @@ mod tests {
         assert_eq!(runs.len(), 1);
         assert_eq!(runs[0].detail, "storm, seed 7, eager: PASS: all is well");
         assert_eq!(listed.iter().map(|entry| entry.opens).collect::<Vec<_>>(), [false, false]);
+    }
+
+    #[test]
+    fn enter_takes_an_exact_name_before_a_newer_partial_match() {
+        let run = |path: &str, detail: &str| Entry { path: path.into(), detail: detail.into(), opens: true };
+        let runs = vec![run("a", "rabbitmq-mail, seed 1, read-uncommitted: PASS"), run("b", "mail, seed 1: PASS")];
+        let best =
+            |text: &str| FileDialog { text: text.into(), runs: runs.clone(), ..FileDialog::default() }.best_match();
+        assert_eq!([best("mail"), best("read-unc"), best("nothing")], [Some("b".into()), Some("a".into()), None]);
     }
 
     #[test]

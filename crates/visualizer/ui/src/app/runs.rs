@@ -6,8 +6,9 @@ use scenario::FaultType;
 use trace::{Name, Partition};
 
 use crate::app::App;
-use crate::model::Likelihood;
-use crate::run::{Job, RunOptions, Running, Scenarios, fault_template, variants};
+use crate::app::focus::Focus;
+use crate::model::{Likelihood, Model};
+use crate::run::{FinishedRun, Job, RunOptions, Running, Scenarios, Targets, fault_template, variants};
 
 /// The state of the dialog that starts a run.
 #[derive(Default)]
@@ -22,16 +23,13 @@ pub struct RunDialog {
     pub opened: bool,
     /// The cached variant names, keyed by the scenario's file.
     variants: (String, Vec<String>),
-    /// Whether one of the cached variants is the default.
-    pub(crate) has_default_variant: bool,
 }
 
 impl RunDialog {
-    /// The variants of the typed scenario.
+    /// The variants of the typed scenario, if it is a file.
     pub fn variants(&mut self) -> &[String] {
         if self.variants.0 != self.wish.scenario {
             self.variants = (self.wish.scenario.clone(), variants(&self.wish.scenario));
-            self.has_default_variant = crate::run::has_default_variant(&self.wish.scenario);
         }
         &self.variants.1
     }
@@ -52,6 +50,13 @@ impl ForkDialog {
     pub fn new(node: Option<Name>, partition: Option<Partition>) -> ForkDialog {
         let crash = FaultType::Crash.form();
         ForkDialog { kind: crash.name, text: fault_template(crash, node, partition), problem: None }
+    }
+
+    /// Prefills the dialog with a crash of the selected node, or of the leader of the selected partition or queue.
+    pub fn for_view(focus: Focus, model: &Model) -> ForkDialog {
+        let targets = Targets::of(model.plan(), focus.fault_target(), focus.partition);
+        let crash = targets.crash().form();
+        ForkDialog { kind: crash.name, text: targets.template(crash), problem: None }
     }
 }
 
@@ -103,18 +108,27 @@ impl App {
     }
 
     /// Starts a job, replacing the current one.
-    pub(super) fn start_run(&mut self, job: Job) {
-        if let Some(options) = &job.wish {
-            self.last_options = options.clone();
-        }
-        match Running::start(&self.program, job) {
+    pub(super) fn start_run(&mut self, mut job: Job) {
+        self.prepare_job(&mut job);
+        match Running::start(&self.program, job.clone()) {
             Ok(running) => self.running = Some(running),
-            Err(problem) => self.open_run_dialog(Some(problem)),
+            Err(problem) => self.report_problem(&job, problem),
         }
+    }
+
+    /// Shows why a job left no trace: in the run dialog with the job's options, or for a fork above the panels.
+    fn report_problem(&mut self, job: &Job, problem: String) {
+        if job.out.is_some() || job.about.is_some() {
+            self.failure = Some(problem);
+            return;
+        }
+        self.last_options = job.wish.clone().unwrap_or_default();
+        self.open_run_dialog(Some(problem));
     }
 
     /// Polls the current job, and opens its result when it has finished.
     pub(super) fn poll_job(&mut self, context: &egui::Context) {
+        self.poll_start(context);
         let Some(running) = &mut self.running else { return };
         let Some(result) = running.poll() else {
             context.request_repaint_after(std::time::Duration::from_millis(100));
@@ -122,34 +136,41 @@ impl App {
         };
         let Some(running) = self.running.take() else { return };
         let (job, ran) = (&running.job, &running.ran);
-        if let Some(trace) = &job.about {
-            match (result, &running.answer) {
-                (Ok(()), Some(answer)) => self.save_likelihood(trace, answer),
-                (Ok(()), None) => {}
-                (Err(problem), _) => self.failure = Some(problem),
+        match (result, &job.about, &job.out) {
+            (Err(problem), ..) => self.report_problem(job, problem),
+            (Ok(()), Some(trace), _) => running.answer.iter().for_each(|answer| self.save_likelihood(trace, answer)),
+            (Ok(()), None, Some(fork)) => {
+                self.leave_gallery();
+                self.load(fork, self.session.is_some());
             }
-            return;
-        }
-        match (result, &job.sweep) {
-            (Err(problem), _) if job.out.is_some() => self.failure = Some(problem),
-            (Err(problem), _) => self.open_run_dialog(Some(problem)),
-            (Ok(()), Some(_)) => match ran.iter().find(|run| run.verdict != "pass") {
-                Some(failed) => {
-                    let variant = failed.variant.clone().unwrap_or_default();
-                    let options = job.wish.clone().unwrap_or_default();
-                    let single_run = RunOptions { seeds: failed.seed.to_string(), variant, ..options }.job();
-                    single_run.into_iter().for_each(|job| self.start_run(job));
-                }
-                None => self.open_run_dialog(Some(format!("All {} runs of {} pass.", ran.len(), job.title))),
+            (Ok(()), None, None) if job.sweep.is_some() => self.on_sweep_finished(job, ran),
+            (Ok(()), None, None) => match self.folders_of(ran).as_slice() {
+                [first, second, ..] => self.open_both(first, second),
+                folders => folders.iter().for_each(|folder| self.open(folder)),
             },
-            (Ok(()), None) => {
-                let folders: Vec<PathBuf> = ran.iter().map(crate::run::FinishedRun::folder).collect();
-                match (&job.out, folders.as_slice()) {
-                    (Some(fork), _) => self.load(fork, self.session.is_some()),
-                    (None, [first, second, ..]) => self.open_both(first, second),
-                    (None, folders) => folders.iter().for_each(|folder| self.open(folder)),
-                }
-            }
         }
+    }
+
+    /// Runs the first failing seed again with a trace, or reports that all seeds pass.
+    fn on_sweep_finished(&mut self, job: &Job, ran: &[FinishedRun]) {
+        self.last_options = job.wish.clone().unwrap_or_default();
+        let Some(failed) = ran.iter().find(|run| run.verdict != "pass") else {
+            return self.open_run_dialog(Some(format!("All {} runs of {} pass.", ran.len(), job.title)));
+        };
+        let variant = failed.variant.clone().unwrap_or_default();
+        let single_run = RunOptions { seeds: failed.seed.to_string(), variant, ..self.last_options.clone() }.job();
+        single_run.into_iter().for_each(|job| self.start_run(job));
+        // The run opens at its violation instead of playing.
+        self.start_state.playback = None;
+    }
+
+    /// The directories of the finished runs. Several variants each have one below the job's folder.
+    fn folders_of(&self, ran: &[FinishedRun]) -> Vec<PathBuf> {
+        let folder_of = |run: &FinishedRun| match (&self.start_state.folder, &run.variant) {
+            (Some(folder), Some(variant)) if ran.len() > 1 => folder.join(variant),
+            (Some(folder), _) => folder.clone(),
+            (None, _) => run.folder(),
+        };
+        ran.iter().map(folder_of).collect()
     }
 }

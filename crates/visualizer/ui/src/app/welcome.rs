@@ -1,8 +1,8 @@
-//! Draws the welcome screen and the progress of a loading trace.
+//! Draws the screen shown while no trace is open, and the progress of a loading trace.
 
 use std::path::PathBuf;
 
-use egui::{RichText, Ui};
+use egui::{Key, Modifiers, RichText, Ui};
 
 use crate::app::App;
 use crate::app::command::Command;
@@ -33,41 +33,46 @@ impl Opening {
 impl App {
     /// Draws the screen shown while no trace is open.
     pub(super) fn show_welcome(&mut self, ui: &mut Ui, commands: &mut Vec<Command>) {
-        let tokens = self.settings.theme.tokens();
+        for (key, command) in [(Key::O, Command::AskFile), (Key::R, Command::AskRun)] {
+            if ui.input_mut(|input| input.consume_key(Modifiers::COMMAND, key)) {
+                commands.push(command);
+            }
+        }
+        if self.welcome_dialogs.any() && ui.input_mut(|input| input.consume_key(Modifiers::NONE, Key::Escape)) {
+            self.welcome_dialogs = Default::default();
+        }
+        // A trace named on the command line opens, or fails to, without the gallery behind it.
+        if self.start_state.has_shown_gallery() || (self.opening.is_none() && self.failure.is_none()) {
+            self.gallery_ui(ui, commands);
+        } else {
+            self.show_opening(ui, commands);
+        }
+        panels::overlays::file_field(ui.ctx(), &mut self.welcome_dialogs.file, commands);
+        panels::run::start(ui.ctx(), &mut self.welcome_dialogs.run, commands);
+    }
+
+    fn show_opening(&self, ui: &mut Ui, commands: &mut Vec<Command>) {
         egui::CentralPanel::default().show(ui, |ui| {
             ui.vertical_centered(|ui| {
                 ui.add_space(ui.available_height() * 0.3);
                 ui.heading("Odradek");
                 if let Some(opening) = &self.opening {
-                    opening.progress(ui);
-                    return;
+                    return opening.progress(ui);
                 }
-                match &self.failure {
-                    Some(failure) => {
-                        ui.label(RichText::new("\u{26a0} This trace cannot be opened.").color(tokens.violation_text));
-                        ui.label(failure);
-                    }
-                    None => {
-                        ui.label("Replay a recorded run, and see the cause.");
-                    }
-                }
+                let colour = self.settings.theme.tokens().violation_text;
+                ui.label(RichText::new("\u{26a0} This trace cannot be opened.").color(colour));
+                ui.label(self.failure.as_deref().unwrap_or_default());
                 ui.add_space(8.0);
-                if ui.button("Open\u{2026}").clicked() {
-                    commands.push(Command::AskFile);
-                }
-                if ui.button("Open the bundled example").clicked() {
-                    commands.push(Command::OpenExample);
-                }
-                if ui.button("Run a scenario\u{2026}").clicked() {
-                    commands.push(Command::AskRun);
-                }
-                ui.label(RichText::new("or drop a trace on this window").color(tokens.muted));
-                if let Some(running) = &self.running {
-                    panels::run::progress(ui, running, commands);
+                for (text, command) in [
+                    ("Scenarios", Command::Gallery),
+                    ("Open\u{2026}", Command::AskFile),
+                    ("Open the bundled example", Command::OpenExample),
+                ] {
+                    if ui.button(text).clicked() {
+                        commands.push(command);
+                    }
                 }
             });
         });
-        panels::overlays::file_field(ui.ctx(), &mut self.welcome_dialogs.file, commands);
-        panels::run::start(ui.ctx(), &mut self.welcome_dialogs.run, commands);
     }
 }

@@ -1,9 +1,10 @@
 //! Finds the first difference between two traces, as `odradek diff` does.
 
-use state::{divergence, story_divergence};
+use state::{describe_on, divergence, story_divergence};
 use trace::Event;
 
 use super::Model;
+use crate::layout::format_time;
 
 /// The first difference of two traces.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -33,6 +34,49 @@ pub fn first_divergence(left: &Model, right: &Model) -> Option<Divergence> {
     divergence_at(None, first.left.event, first.right.event)
 }
 
+impl Divergence {
+    /// Describes the difference: a headline with its time, and the events that differ.
+    pub(crate) fn describe(&self, left: &Model, right: &Model) -> [String; 2] {
+        let at = format_time(self.at);
+        let exact = divergence(left.events(), right.events());
+        let sides = exact.map_or([None; 2], |exact| [exact.left.event, exact.right.event]);
+        let identical_until = sides.iter().flatten().map(|event| event.at).min().unwrap_or(self.at);
+        if let Some(ended) = sides.iter().position(Option::is_none).filter(|_| exact.is_some()) {
+            let end = format_time([left, right][ended].span().1);
+            return [format!("Identical until {end}."), format!("The {} trace ends there.", ["left", "right"][ended])];
+        }
+        if self.subject.is_none() {
+            let same = "Both runs have the same faults, restarts, leaders and violations.";
+            return [format!("Timing and counts differ from {at} on."), same.to_owned()];
+        }
+        // The other side's next event on the subject may be much later, and then says nothing about this time.
+        let describe_side = |side: usize| {
+            let model = [left, right][side];
+            self.events[side].filter(|event| model.at(*event) == self.at).map(|event| self.describe_event(model, event))
+        };
+        let events = match [describe_side(0), describe_side(1)] {
+            [Some(left), Some(right)] => format!("Left: {left}. Right: {right}."),
+            [Some(left), None] => format!("Only on the left at that time: {left}."),
+            [None, right] => format!("Only on the right at that time: {}.", right.unwrap_or_default()),
+        };
+        if identical_until >= self.at {
+            return [format!("First difference at {at}."), format!("Until then the runs are identical. {events}")];
+        }
+        let timing = format!("Timing and counts differ from {} on.", format_time(identical_until));
+        [format!("First difference in the story at {at}."), format!("{events} {timing}")]
+    }
+
+    fn describe_event(&self, model: &Model, index: usize) -> String {
+        let violation = model.outline().violations.iter().find(|item| item.commits.unwrap_or(item.index) == index);
+        if let Some(violation) = violation.filter(|_| self.subject.as_deref() == Some("violations")) {
+            return format!("a violation of {}", violation.oracle);
+        }
+        let event = &model.events()[index];
+        let text = describe_on(model.system(), &event.kind);
+        if event.node.as_str() == "world" { text } else { format!("{}: {text}", event.node) }
+    }
+}
+
 /// The index of an event, or for a violation's report, of the event that committed the violation.
 fn index_of(model: &Model, event: Option<&Event>) -> Option<usize> {
     let index = model.index_of(event?.id)?;
@@ -58,6 +102,20 @@ mod tests {
         let found = first_divergence(&led_by(1), &led_by(2)).unwrap();
         assert_eq!((found.subject.as_deref(), found.events), (Some("orders/0"), [Some(2), Some(2)]));
         assert_eq!(found.at, 3_000_000_000);
+    }
+
+    #[test]
+    fn the_description_names_earlier_differences_of_timing_and_the_end_of_a_trace() {
+        let describe = |left: &Model, right: &Model| first_divergence(left, right).unwrap().describe(left, right);
+        let whole = led_by(1);
+        let [headline, detail] = describe(&whole, &led_by(2));
+        assert_eq!(headline, "First difference in the story at 3.000s.");
+        assert!(
+            detail.starts_with("Left: ") && detail.ends_with("Timing and counts differ from 2.000s on."),
+            "{detail}"
+        );
+        let cut_off = Model::new(whole.header().clone(), whole.events()[..2].to_vec(), None);
+        assert_eq!(describe(&whole, &cut_off), ["Identical until 2.000s.", "The right trace ends there."]);
     }
 
     #[test]

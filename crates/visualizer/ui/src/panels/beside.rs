@@ -1,7 +1,7 @@
 //! Paints the comparison of two traces: their first difference, and their differences at the focus.
 
 use egui::{RichText, Ui};
-use state::{Change, describe_on};
+use state::Change;
 
 use crate::app::command::Command;
 use crate::app::fonts;
@@ -22,48 +22,32 @@ pub fn first_difference(
     ui: &mut Ui,
     commands: &mut Vec<Command>,
 ) {
-    ui.horizontal_wrapped(|ui| {
-        match divergence {
-            None => {
-                ui.label("Both traces are equal.");
-            }
-            Some(divergence) => {
-                let describe_side = |model: &Model, event: Option<usize>| {
-                    event.map_or("nothing more".to_owned(), |event| {
-                        let event = &model.events()[event];
-                        format!(
-                            "{} at {}: {}",
-                            event.node,
-                            format_time(event.at),
-                            describe_on(model.system(), &event.kind)
-                        )
-                    })
-                };
-                let sides = format!(
-                    "Left: {}. Right: {}.",
-                    describe_side(scene.model, divergence.events[0]),
-                    describe_side(other, divergence.events[1])
-                );
-                let headline = match &divergence.subject {
-                    Some(subject) => {
-                        format!("\u{2260} The stories part at {}, with {subject}.", format_time(divergence.at))
-                    }
-                    None => {
-                        format!("The stories are the same. Other events differ from {} on.", format_time(divergence.at))
-                    }
-                };
-                let link = ui.link(RichText::new(headline).color(scene.tokens.link).strong());
-                if link.on_hover_text("Go to the first difference").clicked() {
-                    commands.push(Command::FirstDifference);
-                }
-                let (sides, _) = fonts::readable(ui.ctx(), &sides);
-                ui.label(sides.as_ref());
-            }
-        }
+    let description = divergence.map(|divergence| divergence.describe(scene.model, other));
+    summary(scene, description.as_ref(), ui, commands);
+}
+
+/// Paints the headline and the detail of the first difference. `None` means that the traces are equal.
+pub(crate) fn summary(scene: &Scene, description: Option<&[String; 2]>, ui: &mut Ui, commands: &mut Vec<Command>) {
+    ui.add_space(2.0);
+    ui.with_layout(egui::Layout::right_to_left(egui::Align::Min), |ui| {
         if ui.button("Close the second trace").clicked() {
             commands.push(Command::CloseBeside);
         }
+        ui.vertical(|ui| {
+            ui.horizontal_wrapped(|ui| {
+                let Some([headline, detail]) = description else {
+                    ui.label("Both traces are equal.");
+                    return;
+                };
+                let link = ui.link(RichText::new(format!("\u{2260} {headline}")).color(scene.tokens.link));
+                if link.on_hover_text("Go to the first difference").clicked() {
+                    commands.push(Command::FirstDifference);
+                }
+                ui.label(fonts::readable(ui.ctx(), detail).0.as_ref());
+            });
+        });
     });
+    ui.add_space(2.0);
 }
 
 /// Lists the differences at the focus.
@@ -71,8 +55,8 @@ pub fn differences(scene: &Scene, names: &[String; 2], changes: &[Change], ui: &
     let time = format_time(scene.model.at(scene.view.focus.event));
     let count = match changes.len() {
         0 => format!("Nothing differs at {time}."),
-        1 => format!("One thing differs at {time}:"),
-        count => format!("{count} things differ at {time}:"),
+        1 => format!("One value differs at {time}:"),
+        count => format!("{count} values differ at {time}:"),
     };
     ui.label(RichText::new(count).strong());
     if changes.is_empty() {

@@ -83,11 +83,14 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
             response.widget_info(|| WidgetInfo::labeled(Role::TextInput, true, "Trace file"));
             response.request_focus();
             let height = (context.content_rect().height() - 300.0).max(80.0);
+            let best_match = files.best_match();
+            let mut to_highlight = best_match.clone();
             egui::ScrollArea::vertical().max_height(height).show(ui, |ui| {
                 for (name, entries) in files.lists().into_iter().filter(|(_, entries)| !entries.is_empty()) {
                     ui.label(RichText::new(name).strong());
                     for entry in entries {
-                        if !show_file_row(ui, name, &entry) {
+                        let is_best = to_highlight.take_if(|path| *path == entry.path).is_some();
+                        if !show_file_row(ui, name, &entry, is_best) {
                             continue;
                         }
                         match entry.opens {
@@ -99,8 +102,9 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
             });
             ui.horizontal(|ui| {
                 let enter = ui.input(|input| input.key_pressed(Key::Enter));
-                if (ui.button("Open the trace").clicked() || enter) && !files.text.trim().is_empty() {
-                    path = Some(files.text.trim().into());
+                if ui.button("Open the trace").clicked() || enter {
+                    let typed = Some(files.text.trim()).filter(|typed| !typed.is_empty());
+                    path = best_match.or(typed.map(Into::into));
                 }
                 if !files.beside && ui.button("Open the bundled example").clicked() {
                     commands.push(Command::OpenExample);
@@ -122,11 +126,12 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
 }
 
 /// Adds the row of a trace or folder, and returns whether it was clicked.
-fn show_file_row(ui: &mut Ui, list: &str, entry: &Entry) -> bool {
+fn show_file_row(ui: &mut Ui, list: &str, entry: &Entry, is_selected: bool) -> bool {
     let path = entry.path.display();
-    let text = if entry.detail.is_empty() { path.to_string() } else { format!("{path}   {}", entry.detail) };
+    let text = if entry.detail.is_empty() { path.to_string() } else { format!("{}   {path}", entry.detail) };
     let width = ui.available_width();
-    let response = ui.add(egui::Button::selectable(false, &text).truncate().min_size(Vec2::new(width, 18.0)));
+    let response =
+        ui.add(egui::Button::selectable(is_selected, &text).right_text("").truncate().min_size(Vec2::new(width, 18.0)));
     response.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("{list}: {text}")));
     response.on_hover_text(&text).clicked()
 }

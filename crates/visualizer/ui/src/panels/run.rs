@@ -1,16 +1,19 @@
 //! Paints the dialogs that start runs, and the progress of a running job.
 
+use std::sync::Arc;
+
 use egui::{Key, RichText, Ui, WidgetInfo, accesskit::Role};
-use scenario::FaultType;
+use scenario::{FaultType, Plan};
 
 use crate::app::command::Command;
 use crate::app::runs::{ForkDialog, RunDialog};
 use crate::layout::format_time;
 use crate::panels::overlays::{dialog, framed};
-use crate::panels::{Scene, line};
-use crate::run::{Running, fault_template, fork};
+use crate::panels::{Scene, start};
+use crate::run::catalogue::{self, Listed};
+use crate::run::{RunOptions, Running, Targets, Variant, fork, fork_time};
 
-const ROW_HEIGHT: f32 = 18.0;
+const ROW_HEIGHT: f32 = 20.0;
 
 /// Paints the run dialog while it is open.
 pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mut Vec<Command>) {
@@ -26,29 +29,33 @@ pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mu
             if std::mem::take(&mut form.opened) {
                 response.request_focus();
             }
-            show_scenarios(ui, form);
-            ui.horizontal(|ui| {
-                show_variants(ui, form);
-                show_text_field(ui, &mut form.wish.seeds, "Seed", 90.0);
+            if response.changed() {
+                form.wish.variant.clear();
+            }
+            let scenario = show_scenarios(ui, form);
+            show_variants(ui, form, &scenario);
+            let seed = ui.horizontal(|ui| {
+                let label = ui.label("Seed");
+                let seed = ui.add(egui::TextEdit::singleline(&mut form.wish.seeds).desired_width(90.0));
                 ui.label(RichText::new("0..50 finds the first seed that fails").small());
+                seed.labelled_by(label.id)
             });
             let label = ui.label("Settings, one a line, such as topic.orders.partitions=6");
             let field = egui::TextEdit::multiline(&mut form.wish.settings).desired_rows(2).desired_width(f32::INFINITY);
             ui.add(field).labelled_by(label.id);
-            let job = form.wish.job();
+            let job = RunOptions { scenario, ..form.wish.clone() }.job();
             if let Some(answer) = &form.answer {
-                ui.label(RichText::new(answer).strong());
+                ui.label(RichText::new(answer).monospace());
             }
-            if let Err(problem) = &job {
-                ui.label(RichText::new(problem).small());
-            }
-            if let Ok(job) = &job {
-                ui.label(RichText::new(format!("odradek {}", job.arguments.join(" "))).monospace().small());
-            }
+            match &job {
+                Ok(job) => ui.label(RichText::new(format!("odradek {}", job.arguments.join(" "))).monospace().weak()),
+                Err(problem) => ui.weak(problem),
+            };
             ui.horizontal(|ui| {
-                let enter = ui.input(|input| input.key_pressed(Key::Enter) && input.modifiers.command);
+                let is_line_ended = response.lost_focus() || seed.inner.lost_focus();
+                let enter = ui.input(|it| it.key_pressed(Key::Enter) && (it.modifiers.command || is_line_ended));
                 let button = ui.add_enabled(job.is_ok(), egui::Button::new("Run"));
-                if button.on_hover_text("Ctrl+Enter").clicked() || enter {
+                if button.on_hover_text("Enter").clicked() || enter {
                     job_to_start = job.ok();
                 }
                 close = ui.button("Cancel").clicked();
@@ -64,56 +71,55 @@ pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mu
     }
 }
 
-fn show_text_field(ui: &mut Ui, text: &mut String, name: &str, width: f32) {
-    let label = ui.label(name);
-    ui.add(egui::TextEdit::singleline(text).desired_width(width)).labelled_by(label.id);
-}
-
-/// Lists the scenarios that match the typed text.
-fn show_scenarios(ui: &mut Ui, form: &mut RunDialog) {
-    let Some(all) = form.scenarios.all() else {
-        ui.label(RichText::new("asking odradek for its scenarios\u{2026}").small());
-        ui.ctx().request_repaint_after(std::time::Duration::from_millis(50));
-        return;
-    };
-    let typed = form.wish.scenario.trim().to_lowercase();
-    let matches_filter = |entry: &&(String, String)| format!("{} {}", entry.0, entry.1).to_lowercase().contains(&typed);
-    let matching: Vec<&(String, String)> = all.iter().filter(matches_filter).collect();
-    let mut chosen = None;
+/// Lists the scenarios that match the typed text. Returns the one to run: the typed file, or else the best match.
+fn show_scenarios(ui: &mut Ui, form: &mut RunDialog) -> String {
+    let typed = form.wish.scenario.trim().to_owned();
+    if form.scenarios.all().is_none() {
+        start::poll_again(ui.ctx());
+    }
+    let matching: Vec<&Listed> = catalogue::search(form.scenarios.all().unwrap_or_default(), &typed);
+    let is_file = std::path::Path::new(&typed).is_file();
+    let scenario = matching.first().filter(|_| !is_file).map_or(typed, |(name, _)| name.clone());
     ui.scope(|ui| {
         ui.spacing_mut().item_spacing.y = 0.0;
-        let area = egui::ScrollArea::vertical().max_height(ROW_HEIGHT * 9.0).id_salt("scenarios");
-        area.show_rows(ui, ROW_HEIGHT, matching.len(), |ui, rows| {
+        let height = ROW_HEIGHT * 8.0;
+        let area = egui::ScrollArea::vertical().min_scrolled_height(height).max_height(height).auto_shrink(false);
+        area.id_salt("scenarios").show_rows(ui, ROW_HEIGHT, matching.len(), |ui, rows| {
             for (name, intent) in &matching[rows] {
-                let label = format!("scenario {name}: {intent}");
-                let shown = RichText::new(format!("{name}   {intent}")).small();
-                if line(ui, *name == form.wish.scenario, shown, "", &label).on_hover_text(intent).clicked() {
-                    chosen = Some(name.clone());
+                let row = start::short_row(ui, *name == scenario, catalogue::short_name(name), intent, ROW_HEIGHT);
+                row.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("scenario {name}: {intent}")));
+                if row.clicked() {
+                    form.wish.scenario = name.clone();
+                    form.wish.variant.clear();
                 }
             }
         });
     });
-    if let Some(name) = chosen {
-        form.wish.scenario = name;
-        form.wish.variant.clear();
-    }
+    scenario
 }
 
-fn show_variants(ui: &mut Ui, form: &mut RunDialog) {
-    let variant_names = form.variants().to_vec();
-    if variant_names.is_empty() {
-        show_text_field(ui, &mut form.wish.variant, "Variant", 120.0);
-        return;
-    }
-    let all = if form.has_default_variant { "default variant" } else { "all variants" };
-    let shown = if form.wish.variant.is_empty() { all } else { &form.wish.variant };
-    let combo_box = egui::ComboBox::from_id_salt("variant").selected_text(shown).show_ui(ui, |ui| {
-        ui.selectable_value(&mut form.wish.variant, String::new(), all);
-        for variant in variant_names {
-            ui.selectable_value(&mut form.wish.variant, variant.clone(), variant);
+fn show_variants(ui: &mut Ui, form: &mut RunDialog, scenario: &str) {
+    let is_listed = form.scenarios.all().is_some_and(|all| all.iter().any(|(name, _)| name == scenario));
+    let exists = is_listed || std::path::Path::new(scenario).is_file();
+    let variants = if exists { form.scenarios.variants(scenario) } else { Some(Arc::default()) };
+    ui.horizontal_wrapped(|ui| {
+        ui.label("Variant");
+        let Some(variants) = variants else { return start::poll_again(ui.ctx()) };
+        if variants.is_empty() {
+            ui.weak("none");
+            return;
+        }
+        for Variant { name, changes, is_default } in variants.iter() {
+            let is_chosen = form.wish.variant == *name || (form.wish.variant.is_empty() && *is_default);
+            if ui.radio(is_chosen, name).on_hover_text(changes).clicked() {
+                form.wish.variant = name.clone();
+            }
+        }
+        if !variants.iter().any(|variant| variant.is_default) {
+            let all = ui.radio_value(&mut form.wish.variant, String::new(), "all");
+            all.on_hover_text("Runs every variant, and opens the first two side by side");
         }
     });
-    combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Variant"));
 }
 
 /// Paints the dialog that reruns the plan with an extra fault at the focus, while it is open.
@@ -129,33 +135,30 @@ pub fn another_fault(
     let now = scene.view.focus.event;
     dialog(context, "fork").show(context, |ui| {
         framed(ui, 560.0, |ui| {
-            let at = format_time(scene.model.at(now));
-            ui.label(RichText::new(format!("The same run, with another fault at {at}")).strong());
-            ui.label("It is written as in a scenario. The new run opens beside this one.");
-            let combo_box = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
-                let faults: Vec<FaultType> = match scene.model.plan().filter(|_| scene.model.has_queues()) {
-                    Some(plan) => plan.system.catalogue().faults().collect(),
-                    None => FaultType::ALL.to_vec(),
-                };
-                for fault_type in &faults {
-                    let form = fault_type.form();
-                    let selected = FaultType::parse(fault.kind) == Some(*fault_type);
-                    if ui.selectable_label(selected, form.name).on_hover_text(form.meaning).clicked() {
-                        fault.kind = form.name;
-                        fault.text = fault_template(form, scene.view.focus.fault_target(), scene.view.focus.partition);
-                    }
-                }
-            });
-            combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Kind of fault"));
+            let time = fork_time(scene.model, now);
+            let at = time.clone().unwrap_or(scene.model.at(now));
+            ui.label(RichText::new(format!("The same run, with another fault at {}", format_time(at))).strong());
+            ui.label("Write the fault as in a scenario. The new run opens beside this one.");
+            if at > scene.model.at(now) {
+                ui.label("The warm-up has no faults, so this one begins when it ends.");
+            }
+            show_kinds(scene, ui, fault);
             let field = egui::TextEdit::multiline(&mut fault.text).code_editor().desired_rows(5);
             let response = ui.add(field.desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::MultilineTextInput, true, "Fault"));
-            if let Some(problem) = &fault.problem {
-                ui.label(RichText::new(format!("\u{26a0} {problem}")).monospace().small());
+            if response.changed() {
+                fault.problem = None;
+            }
+            scene.model.plan().into_iter().for_each(|plan| show_programs(ui, plan));
+            match (&time, &fault.problem) {
+                (Err(problem), _) => drop(ui.colored_label(scene.tokens.waiting, problem)),
+                (_, Some(problem)) => drop(ui.label(RichText::new(problem).monospace().color(scene.tokens.fault))),
+                _ => {}
             }
             ui.horizontal(|ui| {
                 let enter = ui.input(|input| input.key_pressed(Key::Enter) && input.modifiers.command);
-                if ui.button("Run it beside this one").on_hover_text("Ctrl+Enter").clicked() || enter {
+                let button = ui.add_enabled(time.is_ok(), egui::Button::new("Run it beside this one"));
+                if button.on_hover_text("Ctrl+Enter").clicked() || enter {
                     match fork(scene.model, now, &fault.text) {
                         Ok(found) => job = Some(found),
                         Err(problem) => fault.problem = Some(problem),
@@ -174,6 +177,32 @@ pub fn another_fault(
     }
 }
 
+/// Adds the choice of the fault's kind, which fills in an example.
+fn show_kinds(scene: &Scene, ui: &mut Ui, fault: &mut ForkDialog) {
+    let (plan, focus) = (scene.model.plan(), scene.view.focus);
+    let combo_box = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
+        let kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system.catalogue().faults().collect());
+        for form in kinds.into_iter().map(FaultType::form) {
+            if ui.selectable_label(fault.kind == form.name, form.name).on_hover_text(form.meaning).clicked() {
+                let text = Targets::of(plan, focus.fault_target(), focus.partition).template(form);
+                *fault = ForkDialog { kind: form.name, text, problem: None };
+            }
+        }
+    });
+    combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Kind of fault"));
+}
+
+/// Names the commands that a fork starts, because the trace may be someone else's.
+fn show_programs(ui: &mut Ui, plan: &Plan) {
+    if !plan.programs.is_empty() {
+        ui.label("The new run starts these programs on this machine, with your rights:");
+    }
+    for program in &plan.programs {
+        let command = scenario::hide_secrets(&program.command.join(" ")).to_string();
+        ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
+    }
+}
+
 /// Shows a job's progress and a stop button.
 pub fn progress(ui: &mut Ui, running: &Running, commands: &mut Vec<Command>) {
     ui.horizontal(|ui| {
@@ -187,14 +216,16 @@ pub fn progress(ui: &mut Ui, running: &Running, commands: &mut Vec<Command>) {
                 ui.add(egui::ProgressBar::new(done.min(1.0)).desired_width(240.0).text(text));
             }
             None => {
-                ui.label(format!("Running {title}, {seconds} s"));
+                ui.label(format!("Running {title}"));
+                let bar = egui::ProgressBar::new(running.fraction().unwrap_or(0.0)).desired_width(160.0);
+                ui.add(bar.text(format!("{seconds} s")));
             }
-        }
-        if let Some(last_message) = running.last_message() {
-            ui.label(RichText::new(last_message).small());
         }
         if ui.button("Stop the run").clicked() {
             commands.push(Command::StopRun);
+        }
+        if let Some(last_message) = running.last_message().filter(|_| running.fraction().is_none()) {
+            ui.add(egui::Label::new(RichText::new(last_message).small()).truncate());
         }
     });
 }

@@ -1,10 +1,21 @@
 //! Builds a fork: a job that reruns a trace's plan with an extra fault.
 
-use scenario::{FaultForm, Plan, Takes};
+use std::path::Path;
+
+use scenario::{Diagnostic, Fault, Plan};
 use trace::{Name, Phase};
 
 use super::Job;
+use super::folder::{RUNS_DIR, free_fork_folder};
+use crate::layout::format_time;
 use crate::model::Model;
+
+/// The duration of a fault. Longer than ZooKeeper's default session of 18 s, so that a failover happens.
+pub(super) const OUTAGE: &str = "25s";
+/// The time after which a killed client starts again.
+pub(super) const CLIENT_OUTAGE: &str = "10s";
+/// The beginning of the id of every fault that a fork adds.
+const ID_PREFIX: &str = "fork-";
 
 /// A fault that the map's context menu offers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,56 +30,100 @@ pub enum QuickFault {
     Cut(Name, Name),
 }
 
-/// Writes the TOML for a fault of this kind that targets the selected node or partition.
-pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<trace::Partition>) -> String {
-    let node = node.map_or("leader(orders/0)".to_owned(), |node| node.to_string());
-    let partition = partition.map_or("orders/0".to_owned(), |partition| partition.to_string());
-    let topic = partition.rsplit_once('/').map_or(partition.as_str(), |(topic, _)| topic);
-    let mut text = format!("kind = \"{}\"\n", form.name);
-    let is_duration = |name: &str| matches!(name, "for" | "down");
-    for parameter in form.parameters.iter().filter(|parameter| parameter.required || is_duration(parameter.name)) {
-        let value = match (parameter.takes, parameter.name) {
-            (Takes::Selector, "to") => "\"brokers\"".to_owned(),
-            (Takes::Selector, _) => format!("\"{node}\""),
-            (Takes::Duration | Takes::Until, _) => "\"10s\"".to_owned(),
-            (Takes::Latency, _) => "{ p50 = \"200ms\", p99 = \"1s\" }".to_owned(),
-            (Takes::Text, "partition") => format!("\"{partition}\""),
-            (Takes::Topic, _) => format!("\"{topic}\""),
-            (Takes::Ratio, _) => "\"1%\"".to_owned(),
-            (Takes::Bandwidth, _) => "\"1Mbit/s\"".to_owned(),
-            (Takes::Count, _) => "6".to_owned(),
-            (Takes::Counts, _) => "[1, 2, 3]".to_owned(),
-            (Takes::Boolean, _) => "true".to_owned(),
-            (Takes::Api, _) => "\"Fetch\"".to_owned(),
-            _ => "\"\"".to_owned(),
-        };
-        text += &format!("{} = {value}\n", parameter.name);
+impl QuickFault {
+    /// Writes the fault as in a scenario, for a fork at the event `now`.
+    ///
+    /// # Errors
+    /// If no fork is possible at that time, or the fault would hit nothing.
+    pub(crate) fn to_toml(self, model: &Model, now: usize) -> Result<String, String> {
+        let (plan, at) = (plan_of(model)?, fork_time(model, now)?);
+        let (QuickFault::Crash(node) | QuickFault::Pause(node) | QuickFault::Isolate(node) | QuickFault::Cut(node, _)) =
+            self;
+        let other = if let QuickFault::Cut(_, other) = self { other } else { node };
+        if let Some(unknown) = [node, other].iter().find(|node| !plan.nodes().contains(&node.to_string())) {
+            return Err(format!("{unknown} is not a node of the scenario, so no fault can hit it."));
+        }
+        let state = model.state_at(model.index_at(at));
+        let (is_up, is_paused) = state.nodes.get(&node).map_or((false, false), |node| (node.up, node.paused));
+        let time = format_time(at);
+        Ok(match self {
+            QuickFault::Crash(_) | QuickFault::Pause(_) if !is_up => {
+                return Err(format!("{node} is not running at {time}. Choose another node or another time."));
+            }
+            QuickFault::Pause(_) if is_paused => return Err(format!("{node} is already paused at {time}.")),
+            QuickFault::Crash(_) if is_client(plan, node.as_str()) => {
+                format!("kind = \"kill-client\"\nnode = \"{node}\"\ndown = \"{CLIENT_OUTAGE}\"\n")
+            }
+            QuickFault::Crash(_) => format!("kind = \"crash\"\nnode = \"{node}\"\ndown = \"{OUTAGE}\"\n"),
+            QuickFault::Pause(_) => format!("kind = \"pause\"\nnode = \"{node}\"\nfor = \"{OUTAGE}\"\n"),
+            QuickFault::Isolate(_) => format!("kind = \"isolate\"\nnode = \"{node}\"\nfor = \"{OUTAGE}\"\n"),
+            QuickFault::Cut(..) => {
+                format!("kind = \"partition\"\nfrom = \"{node}\"\nto = \"{other}\"\nfor = \"{OUTAGE}\"\n")
+            }
+        })
     }
-    text
 }
 
-/// Builds the job that reruns a trace's plan with an extra fault at the event `now`. `fault` is TOML as in a scenario.
+pub(super) fn is_client(plan: &Plan, node: &str) -> bool {
+    plan.group("clients").is_some_and(|clients| clients.iter().any(|client| client == node))
+}
+
+fn plan_of(model: &Model) -> Result<&Plan, String> {
+    // Only a simulated run has phases. A ring trace may have dropped their events.
+    let has_warmup = model.history().phases.iter().any(|(_, phase)| *phase == Phase::Warmup);
+    if !has_warmup && model.header().dropped == 0 {
+        return Err("This is not a simulated run, so it cannot be repeated. To break a served cluster, use \
+                    `odradek fault`."
+            .into());
+    }
+    model.plan().ok_or_else(|| "This trace holds no plan that this version can run.".into())
+}
+
+/// The start of the chaos phase, in ns.
+fn chaos_start(model: &Model, plan: &Plan) -> u64 {
+    let chaos = model.history().phases.iter().find(|(_, phase)| *phase == Phase::Chaos);
+    chaos.map_or(plan.phases.chaos_starts().nanos(), |(index, _)| model.at(*index))
+}
+
+/// The time (ns) at which the fault of a fork at the event `now` begins: that of the event, or the end of the warm-up.
 ///
 /// # Errors
-/// If the fault is invalid, `now` is before the chaos phase, or the trace has no plan that this build can run.
+/// If the trace cannot be run again, or the chaos phase is over.
+pub(crate) fn fork_time(model: &Model, now: usize) -> Result<u64, String> {
+    let plan = plan_of(model)?;
+    let start = chaos_start(model, plan);
+    let (at, end) = (model.at(now).max(start), start.saturating_add(plan.phases.chaos.nanos()));
+    if at >= end {
+        let (start, end) = (format_time(start), format_time(end));
+        return Err(format!(
+            "No fault can begin after {end}: from then on the cluster must recover. Go to a time from {start} to {end}."
+        ));
+    }
+    Ok(at)
+}
+
+/// Builds the job that reruns a trace's plan with an extra fault at the event `now`, or at the end of the warm-up if
+/// that is later. `fault` is TOML as in a scenario.
+///
+/// # Errors
+/// If the fault is invalid, `now` is after the chaos phase, or the trace has no plan that this build can run.
 pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
-    let Some(plan) = model.plan() else { return Err("This trace holds no plan that this version can run.".into()) };
-    let chaos = model.history().phases.iter().find(|(_, phase)| *phase == Phase::Chaos);
-    let chaos_start = chaos.map_or(u64::MAX, |(index, _)| model.at(*index));
-    let Some(after) = model.at(now).checked_sub(chaos_start) else {
-        return Err("No fault can begin before the chaos does: go to a later time.".into());
-    };
+    let (plan, at) = (plan_of(model)?, fork_time(model, now)?);
+    let after = at - chaos_start(model, plan);
     let is_taken = |id: &str| plan.faults.iter().any(|fault| fault.id == id);
-    let id = (1..).map(|n| format!("fork-{n}")).find(|id| !is_taken(id)).unwrap_or_default();
+    let id = (1..).map(|n| format!("{ID_PREFIX}{n}")).find(|id| !is_taken(id)).unwrap_or_default();
     // Append the fault as text, so that a parse error can quote its lines.
-    let text = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}ns\"\n{fault}\n", plan.to_toml());
-    Plan::parse("the plan", &text).map_err(|error| error.to_string())?;
-    let runs_dir = std::path::Path::new("runs").join(&plan.name);
-    let free = (1..).map(|n| runs_dir.join(format!("fork-{n}"))).find(|folder| !folder.exists());
-    let out = free.unwrap_or(runs_dir).join(plan.seed.to_string());
+    let hidden = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}ns\"\n", plan.to_toml());
+    let text = format!("{hidden}{fault}\n");
+    let forked = Plan::parse("the plan", &text).map_err(|error| {
+        let messages = error.diagnostics.iter().map(|diagnostic| render(diagnostic, hidden.lines().count()));
+        messages.collect::<Vec<_>>().join("\n\n")
+    })?;
+    let added = forked.faults.iter().find(|fault| fault.id == id).map(describe).unwrap_or_default();
+    let out = free_fork_folder(Path::new(RUNS_DIR), plan.name.as_ref(), plan.seed.to_string().as_ref());
     let arguments = ["run", "-", "--json", "--out"].map(str::to_owned).into_iter().chain([out.display().to_string()]);
     Ok(Job {
-        title: format!("{}, seed {}, with another fault", plan.name, plan.seed),
+        title: format!("{} again, with {added} at {}", plan.name, format_time(at)),
         arguments: arguments.collect(),
         input: Some(text),
         out: Some(out),
@@ -76,43 +131,92 @@ pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
     })
 }
 
+/// Renders an error with the line numbers of the typed fault, which follows `hidden_lines` lines of the plan.
+fn render(diagnostic: &Diagnostic, hidden_lines: usize) -> String {
+    let Diagnostic { line, column, message, suggestion, source, width, .. } = diagnostic;
+    let mut text = match line.saturating_sub(hidden_lines) {
+        0 => message.clone(),
+        line if source.is_empty() => format!("line {line}: {message}"),
+        line => {
+            let (indent, carets) = (" ".repeat(column.saturating_sub(1)), "^".repeat((*width).max(1)));
+            format!("line {line}: {message}\n{source}\n{indent}{carets}")
+        }
+    };
+    text.extend(suggestion.iter().map(|help| format!("\nhelp: {help}")));
+    text
+}
+
+/// Describes the faults that forks have added to a plan, such as `crash broker-2`.
+pub(crate) fn added_faults(plan: &Plan) -> Vec<String> {
+    plan.faults.iter().filter(|fault| fault.id.starts_with(ID_PREFIX)).map(describe).collect()
+}
+
+fn describe(fault: &Fault) -> String {
+    let target = fault.kind.describe_action().unwrap_or_else(|| match fault.kind.selectors() {
+        (from, Some(to)) if fault.kind.fault_type() != scenario::FaultType::Isolate => format!("{from} to {to}"),
+        (node, _) => node.to_string(),
+    });
+    format!("{} {target}", fault.kind.name())
+}
+
 #[cfg(test)]
 mod tests {
-    use scenario::FaultType;
+    use scenario::Trigger;
 
     use super::*;
 
-    #[test]
-    fn a_fork_adds_one_fault_to_the_same_plan() {
-        let model = Model::example();
-        let now = model.index_at(22_000_000_000);
-        let job = fork(&model, now, "kind = \"crash\"\nnode = \"broker-2\"").unwrap();
-        let plan = Plan::parse("plan", &job.input.unwrap()).unwrap();
-        let old = model.plan().unwrap();
-        assert_eq!((plan.seed, plan.faults.len()), (old.seed, old.faults.len() + 1));
-        assert_eq!(plan.faults.last().unwrap().kind.fault_type(), FaultType::Crash);
+    const SECOND: u64 = 1_000_000_000;
+
+    fn with_mail(test: impl FnOnce(&Model)) {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail/trace.jsonl.zst");
+        test(&crate::model::load(&path).wait().unwrap().model);
+    }
+
+    fn inject(model: &Model, seconds: u64, fault: QuickFault) -> Result<Plan, String> {
+        let now = model.index_at(seconds * SECOND);
+        let job = fork(model, now, &fault.to_toml(model, now)?)?;
+        Ok(Plan::parse("plan", &job.input.unwrap()).unwrap())
     }
 
     #[test]
-    fn an_invalid_or_too_early_fault_is_rejected_with_a_reason() {
-        let model = Model::example();
-        let late = model.index_at(30_000_000_000);
-        assert!(fork(&model, late, "kind = \"crash\"\nnode = \"broker-9\"").unwrap_err().contains("broker-9"));
-        assert!(fork(&model, late, "kind = ").is_err());
-        assert!(fork(&model, 0, "kind = \"crash\"\nnode = \"broker-2\"").unwrap_err().contains("chaos"));
+    fn a_quick_fault_adds_one_fault_of_the_right_kind_to_the_same_plan() {
+        let (broker, client, zk) = (Name::new("broker-3"), Name::new("mail-service-1"), Name::new("zk-1"));
+        with_mail(|model| {
+            for (fault, added) in [
+                (QuickFault::Crash(broker), "crash broker-3"),
+                (QuickFault::Crash(client), "kill-client mail-service-1"),
+                (QuickFault::Pause(zk), "pause zk-1"),
+                (QuickFault::Isolate(client), "isolate mail-service-1"),
+                (QuickFault::Cut(broker, zk), "partition broker-3 to zk-1"),
+            ] {
+                let mut plan = inject(model, 30, fault).unwrap();
+                assert_eq!(added_faults(&plan), [added]);
+                plan.faults.pop();
+                assert_eq!(Some(&plan), model.plan());
+            }
+        });
     }
 
     #[test]
-    fn templates_of_simple_faults_are_valid_without_edits() {
-        let model = Model::example();
-        let now = model.index_at(20_000_000_000);
-        let (node, partition) = (Some(Name::new("broker-2")), Some(trace::Partition::new("orders", 0)));
-        use FaultType as F;
-        for fault_type in
-            [F::Crash, F::Pause, F::Isolate, F::PowerLoss, F::Partition, F::SlowLink, F::StallDisk, F::BitRot]
-        {
-            let text = fault_template(fault_type.form(), node, partition);
-            assert!(fork(&model, now, &text).is_ok(), "{text}\n{:?}", fork(&model, now, &text).err());
-        }
+    fn a_fault_in_the_warmup_is_postponed_and_an_impossible_one_is_explained() {
+        let crash = |node| QuickFault::Crash(Name::new(node));
+        with_mail(|model| {
+            let early = inject(model, 1, crash("broker-3")).unwrap();
+            assert_eq!(early.faults.last().unwrap().trigger, Trigger::At(scenario::Duration::ZERO));
+            assert!(inject(model, 50, crash("broker-3")).unwrap_err().contains("from 10.000s to 45.000s"));
+            assert!(inject(model, 15, crash("broker-2")).unwrap_err().contains("broker-2 is not running"));
+            assert!(inject(model, 15, crash("auditor")).unwrap_err().contains("not a node of the scenario"));
+        });
+    }
+
+    #[test]
+    fn an_error_refers_to_the_lines_of_the_typed_fault() {
+        with_mail(|model| {
+            let error = |fault| fork(model, model.index_at(20 * SECOND), fault).unwrap_err();
+            let unknown = error("kind = \"crash\"\nnode = \"leader(orders/0)\"");
+            assert!(unknown.starts_with("line 2: unknown topic `orders`\nnode = \"leader(orders/0)\"\n       ^^"));
+            assert!(error("kind = \"crash\"").starts_with("`node` is missing"));
+            assert!(error("kind = ").starts_with("line 1: "));
+        });
     }
 }

@@ -34,7 +34,7 @@ pub struct Job {
     pub input: Option<String>,
     /// The number of seeds in a sweep. `None` for a single run.
     pub sweep: Option<u64>,
-    /// The options of a sweep, used to rerun its first failing seed with a trace.
+    /// The options that the job was built from. A sweep reruns its first failing seed with them.
     pub wish: Option<RunOptions>,
     /// The run directory, if it is not the default one.
     pub out: Option<PathBuf>,
@@ -43,6 +43,16 @@ pub struct Job {
 }
 
 impl RunOptions {
+    /// Reads the scenario, variant and seed of a run from the `verdict.json` beside its trace.
+    pub(crate) fn of_trace(trace: &Path) -> Option<RunOptions> {
+        let text = std::fs::read_to_string(trace.with_file_name("verdict.json")).ok()?;
+        let verdict: serde_json::Value = serde_json::from_str(&text).ok()?;
+        // Older versions do not record the scenario's file.
+        let scenario = verdict["source"].as_str().or(verdict["scenario"].as_str())?.to_owned();
+        let variant = verdict["variant"].as_str().unwrap_or_default().to_owned();
+        Some(RunOptions { scenario, variant, seeds: verdict["seed"].as_u64()?.to_string(), settings: String::new() })
+    }
+
     /// Builds the job for these options.
     ///
     /// # Errors
@@ -78,8 +88,9 @@ impl RunOptions {
         }
         arguments.push("--json".into());
         let plural = if count.is_some() { "seeds" } else { "seed" };
-        let title = format!("{scenario}, {plural} {seeds}");
-        Ok(Job { title, arguments, sweep: count, wish: count.map(|_| self.clone()), ..Job::default() })
+        let separator = if variant.is_empty() { "" } else { ", " };
+        let title = format!("{}, {plural} {seeds}{separator}{variant}", super::catalogue::short_name(scenario));
+        Ok(Job { title, arguments, sweep: count, wish: Some(self.clone()), ..Job::default() })
     }
 }
 
@@ -124,11 +135,6 @@ pub fn variants(scenario: &str) -> Vec<String> {
     variant_tables(scenario).iter().filter_map(|variant| Some(variant.get("name")?.as_str()?.to_owned())).collect()
 }
 
-/// Whether a scenario's file has a variant that runs alone if none is named.
-pub(crate) fn has_default_variant(scenario: &str) -> bool {
-    variant_tables(scenario).iter().any(|variant| variant.get("default") == Some(&toml::Value::Boolean(true)))
-}
-
 fn variant_tables(scenario: &str) -> Vec<toml::Value> {
     let table = std::fs::read_to_string(scenario.trim()).ok().and_then(|text| text.parse::<toml::Table>().ok());
     table.and_then(|table| table.get("variant")?.as_array().cloned()).unwrap_or_default()
@@ -159,10 +165,9 @@ mod tests {
     }
 
     #[test]
-    fn only_a_file_with_a_default_variant_is_reported_to_have_one() {
-        let file = |name: &str| format!("{}/../../../scenarios/{name}.toml", env!("CARGO_MANIFEST_DIR"));
-        assert_eq!(variants(&file("queue")), variants(&file("mail-on-three-brokers")));
-        assert!(has_default_variant(&file("queue")) && !has_default_variant(&file("mail-on-three-brokers")));
+    fn the_variants_of_a_file_are_listed_in_order() {
+        let file = format!("{}/../../../scenarios/queue.toml", env!("CARGO_MANIFEST_DIR"));
+        assert_eq!(variants(&file), ["kafka", "rabbitmq", "activemq"]);
     }
 
     #[test]

@@ -1,13 +1,22 @@
 //! Starts runs, sweeps and forks by running the `odradek` program as a child process.
 
+pub(crate) mod catalogue;
+mod folder;
 mod fork;
 mod job;
 mod process;
+mod scenarios;
+mod template;
 
-pub use fork::{QuickFault, fault_template, fork};
-pub(crate) use job::has_default_variant;
+pub(crate) use folder::{RUNS_DIR, writable_runs_dir};
+pub use fork::{QuickFault, fork};
+pub(crate) use fork::{added_faults, fork_time};
 pub use job::{FinishedRun, Job, RunOptions, variants};
-pub use process::{Running, Scenarios, program};
+pub use process::{Running, program};
+pub use scenarios::Scenarios;
+pub(crate) use scenarios::Variant;
+pub(crate) use template::Targets;
+pub use template::fault_template;
 
 #[allow(deprecated)]
 pub use crate::compat::{Ran, Wish};

@@ -4,7 +4,6 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
-use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -76,6 +75,13 @@ impl Running {
         self.stderr_lines.last().map(String::as_str)
     }
 
+    /// The share of a single run that is simulated, from a progress line such as `mail seed 1: 30 s of 120 s simulated`.
+    pub(crate) fn fraction(&self) -> Option<f32> {
+        let (_, progress) = self.last_message()?.rsplit_once(": ")?;
+        let (done, rest) = progress.split_once(" s of ")?;
+        Some(done.parse::<f32>().ok()? / rest.split(' ').next()?.parse::<f32>().ok()?.max(1.0))
+    }
+
     fn handle_line(&mut self, line: String) {
         match FinishedRun::read(&line) {
             Some(run) => self.ran.push(run),
@@ -132,33 +138,6 @@ impl Drop for Running {
         // Killing fails harmlessly if the process has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
-    }
-}
-
-/// The output of `odradek scenarios`, loaded in the background: each scenario's name or file, and its intent.
-#[derive(Clone, Default)]
-pub struct Scenarios(Arc<OnceLock<Vec<(String, String)>>>);
-
-impl Scenarios {
-    /// Starts `odradek scenarios` in the background.
-    pub fn fetch(program: PathBuf) -> Scenarios {
-        let scenarios = Scenarios::default();
-        let shared = scenarios.clone();
-        thread::spawn(move || {
-            let output = Command::new(program).arg("scenarios").stderr(Stdio::null()).output();
-            let text = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
-            let line = |line: &str| {
-                let (name, intent) = line.split_once("  ")?;
-                Some((name.to_owned(), intent.trim().to_owned()))
-            };
-            shared.0.get_or_init(|| text.lines().filter_map(line).collect());
-        });
-        scenarios
-    }
-
-    /// The list, or `None` until the program has finished.
-    pub fn all(&self) -> Option<&[(String, String)]> {
-        self.0.get().map(Vec::as_slice)
     }
 }
 

@@ -1,13 +1,17 @@
 //! Tests of runs started from the app, with a shell script instead of `odradek`.
 #![cfg(unix)]
 
-use crate::support::{self, example, model, run};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use crate::support::{self, example, focus, model, run};
 use egui::Key;
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable as _;
 use visualizer_ui::app::command::Command;
+use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::{App, Settings, Start};
-use visualizer_ui::run::Job;
+use visualizer_ui::run::{Job, QuickFault};
 use visualizer_ui::theme::Theme;
 
 fn example_with_fake_program() -> Harness<'static, App> {
@@ -16,18 +20,55 @@ fn example_with_fake_program() -> Harness<'static, App> {
     harness
 }
 
-fn program() -> std::path::PathBuf {
+pub fn program() -> PathBuf {
     std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/odradek")
 }
 
-fn wait_for_label(harness: &mut Harness<App>, label: &str) {
-    for _ in 0..5_000 {
-        harness.step();
-        if harness.query_all_by_label_contains(label).next().is_some() {
-            return;
-        }
+/// A temporary folder for runs, removed when dropped.
+pub struct RunsFolder(pub PathBuf);
+
+impl RunsFolder {
+    pub fn new(name: &str) -> RunsFolder {
+        RunsFolder(std::env::temp_dir().join(format!("odradek-{name}-{}", std::process::id())))
     }
-    panic!("timed out waiting for the label `{label}`");
+}
+
+impl Drop for RunsFolder {
+    fn drop(&mut self) {
+        // The folder does not exist if nothing ran.
+        let _ = std::fs::remove_dir_all(&self.0);
+    }
+}
+
+/// Runs frames until the condition holds.
+pub fn wait_until(harness: &mut Harness<App>, subject: &str, condition: impl Fn(&Harness<App>) -> bool) {
+    let started_at = Instant::now();
+    harness.step();
+    while !condition(harness) {
+        assert!(started_at.elapsed() < Duration::from_secs(60), "timed out waiting for {subject}");
+        std::thread::sleep(Duration::from_millis(10));
+        harness.step();
+    }
+}
+
+pub fn wait_for_label(harness: &mut Harness<App>, label: &str) {
+    wait_until(harness, label, |harness| harness.query_all_by_label_contains(label).next().is_some());
+}
+
+/// Types into the field that has the focus.
+pub fn type_text(harness: &mut Harness<App>, text: &str) {
+    harness.event(egui::Event::Text(text.into()));
+    harness.run_steps(2);
+}
+
+/// Opens the small mail run in Watch at `time`.
+fn mail_at(time: &str, runs: &RunsFolder) -> Harness<'static, App> {
+    let mut harness = support::mail();
+    harness.state_mut().run_with(program());
+    harness.state_mut().keep_runs_in(runs.0.clone());
+    harness.state_mut().run(Command::Layout(Preset::Watch));
+    run(&mut harness, Command::GoTo(time.parse().unwrap()));
+    harness
 }
 
 fn job(arguments: &[&str]) -> Box<Job> {
@@ -36,14 +77,28 @@ fn job(arguments: &[&str]) -> Box<Job> {
 }
 
 #[test]
-fn a_run_with_another_fault_opens_beside_the_first() {
-    let mut harness = example_with_fake_program();
-    let out = std::env::temp_dir().join(format!("odradek-fork-{}", std::process::id()));
-    let fork_job = job(&["run", "-", "--json", "--out", out.to_str().unwrap()]);
-    run(&mut harness, Command::Run(Box::new(Job { out: Some(out.clone()), ..*fork_job })));
-    wait_for_label(&mut harness, "small-mail, seed 1");
-    assert_eq!(model(&harness).header().scenario, "acks-one-loses", "the first trace stays");
-    std::fs::remove_dir_all(&out).unwrap();
+fn a_quick_fault_plays_both_runs_from_just_before_it_even_if_the_fork_fails() {
+    let runs = RunsFolder::new("quick-fault");
+    let mut harness = mail_at("30s", &runs);
+    harness.state_mut().run(Command::Inject(QuickFault::Crash(trace::Name::new("broker-3"))));
+    wait_for_label(&mut harness, "Close the second trace");
+    let seconds = model(&harness).at(focus(&harness)) as f64 / 1e9;
+    assert!(harness.state().view().unwrap().playing && (27.0..30.0).contains(&seconds), "{seconds}");
+    assert_eq!(harness.query_all_by_label("Map").count(), 2);
+    let plan = std::fs::read_to_string(runs.0.join("small-mail/fork-1/1/plan.toml")).unwrap();
+    assert!(plan.contains("kind = \"crash\"\nnode = \"broker-3\""), "{plan}");
+}
+
+#[test]
+fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
+    let runs = RunsFolder::new("fork-dialog");
+    let mut harness = mail_at("50s", &runs);
+    run(&mut harness, Command::AskFork);
+    harness.get_by_label_contains("No fault can begin after 45.000s");
+    run(&mut harness, Command::GoTo("1s".parse().unwrap()));
+    harness.get_by_label("The same run, with another fault at 10.000s");
+    harness.get_by_label("Run it beside this one").click();
+    wait_for_label(&mut harness, "Close the second trace");
 }
 
 #[test]
@@ -51,10 +106,22 @@ fn an_error_of_the_program_is_shown_in_the_run_dialog() {
     let mut harness = example_with_fake_program();
     run(&mut harness, Command::Run(job(&["dance"])));
     wait_for_label(&mut harness, "no such command: dance");
-    wait_for_label(&mut harness, "scenario mail.toml: A mail server gets every order.");
-    harness.get_by_label_contains("scenario mail.toml").click();
+    wait_for_label(&mut harness, "scenario acks-compared: ");
+    harness.get_by_label_contains("scenario acks-compared: ").click();
     harness.run_steps(3);
-    harness.get_by_label("odradek run mail.toml --seed 1 --json");
+    harness.get_by_label("odradek run acks-compared --seed 1 --json");
+}
+
+#[test]
+fn the_run_dialog_lists_the_variants_of_the_best_match_and_enter_runs_it() {
+    let runs = RunsFolder::new("run-dialog");
+    let mut harness = mail_at("1s", &runs);
+    run(&mut harness, Command::AskRun);
+    type_text(&mut harness, "exact");
+    wait_for_label(&mut harness, "at-least-once");
+    harness.key_press(Key::Enter);
+    wait_until(&mut harness, "playback", |harness| harness.state().view().unwrap().playing);
+    assert!(runs.0.join("exactly-once@app/1").is_dir());
 }
 
 #[test]
@@ -79,15 +146,4 @@ fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
     harness.run_steps(3);
     wait_for_label(&mut harness, "lost-write became likely");
     std::fs::remove_dir_all(&folder).unwrap();
-}
-
-#[test]
-fn a_fork_before_the_chaos_phase_is_rejected() {
-    let mut harness = example_with_fake_program();
-    run(&mut harness, Command::GoTo("1s".parse().unwrap()));
-    harness.key_press(Key::K);
-    harness.run_steps(3);
-    harness.get_by_label("Run it beside this one").click();
-    harness.run_steps(3);
-    wait_for_label(&mut harness, "No fault can begin before the chaos does");
 }

@@ -1,0 +1,121 @@
+//! Arranges the listed scenarios for the gallery, and searches them.
+
+/// A scenario as `odradek scenarios` lists it: its name or file, and its intent.
+pub(crate) type Listed = (String, String);
+
+/// The scenario to begin with.
+pub(crate) const FIRST: &str = "mail";
+
+/// The scenarios that follow [`FIRST`] as cards.
+const FEATURED: [&str; 6] =
+    ["acks-one-loses", "rabbitmq/mail", "activemq/mail", "exactly-once", "rebalance-storm", "split-brain"];
+
+/// The shipped folders in the order shown, each with its title and whether it is open at first.
+const FOLDERS: [(&str, &str, bool); 7] = [
+    ("", "More scenarios", true),
+    ("rabbitmq", "RabbitMQ", true),
+    ("activemq", "ActiveMQ", true),
+    ("hazards", "Hazards: losses that a legal configuration permits", true),
+    ("flaws", "Flaws: historical bugs, switched on", false),
+    ("chaos", "Chaos: random faults", false),
+    ("regressions", "Regressions", false),
+];
+
+/// The scenarios of one folder.
+pub(crate) struct Group<'a> {
+    pub title: &'a str,
+    pub is_open_at_first: bool,
+    pub scenarios: Vec<&'a Listed>,
+}
+
+/// The name without `scenarios/` and `.toml`, such as `rabbitmq/mail`.
+pub(crate) fn short_name(listed: &str) -> &str {
+    let name = listed.strip_prefix("scenarios").and_then(|rest| rest.strip_prefix(['/', '\\'])).unwrap_or(listed);
+    name.strip_suffix(".toml").unwrap_or(name)
+}
+
+/// The scenario with this short name.
+pub(crate) fn find<'a>(all: &'a [Listed], name: &str) -> Option<&'a Listed> {
+    all.iter().find(|(listed, _)| short_name(listed) == name)
+}
+
+/// The featured scenarios that the program has.
+pub(crate) fn featured(all: &[Listed]) -> Vec<&Listed> {
+    FEATURED.iter().filter_map(|name| find(all, name)).collect()
+}
+
+/// The scenarios without a card, by folder. The user's own folders come first.
+pub(crate) fn groups(all: &[Listed]) -> Vec<Group<'_>> {
+    let mut groups: Vec<(Option<usize>, Group)> = Vec::new();
+    for scenario in all {
+        let name = short_name(&scenario.0);
+        if name == FIRST || FEATURED.contains(&name) {
+            continue;
+        }
+        let index = folder_index(name);
+        let (title, is_open_at_first) = index.map_or((folder(name), true), |it| (FOLDERS[it].1, FOLDERS[it].2));
+        match groups.iter_mut().find(|(_, group)| group.title == title) {
+            Some((_, group)) => group.scenarios.push(scenario),
+            None => groups.push((index, Group { title, is_open_at_first, scenarios: vec![scenario] })),
+        }
+    }
+    groups.sort_by_key(|(index, _)| *index);
+    groups.into_iter().map(|(_, group)| group).collect()
+}
+
+fn folder(name: &str) -> &str {
+    name.split_once(['/', '\\']).map_or("", |(folder, _)| folder)
+}
+
+fn folder_index(name: &str) -> Option<usize> {
+    FOLDERS.iter().position(|(known, ..)| *known == folder(name))
+}
+
+/// The scenarios that have every typed word in their name or intent, the best match first.
+pub(crate) fn search<'a>(all: &'a [Listed], typed: &str) -> Vec<&'a Listed> {
+    let typed = short_name(typed.trim()).to_lowercase();
+    let rank = |(listed, intent): &Listed| {
+        let name = short_name(listed).to_lowercase();
+        let last = name.rsplit(['/', '\\']).next().unwrap_or(&name);
+        let has_words = |text: &str| typed.split_whitespace().all(|word| text.contains(word));
+        let tests = [
+            name == typed,
+            last == typed,
+            last.starts_with(&typed),
+            has_words(&name),
+            has_words(&format!("{name} {}", intent.to_lowercase())),
+        ];
+        Some((tests.iter().position(|passes| *passes)?, name != FIRST, folder_index(&name)))
+    };
+    let mut matches: Vec<_> = all.iter().filter_map(|scenario| Some((rank(scenario)?, scenario))).collect();
+    matches.sort_by_key(|(rank, _)| *rank);
+    matches.into_iter().map(|(_, scenario)| scenario).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn listed() -> Vec<Listed> {
+        let names = ["activemq/mail", "chaos/groups", "mail-on-three-brokers", "scenarios/mail.toml", "own/a", "queue"];
+        names.map(|name| (name.to_owned(), "No mail is lost.".to_owned())).into()
+    }
+
+    #[test]
+    fn an_exact_name_is_the_first_match_and_intents_come_last() {
+        let all = listed();
+        let names = |typed| search(&all, typed).into_iter().map(|it| short_name(&it.0)).collect::<Vec<_>>();
+        assert_eq!(names("Mail"), ["mail", "activemq/mail", "mail-on-three-brokers", "own/a", "queue", "chaos/groups"]);
+        assert_eq!(names("lost active"), ["activemq/mail"]);
+        assert_eq!(names("")[0], "mail");
+        assert!(names("nothing").is_empty());
+    }
+
+    #[test]
+    fn scenarios_without_a_card_are_grouped_by_folder_and_chaos_is_folded() {
+        let all = listed();
+        let groups: Vec<_> =
+            groups(&all).iter().map(|it| (it.title, it.scenarios.len(), it.is_open_at_first)).collect();
+        assert_eq!(groups, [("own", 1, true), ("More scenarios", 2, true), ("Chaos: random faults", 1, false)]);
+    }
+}

@@ -1,0 +1,160 @@
+//! Writes the example of a fault that the fork dialog starts with.
+
+use scenario::{FaultForm, FaultGroup, FaultType, Plan, System, Takes};
+use trace::{Name, Partition};
+
+use super::fork::{CLIENT_OUTAGE, OUTAGE, is_client};
+
+/// The names that an example uses.
+pub(crate) struct Targets {
+    /// The selected node, or else the leader of the selected partition or queue.
+    node: String,
+    /// Like `node`, but never a client or a stub.
+    server: String,
+    /// The node whose disk holds the data.
+    disk: String,
+    client: String,
+    consumer: String,
+    partition: String,
+    api: &'static str,
+    brokers: u32,
+    partitions: u32,
+}
+
+impl Targets {
+    fn new(node: Option<Name>, partition: Option<Partition>) -> Targets {
+        let partition = partition.map_or("orders/0".to_owned(), |partition| partition.to_string());
+        let node = node.map_or(format!("leader({partition})"), |node| node.to_string());
+        let (server, disk) = (node.clone(), node.clone());
+        let (client, consumer) = (node.clone(), String::new());
+        Targets { node, server, disk, client, consumer, partition, api: "Produce", brokers: 3, partitions: 3 }
+    }
+
+    /// Takes the names from the selection where the plan has them, and otherwise from the plan.
+    pub fn of(plan: Option<&Plan>, node: Option<Name>, partition: Option<Partition>) -> Targets {
+        let Some(plan) = plan else { return Targets::new(node, partition) };
+        let topics = || plan.topics.iter().filter(|topic| !plan.has_queues() && !topic.name.starts_with("__"));
+        let topic_of = |partition: &Partition| topics().find(|topic| topic.name == partition.topic.as_str());
+        let partition = partition.filter(|it| topic_of(it).is_some_and(|topic| it.index < topic.partitions as i32));
+        let partition = partition.or_else(|| Some(Partition::new(&topics().next()?.name, 0)));
+        let leader = match (plan.system, partition) {
+            (System::ActiveMq, _) => "primary".to_owned(),
+            (_, Some(partition)) => format!("leader({partition})"),
+            _ => "broker-1".to_owned(),
+        };
+        let is_queue_leader = |node: &str| plan.queueing.queues.iter().any(|it| node == format!("leader({})", it.name));
+        let node = node.map(|node| node.to_string()).filter(|it| plan.nodes().contains(it) || is_queue_leader(it));
+        let server = node.clone().filter(|node| !is_client(plan, node) && plan.stub(node).is_none()).unwrap_or(leader);
+        let selected_client = node.clone().filter(|node| is_client(plan, node));
+        let is_selected = |name: &str| plan.group(name).zip(node.as_ref()).is_some_and(|(all, it)| all.contains(it));
+        let consumers = || plan.consumers.iter().filter(|consumer| consumer.group.is_some() || plan.has_queues());
+        let consumer = consumers().find(|consumer| is_selected(&consumer.name)).or(consumers().next());
+        Targets {
+            disk: if plan.system == System::ActiveMq { "store".to_owned() } else { server.clone() },
+            client: selected_client.or_else(|| plan.group("clients")?.into_iter().next()).unwrap_or_default(),
+            consumer: consumer.map(|consumer| consumer.name.clone()).unwrap_or_default(),
+            partition: partition.map(|partition| partition.to_string()).unwrap_or_default(),
+            api: match plan.system {
+                System::Kafka => "Produce",
+                System::RabbitMq => "basic.publish",
+                System::ActiveMq => "transfer",
+            },
+            brokers: plan.cluster.brokers,
+            partitions: partition.as_ref().and_then(topic_of).map_or(1, |topic| topic.partitions),
+            node: node.unwrap_or_else(|| server.clone()),
+            server,
+        }
+    }
+
+    /// The kind of fault that ends the process of the selected node.
+    pub fn crash(&self) -> FaultType {
+        if self.node == self.client && self.node != self.server { FaultType::KillClient } else { FaultType::Crash }
+    }
+
+    /// Writes the TOML for a fault of this kind.
+    pub fn template(&self, form: &FaultForm) -> String {
+        let fault_type = FaultType::parse(form.name).unwrap_or(FaultType::Crash);
+        let node = match fault_type {
+            FaultType::KillClient | FaultType::Hold => &self.client,
+            FaultType::NewAddress | FaultType::PowerLoss => &self.server,
+            _ if fault_type.group() == FaultGroup::Disk => &self.disk,
+            _ => &self.node,
+        };
+        let topic = self.partition.rsplit_once('/').map_or("", |(topic, _)| topic);
+        let quoted = |text: &str| format!("\"{text}\"");
+        let mut text = format!("kind = \"{}\"\n", form.name);
+        let is_wanted = |name: &str| matches!(name, "for" | "down" | "jump");
+        for parameter in form.parameters.iter().filter(|parameter| parameter.required || is_wanted(parameter.name)) {
+            let value = match (parameter.takes, parameter.name) {
+                (Takes::Selector, "nodes") => quoted("brokers"),
+                (Takes::Selector, "to") => quoted("other(brokers)"),
+                (Takes::Selector, _) => quoted(node),
+                (Takes::Duration, "process") => quoted("500ms"),
+                (Takes::Duration, "down") if matches!(fault_type, FaultType::Flap | FaultType::RollingRestart) => {
+                    quoted("2s")
+                }
+                (Takes::Duration, _) if fault_type == FaultType::KillClient => quoted(CLIENT_OUTAGE),
+                (Takes::Duration | Takes::Until, _) => quoted(OUTAGE),
+                (Takes::Latency, _) => "{ p50 = \"200ms\", p99 = \"1s\" }".to_owned(),
+                (Takes::Text, _) => quoted(&self.partition),
+                (Takes::Topic, _) => quoted(topic),
+                (Takes::Consumer, _) => quoted(&self.consumer),
+                (Takes::Ratio, _) => quoted("1%"),
+                (Takes::Bandwidth, _) => quoted("1Mbit/s"),
+                (Takes::Count, _) => (self.partitions * 2).to_string(),
+                (Takes::Counts, _) => format!("{:?}", (1..=self.brokers).rev().take(3).collect::<Vec<_>>()),
+                (Takes::Boolean, _) => "true".to_owned(),
+                (Takes::Api, _) => quoted(self.api),
+                (Takes::Settings, _) => "{ min.insync.replicas = 1 }".to_owned(),
+                _ => quoted(""),
+            };
+            text += &format!("{} = {value}\n", parameter.name);
+        }
+        text
+    }
+}
+
+/// Writes the TOML for a fault of this kind that targets the selected node or partition.
+pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<Partition>) -> String {
+    Targets::new(node, partition).template(form)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plan(scenario: &str) -> Plan {
+        let text =
+            std::fs::read_to_string(format!("{}/../../../scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR")));
+        scenario::Scenario::parse(scenario, &text.unwrap()).unwrap().resolve(1, None).unwrap()
+    }
+
+    #[test]
+    fn the_example_of_every_kind_is_valid_on_every_broker_for_every_selection() {
+        let mut problems = Vec::new();
+        for plan in ["mail", "rabbitmq/mail", "activemq/mail"].map(plan) {
+            let client = plan.group("clients").unwrap().remove(0);
+            for node in [None, Some("auditor"), Some("leader(mail)"), Some(client.as_str())] {
+                let targets = Targets::of(Some(&plan), node.map(Name::new), Some(Partition::new("gone", 0)));
+                // A topic can be created only if the plan leaves it out at the start.
+                for fault_type in plan.system.catalogue().faults().filter(|it| *it != FaultType::CreateTopic) {
+                    let fault = targets.template(fault_type.form());
+                    let parsed = Plan::parse("plan", &format!("{}\n[[fault]]\nat = \"1s\"\n{fault}", plan.to_toml()));
+                    problems.extend(parsed.err().map(|error| format!("{}: {error}", plan.name)));
+                }
+            }
+        }
+        assert!(problems.is_empty(), "{}", problems.join("\n"));
+    }
+
+    #[test]
+    fn the_example_crashes_the_leader_of_the_selected_partition_or_the_selected_client() {
+        let example = |node: Option<&str>| {
+            let targets = Targets::of(Some(&plan("mail")), node.map(Name::new), Some(Partition::new("email", 2)));
+            targets.template(targets.crash().form())
+        };
+        assert_eq!(example(None), "kind = \"crash\"\nnode = \"leader(email/2)\"\ndown = \"25s\"\n");
+        let client = "kind = \"kill-client\"\nnode = \"mail-service-1\"\ndown = \"10s\"\n";
+        assert_eq!(example(Some("mail-service-1")), client);
+    }
+}
