@@ -10,6 +10,7 @@ use figures::text::{counted, format_time, grouped};
 use scenario::Scenario;
 use trace::{EventKind, Name, broker_name};
 use visualizer_ui::app::story::Story;
+use visualizer_ui::layout::map::overlapping_labels;
 use visualizer_ui::layout::result_table;
 use visualizer_ui::model::{Model, Periods, load};
 
@@ -19,6 +20,8 @@ use crate::support::{Folder, file, odradek, runs_all_seeds};
 const SAMPLE: [&str; 3] = ["acks-one-loses", "activemq/mail", "rabbitmq/mail"];
 /// The number of tests among which the runs are divided.
 const SHARDS: usize = 4;
+/// The size of the map in a window of 1280x800, in points.
+const MAP_SIZE: (f32, f32) = (860.0, 440.0);
 
 /// One run as the terminal, the report and the app show it.
 struct Views {
@@ -50,6 +53,7 @@ impl Views {
         views.compare_groups();
         views.compare_stories();
         views.compare_leaders();
+        views.check_map();
         views.mismatches.iter_mut().for_each(|mismatch| mismatch.insert_str(0, &format!("{name}: ")));
         views
     }
@@ -63,28 +67,35 @@ impl Views {
 
     fn compare_counts(&mut self) {
         let topics = self.table("duplicated  lost");
-        let column = |from_end: usize| topics.iter().map(|row| row[row.len() - from_end].parse::<u64>().unwrap()).sum();
+        // A message that was routed to several queues counts in the row of each, and once in the total.
+        let column = |from_end: usize| {
+            let counts = topics.iter().map(|row| row[row.len() - from_end].parse::<u64>().unwrap());
+            let sum = counts.clone().sum();
+            (if self.model.has_queues() { counts.max().unwrap_or(0) } else { sum })..=sum
+        };
+        let exactly = |count: u64| count..=count;
         let screen = squeeze(&self.screen);
         let fates = between(&screen, "what became of", "oracle checks").next().unwrap_or_default();
-        let printed: [(&str, u64); 4] = [
+        let printed = [
             ("lost", column(1)),
             ("stored twice", column(2)),
             // The lines of causes repeat a count, with a colon.
-            ("processed again", sum_before(&fates.replace("again:", ":"), " processed again")),
-            ("aborted", sum_before(&screen, " acknowledged records aborted:")),
+            ("processed again", exactly(sum_before(&fates.replace("again:", ":"), " processed again"))),
+            ("aborted", exactly(sum_before(&screen, " acknowledged records aborted:"))),
         ];
         let figures = self.model.outcome().expect("the verdict is beside the trace").figures();
         let banner = Story::of(&self.model).sentence;
-        for (label, count) in printed {
+        for (label, printed) in printed {
             let shown = figures.iter().find(|figure| figure.label == label).and_then(|figure| figure.count);
+            let count = shown.unwrap_or(0);
             let is_in_banner = match label {
                 "lost" => {
                     banner.starts_with(&if count == 0 { "No ".to_owned() } else { format!("{} of ", grouped(count)) })
                 }
                 _ => count == 0 || banner.contains(&format!(" {} {label}", grouped(count))),
             };
-            if shown.unwrap_or(0) != count || !is_in_banner {
-                self.mismatches.push(format!("the terminal has {count} {label}, the app {shown:?} and `{banner}`"));
+            if !printed.contains(&count) || !is_in_banner {
+                self.mismatches.push(format!("the terminal has {printed:?} {label}, the app {shown:?} and `{banner}`"));
             }
         }
         if !self.page.contains(&format!("<p class=\"headline\">{banner}</p>")) {
@@ -162,6 +173,19 @@ impl Views {
         }
         mismatches.extend((compared == 0).then(|| "the report has no leader's bar".to_owned()));
         self.mismatches.extend(mismatches);
+    }
+
+    /// Lays the map out at five instants, one of them two seconds after the first fault.
+    fn check_map(&mut self) {
+        let end = self.model.span().1;
+        let after_fault =
+            self.model.outline().faults.first().map_or(end / 8, |fault| end.min(fault.at + 2_000_000_000));
+        for time in [after_fault, end / 4, end / 2, end / 4 * 3, end] {
+            let overlaps = overlapping_labels(&self.model, time, MAP_SIZE);
+            if !overlaps.is_empty() {
+                self.mismatches.push(format!("labels overlap on the map at {}: {overlaps:?}", format_time(time)));
+            }
+        }
     }
 
     /// The app's leaders of a partition or queue at a time in ns. An empty `subject` stands for ActiveMQ's primary.

@@ -380,7 +380,7 @@ pub enum Format {
 /// `odradek view`
 #[derive(Args)]
 pub struct View {
-    /// A trace file or a run directory; without one, the visualizer begins with its example.
+    /// A trace file or a run directory; without one, the app opens its gallery of scenarios.
     pub trace: Option<PathBuf>,
     /// Where to begin: violation:1, a time such as 12.5s, or event:N.
     #[arg(long, value_name = "PLACE")]
@@ -391,6 +391,9 @@ pub struct View {
     /// Show this trace beside it, with the first difference between both.
     #[arg(long, value_name = "TRACE")]
     pub beside: Option<String>,
+    /// The panels to begin with.
+    #[arg(long, value_parser = ["watch", "investigate", "log", "output"])]
+    pub layout: Option<String>,
 }
 
 /// `odradek new`

@@ -22,7 +22,8 @@ pub fn view(arguments: &View) -> Result<Status, CliError> {
     })?;
     let mut command = Command::new(&program);
     command.args(&arguments.trace);
-    for (flag, value) in [("--at", &arguments.at), ("--focus", &arguments.focus), ("--beside", &arguments.beside)] {
+    let View { at, focus, beside, layout, .. } = arguments;
+    for (flag, value) in [("--at", at), ("--focus", focus), ("--beside", beside), ("--layout", layout)] {
         if let Some(value) = value {
             command.args([flag, value]);
         }

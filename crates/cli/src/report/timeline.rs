@@ -76,10 +76,10 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
     }
 }
 
-/// Drops a bar's remark in parentheses if the text does not fit, and truncates the rest.
+/// Fits a bar's label: `broker-1 (epoch 2)` loses its remark, and `no leader` becomes `none`.
 fn shorten(text: &str, max_chars: usize) -> String {
-    let is_long = text.chars().count() > max_chars;
-    truncate(text.split_once(" (").filter(|_| is_long).map_or(text, |(start, _)| start), max_chars)
+    let short = if text.starts_with("no ") { "none" } else { text.split_once(" (").map_or(text, |(start, _)| start) };
+    truncate(if text.chars().count() > max_chars { short } else { text }, max_chars)
 }
 
 fn rounded(coordinate: f64) -> String {

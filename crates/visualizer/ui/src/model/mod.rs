@@ -50,7 +50,7 @@ pub use kafka::groups::{Generation, GroupHistory, Groups, Owned};
 pub use kafka::history::{ControllerSpan, IsrStep, Removal};
 pub use kafka::transactions::{Transaction, Transactions};
 pub use life::{Life, LifeStep, ReaderFate};
-pub use life_event::LifeEvent;
+pub use life_event::{AbortReason, LifeEvent};
 pub use likelihood::{Likelihood, LikelyJump, LikelyPoint};
 pub use link::{At, FocusLink};
 pub use load::{LoadError, Loaded, Loading, Progress, load, parse_bytes};
