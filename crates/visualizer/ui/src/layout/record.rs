@@ -23,7 +23,7 @@ pub fn describe_fates(life: &Life) -> Vec<FateLabel> {
         (Some(LifeEvent::Failed(_)), _) => line("not written", true),
         (Some(_), _) => line("of unknown outcome", true),
         (None, _) if life.aborted && life.fates.iter().all(|it| it.fate == Fate::Unread) => {
-            line("its transaction was aborted: it counts for no one", false)
+            line("it counts for no one", false)
         }
         (None, false) => life.fates.iter().map(describe_reader_fate).collect(),
         (None, true) if life.lost => line("lost", true),

@@ -79,7 +79,7 @@ impl LifeEvent {
             LifeEvent::Appended(offset, epoch) if epoch < 0 => format!("appended it at offset {offset}"),
             LifeEvent::Appended(offset, epoch) => format!("appended it at offset {offset}, epoch {epoch}"),
             LifeEvent::Replicated => "replicated it".into(),
-            LifeEvent::Committed => "committed it: the high watermark passed it".into(),
+            LifeEvent::Committed => "moved the high watermark past it".into(),
             LifeEvent::Acknowledged => "got the acknowledgement".into(),
             LifeEvent::Failed(error) => format!("could not write it: {error}"),
             LifeEvent::Unknown(error) => format!("does not know whether it was written: {error}"),

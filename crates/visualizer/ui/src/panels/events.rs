@@ -113,7 +113,11 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, height: f32, commands: &
     let (rows, font) = if height > ROW_HEIGHT { (2, FontId::proportional(11.0)) } else { (1, crate::panels::body()) };
     let mut job = LayoutJob::default();
     append_node(scene, &mut job, row.node, font.clone(), tokens.muted);
-    job.append(&crate::app::fonts::readable(ui.ctx(), &row.text).0, 0.0, text_format(font, tokens.text));
+    job.append(
+        &format!(": {}", crate::app::fonts::readable(ui.ctx(), &row.text).0),
+        0.0,
+        text_format(font, tokens.text),
+    );
     job.sections.iter_mut().for_each(|section| section.format.color = dim(section.format.color));
     (job.wrap.max_width, job.wrap.max_rows) = ((rect.width() - TEXT_LEFT - 6.0).max(20.0), rows);
     let text = painter.layout_job(job);
@@ -134,8 +138,8 @@ pub(super) fn text_format(font_id: FontId, color: Color32) -> TextFormat {
     TextFormat { font_id, color, ..TextFormat::default() }
 }
 
-/// Appends a node's name and a space to a text. A broker has its own colour, and any other node has `neutral`.
+/// Appends a node's name to a text. A broker has its own colour, and any other node has `neutral`.
 pub(super) fn append_node(scene: &Scene, job: &mut LayoutJob, node: Name, font: FontId, neutral: Color32) {
     let colour = trace::broker_id(node).map_or(neutral, |id| scene.tokens.broker(id));
-    job.append(&format!("{} ", node::label(scene.model, node)), 0.0, text_format(font, colour));
+    job.append(node::label(scene.model, node), 0.0, text_format(font, colour));
 }

@@ -186,8 +186,8 @@ fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &m
     let glyph = if step.fault { "\u{26a1}" } else { "\u{2190}" };
     let colour = if step.fault { tokens.fault } else { tokens.text };
     let label = format!("why {i}: {} {}", step.node, step.text);
-    let response =
-        Entry { glyph, node: step.node, text: &step.text, colour, time: &step.time }.show(scene, ui, false, &label);
+    let response = Entry { glyph, node: step.node, text: &format!(": {}", step.text), colour, time: &step.time }
+        .show(scene, ui, false, &label);
     if response.clicked() {
         commands.push(Command::Event(step.index));
     }
@@ -239,8 +239,8 @@ fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &
             let Some(event) = scene.model.events().get(index) else { continue };
             let description = scene.model.describe(event);
             let label = format!("effect {}: {} {description}", i + 1, event.node);
-            let (colour, time) = (scene.tokens.text, &format_time(event.at));
-            let entry = Entry { glyph: "\u{2192}", node: event.node, text: &description, colour, time };
+            let (colour, time, text) = (scene.tokens.text, &format_time(event.at), &format!(": {description}"));
+            let entry = Entry { glyph: "\u{2192}", node: event.node, text, colour, time };
             if entry.show(scene, ui, false, &label).clicked() {
                 commands.push(Command::Event(index));
             }
@@ -256,6 +256,7 @@ fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &
 pub(super) struct Entry<'a> {
     pub glyph: &'a str,
     pub node: Name,
+    /// The text after the node's name, beginning with its separator.
     pub text: &'a str,
     pub colour: Color32,
     pub time: &'a str,

@@ -1,14 +1,15 @@
 //! Paints the outline: violations, faults, partitions and groups or queues, nodes and marks, with their state at the focus.
 
-use egui::{RichText, Ui};
+use egui::{Color32, RichText, Ui};
 use trace::Name;
 
 use crate::app::command::Command;
 use crate::layout::{format_time, is_controller};
 use crate::model::wording::node::{condition, runner_job};
 use crate::model::{At, Severity};
+use crate::panels::events::text_format;
 use crate::panels::kafka::outline::{show_aborts, show_groups, show_partitions};
-use crate::panels::{Scene, line, queues, severity_colour, severity_glyph, small};
+use crate::panels::{Scene, body, line, queues, severity_colour, severity_glyph, small};
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -90,7 +91,8 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             }
             let active_for =
                 if active { format!("+{}", format_time(now.saturating_sub(item.at))) } else { format_time(item.at) };
-            let shown = first_that_fits(ui, name.split_once(' ').map_or("", |(_, name)| name), [&active_for, ""]);
+            let seconds = format!("{} s", item.at / 1_000_000_000);
+            let shown = first_that_fits(ui, name.split_once(' ').map_or("", |(_, name)| name), [&active_for, &seconds]);
             let response = line(ui, scene.view.focus.event == item.index, text, shown, &label).on_hover_text(tip);
             if response.clicked() {
                 commands.push(Command::Event(item.index));
@@ -103,7 +105,7 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 pub(super) fn first_that_fits<'a>(ui: &Ui, name: &str, candidates: [&'a str; 2]) -> &'a str {
     /// The width of the glyph before the name, the row's padding and the gap between the two texts, in points.
     const MARGINS: f32 = 36.0;
-    let width = |text: &str, font| ui.painter().layout_no_wrap(text.into(), font, egui::Color32::PLACEHOLDER).size().x;
+    let width = |text: &str, font| ui.painter().layout_no_wrap(text.into(), font, Color32::PLACEHOLDER).size().x;
     let room = ui.available_width() - width(name, egui::TextStyle::Button.resolve(ui.style())) - MARGINS;
     candidates.into_iter().find(|candidate| width(candidate, small()) <= room).unwrap_or("")
 }
@@ -143,17 +145,27 @@ fn show_node(scene: &Scene, ui: &mut Ui, node: Name, commands: &mut Vec<Command>
     let job = runner_job(scene.model, node);
     let long = job.or_else(|| role_of(scene, node)).map_or(status.clone(), |role| format!("{role}, {status}"));
     let shown = first_that_fits(ui, node.as_str(), [&long, job.unwrap_or(&status)]);
-    let mut text = egui::text::LayoutJob::default();
     let name_colour = trace::broker_id(node).map_or(tokens.text, |id| tokens.broker(id));
-    text.append(glyph, 0.0, super::events::text_format(super::body(), glyph_colour));
-    text.append(node.as_str(), 6.0, super::events::text_format(super::body(), name_colour));
     let (selected, label) = (scene.view.focus.node == Some(node), format!("node {node}: {long}"));
-    let button = egui::Button::selectable(selected, text).truncate().min_size(egui::vec2(ui.available_width(), 18.0));
-    let response = ui.add(button.right_text(RichText::new(shown).small().color(status_colour)));
-    response.widget_info(|| egui::WidgetInfo::selected(egui::accesskit::Role::Button, true, selected, &label));
+    let parts = [(glyph, glyph_colour), (node.as_str(), name_colour), (shown, status_colour)];
+    let response = marked_line(ui, selected, parts, &label);
     if response.on_hover_text(&label).clicked() {
         commands.push(Command::Node(node));
     }
+}
+
+/// Adds a clickable row of a glyph, a name and a text at the right end, each in its own colour.
+pub(super) fn marked_line(ui: &mut Ui, selected: bool, parts: [(&str, Color32); 3], label: &str) -> egui::Response {
+    const GLYPH_WIDTH: f32 = 15.0;
+    let [(glyph, glyph_colour), (name, name_colour), (right, right_colour)] = parts;
+    let space = GLYPH_WIDTH - ui.painter().layout_no_wrap(glyph.into(), body(), glyph_colour).size().x;
+    let mut text = egui::text::LayoutJob::default();
+    text.append(glyph, 0.0, text_format(body(), glyph_colour));
+    text.append(name, space.max(2.0), text_format(body(), name_colour));
+    let button = egui::Button::selectable(selected, text).truncate().min_size(egui::vec2(ui.available_width(), 18.0));
+    let response = ui.add(button.right_text(RichText::new(right).small().color(right_colour)));
+    response.widget_info(|| egui::WidgetInfo::selected(egui::accesskit::Role::Button, true, selected, label));
+    response
 }
 
 pub(super) fn matches_filter(scene: &Scene, name: &str) -> bool {

@@ -118,12 +118,15 @@ pub fn steps_of(life: &Life) -> Vec<Step> {
 
 /// Shows the selected record's fates and the steps of its life.
 pub fn show_life(scene: &Scene, life: &Life, ui: &mut Ui, commands: &mut Vec<Command>) {
-    describe_fates(life).iter().for_each(|fate| show_fate(scene, ui, &fate.words, fate.bad));
     for step in &life.steps {
         if let LifeEvent::Aborted(reason) = step.what {
-            ui.label(RichText::new(format!("\u{25b2} aborted: {}", reason.describe())).color(scene.tokens.waiting));
+            ui.label(
+                RichText::new(format!("\u{25b2} its transaction was aborted: {}", reason.describe()))
+                    .color(scene.tokens.waiting),
+            );
         }
     }
+    describe_fates(life).iter().for_each(|fate| show_fate(scene, ui, &fate.words, fate.bad));
     if let Some((_, fault)) = life.blame {
         show_blame(scene, ui, "record", fault, commands);
     }
@@ -176,7 +179,8 @@ fn show_step(scene: &Scene, ui: &mut Ui, i: usize, step: &Step, commands: &mut V
         (false, false) => "\u{25cb}",
     };
     let description = format!("{} {}", event.node, step.text);
-    let entry = Entry { glyph, node: event.node, text: &step.text, colour, time: &format_time(event.at) };
+    let text = &format!(" {}", step.text);
+    let entry = Entry { glyph, node: event.node, text, colour, time: &format_time(event.at) };
     if entry.show(scene, ui, step.index == now, &format!("life {}: {description}", i + 1)).clicked() {
         commands.push(Command::Scrub(step.index));
     }

@@ -9,7 +9,7 @@ use crate::layout::{Health, Thing, format_time, worst_first};
 use crate::model::Severity;
 use crate::model::wording::counted;
 use crate::model::wording::kafka::group_state;
-use crate::panels::outline::{first_that_fits, matches_filter, section};
+use crate::panels::outline::{first_that_fits, marked_line, matches_filter, section};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
 /// The limit on partitions in one list. The filter finds the others.
@@ -50,14 +50,20 @@ fn show_partition(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &m
     let health = scene.model.health(&scene.state, partition);
     let severity = health.as_ref().map_or(Severity::Trace, |health| health.severity);
     let [long, short] = health.as_ref().map_or(["not created".into(), String::new()], Health::labels);
-    let (glyph, colour) = match severity {
-        Severity::Trace | Severity::Normal => ("\u{25cf}", scene.tokens.text),
-        severity => (severity_glyph(severity), severity_colour(scene.tokens, severity)),
+    let leader = scene.state.partitions.get(&partition).and_then(|stored| stored.leader);
+    let (glyph, glyph_colour, colour) = match severity {
+        Severity::Trace | Severity::Normal => {
+            ("\u{25cf}", leader.map_or(scene.tokens.absent, |id| scene.tokens.broker(id)), scene.tokens.text)
+        }
+        _ => {
+            (severity_glyph(severity), severity_colour(scene.tokens, severity), severity_colour(scene.tokens, severity))
+        }
     };
-    let text = RichText::new(format!("{glyph} {partition}")).color(colour);
     let shown = first_that_fits(ui, &partition.to_string(), [&long, &short]);
     let selected = scene.view.focus.partition == Some(partition);
-    let response = line(ui, selected, text, shown, &format!("partition {partition}: {long}"));
+    let (name, label) = (partition.to_string(), format!("partition {partition}: {long}"));
+    let response =
+        marked_line(ui, selected, [(glyph, glyph_colour), (&name, colour), (shown, scene.tokens.muted)], &label);
     let response = match health {
         Some(health) => response.on_hover_text(health.sentence()),
         None => response,

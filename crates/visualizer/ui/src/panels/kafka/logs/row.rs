@@ -62,7 +62,7 @@ fn paint_epochs(frame: &Frame, row: &ReplicaRow, bottom: f32) {
     for run in row.runs.iter().filter(|run| run.width > 30.0) {
         let epoch = format!("epoch {}", run.epoch);
         let leader = frame.scene.model.leader_of_epoch(frame.view.partition, run.epoch);
-        let long = leader.map_or(epoch.clone(), |id| format!("{epoch}, led by broker-{id}"));
+        let long = leader.map_or(epoch.clone(), |id| format!("{epoch}, when broker-{id} led"));
         let at = (Pos2::new(frame.area.left() + run.x + 1.0, bottom - 1.5), Align2::LEFT_BOTTOM);
         frame.first_that_fits(at, run.width - 4.0, &[&long, &epoch], tiny(), frame.scene.tokens.muted);
     }
