@@ -2,12 +2,13 @@
 
 use egui::text::LayoutJob;
 use egui::{Color32, Response, RichText, Ui};
+use figures::text::counted;
 use trace::Name;
 
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::{Inspection, RangeSummary, Thing, WhyLink, WhyStep, format_time, grouped, subject};
-use crate::model::wording::{counted, node};
+use crate::model::wording::node;
 use crate::model::{RecordId, Severity};
 use crate::panels::events::{append_node, text_format};
 use crate::panels::{Scene, queue, severity_colour, severity_glyph};
@@ -142,7 +143,7 @@ fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let steps = &inspection.why;
-    section(ui, "Why", &counted(steps.len(), "step"), true, |ui| {
+    section(ui, "Why", &counted(steps.len() as u64, "step"), true, |ui| {
         let mut seen_subjects = std::collections::BTreeSet::new();
         let mut repeats = 0;
         for (i, step) in steps.iter().enumerate().skip(1) {
@@ -172,7 +173,7 @@ fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &m
 fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &mut Vec<Command>) {
     let tokens = scene.tokens;
     if step.folded > 0 {
-        let folded = format!("   \u{2026} {} between, such as frames", counted(step.folded, "step"));
+        let folded = format!("   \u{2026} {} between, such as frames", counted(step.folded as u64, "step"));
         ui.label(RichText::new(folded).small().color(tokens.muted));
     }
     let link_caption = match step.link {

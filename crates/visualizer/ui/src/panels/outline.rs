@@ -135,23 +135,33 @@ fn role_of(scene: &Scene, node: Name) -> Option<&'static str> {
 }
 
 fn show_node(scene: &Scene, ui: &mut Ui, node: Name, commands: &mut Vec<Command>) {
-    let tokens = scene.tokens;
     let (status, severity) = condition(&scene.state, node);
-    let (glyph, glyph_colour, status_colour) = match severity {
+    let job = runner_job(scene.model, node);
+    let long = job.or_else(|| role_of(scene, node)).map_or(status.clone(), |role| format!("{role}, {status}"));
+    let shown = first_that_fits(ui, node.as_str(), [&long, job.unwrap_or(&status)]);
+    let (selected, label) = (scene.view.focus.node == Some(node), format!("node {node}: {long}"));
+    if node_line(scene, ui, selected, (node, severity), shown, &label).on_hover_text(&label).clicked() {
+        commands.push(Command::Node(node));
+    }
+}
+
+/// Adds a clickable row for a node in a condition of this severity. A broker's name has its colour in any condition.
+pub(super) fn node_line(
+    scene: &Scene,
+    ui: &mut Ui,
+    selected: bool,
+    (node, severity): (Name, Severity),
+    right: &str,
+    label: &str,
+) -> egui::Response {
+    let tokens = scene.tokens;
+    let (glyph, glyph_colour, right_colour) = match severity {
         Severity::Trace => ("\u{25cb}", tokens.absent, tokens.muted),
         Severity::Normal => ("\u{25cf}", tokens.node(node), tokens.muted),
         _ => (severity_glyph(severity), severity_colour(tokens, severity), severity_colour(tokens, severity)),
     };
-    let job = runner_job(scene.model, node);
-    let long = job.or_else(|| role_of(scene, node)).map_or(status.clone(), |role| format!("{role}, {status}"));
-    let shown = first_that_fits(ui, node.as_str(), [&long, job.unwrap_or(&status)]);
     let name_colour = trace::broker_id(node).map_or(tokens.text, |id| tokens.broker(id));
-    let (selected, label) = (scene.view.focus.node == Some(node), format!("node {node}: {long}"));
-    let parts = [(glyph, glyph_colour), (node.as_str(), name_colour), (shown, status_colour)];
-    let response = marked_line(ui, selected, parts, &label);
-    if response.on_hover_text(&label).clicked() {
-        commands.push(Command::Node(node));
-    }
+    marked_line(ui, selected, [(glyph, glyph_colour), (node.as_str(), name_colour), (right, right_colour)], label)
 }
 
 /// Adds a clickable row of a glyph, a name and a text at the right end, each in its own colour.

@@ -1,9 +1,8 @@
 //! Plain words for the events and changes of Kafka and ZooKeeper.
 
+use figures::text::{broker_ids, counted};
 use state::Change;
 use trace::{BrokerList, EventKind, GroupState};
-
-use super::counted;
 
 const GROUP_STATES: [GroupState; 5] = [
     GroupState::Empty,
@@ -41,7 +40,7 @@ pub(super) fn describe(kind: &EventKind) -> Option<String> {
         K::IsrChanged { partition, isr, .. } => format!("{partition} now has {}", in_sync(*isr)),
         K::IsrRefused { partition, .. } => format!("a change of the in-sync replicas of {partition} is rejected"),
         K::GroupStateChanged { group, state, generation, members } => {
-            let members = counted(*members as usize, "member");
+            let members = counted(u64::from(*members), "member");
             format!("group {group} is {}, generation {generation}, {members}", group_state(*state))
         }
         _ => return None,
@@ -54,7 +53,7 @@ fn zab_change(zxid: u64) -> String {
 }
 
 fn in_sync(isr: BrokerList) -> String {
-    format!("in sync: {}", sorted_ids(&isr.to_string()))
+    format!("in sync: {}", broker_ids(isr))
 }
 
 /// Turns `3,1` into `1, 3`.

@@ -49,11 +49,6 @@ pub(crate) fn reword_changes(changes: Vec<Change>) -> Vec<Change> {
     changes.into_iter().map(kafka::reword_change).filter(|change| change.before != change.after).collect()
 }
 
-/// A number with its noun, such as `1 member` or `2 members`.
-pub(crate) fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
 #[cfg(test)]
 mod tests {
     use trace::{BrokerList, GroupState, Name};

@@ -1,13 +1,13 @@
 //! Paints the outline's sections for partitions, consumer groups and aborted transactions.
 
 use egui::{RichText, Ui};
+use figures::text::counted;
 use state::is_internal;
 use trace::{GroupState, Partition};
 
 use crate::app::command::Command;
 use crate::layout::{Health, Thing, format_time, worst_first};
 use crate::model::Severity;
-use crate::model::wording::counted;
 use crate::model::wording::kafka::group_state;
 use crate::panels::outline::{first_that_fits, marked_line, matches_filter, section};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
@@ -96,7 +96,7 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             }
             for member in group.members.values() {
                 let (selected, owns) = (scene.view.focus.node == Some(member.client), member.describe_assignment());
-                let count = counted(member.assigned.len(), "partition");
+                let count = counted(member.assigned.len() as u64, "partition");
                 let text = RichText::new(format!("   {}", member.client)).color(scene.tokens.muted);
                 let label = format!("member {} of {name}: {owns}", member.client);
                 let shown = first_that_fits(ui, member.client.as_str(), [&owns, &count]);
@@ -118,7 +118,7 @@ pub fn show_aborts(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         let past = aborts.partition_point(|abort| abort.index <= scene.view.focus.event);
         let first = past.saturating_sub(MAX_ABORTS / 2).min(aborts.len().saturating_sub(MAX_ABORTS));
         for abort in aborts.iter().skip(first).take(MAX_ABORTS) {
-            let (time, records) = (format_time(scene.model.at(abort.index)), counted(abort.records, "record"));
+            let (time, records) = (format_time(scene.model.at(abort.index)), counted(abort.records as u64, "record"));
             let label =
                 format!("transaction of {} with {records}, aborted at {time}: {}", abort.id, abort.reason.describe());
             let text = RichText::new(format!("{}, {records}", abort.id)).color(scene.tokens.text);

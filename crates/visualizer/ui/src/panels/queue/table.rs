@@ -1,6 +1,6 @@
 //! Paints the queues at the focus: as a table with the details of the selected queue, and as a section of the outline.
 
-use egui::{Color32, RichText, Ui, WidgetInfo, accesskit::Role};
+use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
 use trace::Name;
 
 use crate::app::command::Command;
@@ -8,7 +8,7 @@ use crate::app::layouts::Preset;
 use crate::layout::{QueueRow, Thing, grouped, queue_details, queue_rows};
 use crate::model::Severity;
 use crate::model::wording::node::condition;
-use crate::panels::outline::{first_that_fits, matches_filter, section};
+use crate::panels::outline::{first_that_fits, matches_filter, node_line, section};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
 /// The limit on queues in one list. The outline's filter finds the others.
@@ -128,25 +128,21 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
     }
     for (message, text) in &details.messages {
         let (name, selected) = (scene.model.message_name(*message), Some(Thing::Message(*message)));
-        if show_line(ui, scene.view.focus.thing == selected, &name, scene.tokens.text, text) {
+        let label = format!("{name}: {text}");
+        if line(ui, scene.view.focus.thing == selected, RichText::new(name), text, &label).clicked() {
             commands.push(Command::Message(*message));
         }
     }
 }
 
 fn show_node(scene: &Scene, ui: &mut Ui, node: Name, text: &str, commands: &mut Vec<Command>) {
-    let colour = trace::broker_id(node).map_or(scene.tokens.text, |id| scene.tokens.broker(id));
-    let text = match condition(&scene.state, node) {
-        (problem, Severity::Warning | Severity::Error) if !text.starts_with(&problem) => format!("{text}, {problem}"),
-        _ => text.to_owned(),
-    };
-    if show_line(ui, scene.view.focus.thing == Some(Thing::Node(node)), node.as_str(), colour, &text) {
+    let (problem, severity) = condition(&scene.state, node);
+    let is_untold = severity > Severity::Normal && !text.starts_with(&problem);
+    let text = if is_untold { format!("{text}, {problem}") } else { text.to_owned() };
+    let selected = scene.view.focus.thing == Some(Thing::Node(node));
+    if node_line(scene, ui, selected, (node, severity), &text, &format!("{node}: {text}")).clicked() {
         commands.push(Command::Node(node));
     }
-}
-
-fn show_line(ui: &mut Ui, selected: bool, name: &str, colour: Color32, text: &str) -> bool {
-    line(ui, selected, RichText::new(name).color(colour), text, &format!("{name}: {text}")).clicked()
 }
 
 /// Lists the queues in the outline, the unhealthy ones first.

@@ -250,3 +250,24 @@ fn consumers(model: &Model, state: &ClusterState, view: &LogView) -> Vec<Consume
     }
     flags.into_values().collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_consumer_has_the_lag_of_its_group_and_a_cell_the_leader_of_its_epoch() {
+        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail/trace.jsonl.zst");
+        let model = crate::model::load(&path).wait().unwrap().model;
+        let partition = Partition::new("email", 0);
+        let mut lags = Vec::new();
+        for index in (model.index_at(17_000_000_000)..model.index_at(19_000_000_000)).step_by(5) {
+            let state = model.state_at(index);
+            let logs = replica_logs(&model, &state, index, &LogView::tail(&state, partition, 100.0));
+            assert_eq!(logs.consumers[0].lag, model.health(&state, partition).unwrap().readers[0].lag);
+            lags.push(logs.consumers[0].lag);
+        }
+        assert!(lags.iter().any(|lag| *lag > 0));
+        assert_eq!([0, 1, 99].map(|epoch| model.leader_of_epoch(partition, epoch)), [Some(2), Some(3), None]);
+    }
+}

@@ -3,6 +3,9 @@
 use state::ClusterState;
 use trace::Partition;
 
+/// The space after the end of the log, for its marks and the consumers' flags, in points.
+const END_MARGIN: f32 = 10.0;
+
 /// The visible part of a partition's logs.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct LogView {
@@ -36,12 +39,16 @@ impl LogView {
         LogView { partition, first: first as f64, cell, width, graveyard: false }
     }
 
+    /// Widens the cells so that a whole number of them fills the view.
+    pub(crate) fn stretched(self) -> LogView {
+        let room = self.width - END_MARGIN;
+        LogView { cell: room / (room / self.cell).floor().max(1.0), ..self }
+    }
+
     /// Scrolls to the selected offset, or else to the end of the longest log.
     pub(crate) fn following(self, state: &ClusterState, selected: Option<i64>) -> LogView {
-        /// The space after the end of the log, for its marks and the consumers' flags, in points.
-        const MARGIN: f32 = 10.0;
-        let visible = f64::from((self.width - MARGIN) / self.cell);
-        let at_end = (max_log_end(state, self.partition) as f64 - visible).ceil();
+        let visible = f64::from((self.width - END_MARGIN) / self.cell).round();
+        let at_end = max_log_end(state, self.partition) as f64 - visible;
         // A selected offset may be past the end, and is then shown as an empty frame.
         let first = selected.map_or(at_end, |offset| (offset as f64 - visible * 0.45).floor().min(at_end + 2.0));
         LogView { first: first.max(0.0), ..self }

@@ -19,7 +19,7 @@ const LINE_HEIGHT: f32 = 11.0;
 /// The space beside a cell's text, including the gap to the next cell, in points.
 const PADDING: f32 = 5.0;
 /// The width of a cell that has room for `commit` and `aborted`.
-const TRANSACTION_WIDTH: f32 = 42.0;
+const TRANSACTION_WIDTH: f32 = 41.0;
 /// Keys that need wider cells than this are shown only after zooming in.
 const MAX_NATURAL_WIDTH: f32 = 64.0;
 /// The width from which the start of a long key or value says enough to be shown.
@@ -32,7 +32,7 @@ pub(super) fn natural_width(scene: &Scene, ui: &Ui, partition: Partition) -> f32
     let Some(key) = scene.model.long_key(partition) else { return least };
     let key = fonts::start_of(key, 32);
     let (key, _) = fonts::readable(ui.ctx(), &key);
-    let needed = ui.painter().layout_no_wrap(key.into_owned(), tiny(), Color32::PLACEHOLDER).size().x + PADDING + 2.0;
+    let needed = ui.painter().layout_no_wrap(key.into_owned(), tiny(), Color32::PLACEHOLDER).size().x + PADDING + 1.0;
     if needed <= MAX_NATURAL_WIDTH { needed.ceil().max(least) } else { least }
 }
 

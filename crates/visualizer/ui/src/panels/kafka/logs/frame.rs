@@ -7,7 +7,7 @@ use crate::panels::Scene;
 
 pub(super) const RULER_HEIGHT: f32 = 14.0;
 /// The height of the line with a replica's name, role and offsets.
-pub(super) const HEADER_HEIGHT: f32 = 15.0;
+pub(super) const HEADER_HEIGHT: f32 = 16.0;
 
 /// The heights of the parts of a replica's row below its header, in points.
 #[derive(Clone, Copy)]

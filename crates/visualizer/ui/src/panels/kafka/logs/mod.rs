@@ -50,7 +50,7 @@ fn visible_range(scene: &Scene, ui: &Ui, partition: Partition, selected: Option<
     let camera = scene.view.logs;
     let cell = camera.cell / LogCamera::default().cell * cells::natural_width(scene, ui, partition);
     let width = ui.available_width().max(40.0);
-    let view = LogView { partition, first: camera.first, cell, width, graveyard: camera.graveyard };
+    let view = LogView { partition, first: camera.first, cell, width, graveyard: camera.graveyard }.stretched();
     if camera.follows { view.following(&scene.state, selected) } else { view }
 }
 

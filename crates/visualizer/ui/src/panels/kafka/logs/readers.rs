@@ -1,7 +1,7 @@
 //! Paints the lanes below the replicas: the open transaction, and how far each consumer has read.
 
 use egui::{Align2, Color32, Pos2, Rangef, Rect, Shape, Stroke};
-use trace::Partition;
+use trace::{Name, Partition};
 
 use super::frame::Frame;
 use crate::layout::{ConsumerFlag, ReaderHealth, ReplicaLogs};
@@ -60,7 +60,10 @@ pub(super) fn paint(frame: &Frame, lanes: &[Lane], top: f32) {
             Lane::Consumer(consumer) => {
                 paint_consumer(frame, consumer, strip);
                 let ConsumerFlag { client, processed_to, lag, .. } = consumer;
-                let long = format!("{client} has processed up to offset {processed_to}, lag {lag}");
+                // A group's lag counts from its commit, which may be behind the processed offset.
+                let committed =
+                    committed_offset(frame, *client).map_or(String::new(), |it| format!(", committed {it}"));
+                let long = format!("{client}: processed up to {processed_to}{committed}, lag {lag}");
                 (long, format!("{client}, lag {lag}"), tokens.muted)
             }
             Lane::Group(ReaderHealth { group, owner, unread, lag }) => {
@@ -74,6 +77,13 @@ pub(super) fn paint(frame: &Frame, lanes: &[Lane], top: f32) {
         let rect = Rect::from_x_y_ranges(frame.area.x_range(), top..=top + LANE_HEIGHT);
         mark(frame.ui, rect, ("reader", i), &long).on_hover_text(&long);
     }
+}
+
+/// The offset that a consumer's group has committed.
+fn committed_offset(frame: &Frame, client: Name) -> Option<i64> {
+    let state = &frame.scene.state;
+    let group = state.groups.get(&state.clients.get(&client)?.membership.group?)?;
+    Some(group.committed.get(&frame.view.partition)?.offset)
 }
 
 /// Underlines the offsets from the start of the oldest open transaction on.
