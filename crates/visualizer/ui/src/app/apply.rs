@@ -81,6 +81,10 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
         Command::Pace => view.is_paced = !view.is_paced,
         Command::Filter(text) => set_filter(view, &text),
         Command::Want(text) => view.wanted = text,
+        Command::AskFork => {
+            view.overlays.dialogs.fork = Some(ForkDialog::for_view(view.focus, model));
+            view.playing = false;
+        }
         Command::Search => view.filter.wants_keyboard = true,
         Command::Slice => toggle_slice(view, model),
         Command::Pin => toggle(&mut view.pinned, view.focus.partition),
@@ -165,9 +169,6 @@ fn apply_overlay(view: &mut ViewState, command: Command) {
         }
         Command::TourEnd => overlays.tour = None,
         Command::AskTime => overlays.dialogs.time = Some(String::new()),
-        Command::AskFork => {
-            overlays.dialogs.fork = Some(ForkDialog::new(view.focus.fault_target(), view.focus.partition));
-        }
         Command::FindRecord(text) => {
             overlays.dialogs.record = Some((RecordSearch::of(text), 0));
         }

@@ -205,6 +205,7 @@ pub(super) fn sync_view(from: &Session, to: &mut Session) {
     (view.theme, view.reduced_motion, view.preset) =
         (source_view.theme, source_view.reduced_motion, source_view.preset);
     (view.logs, view.pinned, view.hidden) = (source_view.logs, source_view.pinned.clone(), source_view.hidden.clone());
+    view.language.clone_from(&source_view.language);
     let (axis, width) = (source_view.timeline.axis, view.timeline.width);
     // Show the same time range on both sides, even if one run has ended.
     let timeline = source_view.timeline.on(&from.model, Axis::Time);

@@ -1,6 +1,6 @@
 //! Finds the first difference between two traces, as `odradek diff` does.
 
-use state::{describe_on, divergence, story_divergence};
+use state::{divergence, story_divergence};
 use trace::Event;
 
 use super::Model;
@@ -72,7 +72,7 @@ impl Divergence {
             return format!("a violation of {}", violation.oracle);
         }
         let event = &model.events()[index];
-        let text = describe_on(model.system(), &event.kind);
+        let text = super::wording::describe(model, event);
         if event.node.as_str() == "world" { text } else { format!("{}: {text}", event.node) }
     }
 }

@@ -53,7 +53,7 @@ fn show_live_badge(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 }
 
 /// Paints the scenario's name, its variant and the seed.
-pub(crate) fn run_name(scene: &Scene, ui: &mut Ui, _commands: &mut Vec<Command>) {
+pub(crate) fn run_name(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let header = scene.model.header();
     let commit: String = header.commit.chars().take(9).collect();
     let name = ui.label(RichText::new(&header.scenario).strong().size(14.0));
@@ -64,6 +64,7 @@ pub(crate) fn run_name(scene: &Scene, ui: &mut Ui, _commands: &mut Vec<Command>)
         let variant = variant.map_or(String::new(), |variant| format!("{variant}, "));
         ui.label(RichText::new(format!("{variant}seed {}", header.seed)).color(scene.tokens.muted));
     }
+    super::start::variant_menu(ui, commands);
     ui.add_space(6.0);
 }
 

@@ -10,7 +10,7 @@ use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable as _;
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::Preset;
-use visualizer_ui::app::{App, Settings, Start};
+use visualizer_ui::app::{App, Start};
 use visualizer_ui::run::{Job, QuickFault};
 use visualizer_ui::theme::Theme;
 
@@ -129,9 +129,9 @@ fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
     let mut harness = example_with_fake_program();
     run(&mut harness, Command::AskLikelihood);
     wait_for_label(&mut harness, "This needs a run that was opened from its folder");
-    let settings = Settings { tour_seen: true, ..Settings::default() };
-    let mut harness = support::harness(App::new(settings, Start::default()));
-    harness.state_mut().run_with(program());
+    let mut app = App::new(support::investigating(), Start::default());
+    app.run_with(program());
+    let mut harness = support::harness(app);
     let folder = std::env::temp_dir().join(format!("odradek-likelihood-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     let manifest_dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
