@@ -100,3 +100,6 @@ fn overlaps(map: &MapLayout) -> Vec<(String, String)> {
     }
     found
 }
+
+#[cfg(test)]
+mod tests;

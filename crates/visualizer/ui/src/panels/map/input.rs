@@ -44,7 +44,8 @@ pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool
         }
         response.on_hover_ui(|ui| {
             ui.label(&chip.description);
-            for line in &chip.details {
+            // The first line repeats the description.
+            for line in chip.details.iter().skip(1) {
                 ui.weak(line);
             }
         });
