@@ -2,21 +2,23 @@
 
 use trace::Name;
 
-use super::builder::{Builder, Column, Port, describe, name_tone, trouble};
+use super::builder::{Builder, Column, Port, describe, trouble};
 use super::content::{Broker, Channel, Chip, ChipKey, ChipRole, End};
 use super::frame::{CARD_GAP, CARD_PADDING, HEADER_HEIGHT};
 use super::geometry::{Rect, point};
-use super::shapes::{Card, ChipShape, Subject, Tone};
+use super::shapes::{Card, ChipShape, Crown, Subject, Tone};
 use super::text::{Align, BODY, SMALL, SPACE, TITLE, text_width, widest};
 
 /// The greatest height of a chip with the space below it.
-const MAX_CHIP_PITCH: f32 = 29.0;
+const MAX_CHIP_PITCH: f32 = 36.0;
 /// The space between two chips.
-pub(super) const CHIP_GAP: f32 = 2.5;
+pub(super) const CHIP_GAP: f32 = 2.0;
 /// The space between a chip and the sides of its card.
 pub(super) const CHIP_INSET: f32 = 5.0;
 /// The width that a chip keeps for its crown.
 const CROWN_WIDTH: f32 = 23.0;
+/// The width of a leader's role with the previous leader, and of a figure. With less, a high chip takes two lines.
+const DETAILS_WIDTH: f32 = 165.0;
 
 pub(super) fn channel_of(chip: &Chip) -> Option<Channel> {
     if let ChipKey::Channel(channel) = chip.key { Some(channel) } else { None }
@@ -45,14 +47,14 @@ impl Builder<'_> {
     fn add_header(&mut self, broker: &Broker, rect: Rect) {
         let (node, header) = (&broker.node, rect.band(1.0, HEADER_HEIGHT - 1.0));
         let mut line = self.line(header.inset(CHIP_INSET + CROWN_WIDTH, 9.0));
-        line.elided(node.name.as_str(), TITLE, Align::Left, name_tone(node.status, Tone::Broker(node.name)));
+        line.elided(node.name.as_str(), TITLE, Align::Left, Tone::Broker(node.name));
         if let Some((text, tone)) = trouble(node) {
             line.phrase(text, SMALL, Align::Right, tone);
         }
         line.whole(node.office.as_deref().unwrap_or(""), SMALL, Align::Left, Tone::Text);
         let icon = Some(point(rect.left + CHIP_INSET + 12.0, header.centre().y));
         let (subject, description) = (Subject::Broker(node.name), describe(node));
-        self.map.cards.push(Card { rect, subject, status: node.status, icon, is_waiting: false, description });
+        self.map.cards.push(Card { status: node.status, icon, ..Card::new(rect, subject, description) });
         let port = Port { rect: header, column: Column::Brokers, node: Some(node.name), name: node.name.to_string() };
         self.add_port(port, [End::Node(node.name)]);
     }
@@ -73,10 +75,15 @@ impl Builder<'_> {
         };
         let text = rect.inset(CROWN_WIDTH, 5.0);
         // The name has priority, then the role, then the figure, then the previous leader.
-        let share = if text.width() < 120.0 { 1.0 } else { 0.55 };
-        let title_width = title_width.min(text.width() * share);
-        self.line(text.inset(0.0, text.width() - title_width)).elided(title, BODY, Align::Left, name_tone);
-        let mut line = self.line(text.inset(title_width + SPACE, 0.0));
+        let (first, second) = if title_width + DETAILS_WIDTH > text.width() && text.height() >= 30.0 {
+            let half = text.height() / 2.0;
+            (text.band(half - 15.0, 15.5), text.band(half + 0.5, 14.0))
+        } else {
+            let title_width = title_width.min(text.width() * if text.width() < 120.0 { 1.0 } else { 0.65 });
+            (text.inset(0.0, text.width() - title_width), text.inset(title_width + SPACE, 0.0))
+        };
+        self.line(first).elided(title, BODY, Align::Left, name_tone);
+        let mut line = self.line(second);
         if text_width(&chip.role_text, SMALL) + SPACE + text_width(&chip.figure, SMALL) <= line.width() {
             line.whole(&chip.figure, SMALL, Align::Right, figure_tone);
         }
@@ -90,7 +97,12 @@ impl Builder<'_> {
             channel,
             role: chip.role,
             is_selected: channel.is_some() && channel == self.options.selected,
-            awaits_crown: false,
+            crown: match chip.role {
+                ChipRole::Leader => Crown::Filled,
+                ChipRole::StaleLeader => Crown::Outlined,
+                ChipRole::Offline if chip.role_text.starts_with("was ") => Crown::Outlined,
+                _ => Crown::None,
+            },
             description: format!("{name}: {role}{figure}"),
             details: chip.details.clone(),
         });

@@ -7,7 +7,7 @@ use trace::Name;
 use super::MapOptions;
 use super::content::{End, MapContent, Node, Status};
 use super::frame::{Columns, Rows};
-use super::geometry::{Path, Rect};
+use super::geometry::{Point, Rect};
 use super::shapes::{MapLayout, Tone};
 use super::text::{Align, LINE, Label, Line, SMALL, text_width};
 
@@ -67,8 +67,8 @@ impl<'a> Builder<'a> {
         Line::new(&mut self.map.labels, free)
     }
 
-    /// Writes `text` on `path`, at the first of these fractions of its length at which it covers nothing.
-    pub fn label_path(&mut self, path: &Path, fractions: &[f32], text: &str, tone: Tone) -> bool {
+    /// Writes `text` around the first of these points at which it covers nothing.
+    pub fn place_label(&mut self, centres: impl IntoIterator<Item = Point>, text: &str, tone: Tone) {
         let map = &self.map;
         let is_free = |rect: &Rect| {
             let cards = map.cards.iter().map(|card| card.rect);
@@ -77,11 +77,10 @@ impl<'a> Builder<'a> {
             let mut taken = map.labels.iter().map(|label| label.rect).chain(cards).chain(trays).chain(crosses);
             map.bounds.contains(*rect) && !taken.any(|other| other.overlaps(*rect))
         };
-        let rect_at = |fraction: &f32| Rect::around(path.along(*fraction), text_width(text, SMALL), SMALL * LINE);
-        let Some(rect) = fractions.iter().map(rect_at).find(is_free) else { return false };
+        let rect_at = |centre| Rect::around(centre, text_width(text, SMALL), SMALL * LINE);
+        let Some(rect) = centres.into_iter().map(rect_at).find(is_free) else { return };
         let label = Label { text: text.to_owned(), rect, size: SMALL, align: Align::Centre, tone, is_backed: true };
         self.map.labels.push(label);
-        true
     }
 }
 

@@ -12,30 +12,11 @@ const CARD_HEIGHT: f32 = 46.0;
 const MIN_PITCH: f32 = 42.0;
 /// A working client's backlog is shown if it exceeds this number, and the records of [`HEALTHY_SECONDS`].
 const HEALTHY_BACKLOG: u64 = 10;
-const HEALTHY_SECONDS: f32 = 2.0;
+const HEALTHY_SECONDS: f32 = 0.5;
 /// The side of a box in a pile, with the space beside it.
 const BOX_PITCH: f32 = 6.0;
-/// The boxes of a full pile, as column and row, in the order in which they appear.
-const PILE: [(u8, u8); 18] = [
-    (0, 0),
-    (1, 0),
-    (0, 1),
-    (2, 0),
-    (1, 1),
-    (0, 2),
-    (3, 0),
-    (2, 1),
-    (1, 2),
-    (4, 0),
-    (3, 1),
-    (2, 2),
-    (5, 0),
-    (4, 1),
-    (3, 2),
-    (6, 0),
-    (5, 1),
-    (4, 2),
-];
+/// The rows of a pile, and the boxes in a full pile's lowest row.
+const PILE_SIZE: (u8, u8) = (3, 7);
 
 /// The clients that share a card.
 struct Group<'a> {
@@ -135,15 +116,17 @@ impl Builder<'_> {
             if group.rate() < 0.05 { "idle".to_owned() } else { format!("{verb} {}", rate_text(group.rate())) };
         let mut line = self.line(rect.inset(7.0, 4.0).band(middle + 1.0, 15.0));
         match (&trouble, &wait) {
-            (Some((text, tone)), _) => line.phrase(text, SMALL, Align::Left, *tone),
-            (None, Some((text, time))) => {
+            (Some((text, tone)), _) if status != Status::Up || wait.is_none() => {
+                line.phrase(text, SMALL, Align::Left, *tone)
+            }
+            (_, Some((text, time))) => {
                 let choices = [format!("{text}, {time}"), (*text).to_owned(), format!("waits {time}"), "waits".into()];
                 // The widest time decides, so that the wording stays while the time grows.
                 let fits = |text: &&String| text_width(&text.replace(time, "00.0 s"), SMALL) <= line.width();
                 let choice = choices.iter().find(fits).unwrap_or(&choices[3]);
                 line.phrase(choice, SMALL, Align::Left, Tone::Waiting)
             }
-            (None, None) => line.phrase(&activity, SMALL, Align::Left, Tone::Muted),
+            _ => line.phrase(&activity, SMALL, Align::Left, Tone::Muted),
         };
 
         let is_troubled = wait.is_some() || trouble.as_ref().is_some_and(|(_, tone)| *tone != Tone::Muted);
@@ -153,7 +136,7 @@ impl Builder<'_> {
         let parts = [trouble.map(|(text, _)| text), wait, (!is_troubled).then_some(activity), backlog];
         let description = format!("{}: {}", group.name, parts.into_iter().flatten().collect::<Vec<_>>().join(", "));
         let icon = has_icon.then(|| point(rect.left + 12.0, title.centre().y));
-        let card = Card { rect, subject: group.subject, status, icon, is_waiting, description };
+        let card = Card { status, icon, is_waiting, ..Card::new(rect, group.subject, description) };
         let port = Port { rect, column, node: card.node(), name: group.name.clone() };
         self.map.cards.push(card);
         self.add_port(port, group.members.iter().map(|client| End::Node(client.node.name)));
@@ -175,20 +158,22 @@ impl Builder<'_> {
         } else {
             card.left - columns.brokers.right
         };
-        let width = (text_width(&text, SMALL) + 6.0).max(50.0).min(room - 4.0);
+        let width = (text_width(&text, SMALL) + 8.0).max(50.0).min(room - 4.0);
         let left = if is_producer { card.right + 2.0 } else { card.left - 2.0 - width };
-        let tray = Rect::new(left, card.centre().y - 18.0, width, 36.0);
+        let tray = Rect::new(left, card.centre().y - 19.5, width, 39.0);
         let tone = if is_troubled { Tone::Waiting } else { Tone::Muted };
         let align = if is_producer { Align::Left } else { Align::Right };
-        let mut line = self.line(tray.inset(3.0, 3.0).band(21.5, 14.0));
+        let mut line = self.line(tray.inset(4.0, 4.0).band(22.5, 14.0));
         let _ = line.whole(&text, SMALL, align, tone) || line.whole(&number, SMALL, align, tone);
 
         // The pile grows with the logarithm, and is full at about 500 records.
         let count = ((2.0 * (backlog as f32 + 1.0).log2()) as usize).min(backlog as usize);
-        let boxes = PILE.iter().take(count).map(|(x, y)| {
-            let offset = 4.0 + f32::from(*x) * BOX_PITCH;
+        // Boxes are added in diagonals, so the pile leans against the card.
+        let diagonal = |sum: u8| (0..PILE_SIZE.0.min(sum + 1)).map(move |y| (sum - y, y));
+        let boxes = (0..PILE_SIZE.1).flat_map(diagonal).take(count).map(|(x, y)| {
+            let offset = 4.0 + f32::from(x) * BOX_PITCH;
             let left = if is_producer { tray.left + offset } else { tray.right - offset - (BOX_PITCH - 1.0) };
-            Rect::new(left, tray.top + 15.0 - f32::from(*y) * BOX_PITCH, BOX_PITCH - 1.0, BOX_PITCH - 1.0)
+            Rect::new(left, tray.top + 16.0 - f32::from(y) * BOX_PITCH, BOX_PITCH - 1.0, BOX_PITCH - 1.0)
         });
         let boxes = boxes.filter(|one| tray.contains(*one)).collect();
         self.map.piles.push(Pile { tray: Some(tray), boxes, tone });

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::builder::{Builder, Column, Port};
 use super::content::{Cut, End, Status};
-use super::flows::{LABEL_POSITIONS, sorted};
+use super::flows::{label_positions, sorted};
 use super::geometry::{Path, point};
 use super::shapes::{Tone, Wire, WireStyle};
 use super::text::{Align, SMALL};
@@ -61,10 +61,13 @@ impl Builder<'_> {
             self.route(from, to)
         };
         let cross = match (from.column, to.column) {
-            (Column::Metadata | Column::Brokers, Column::Brokers) => path.at(path.length() - 15.0),
+            (Column::Metadata, Column::Brokers) => path.at(path.length() - 15.0),
+            (Column::Brokers, Column::Brokers) => path.at(path.length() - BROKER_LANE - 14.0),
             (Column::Metadata, Column::Metadata) => path.at(path.length() - 30.0),
             _ => path.along(0.5),
         };
+        // Dashes begin at the broker, so that those of the lines in one lane coincide.
+        let path = if from.column == Column::Metadata { self.route(to, from) } else { path };
         let wire = Wire {
             path: path.clone(),
             style: WireStyle::Broken,
@@ -82,7 +85,7 @@ impl Builder<'_> {
     /// Writes the effect of a fault on a line, unless the cross says it all. A few labels speak for the other lines.
     pub fn label_cut(&mut self, path: &Path, cut: &Cut) {
         if cut.text != "cut" && self.map.labels.iter().filter(|label| label.text == cut.text).count() < 3 {
-            self.label_path(path, &LABEL_POSITIONS, cut.text, if cut.is_blocked { Tone::Fault } else { Tone::Waiting });
+            self.place_label(label_positions(path), cut.text, if cut.is_blocked { Tone::Fault } else { Tone::Waiting });
         }
     }
 

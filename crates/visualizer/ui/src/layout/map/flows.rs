@@ -8,7 +8,7 @@ use super::builder::{Builder, Column, Port, node_of, rate_text};
 use super::content::{Cut, Flow, FlowKind};
 use super::geometry::{Path, Point, Rect, point};
 use super::shapes::{Pile, Tone, Wire, WireStyle};
-use super::text::{SMALL, elide};
+use super::text::{SMALL, elide, text_width};
 
 /// The distance from the brokers' right edge to the lines of replication.
 const REPLICATION_LANE: f32 = 15.0;
@@ -16,8 +16,6 @@ const REPLICATION_LANE: f32 = 15.0;
 pub(super) const METADATA_LANE: f32 = 30.0;
 /// The lines of one client spread over twice this height.
 const SPREAD: f32 = 9.0;
-/// The positions at which a label is tried, as fractions of its line.
-pub(super) const LABEL_POSITIONS: [f32; 7] = [0.5, 0.62, 0.38, 0.72, 0.28, 0.8, 0.2];
 
 /// The flows that share a line.
 #[derive(Default)]
@@ -29,6 +27,11 @@ struct Bundle<'a> {
 /// The two nodes of a link, in the order of their names.
 pub(super) fn sorted((one, other): (Name, Name)) -> (Name, Name) {
     (one.min(other), one.max(other))
+}
+
+/// The points of a line at which a label is tried, from its middle outwards.
+pub(super) fn label_positions(path: &Path) -> [Point; 7] {
+    [0.5, 0.62, 0.38, 0.72, 0.28, 0.8, 0.2].map(|fraction| path.along(fraction))
 }
 
 /// The width of a flow. The scale is logarithmic, because rates range from 1 to 100,000 a second.
@@ -80,12 +83,12 @@ impl Builder<'_> {
         let parts: Vec<&str> = [state.as_str()].into_iter().chain(bundle.cut.map(|cut| cut.text)).chain(keys).collect();
         if flow.is_stalled && matches!(to.column, Column::Brokers | Column::Exchanges) && from.column != to.column {
             let length = path.length();
-            let boxes = [6.0, 13.0, 20.0].map(|back| Rect::around(path.at(length - back), 5.5, 8.0));
+            let boxes = [5.0, 12.0, 19.0].map(|back| Rect::around(path.at(length - back), 5.0, 8.0));
             self.map.piles.push(Pile { tray: None, boxes: boxes.into(), tone: Tone::Waiting });
         }
         // Near the end, where lines that share a lane have parted.
         let shares_lane = from.column == to.column || from.column == Column::Metadata;
-        let cross = if shares_lane { path.at(path.length() - 26.0) } else { path.along(0.5) };
+        let cross = if shares_lane { path.at(path.length() - 26.0) } else { break_point(&path, from, to) };
         self.map.wires.push(Wire {
             style,
             tone,
@@ -104,14 +107,21 @@ impl Builder<'_> {
         if let Some(cut) = bundle.cut {
             self.label_cut(&path, cut);
         }
+        let (first, last) = (path.along(0.0).x, path.along(1.0).x);
+        if first < self.columns.brokers.left && last > self.columns.brokers.right + 1.0 {
+            self.place_label([point(self.columns.brokers.centre().x, path.along(0.5).y)], "direct call", Tone::Muted);
+        }
         let mut keys = bundle.flows.iter().map(|flow| flow.label.as_str()).filter(|key| !key.is_empty());
         let Some(key) = keys.next() else { return };
         let text = match keys.count() {
             0 => key.to_owned(),
             more => format!("{key} +{more}"),
         };
-        if let Some(text) = elide(&text, SMALL, self.columns.brokers.left - self.columns.exchanges.right - 8.0) {
-            self.label_path(&path, &LABEL_POSITIONS, &text, Tone::Muted);
+        if let Some(text) = elide(&text, SMALL, self.columns.brokers.left - self.columns.exchanges.right - 14.0) {
+            // Bindings have parted at their queues, so the key is best written there.
+            let end = path.along(1.0);
+            let at_queue = [-10.0, 10.0].map(|dy| point(end.x - 11.0 - text_width(&text, SMALL) / 2.0, end.y + dy));
+            self.place_label(at_queue.into_iter().chain(label_positions(&path)), &text, Tone::Muted);
         }
     }
 
@@ -160,7 +170,9 @@ impl Builder<'_> {
 
     /// A line between two sides of the brokers.
     fn below_brokers(&self, from: Point, to: Point) -> Path {
-        let (y, reach) = (self.rows.body.bottom + 3.0, 30f32.copysign(to.x - from.x));
+        let brokers = self.map.cards.iter().filter(|card| self.columns.brokers.contains(card.rect));
+        let lowest = brokers.map(|card| card.rect.bottom).fold(0.0, f32::max);
+        let (y, reach) = ((lowest + 22.0).min(self.rows.body.bottom + 6.0), 30f32.copysign(to.x - from.x));
         let (first, second) = (from.x + reach, to.x - reach);
         Path::rounded(&[from, point(first, from.y), point(first, y), point(second, y), point(second, to.y), to])
     }
@@ -168,6 +180,22 @@ impl Builder<'_> {
 
 /// The lengths of the straight pieces at the two ends of a curve.
 fn leads(from: &Port, to: &Port) -> (f32, f32) {
-    let lead = |port: &Port| if port.column == Column::Exchanges { 4.0 } else { 16.0 };
-    (lead(from), lead(to))
+    match (from.column, to.column) {
+        // Routing keys are written above the last piece.
+        (Column::Exchanges, _) => (2.0, 60.0),
+        (_, Column::Exchanges) => (16.0, 6.0),
+        // Piles stand on the piece beside a client.
+        (Column::Producers, _) => (40.0, 20.0),
+        (_, Column::Consumers) => (18.0, 36.0),
+        _ => (16.0, 18.0),
+    }
+}
+
+/// The position of the cross on a curve: near the broker, where the piles of clients do not reach.
+fn break_point(path: &Path, from: &Port, to: &Port) -> Point {
+    match (from.column, to.column) {
+        (Column::Brokers, _) => path.along(0.4),
+        (_, Column::Brokers) => path.along(0.65),
+        _ => path.along(0.5),
+    }
 }

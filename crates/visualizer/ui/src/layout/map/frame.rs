@@ -9,7 +9,7 @@ const DESIGN_SIZE: (f32, f32) = (850.0, 420.0);
 const MIN_SCALE: f32 = 0.8;
 const MAX_SCALE: f32 = 1.6;
 const MARGIN: f32 = 8.0;
-const METADATA_HEIGHT: f32 = 34.0;
+const METADATA_HEIGHT: f32 = 24.0;
 /// The height of the captions, and of the last row.
 const CAPTION_HEIGHT: f32 = 18.0;
 
@@ -20,7 +20,7 @@ pub(super) const CARD_PADDING: f32 = 3.0;
 /// The least space between two brokers.
 pub(super) const CARD_GAP: f32 = 8.0;
 /// The least height of a chip with the space below it.
-const MIN_CHIP_PITCH: f32 = 18.0;
+const MIN_CHIP_PITCH: f32 = 17.0;
 /// More chips in a broker would give more lines than anyone can follow.
 const MAX_CHIPS: usize = 8;
 
@@ -43,7 +43,7 @@ impl Rows {
         let bounds = Rect::new(0.0, 0.0, width / scale, height / scale);
         let inner = bounds.inset(MARGIN, MARGIN);
         let metadata = inner.band(5.0, if has_metadata { METADATA_HEIGHT } else { 0.0 });
-        let captions = inner.band(metadata.bottom, CAPTION_HEIGHT + if has_metadata { 6.0 } else { 0.0 });
+        let captions = inner.band(metadata.bottom, CAPTION_HEIGHT + if has_metadata { 12.0 } else { 0.0 });
         let body = inner.band(captions.bottom, bounds.bottom - captions.bottom - CAPTION_HEIGHT - 2.0);
         Rows { scale, bounds, metadata, captions, body, footer: inner.band(body.bottom + 2.0, CAPTION_HEIGHT) }
     }
@@ -69,14 +69,15 @@ impl Columns {
         let (width, has_exchanges) = (body.width(), !content.exchanges.is_empty());
         let clients = content.producers.iter().chain(&content.consumers);
         let names = widest(clients.map(|client| client.node.name.as_str()), TITLE);
-        let client = (names + 34.0).max(156.0).min(width * if has_exchanges { 0.175 } else { 0.21 });
+        let (usual, share) = if has_exchanges { (136.0, 0.17) } else { (156.0, 0.21) };
+        let client = (names + 28.0).max(usual).min(width * share);
         let names = widest(content.exchanges.iter().map(|exchange| exchange.name.as_str()), TITLE);
         let exchange = if has_exchanges { (names + 16.0).max(64.0).min(width * 0.125) } else { 0.0 };
         // A narrow pane gives the brokers a larger share.
-        let share = if has_exchanges { 0.28 } else { (264.0 / width).clamp(0.31, 0.4) };
+        let share = if has_exchanges { 0.27 } else { (264.0 / width).clamp(0.305, 0.4) };
         let broker = (width * share).min(340.0);
         // The gaps before the exchanges, before the brokers and before the consumers.
-        let shares = if has_exchanges { [0.28, 0.37, 0.35] } else { [0.0, 0.5, 0.5] };
+        let shares = if has_exchanges { [0.28, 0.39, 0.33] } else { [0.0, 0.5, 0.5] };
         let free = (width - 2.0 * client - exchange - broker).min(560.0);
         let column = |left: f32, width: f32| Rect::new(left, body.top, width, body.height());
         let producers = column(body.centre().x - client - (exchange + broker + free) / 2.0, client);

@@ -97,8 +97,8 @@ impl Path {
     /// An S-curve that leaves and arrives horizontally, with a straight piece of the given length at each end.
     pub fn curve(from: Point, to: Point, (lead_in, lead_out): (f32, f32)) -> Path {
         let span = to.x - from.x;
-        // The straight pieces take at most half of the distance.
-        let factor = (span.abs() / 2.0 / (lead_in + lead_out)).min(1.0) * span.signum();
+        // The straight pieces take at most 55 % of the distance.
+        let factor = (span.abs() * 0.55 / (lead_in + lead_out)).min(1.0) * span.signum();
         let (start, end) = (point(from.x + lead_in * factor, from.y), point(to.x - lead_out * factor, to.y));
         let middle = (start.x + end.x) / 2.0;
         let (first, second) = (point(middle, from.y), point(middle, to.y));

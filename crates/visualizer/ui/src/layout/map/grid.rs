@@ -15,7 +15,7 @@ const REPLICAS_HEIGHT: f32 = 84.0;
 const MIN_REPLICA_PITCH: f32 = 16.5;
 /// The space between two tiles, and around the grid.
 const TILE_GAP: f32 = 3.0;
-const MAX_TILE_HEIGHT: f32 = 56.0;
+const MAX_TILE_HEIGHT: f32 = 90.0;
 /// The preferred width of a tile, in heights.
 const TILE_ASPECT: f32 = 1.5;
 
@@ -48,7 +48,7 @@ impl Builder<'_> {
 
     fn add_frame(&mut self, rect: Rect, description: String) {
         let subject = Subject::Group;
-        self.map.cards.push(Card { rect, subject, status: Status::Up, icon: None, is_waiting: false, description });
+        self.map.cards.push(Card::new(rect, subject, description));
     }
 
     fn add_tile(&mut self, broker: &Broker, rect: Rect) {
@@ -61,15 +61,20 @@ impl Builder<'_> {
         let first = if has_two_lines { text.band(rect.height() / 2.0 - 15.5, 16.0) } else { text };
         let id = node.name.as_str().rsplit('-').next().unwrap_or_default();
         let (title, size) = if has_name { (node.name.as_str(), BODY) } else { (id, SMALL) };
-        self.line(first).whole(title, size, Align::Centre, name_tone(node.status, Tone::Broker(node.name)));
+        let selected = self.options.selected;
+        let role =
+            broker.chips.iter().find(|chip| selected.is_some() && channel_of(chip) == selected).map(|chip| chip.role);
+        let is_filled = role == Some(ChipRole::Leader) && matches!(node.status, Status::Up | Status::Isolated);
+        let on_tile = |tone: Tone| if is_filled { Tone::OnBroker(node.name) } else { tone };
+        self.line(first).whole(title, size, Align::Centre, on_tile(name_tone(node.status, Tone::Broker(node.name))));
         if let Some((second, tone)) = second.filter(|_| has_two_lines) {
-            self.line(text.band(rect.height() / 2.0 + 0.5, 14.0)).phrase(second, SMALL, Align::Centre, tone);
+            self.line(text.band(rect.height() / 2.0 + 0.5, 14.0)).phrase(second, SMALL, Align::Centre, on_tile(tone));
         }
         let lines = summaries.map(|chip| format!("\n{}: {}", chip.name, chip.role_text));
         let description = describe(node) + &lines.collect::<String>();
         let icon = (node.status != Status::Up).then(|| point(rect.right - 4.0, rect.top + 4.0));
         let subject = Subject::Broker(node.name);
-        self.map.cards.push(Card { rect, subject, status: node.status, icon, is_waiting: false, description });
+        self.map.cards.push(Card { status: node.status, icon, role, ..Card::new(rect, subject, description) });
     }
 
     fn add_replicas(&mut self, rect: Rect) {
@@ -93,9 +98,7 @@ impl Builder<'_> {
         let pitch = height / replicas.len().max(3.min(room)).max(1) as f32;
         let names = widest(replicas.iter().map(|(broker, _)| broker.as_str()), BODY);
         for (i, (broker, chip)) in replicas.into_iter().enumerate() {
-            let row = rect
-                .inset(CHIP_INSET, CHIP_INSET)
-                .band(HEADER_HEIGHT + i as f32 * pitch, pitch - CHIP_GAP.min(pitch - 14.5));
+            let row = rect.inset(CHIP_INSET, CHIP_INSET).band(HEADER_HEIGHT + i as f32 * pitch, pitch - CHIP_GAP);
             self.add_chip(broker, chip, row, (broker.as_str(), names));
         }
     }

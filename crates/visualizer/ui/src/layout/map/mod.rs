@@ -19,7 +19,7 @@ mod text;
 use state::ClusterState;
 
 pub(crate) use geometry::{Path, Point, Rect};
-pub(crate) use shapes::{Card, ChipShape, MapLayout, Pile, Subject, Tone, Wire, WireStyle};
+pub(crate) use shapes::{Card, ChipShape, Crown, MapLayout, Pile, Subject, Tone, Wire, WireStyle};
 pub(crate) use text::{Align, Label};
 
 use crate::model::{Model, NodeRole};
@@ -53,11 +53,24 @@ pub(crate) fn map_at(model: &Model, state: &ClusterState, event: usize, options:
 /// Gives `content` positions. `exchanges` is the caption of the column of exchanges.
 fn arrange(content: &MapContent, options: &MapOptions, exchanges: &str) -> MapLayout {
     let mut builder = Builder::new(content, options);
-    builder.add_metadata();
     builder.add_brokers();
+    builder.add_metadata();
     builder.add_exchanges();
     builder.add_clients();
+    add_captions(&mut builder, exchanges);
+    builder.add_footer();
+    builder.add_flows();
+    builder.add_cuts();
+    builder.add_moves();
+    builder.map
+}
+
+fn add_captions(builder: &mut Builder, exchanges: &str) {
+    let content = builder.content;
     let (columns, row) = (builder.columns, builder.rows.captions);
+    let is_stack = builder.map.cards.first().is_some_and(|card| card.subject != Subject::Group);
+    let is_partition = |chip: &ChipShape| matches!(chip.channel, Some(Channel::Partition(_)));
+    let has_offsets = is_stack && columns.brokers.width() > 200.0 && builder.map.chips.iter().any(is_partition);
     for (caption, column, is_empty) in [
         ("producers", columns.producers, content.producers.is_empty()),
         (exchanges, columns.exchanges, content.exchanges.is_empty()),
@@ -67,16 +80,14 @@ fn arrange(content: &MapContent, options: &MapOptions, exchanges: &str) -> MapLa
         // A caption stands on the first card of its column.
         let cards = builder.map.cards.iter().filter(|card| column.contains(card.rect));
         let top = cards.map(|card| card.rect.top).reduce(f32::min).unwrap_or(row.bottom);
-        let mut line = builder.line(Rect::new(column.left + 2.0, top - 16.0, column.width() - 11.0, 14.0));
+        let mut line = builder.line(Rect::new(column.left + 2.0, top - 18.0, column.width() - 11.0, 14.0));
         if !is_empty {
             line.whole(caption, text::SMALL, Align::Left, Tone::Muted);
         }
+        if column == columns.brokers && has_offsets {
+            line.whole("end offset", text::SMALL, Align::Right, Tone::Muted);
+        }
     }
-    builder.add_footer();
-    builder.add_flows();
-    builder.add_cuts();
-    builder.add_moves();
-    builder.map
 }
 
 /// The pairs of labels that overlap when a pane of `size` points shows the map at `time_ns`, with the partition or

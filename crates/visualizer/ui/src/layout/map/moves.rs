@@ -3,7 +3,7 @@
 use super::builder::Builder;
 use super::content::{ChipRole, LeaderMove};
 use super::geometry::{Path, point};
-use super::shapes::{Tone, Wire, WireStyle};
+use super::shapes::{Crown, Tone, Wire, WireStyle};
 
 /// The time that a crown takes to the new leader, in ns.
 const TRAVEL_TIME: f32 = 1e9;
@@ -24,23 +24,23 @@ impl Builder<'_> {
         if old == new || chips[new].role != ChipRole::Leader {
             return;
         }
-        let (from, to) = (chips[old].crown(), chips[new].crown());
+        let (from, to) = (chips[old].crown_centre(), chips[new].crown_centre());
         let edge = chips[new].rect.left;
         let progress = self.options.time.saturating_sub(change.at) as f32 / TRAVEL_TIME;
         let is_moving = progress < 1.0 && !self.options.reduced_motion;
         if is_moving {
             let eased = progress * progress * (3.0 - 2.0 * progress);
             let at = Path::bracket(from, to, edge - LANE).along(HEAD_START + (1.0 - HEAD_START) * eased);
-            chips[new].awaits_crown = true;
+            chips[new].crown = Crown::Outlined;
             self.map.crowns.push((at, change.to));
         }
         if is_moving || chips[new].is_selected {
             // The arrow ends beside the flows that arrive at the same chip.
-            let side = 6f32.copysign(from.y - to.y);
+            let side = (chips[new].rect.height() * 0.3).copysign(from.y - to.y);
             self.map.wires.push(Wire {
                 path: Path::bracket(point(edge - 5.0, from.y), point(edge - 5.0, to.y + side), edge - LANE),
                 style: WireStyle::Move,
-                tone: Tone::Text,
+                tone: if is_moving { Tone::Text } else { Tone::Muted },
                 width: 1.3,
                 cross: None,
                 nodes: None,

@@ -56,11 +56,18 @@ pub(crate) struct Card {
     /// The centre of the status icon, if there is room for one.
     pub icon: Option<Point>,
     pub is_waiting: bool,
+    /// The role of a tile's broker in the selected partition or queue.
+    pub role: Option<ChipRole>,
     /// The full text, for screen readers and the tooltip.
     pub description: String,
 }
 
 impl Card {
+    /// A card without an icon, whose subject is running.
+    pub fn new(rect: Rect, subject: Subject, description: String) -> Card {
+        Card { rect, subject, status: Status::Up, icon: None, is_waiting: false, role: None, description }
+    }
+
     /// The single node that the card stands for.
     pub fn node(&self) -> Option<Name> {
         match self.subject {
@@ -68,6 +75,15 @@ impl Card {
             _ => None,
         }
     }
+}
+
+/// The mark of a leader on its chip.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Crown {
+    None,
+    /// A former leader, or a new one whose crown is still on its way.
+    Outlined,
+    Filled,
 }
 
 /// A replica, or a summary of several.
@@ -78,16 +94,14 @@ pub(crate) struct ChipShape {
     pub channel: Option<Channel>,
     pub role: ChipRole,
     pub is_selected: bool,
-    /// Whether the leader's crown has not arrived yet.
-    pub awaits_crown: bool,
+    pub crown: Crown,
     pub description: String,
     /// The further lines of the tooltip.
     pub details: Vec<String>,
 }
 
 impl ChipShape {
-    /// The centre of the crown.
-    pub fn crown(&self) -> Point {
+    pub fn crown_centre(&self) -> Point {
         Point { x: self.rect.left + 12.0, y: self.rect.centre().y }
     }
 }

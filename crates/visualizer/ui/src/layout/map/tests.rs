@@ -95,7 +95,7 @@ fn no_labels_overlap_at_any_size_with_many_nodes_and_long_or_korean_names() {
 #[test]
 fn labels_that_overlap_or_leave_the_pane_are_reported() {
     let mut map = lay_out(&cluster(3, 1));
-    map.labels.truncate(2);
+    map.labels.retain(|label| ["zk-1", "zk-2"].contains(&label.text.as_str()));
     map.labels[1].rect = map.labels[0].rect;
     assert_eq!(overlaps(&map), [("zk-1".to_owned(), "zk-2".to_owned())]);
     map.labels[1].rect.left = -1.0;
@@ -119,8 +119,8 @@ fn the_crown_travels_for_a_second_and_the_previous_leader_stays_named() {
     let content = cluster(3, 1);
     let at = |millis: u64| arrange(&content, &options(PANE, millis * 1_000_000), "");
     let (early, late, after) = (at(10_300), at(10_700), at(11_000));
-    assert!(early.crowns[0].0.y > late.crowns[0].0.y && late.chips[0].awaits_crown);
-    assert!(after.crowns.is_empty() && !after.chips[0].awaits_crown);
+    assert!(early.crowns[0].0.y > late.crowns[0].0.y && late.chips[0].crown == Crown::Outlined);
+    assert!(after.crowns.is_empty() && after.chips[0].crown == Crown::Filled);
     assert!(has_label(&after, "leader, from broker-2"));
     assert!(after.wires.iter().any(|wire| wire.style == WireStyle::Move && wire.name == "broker-2 to broker-1"));
     let still = MapOptions { reduced_motion: true, ..options(PANE, 10 * SECOND) };

@@ -13,6 +13,10 @@ pub(super) const BODY: f32 = 12.5;
 pub(super) const SMALL: f32 = 11.5;
 /// The height of a line of text, in font sizes.
 pub(super) const LINE: f32 = 1.15;
+/// The distance from the top of a line to its baseline, in font sizes.
+const ASCENT: f32 = 0.93;
+/// The distance from the middle of a line to the baseline that all its labels share.
+const BASELINE: f32 = 4.4;
 /// The space between two labels in a row.
 pub(super) const SPACE: f32 = 7.0;
 
@@ -81,6 +85,12 @@ pub(crate) struct Label {
     pub is_backed: bool,
 }
 
+impl Label {
+    pub fn baseline(&self) -> f32 {
+        self.rect.top + self.size * ASCENT
+    }
+}
+
 /// The free part of a line, which labels fill from its ends.
 pub(super) struct Line<'a> {
     labels: &'a mut Vec<Label>,
@@ -107,7 +117,8 @@ impl<'a> Line<'a> {
             Align::Centre => (free.centre().x - width / 2.0, Rect::default()),
             Align::Right => (free.right - width, free.inset(0.0, width + SPACE)),
         };
-        let rect = Rect::new(left, free.centre().y - size * LINE / 2.0, width, size * LINE);
+        let top = (free.centre().y + BASELINE - size * ASCENT).min(free.bottom - size * LINE).max(free.top);
+        let rect = Rect::new(left, top, width, size * LINE);
         self.labels.push(Label { text: text.to_owned(), rect, size, align, tone, is_backed: false });
         self.free = rest;
         true

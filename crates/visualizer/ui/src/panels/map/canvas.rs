@@ -62,7 +62,9 @@ impl Canvas {
         };
         let font = FontId::proportional(label.size * self.scale);
         let galley = self.painter.layout_no_wrap(label.text.clone(), font, colour);
-        let at = anchor.align_size_within_rect(galley.size(), rect).min;
+        let left = anchor.align_size_within_rect(galley.size(), rect).left();
+        let ascent = galley.rows.first().and_then(|row| row.glyphs.first()).map_or(0.0, |glyph| glyph.pos.y);
+        let at = Pos2::new(left, self.origin.y + label.baseline() * self.scale - ascent);
         // The font is light, so text on a colour is painted twice to keep its weight.
         if matches!(label.tone, Tone::OnBroker(_)) {
             self.painter.galley(at, galley.clone(), colour);

@@ -6,7 +6,7 @@ use trace::Name;
 
 use super::canvas::Canvas;
 use crate::layout::map::content::{ChipRole, Status};
-use crate::layout::map::{Card, ChipShape, Pile, Point, Subject};
+use crate::layout::map::{Card, ChipShape, Crown, Pile, Point, Subject};
 use crate::panels::{crown, hatch};
 use crate::theme::{Tokens, thin};
 
@@ -23,6 +23,8 @@ impl Canvas {
             (Status::Absent, _) => (tokens.panel, self.stroke(1.0, tokens.line)),
             (Status::Paused, _) => (self.tint(tokens.waiting, 0.08), self.stroke(1.5, tokens.waiting)),
             _ if card.is_waiting => (self.tint(tokens.waiting, 0.08), self.stroke(1.5, tokens.waiting)),
+            (_, Some(colour)) if card.role == Some(ChipRole::Leader) => (colour, Stroke::NONE),
+            (_, Some(colour)) if card.role.is_some() => (self.tint(colour, 0.2), self.stroke(1.8, colour)),
             (_, Some(colour)) => (self.tint(colour, 0.08), self.stroke(1.0, self.tint(colour, 0.6))),
             _ if card.subject == Subject::Group => (tokens.panel, self.stroke(1.0, tokens.line)),
             _ => (self.tint(tokens.raised, 0.8), self.stroke(1.0, tokens.line)),
@@ -86,12 +88,14 @@ impl Canvas {
         let is_outlined = chip.is_selected && edge == Stroke::NONE;
         let edge = if is_outlined { self.stroke(1.2, self.tint(tokens.text, 0.6)) } else { edge };
         self.painter.rect(rect, CHIP_RADIUS * self.scale, fill, edge, StrokeKind::Inside);
-        let (at, size) = (self.pos(chip.crown()), CROWN_SIZE * self.scale);
-        match chip.role {
-            _ if chip.rect.width() < 24.0 => {}
-            ChipRole::Leader => crown(&self.painter, at, size, !chip.awaits_crown, Tokens::on(colour)),
-            ChipRole::StaleLeader => crown(&self.painter, at, size, false, tokens.waiting),
-            _ => {}
+        let ink = match chip.role {
+            ChipRole::Leader => Tokens::on(colour),
+            ChipRole::StaleLeader => tokens.waiting,
+            _ => colour,
+        };
+        if chip.crown != Crown::None && chip.rect.width() >= 24.0 {
+            let (at, size) = (self.pos(chip.crown_centre()), CROWN_SIZE * self.scale);
+            crown(&self.painter, at, size, chip.crown == Crown::Filled, ink);
         }
     }
 
@@ -104,11 +108,13 @@ impl Canvas {
     }
 
     pub fn pile(&self, pile: &Pile) {
+        let (panel, colour) = (self.tokens.panel, self.colour(pile.tone));
         if let Some(tray) = pile.tray {
-            self.painter.rect_filled(self.rect(tray), CHIP_RADIUS * self.scale, thin(self.tokens.panel, 0.94));
+            let edge = self.stroke(1.0, self.tint(colour, 0.45));
+            self.painter.rect(self.rect(tray), CHIP_RADIUS * self.scale, panel, edge, StrokeKind::Inside);
         }
         for one in &pile.boxes {
-            self.painter.rect_filled(self.rect(*one), 1.0, self.colour(pile.tone));
+            self.painter.rect(self.rect(*one), 1.0, colour, self.stroke(1.0, panel), StrokeKind::Outside);
         }
     }
 }
