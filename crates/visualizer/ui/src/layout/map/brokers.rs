@@ -11,6 +11,9 @@ use super::text::{Align, BODY, SMALL, SPACE, TITLE, text_width, widest};
 
 /// The greatest height of a chip with the space below it.
 const MAX_CHIP_PITCH: f32 = 36.0;
+const USUAL_CHIP_PITCH: f32 = 24.0;
+/// The space between two brokers, if there is room.
+const WIDE_GAP: f32 = 20.0;
 /// The space between two chips.
 pub(super) const CHIP_GAP: f32 = 2.0;
 /// The space between a chip and the sides of its card.
@@ -18,7 +21,7 @@ pub(super) const CHIP_INSET: f32 = 5.0;
 /// The width that a chip keeps for its crown.
 const CROWN_WIDTH: f32 = 23.0;
 /// The width of a leader's role with the previous leader, and of a figure. With less, a high chip takes two lines.
-const DETAILS_WIDTH: f32 = 165.0;
+const DETAILS_WIDTH: f32 = 160.0;
 
 pub(super) fn channel_of(chip: &Chip) -> Option<Channel> {
     if let ChipKey::Channel(channel) = chip.key { Some(channel) } else { None }
@@ -32,7 +35,10 @@ impl Builder<'_> {
         if chips > self.rows.chips_per_broker(brokers.len()) {
             return self.add_grid();
         }
-        let height = HEADER_HEIGHT + chips as f32 * MAX_CHIP_PITCH + CARD_PADDING;
+        let height_at = |pitch: f32| HEADER_HEIGHT + chips as f32 * pitch + CARD_PADDING;
+        // Spare room widens the gaps first, and then the chips.
+        let spacious = (self.columns.brokers.height() + WIDE_GAP) / brokers.len().max(1) as f32 - WIDE_GAP;
+        let height = spacious.clamp(height_at(USUAL_CHIP_PITCH), height_at(MAX_CHIP_PITCH));
         let names = widest(brokers.iter().flat_map(|broker| &broker.chips).map(|chip| chip.name.as_str()), BODY);
         for (broker, rect) in brokers.iter().zip(self.columns.brokers.rows(brokers.len(), height, (CARD_GAP, 44.0))) {
             self.add_header(broker, rect);

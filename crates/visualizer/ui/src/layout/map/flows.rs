@@ -162,8 +162,8 @@ impl Builder<'_> {
 
     /// Moves the end of a line towards `other`, so that the lines of one client lie side by side.
     fn spread(&self, port: &Port, end: Point, other: &Port) -> Point {
-        // A chip is too low for that.
-        let reach = if port.rect.height() > 30.0 { SPREAD.max(port.rect.height() / 5.0) } else { 0.0 };
+        let is_chip = port.column == Column::Brokers && port.node.is_some();
+        let reach = if is_chip { 0.0 } else { SPREAD.max(port.rect.height() / 5.0) };
         let offset = (other.rect.centre().y - end.y) / self.rows.body.height().max(1.0) * 2.5;
         point(end.x, end.y + offset.clamp(-1.0, 1.0) * reach)
     }
@@ -184,6 +184,7 @@ fn leads(from: &Port, to: &Port) -> (f32, f32) {
         // Routing keys are written above the last piece.
         (Column::Exchanges, _) => (2.0, 60.0),
         (_, Column::Exchanges) => (16.0, 6.0),
+        _ if (to.rect.left - from.rect.right).abs() < 110.0 => (18.0, 12.0),
         // Piles stand on the piece beside a client.
         (Column::Producers, _) => (40.0, 20.0),
         (_, Column::Consumers) => (18.0, 36.0),

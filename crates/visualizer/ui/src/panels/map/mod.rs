@@ -19,7 +19,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let (model, view, focus) = (scene.model, scene.view, scene.view.focus);
     let options = MapOptions {
         size: (rect.width(), rect.height()),
-        time: (view.clock as u64).max(model.at(focus.event)),
+        time: view.now(model),
         selected: focus.queue.map(Channel::Queue).or(focus.partition.map(Channel::Partition)),
         reduced_motion: view.reduced_motion,
         can_inject: model.plan().is_some(),
