@@ -132,14 +132,12 @@ fn main() {
 }
 
 /// Measures the layout and tessellation of whole frames while the cursor is dragged along the timeline, at several zoom
-/// levels.
+/// levels, and of Watch during playback.
 fn frames(model: Model) {
-    const FRAMES: usize = 400;
     let count = model.len();
-    let settings = Settings { tour_seen: true, ..Settings::default() };
-    let mut app = App::new(settings, Start::default());
+    let mut app = App::new(Settings::default(), Start::default());
     app.show(model, None);
-    for preset in Preset::ALL {
+    for preset in [Preset::Watch, Preset::Triage, Preset::Log] {
         for (zoom, factor, cell) in
             [("whole run", 1.0, 0.05), ("a tenth", 0.1, 1.0), ("a thousandth", 1e-3, 3.0), ("1,000 events", 0.0, 26.0)]
         {
@@ -149,37 +147,48 @@ fn frames(model: Model) {
             app.run(Command::Fit);
             app.run(Command::Zoom(factor));
             app.run(Command::LogZoom(cell / app.view().expect("no trace is open").logs.cell));
-            let context = egui::Context::default();
-            visualizer_ui::app::fonts::install_builtin(&context);
             // The cursor crosses the visible range once.
             let shown = (count as f64 * factor) as usize;
-            let mut draw = |frame: usize| {
+            measure_frames(&mut app, &format!("{}, {zoom}", preset.name()), |app, frame| {
                 app.run(Command::Scrub(count / 2 - shown / 2 + shown * frame / FRAMES));
-                let input = RawInput {
-                    screen_rect: Some(Rect::from_min_size(Pos2::ZERO, Vec2::new(1600.0, 900.0))),
-                    time: Some(frame as f64 / 60.0),
-                    ..RawInput::default()
-                };
-                let began = std::time::Instant::now();
-                let output = context.run_ui(input, |ui| app.ui(ui));
-                let drawn = context.tessellate(output.shapes, output.pixels_per_point);
-                black_box(drawn);
-                began.elapsed().as_secs_f64() * 1e3
-            };
-            (0..10).for_each(|frame| {
-                black_box(draw(frame));
             });
-            let before = cpu_seconds();
-            let mut walls: Vec<f64> = (0..FRAMES).map(&mut draw).collect();
-            let used = (cpu_seconds() - before) * 1e3 / FRAMES as f64;
-            walls.sort_by(f64::total_cmp);
-            let (median, slow) = (walls[FRAMES / 2], walls[FRAMES * 95 / 100]);
-            println!(
-                "frame, {}, {zoom}: {used:.1} ms of CPU, wall {median:.1} ms, 95 of 100 under {slow:.1} ms",
-                preset.name()
-            );
         }
     }
+    for command in [Command::Layout(Preset::Watch), Command::Fit, Command::Scrub(count / 4), Command::Play] {
+        app.run(command);
+    }
+    measure_frames(&mut app, "Watch, playing", |_, _| {});
+}
+
+/// The number of frames in one measurement.
+const FRAMES: usize = 400;
+
+/// Prints the cost of a frame. `prepare` is called before each, with the frame's number.
+fn measure_frames(app: &mut App, name: &str, prepare: impl Fn(&mut App, usize)) {
+    let context = egui::Context::default();
+    visualizer_ui::app::fonts::install_builtin(&context);
+    let mut draw = |frame: usize| {
+        prepare(app, frame);
+        let input = RawInput {
+            screen_rect: Some(Rect::from_min_size(Pos2::ZERO, Vec2::new(1600.0, 900.0))),
+            time: Some(frame as f64 / 60.0),
+            ..RawInput::default()
+        };
+        let began = std::time::Instant::now();
+        let output = context.run_ui(input, |ui| app.ui(ui));
+        let drawn = context.tessellate(output.shapes, output.pixels_per_point);
+        black_box(drawn);
+        began.elapsed().as_secs_f64() * 1e3
+    };
+    (0..10).for_each(|frame| {
+        black_box(draw(frame));
+    });
+    let before = cpu_seconds();
+    let mut walls: Vec<f64> = (0..FRAMES).map(&mut draw).collect();
+    let used = (cpu_seconds() - before) * 1e3 / FRAMES as f64;
+    walls.sort_by(f64::total_cmp);
+    let (median, slow) = (walls[FRAMES / 2], walls[FRAMES * 95 / 100]);
+    println!("frame, {name}: {used:.1} ms of CPU, wall {median:.1} ms, 95 of 100 under {slow:.1} ms");
 }
 
 fn seek(criterion: &mut Criterion, model: &Model) {

@@ -16,7 +16,7 @@ fn the_app_opens_at_the_violation_and_names_its_fault() {
     assert_eq!(Some(focus(&harness)), violation.commits, "the focus is on the committing event, not on the report");
     assert_eq!(harness.state().view().unwrap().focus.offset, Some(283), "the first record that is lost");
     harness.get_by_label("broker-1 offset 283, diverged, acknowledged but lost");
-    assert!(harness.query_all_by_label_contains("lost-write violated").next().is_some());
+    assert!(harness.query_all_by_label_contains("507 of 1,283").next().is_some());
     harness.get_by_label_contains("The fault behind it: isolate broker-1");
 }
 
@@ -186,31 +186,13 @@ fn shortcuts_are_ignored_while_a_text_field_has_focus() {
 fn layouts_switch_by_key_and_by_button() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label("Cluster");
-    harness.key_press(Key::Num2);
+    harness.key_press(Key::Num3);
     harness.run_ok();
     assert_eq!(harness.state().view().unwrap().preset, Preset::Log);
     assert!(harness.query_by_label("Cluster").is_none());
-    harness.get_by_label("Triage").click();
+    harness.get_by_label("Investigate").click();
     harness.run_ok();
     harness.get_by_label("Cluster");
-}
-
-#[test]
-fn the_first_start_shows_the_tour_and_the_second_does_not() {
-    let mut first = example(false, Theme::Dark);
-    first.get_by_label("A replay, and one focus");
-    for _ in 1..visualizer_ui::app::tour::STEPS.len() {
-        first.get_by_label("Next").click();
-        first.run_ok();
-    }
-    first.get_by_label("Done").click();
-    first.run_ok();
-    assert!(first.state().view().unwrap().overlays.tour.is_none());
-    let settings = first.state().settings();
-    assert!(settings.tour_seen);
-    let mut app = App::new(settings, Start::default());
-    app.show_example();
-    assert!(app.view().unwrap().overlays.tour.is_none());
 }
 
 #[test]

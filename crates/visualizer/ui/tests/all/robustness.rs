@@ -13,7 +13,7 @@ use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::model::Model;
 
-fn header() -> Header {
+pub fn header() -> Header {
     Header {
         format: Header::FORMAT.into(),
         schema: trace::SCHEMA_VERSION,
@@ -28,17 +28,17 @@ fn header() -> Header {
 
 /// Builds a trace with one event per millisecond.
 #[derive(Default)]
-struct TraceBuilder(Vec<Event>);
+pub struct TraceBuilder(pub Vec<Event>);
 
 impl TraceBuilder {
-    fn emit(&mut self, node: &str, kind: EventKind) {
+    pub fn emit(&mut self, node: &str, kind: EventKind) {
         let id = self.0.len() as u64 + 1;
         let cause = EventId(id - 1);
         self.0.push(Event { id: EventId(id), at: id * 1_000_000, node: Name::new(node), cause, kind });
     }
 
     /// Adds a partition that the first of `brokers` leads, with one batch on every replica.
-    fn partition(&mut self, partition: Partition, brokers: &[i32]) {
+    pub fn partition(&mut self, partition: Partition, brokers: &[i32]) {
         let list = BrokerList::new(brokers.iter().copied());
         self.emit("broker-1", EventKind::PartitionCreated { partition, replicas: list });
         let decided = EventKind::LeadershipDecided {
@@ -77,10 +77,10 @@ impl TraceBuilder {
 
 /// Steps, jumps and zooms through the trace in every layout, and renders each layout.
 fn exercise_ui(model: Model) -> Harness<'static, App> {
-    let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, Start::default());
+    let mut app = App::new(Settings::default(), Start::default());
     app.show(model, None);
     let mut harness = harness(app);
-    for preset in Preset::ALL {
+    for preset in [Preset::Watch, Preset::Triage, Preset::Log] {
         run(&mut harness, Command::Layout(preset));
         for key in [Key::End, Key::Home, Key::ArrowRight, Key::ArrowLeft, Key::V, Key::L, Key::X, Key::C, Key::R] {
             harness.key_press(key);
@@ -205,15 +205,15 @@ fn extreme_numbers_do_not_overflow() {
     exercise_ui(Model::new(header(), builder.0, None));
 }
 
-fn folder(name: &str) -> PathBuf {
+pub fn folder(name: &str) -> PathBuf {
     let folder = std::env::temp_dir().join(format!("odradek-robustness-{name}-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     folder
 }
 
 /// Opens a file and runs frames until it has loaded.
-fn open_and_wait(path: &Path) -> Harness<'static, App> {
-    let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, Start::default());
+pub fn open_and_wait(path: &Path, settings: Settings) -> Harness<'static, App> {
+    let mut app = App::new(settings, Start::default());
     app.open(path);
     let mut harness = harness(app);
     run_until(&mut harness, |harness| harness.query_by_label_contains("Opening").is_none());
@@ -221,7 +221,7 @@ fn open_and_wait(path: &Path) -> Harness<'static, App> {
 }
 
 /// Runs frames until `done`, leaving time for the background threads.
-fn run_until(harness: &mut Harness<App>, done: impl Fn(&Harness<App>) -> bool) {
+pub fn run_until(harness: &mut Harness<App>, done: impl Fn(&Harness<App>) -> bool) {
     for _ in 0..10_000 {
         harness.step();
         if done(harness) {
@@ -232,7 +232,7 @@ fn run_until(harness: &mut Harness<App>, done: impl Fn(&Harness<App>) -> bool) {
     panic!("timed out waiting for the condition");
 }
 
-fn write_trace(path: &Path, header: &Header, events: &[Event]) -> Vec<u8> {
+pub fn write_trace(path: &Path, header: &Header, events: &[Event]) -> Vec<u8> {
     let mut writer = TraceWriter::new(Vec::new(), header, false).unwrap();
     events.iter().for_each(|event| writer.event(event).unwrap());
     let bytes = writer.finish().unwrap();
@@ -247,7 +247,7 @@ fn deleting_an_open_file_shows_an_error_and_keeps_its_events() {
     let mut builder = TraceBuilder::default();
     builder.partition(Partition::new("orders", 0), &[1, 2]);
     write_trace(&path, &header(), &builder.0);
-    let mut harness = open_and_wait(&path);
+    let mut harness = open_and_wait(&path, Settings::default());
     assert_eq!(model(&harness).len(), builder.0.len());
     std::fs::remove_dir_all(&folder).unwrap();
     run_until(&mut harness, |harness| harness.query_all_by_label_contains("trace.jsonl").next().is_some());
@@ -265,7 +265,7 @@ fn a_truncated_file_shows_its_valid_prefix_with_a_warning() {
     builder.partition(Partition::new("orders", 0), &[1, 2]);
     let bytes = write_trace(&path, &header(), &builder.0);
     std::fs::write(&path, &bytes[..bytes.len() - 9]).unwrap();
-    let harness = open_and_wait(&path);
+    let harness = open_and_wait(&path, Settings::default());
     assert_eq!(model(&harness).len(), builder.0.len() - 1);
     harness.get_by_label_contains("the file is cut off");
     std::fs::remove_dir_all(&folder).unwrap();
@@ -287,7 +287,7 @@ fn newer_invalid_and_missing_files_are_refused_with_a_reason() {
         (&folder.join("missing.jsonl"), "missing.jsonl"),
         (&folder, "is a folder"),
     ] {
-        let harness = open_and_wait(path);
+        let harness = open_and_wait(path, Settings::default());
         harness.get_by_label_contains("This trace cannot be opened");
         assert!(harness.query_all_by_label_contains(reason).next().is_some(), "{} for {reason}", path.display());
     }
