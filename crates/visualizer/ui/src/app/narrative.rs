@@ -1,6 +1,7 @@
 //! Prepares the story for the panels and for playback: its lines in plain words, grouped into moments.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use figures::story::{Entry, Kind};
@@ -24,10 +25,12 @@ pub(crate) struct Narrative {
 }
 
 impl Narrative {
-    pub fn of(model: &Model, language: &str) -> Narrative {
-        let mut lines = model.story(language);
+    /// Prepares `story`, which is that of `model`.
+    pub fn new(model: &Model, story: Vec<Entry>) -> Narrative {
+        let mut faults = BTreeMap::new();
+        let plain = story.into_iter().map(|line| Entry { text: plain_text(&line, &mut faults), ..line });
+        let mut lines: Vec<Entry> = opening(model).chain(plain).collect();
         lines.sort_by_key(|line| line.at);
-        lines.iter_mut().for_each(|line| line.text = plain_text(line));
         let mut starts: Vec<usize> = (0..lines.len()).collect();
         starts.dedup_by(|line, first| lines[*line].at - lines[*first].at < MOMENT_LENGTH);
         Narrative { pace: pace(model, &lines), lines, starts, tops: RefCell::default() }
@@ -46,6 +49,14 @@ impl Narrative {
     }
 }
 
+/// The lines for the time before the first fault.
+fn opening(model: &Model) -> impl Iterator<Item = Entry> {
+    let intent = model.plan().map(|plan| &plan.intent).filter(|intent| !intent.is_empty());
+    let intent = intent.map(|intent| (Kind::Change, format!("The scenario's intent: {intent}")));
+    let lines = std::iter::once((Kind::Heading, "start".to_owned())).chain(intent);
+    lines.map(|(kind, text)| Entry { at: model.span().0, kind, text })
+}
+
 fn pace(model: &Model, lines: &[Entry]) -> Pace {
     let outline = model.outline();
     let faults = outline.faults.iter().filter(|fault| fault.without_effect.is_none()).map(|fault| fault.index);
@@ -53,21 +64,44 @@ fn pace(model: &Model, lines: &[Entry]) -> Pace {
     let others = model.history().leader_changes.iter().chain(&outline.notes).map(|index| *index as usize);
     let major = faults.chain(violations).chain(others).map(|index| model.at(index)).collect();
     let (start, end) = model.span();
-    Pace::new(major, lines.iter().map(|line| line.at).chain([start]).collect(), end.saturating_sub(start))
+    Pace::new(major, lines.iter().map(|line| line.at).collect(), end.saturating_sub(start))
 }
 
-/// Rewrites a line of the terminal's story for readers who do not know its abbreviations.
-fn plain_text(line: &Entry) -> String {
-    match line.kind {
-        Kind::Note => line.text.trim_start_matches("note: ").to_owned(),
-        Kind::Violation => line.text.replacen("VIOLATION", "Violation of", 1).replacen("FAILURE", "Failure:", 1),
-        Kind::Heading | Kind::Change => {
-            let clauses: Vec<String> = line.text.split("ISR ").map(|part| part.replace("->", "\u{2192}")).collect();
-            let spaced = |list: &String| list.replace(", ", ",").replace(',', ", ");
-            let lists: String = clauses[1..].iter().map(|list| format!("in sync: {}", spaced(list))).collect();
-            format!("{}{lists}", clauses[0])
+/// Rewrites a line of the terminal's story for readers who do not know its abbreviations. `faults` collects the headings
+/// of faults by number.
+fn plain_text(line: &Entry, faults: &mut BTreeMap<String, String>) -> String {
+    let text = line.text.as_str();
+    match (line.kind, text.strip_prefix('#').and_then(|text| text.split_once(' '))) {
+        (Kind::Note, _) => text.trim_start_matches("note: ").to_owned(),
+        (Kind::Violation, _) => text.replacen("VIOLATION", "violation of", 1).replacen("FAILURE", "failure", 1),
+        (Kind::Heading, Some((number, "healed"))) => {
+            faults.get(number).map_or_else(|| text.to_owned(), |fault| format!("healed: {fault}"))
+        }
+        (Kind::Heading, Some((number, fault))) => {
+            faults.insert(number.to_owned(), fault.split(" (").next().unwrap_or(fault).to_owned());
+            fault.to_owned()
+        }
+        (Kind::Heading, None) => text.to_owned(),
+        (Kind::Change, _) => plain_change(text),
+    }
+}
+
+/// Spells out the leaders and the ISR in a line such as `email/0  leader 2 -> 3, epoch 0 -> 1; ISR 1,2,3 -> 1,3`.
+fn plain_change(text: &str) -> String {
+    let mut words: Vec<String> = text.split(' ').map(str::to_owned).collect();
+    let is_number = |word: &str| word.starts_with(|first: char| first.is_ascii_digit());
+    for index in 0..words.len() {
+        match &mut words[index..] {
+            [gap, role, from, _, to, ..] if gap.is_empty() && role == "leader" => {
+                [from, to].into_iter().filter(|id| is_number(id)).for_each(|id| id.insert_str(0, "broker-"));
+            }
+            [name, from, _, to, ..] if name == "ISR" => {
+                (*name, *from, *to) = ("in sync:".into(), from.replace(',', ", "), to.replace(',', ", "));
+            }
+            _ => {}
         }
     }
+    words.join(" ").replace(" -> ", " \u{2192} ")
 }
 
 #[cfg(test)]
@@ -76,11 +110,18 @@ mod tests {
 
     #[test]
     fn lines_are_rewritten_in_plain_words() {
-        let plain = |kind, text: &str| plain_text(&Entry { at: 0, kind, text: text.into() });
-        assert_eq!(plain(Kind::Note, "note: From the ISR -> on."), "From the ISR -> on.");
-        assert_eq!(
-            plain(Kind::Change, "email/0,1  epoch 0 -> 1; ISR 1,2,3 -> 1,3"),
-            "email/0,1  epoch 0 \u{2192} 1; in sync: 1, 2, 3 \u{2192} 1, 3"
-        );
+        let mut faults = BTreeMap::new();
+        for (kind, text, expected) in [
+            (Kind::Note, "note: From the ISR -> on.", "From the ISR -> on."),
+            (Kind::Heading, "#1 crash broker-2 (leads email/0)", "crash broker-2 (leads email/0)"),
+            (Kind::Heading, "#1 healed", "healed: crash broker-2"),
+            (
+                Kind::Change,
+                "email/0,1  leader 2 -> 3, epoch 0 -> 1; ISR 1,2,3 -> 1,3",
+                "email/0,1  leader broker-2 \u{2192} broker-3, epoch 0 \u{2192} 1; in sync: 1, 2, 3 \u{2192} 1, 3",
+            ),
+        ] {
+            assert_eq!(plain_text(&Entry { at: 0, kind, text: text.into() }, &mut faults), expected);
+        }
     }
 }

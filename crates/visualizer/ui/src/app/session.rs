@@ -194,8 +194,8 @@ fn shell_quote(word: &str) -> String {
 
 /// Paints the toolbar and the headline. A comparison has no `story`, because that describes only one of its runs.
 fn show_bars(scene: &Scene, story: Option<&Story>, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let frame = egui::Frame::NONE.fill(scene.tokens.ground).inner_margin(egui::Margin::symmetric(8, 6));
-    egui::Panel::top("bar").frame(frame).show_separator_line(false).show(ui, |ui| {
+    let frame = egui::Frame::NONE.fill(scene.tokens.panel).inner_margin(egui::Margin::symmetric(8, 6));
+    egui::Panel::top("bar").frame(frame).show(ui, |ui| {
         panels::shell::bar(scene, ui, commands);
         ui.add_space(2.0);
         ui.horizontal_top(|ui| match story {

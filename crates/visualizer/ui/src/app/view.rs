@@ -106,6 +106,10 @@ type InspectionKey = (usize, Option<usize>, usize);
 /// The cache key of the lanes of queues: the visible range, the selected queue, and the number of events in the trace.
 type QueueLanesKey = (View, Option<Name>, usize);
 
+/// The cache key of the story: its language, its number of lines, and the number of events in the trace. The story of a
+/// large trace gets its new lines some time after their events.
+type NarrativeKey = (String, usize, usize);
+
 /// The focus, playback state, view options and cached layouts of an open trace.
 pub struct ViewState {
     /// The current event and selection.
@@ -172,8 +176,7 @@ pub struct ViewState {
     queue_lanes: RefCell<Option<(QueueLanesKey, Rc<QueueLanes>)>>,
     /// The cached history of the selected message, keyed by the number of events in the trace.
     message: RefCell<Option<(usize, Rc<MessageHistory>)>>,
-    /// The cached story, keyed by the number of events in the trace and the language.
-    narrative: RefCell<Option<(usize, String, Rc<Narrative>)>>,
+    narrative: RefCell<Option<(NarrativeKey, Rc<Narrative>)>>,
 }
 
 impl ViewState {
@@ -236,10 +239,10 @@ impl ViewState {
 
     /// The story, cached until the language changes or the trace grows.
     pub(crate) fn narrative(&self, model: &Model) -> Rc<Narrative> {
-        let mut cache = self.narrative.borrow_mut();
-        cache.take_if(|(count, language, _)| *count != model.len() || *language != self.language);
-        let build = || (model.len(), self.language.clone(), Rc::new(Narrative::of(model, &self.language)));
-        Rc::clone(&cache.get_or_insert_with(build).2)
+        let story = model.story(&self.language);
+        let (mut cache, key) = (self.narrative.borrow_mut(), (self.language.clone(), story.len(), model.len()));
+        cache.take_if(|(cached_key, _)| *cached_key != key);
+        Rc::clone(&cache.get_or_insert_with(|| (key, Rc::new(Narrative::new(model, story)))).1)
     }
 
     /// The rows of the event list.

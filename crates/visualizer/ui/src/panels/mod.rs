@@ -7,6 +7,7 @@ pub mod events;
 mod help;
 pub mod inspector;
 mod kafka;
+mod legend;
 pub mod map;
 mod note;
 pub mod outline;

@@ -75,6 +75,9 @@ fn show_result(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Com
     }
     let (glyph, colour) = match story.violation {
         Some(_) => ("\u{26a0} ", scene.tokens.violation_text),
+        None if scene.model.outcome().is_some_and(|outcome| outcome.has_trouble()) => {
+            ("\u{25b2} ", scene.tokens.waiting)
+        }
         None => ("", scene.tokens.text),
     };
     ui.label(RichText::new(format!("{glyph}{}", story.sentence)).color(colour));

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use egui::text::{LayoutJob, TextFormat};
-use egui::{Align, Align2, FontId, Galley, Rect, RichText, Ui, pos2, vec2};
+use egui::{Align, Align2, FontId, Galley, Rect, Ui, pos2, vec2};
 use figures::story::{Entry, Kind};
 
 use crate::app::command::Command;
@@ -22,18 +22,14 @@ const RIGHT_MARGIN: f32 = 12.0;
 const NOTE_PADDING: egui::Vec2 = vec2(8.0, 4.0);
 /// The space above and below each line.
 const LINE_PADDING: f32 = 2.5;
-/// The space above a chapter's heading.
-const CHAPTER_GAP: f32 = 8.0;
+/// The space between two moments.
+const MOMENT_GAP: f32 = 8.0;
 /// The opacity of lines that are still to come.
 const LATER_OPACITY: f32 = 0.6;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let story = scene.view.narrative(scene.model);
-    if story.lines.is_empty() {
-        ui.label(RichText::new("No fault or change in the cluster so far.").color(scene.tokens.muted));
-        return;
-    }
     let current = story.moment_at(scene.view.now(scene.model));
     egui::ScrollArea::vertical().auto_shrink(false).show_viewport(ui, |ui, viewport| {
         let width = ui.available_width();
@@ -42,13 +38,13 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             *cache = (width, measure(ui, &story, width, scene.tokens));
         }
         let tops = &cache.1;
-        let (_, all) = ui.allocate_space(vec2(width, tops[story.lines.len()]));
+        let (_, all) = ui.allocate_space(vec2(width, tops[story.lines.len()] + MOMENT_GAP));
         let rect_of = |lines: Range<usize>| {
             let gap = if lines.is_empty() { 0.0 } else { gap_above(&story, lines.start) };
             Rect::from_x_y_ranges(all.x_range(), all.top() + tops[lines.start] + gap..=all.top() + tops[lines.end])
         };
         if !current.is_empty() {
-            ui.painter().rect_filled(rect_of(current.clone()), 4.0, scene.tokens.selected);
+            ui.painter().rect_filled(rect_of(current.clone()).expand2(vec2(0.0, 3.0)), 4.0, scene.tokens.selected);
         }
         follow(ui, &current, rect_of(current.clone()));
         let first = tops.partition_point(|top| *top <= viewport.top()).saturating_sub(1);
@@ -99,7 +95,7 @@ fn measure(ui: &Ui, story: &Narrative, width: f32, tokens: &Tokens) -> Vec<f32> 
 }
 
 fn gap_above(story: &Narrative, index: usize) -> f32 {
-    if index > 0 && story.lines[index].kind == Kind::Heading { CHAPTER_GAP } else { 0.0 }
+    if story.begins_moment(index) { MOMENT_GAP } else { 0.0 }
 }
 
 fn padding(line: &Entry) -> egui::Vec2 {
@@ -111,7 +107,7 @@ fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
     let (size, colour) = match line.kind {
         Kind::Heading => (14.0, tokens.text),
         Kind::Note => (13.0, tokens.text),
-        Kind::Change => (12.0, tokens.muted),
+        Kind::Change => (12.0, tokens.text),
         Kind::Violation => (12.5, tokens.violation_text),
     };
     let format = |colour| TextFormat::simple(FontId::proportional(size), colour);
@@ -132,7 +128,7 @@ fn paint_line(ui: &Ui, line: &Entry, rect: Rect, has_time: bool, opacity: f32, t
         Rect::from_min_max(rect.min + vec2(TIME_WIDTH, LINE_PADDING), rect.max - vec2(RIGHT_MARGIN, LINE_PADDING));
     if line.kind == Kind::Note {
         painter.rect_filled(body, 3.0, tokens.raised);
-        painter.rect_filled(body.with_max_x(body.left() + 2.0), 0.0, tokens.link);
+        painter.rect_filled(body.with_max_x(body.left() + 2.0), 0.0, tokens.muted);
     }
     let origin = body.min + padding(line);
     if has_time {

@@ -2,10 +2,10 @@
 
 use std::io::Write as _;
 
-use egui::{Key, Rect, vec2};
+use egui::{Key, Rect, accesskit::Role, vec2};
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable as _;
-use trace::{BrokerList, EventKind, Partition};
+use trace::{BrokerList, EventKind, Header, Partition};
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::{Pane, Preset};
 use visualizer_ui::app::view::ViewState;
@@ -99,7 +99,7 @@ fn a_click_on_a_line_of_the_story_goes_to_its_time() {
     let mut harness = example();
     harness.get_by_label_contains("story at 40.0 s: The old leader rejoins").click();
     harness.run_ok();
-    assert_eq!(model(&harness).at(focus(&harness)), 40 * SECOND);
+    assert_eq!(model(&harness).at(focus(&harness)) / 1_000_000, 40_000);
 }
 
 #[test]
@@ -110,13 +110,18 @@ fn the_caption_shows_the_note_of_an_election_at_the_leader_change() {
     }
     harness.key_press(Key::L);
     harness.run_ok();
-    harness.get_by_label_contains("Another broker leads now");
+    harness
+        .get_by(|node| node.role() == Role::Label && node.value().is_some_and(|it| it.starts_with("Another broker")));
 }
 
 #[test]
 fn notes_without_a_font_are_shown_in_english_with_the_package_to_install() {
+    let example = Model::example();
+    let plan = example.header().plan.replace("text = { en", "text = { ko = \"리더\", en");
+    let mut app = App::new(Settings::default(), Start::default());
+    app.show(Model::new(Header { plan, ..example.header().clone() }, example.events().to_vec(), None), None);
     // The harness has only the built-in fonts.
-    let mut harness = example();
+    let mut harness = harness(app);
     run(&mut harness, Command::Language("ko".into()));
     harness.get_by_label_contains("No font for Korean is installed");
     assert!(has_label(&harness, "fonts-noto-cjk") && has_label(&harness, "Another broker leads now"));

@@ -1,9 +1,8 @@
 //! The legend, search examples and names of commands for a trace of queues.
 
-use egui::Color32;
-
 use crate::app::command::Command;
 use crate::model::Model;
+use crate::panels::legend::Row;
 use crate::theme::Tokens;
 
 /// Valid event searches.
@@ -32,41 +31,15 @@ pub fn examples(model: &Model) -> &'static [&'static str] {
     if model.is_activemq() { ACTIVEMQ_EXAMPLES } else { EXAMPLES }
 }
 
-/// Each sign with its colour and meaning.
-pub fn legend(model: &Model, tokens: &Tokens) -> Vec<(&'static str, Color32, &'static str)> {
-    let choose = |activemq, rabbitmq| if model.is_activemq() { activemq } else { rabbitmq };
-    let mut legend = vec![
-        ("\u{26a0}", tokens.violation_text, "a violation: what an oracle found"),
-        ("\u{26a1}", tokens.fault, "a fault; hatched while it lasts"),
-        (
-            "\u{25b2}",
-            tokens.waiting,
-            choose("a limit is reached, or a warning", "a queue lacks a member, or a warning"),
-        ),
-        ("\u{2716}", tokens.fault, choose("down, or without a primary", "down, or without a leader")),
-        (
-            "crown",
-            tokens.text,
-            choose("the primary; the other brokers are standbys", "the leader of the metadata store"),
-        ),
-        (
-            "8.1 s",
-            tokens.waiting,
-            choose(
-                "hatched on the timeline: a service waits, or there is no primary",
-                "hatched on the timeline: a service waits, or a queue has no leader",
-            ),
-        ),
-        ("ready", tokens.kafka, "top of a depth chart: messages that wait for a consumer"),
-        ("unacked", tokens.good, "bottom of a depth chart: messages that consumers hold"),
+/// The signs that only queues have.
+pub(in crate::panels) fn legend(model: &Model, tokens: &Tokens) -> Vec<Row> {
+    let warning = if model.is_activemq() { "a limit is reached" } else { "a queue lacks a member, or an alarm is on" };
+    vec![
+        ("\u{25b2}", tokens.waiting, warning),
+        ("ready", tokens.muted, "pale top of a depth chart: messages that wait for a consumer"),
+        ("unacked", tokens.text, "strong bottom of a depth chart: messages that consumers hold"),
         ("dead", tokens.waiting, "strip below a depth chart: messages are dead-lettered"),
-        ("\u{270f}", tokens.link, "a note of yours"),
-        ("\u{25b6}", tokens.kafka, "triangle on the map: a frame; cross: lost; bar before it: held"),
-        ("| |", tokens.fault, "two bars across a dashed line: cut both ways; one bar: cut one way"),
-    ];
-    let store = ("\u{25c6}", tokens.zookeeper, "diamond on the map: the store, or its frame; line: its lock");
-    legend.extend(model.is_activemq().then_some(store));
-    legend
+    ]
 }
 
 /// Adapts a row of the table of keys. `None` if the keys do nothing with queues.

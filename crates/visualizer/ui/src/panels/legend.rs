@@ -1,0 +1,114 @@
+//! Paints the legend in the help.
+
+use egui::{Color32, RichText, Ui};
+
+use crate::panels::{Scene, crown, queue, small};
+use crate::theme::Tokens;
+
+/// A sign, its colour, and its meaning.
+pub(super) type Row = (&'static str, Color32, &'static str);
+
+/// The sign that is painted as a crown, for which the fonts have no glyph.
+const CROWN: &str = "crown";
+/// The sign that is painted as the colours of the first brokers.
+const BROKERS: &str = "brokers";
+
+/// Paints the legend for the trace's kind of broker.
+pub fn ui(scene: &Scene, ui: &mut Ui) {
+    let (tokens, has_queues) = (scene.tokens, scene.model.has_queues());
+    let contents = match has_queues {
+        true => ("Queues", queue::help::legend(scene.model, tokens)),
+        false => ("Replica logs and transactions", logs(tokens)),
+    };
+    let sections = [
+        ("Everywhere", everywhere(tokens)),
+        ("Map", map(tokens)),
+        ("Timeline", timeline(tokens)),
+        contents,
+        ("Cluster, in Investigate", cluster(scene)),
+    ];
+    for (title, rows) in sections {
+        ui.add_space(4.0);
+        ui.label(RichText::new(title).font(small()).color(tokens.muted));
+        egui::Grid::new(title).num_columns(2).min_col_width(56.0).spacing([8.0, 1.0]).show(ui, |ui| {
+            for (sign, colour, meaning) in rows {
+                show_sign(ui, sign, colour, tokens);
+                ui.label(RichText::new(meaning).font(small()));
+                ui.end_row();
+            }
+        });
+    }
+}
+
+fn show_sign(ui: &mut Ui, sign: &str, colour: Color32, tokens: &Tokens) {
+    if sign != CROWN && sign != BROKERS {
+        ui.label(RichText::new(sign).font(small()).color(colour));
+        return;
+    }
+    let (_, rect) = ui.allocate_space(egui::vec2(48.0, 12.0));
+    let centre = |index: i32| rect.left_center() + egui::vec2(6.0 + 14.0 * index as f32, 0.0);
+    if sign == CROWN {
+        return crown(ui.painter(), centre(0), 12.0, true, colour);
+    }
+    for index in 0..3 {
+        ui.painter().circle_filled(centre(index), 5.0, tokens.broker(index + 1));
+    }
+}
+
+fn everywhere(tokens: &Tokens) -> Vec<Row> {
+    vec![
+        (BROKERS, tokens.text, "each broker has one colour; anything else that is healthy is grey"),
+        (CROWN, tokens.text, "the leader, or the primary"),
+        ("\u{25b2}", tokens.waiting, "amber: waits, is out of sync, or has no leader"),
+        ("\u{26a1} \u{2716}", tokens.fault, "red: a fault, or a node that is down"),
+        ("\u{26a0}", tokens.violation_text, "a violation: a check of the run failed"),
+    ]
+}
+
+fn map(tokens: &Tokens) -> Vec<Row> {
+    vec![
+        ("\u{2501}\u{2501}\u{25b8}", tokens.broker(1), "a flow, in its broker's colour; a wider one is faster"),
+        ("- - -", tokens.waiting, "a flow that has stopped; what waits piles up at the client"),
+        ("- \u{d7} -", tokens.fault, "a link that is cut"),
+    ]
+}
+
+fn timeline(tokens: &Tokens) -> Vec<Row> {
+    vec![
+        ("\u{2588}\u{2588}\u{2588}", tokens.broker(1), "this broker leads; with an amber frame: two at once"),
+        ("/////", tokens.waiting, "a service waits, or there is no leader or owner"),
+        ("/////", tokens.fault, "a fault lasts, or a node is down"),
+        ("\u{270f}", tokens.link, "a note of yours"),
+    ]
+}
+
+fn logs(tokens: &Tokens) -> Vec<Row> {
+    vec![
+        (
+            "\u{25a0} \u{25a1}",
+            tokens.broker(1),
+            "a record, in the colour of the leader that took it; hollow: not committed",
+        ),
+        ("\u{25b2}", tokens.text, "the high watermark; the bar after the last record is the end offset"),
+        ("\u{2260}", tokens.violation_text, "framed: differs from the leader; skull: acknowledged, and lost"),
+        ("///", tokens.absent, "below a row: records that were truncated"),
+        ("flag", tokens.text, "a consumer has processed up to here; hollow: its next poll"),
+        ("commit", tokens.muted, "rounded: the marker that commits a transaction"),
+        ("abort", tokens.waiting, "rounded: the marker that aborts one; a solid red bar on the timeline"),
+        ("aborted", tokens.waiting, "a record of an aborted transaction, which read_committed skips"),
+    ]
+}
+
+fn cluster(scene: &Scene) -> Vec<Row> {
+    let tokens = scene.tokens;
+    let mut rows = vec![
+        ("\u{25b6}", tokens.kafka, "a request or response; cross: lost; bar before it: held"),
+        ("| |", tokens.fault, "two bars across a dashed line: cut both ways; one bar: cut one way"),
+    ];
+    if scene.model.is_activemq() {
+        rows.push(("\u{25c6}", tokens.zookeeper, "the store, or its frame; line: its lock"));
+    } else if !scene.model.has_queues() {
+        rows.push(("\u{25c6}", tokens.zookeeper, "a ZooKeeper node, or its message"));
+    }
+    rows
+}
