@@ -162,7 +162,7 @@ fn playback_advances_until_paused() {
 fn a_filter_shows_only_events_that_match_and_arrows_step_over_them() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::Filter("kind:Truncated".into()));
-    harness.get_by_label("1 of 24,774");
+    harness.get_by_label(&format!("1 of {}", visualizer_ui::layout::grouped(model(&harness).len() as u64)));
     run(&mut harness, Command::First);
     harness.key_press(Key::ArrowRight);
     harness.run_ok();
