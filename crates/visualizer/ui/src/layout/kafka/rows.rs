@@ -16,7 +16,7 @@ use crate::model::{LeaderSpan, Model};
 const MAX_PARTITIONS: usize = 16;
 /// The limit on a group's owner rows, and on transaction rows. Up to four more are shown if that covers all.
 const MAX_LISTED: usize = 8;
-/// Up to this many rows of leaders, or of one group's owners, are shown even if they never change.
+/// Up to this many partitions keep their natural order, and their leaders are shown even if they never change.
 const MAX_UNFOLDED: usize = 4;
 
 /// The rows of the full timeline.
@@ -51,6 +51,9 @@ fn shown_partitions(model: &Model, options: &Options) -> (Vec<Partition>, usize)
     let mut all = partitions_by_need(model, &options.pinned);
     all.retain(|it| !is_internal(it.topic) || options.pinned.contains(it) || options.partition == Some(*it));
     all.sort_by_cached_key(|it| (!options.pinned.contains(it), is_internal(it.topic), has_one_leader(model, *it)));
+    if all.len() <= MAX_UNFOLDED {
+        all.sort_by_key(|it| (!options.pinned.contains(it), is_internal(it.topic), *it));
+    }
     let (count, selected) = (all.len(), options.partition);
     let rest = all.split_off(count.min(MAX_PARTITIONS));
     all.extend(selected.filter(|selected| rest.contains(selected)));
@@ -155,7 +158,7 @@ fn group_rows(model: &Model, lanes: &GroupLanes) -> Vec<Row> {
     busiest.sort_by_key(|lane| lane.partition);
     rows.extend(busiest.into_iter().map(|lane| Row {
         target: Some(Target::Partition(lane.partition)),
-        is_quiet: all > MAX_UNFOLDED && owners(lane) <= 1 && lane.gaps.is_empty(),
+        is_quiet: owners(lane) <= 1 && lane.gaps.is_empty(),
         ..Row::new(section, format!("{} owner", lane.partition), owner_bars(lanes, lane))
     }));
     rows.extend((shown < all).then(|| Row::more(section, all - shown, "partition")));

@@ -3,7 +3,7 @@
 use trace::{Name, Phase};
 
 use super::row::{Bar, Chart, ROW_HEIGHT, Row, Section, Style, Target};
-use super::{OperationColumn, counts_by_column, markers, phases};
+use super::{Marker, OperationColumn, counts_by_column, markers, phases};
 use crate::layout::{Axis, LagLane, ServiceLane, Span, View, WaitBar, format_time, grouped};
 use crate::model::{CaptionKind, Downtime, FaultItem, Model};
 
@@ -34,8 +34,10 @@ pub(super) fn phase_row(
     let mut markers = markers(model, view, language);
     markers.retain(|marker| kinds.contains(&marker.kind));
     let (violations, notes): (Vec<_>, Vec<_>) = markers.into_iter().partition(|it| it.kind == CaptionKind::Violation);
-    let glyph =
-        |it: super::Marker| Bar::glyph(it.x, it.index, Style::Caption(it.kind), format!("{:?}: {}", it.kind, it.text));
+    let glyph = |it: Marker| Bar {
+        labels: Vec::from_iter((it.kind == CaptionKind::Violation).then(|| "violation".to_owned())),
+        ..Bar::glyph(it.x, it.index, Style::Caption(it.kind), format!("{:?}: {}", it.kind, it.text))
+    };
     let divergence = parts_at.map(|index| (view.x_of(model, index), index));
     let divergence = divergence.filter(|(x, _)| (0.0..=view.width).contains(x));
     let divergence = divergence

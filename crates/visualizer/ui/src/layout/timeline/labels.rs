@@ -22,7 +22,10 @@ pub struct Label<'a> {
 
 /// Gives each bar its longest label that fits. `measure` returns the width of a text, and `width` is that of the row.
 pub fn place_labels<'a>(bars: &'a [Bar], width: f32, measure: impl Fn(&str) -> f32) -> Vec<Label<'a>> {
-    let mut taken: Vec<(f32, f32)> = Vec::new();
+    // Glyphs are painted last, so they cover labels whatever their order.
+    let glyphs =
+        bars.iter().filter(|bar| matches!(bar.style, Style::Caption(_) | Style::Problem(_) | Style::Divergence));
+    let mut taken: Vec<(f32, f32)> = glyphs.map(|bar| (bar.span.x, bar.span.end())).collect();
     let mut labels = Vec::new();
     for bar in bars.iter().rev() {
         if bar.span.width >= MIN_WIDTH || bar.style.has_outer_label() {

@@ -6,6 +6,8 @@ pub(crate) mod labels;
 pub(crate) mod row;
 pub(crate) mod rows;
 pub(crate) mod stack;
+#[cfg(test)]
+mod tests;
 
 use std::ops::Range;
 

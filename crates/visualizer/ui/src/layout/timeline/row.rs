@@ -41,7 +41,7 @@ pub enum Style {
 impl Style {
     /// Whether a label that does not fit into the bar is put beside it.
     pub fn has_outer_label(self) -> bool {
-        matches!(self, Style::Fault | Style::Aborted)
+        matches!(self, Style::Fault | Style::Aborted | Style::Caption(CaptionKind::Violation))
     }
 }
 
@@ -86,7 +86,7 @@ impl Bar {
     fn gap(span: Span, [label, description]: [&str; 2]) -> Bar {
         let lasted = span.seconds();
         let description = format!("{description} for {lasted}");
-        Bar::new(span, Style::Waiting, [format!("{label}, {lasted}"), lasted], description)
+        Bar::new(span, Style::Waiting, [format!("{label}, {lasted}"), format!("none, {lasted}"), lasted], description)
     }
 
     /// A period in which several of `holders` claim one role, labelled like `two leaders, 7.1 s`.
@@ -99,7 +99,7 @@ impl Bar {
         if let [first, second] = nodes[..] {
             description += &format!(": {first} and {second}");
         }
-        let labels = [format!("{label}, {lasted}"), label.to_owned(), "two".to_owned()];
+        let labels = [format!("{label}, {lasted}"), label.to_owned(), "two at once".to_owned(), "two".to_owned()];
         Bar::new(span, Style::Contested(nodes.first().copied()), labels, description)
     }
 }
@@ -154,10 +154,10 @@ pub enum Section {
     Faults(usize),
     Programs,
     Services,
+    Transactions,
     /// A group's generations and owners, by group id.
     Group(Name),
     Lags,
-    Transactions,
     /// The controller, or ActiveMQ's primary and lock.
     Control,
     Alarms,

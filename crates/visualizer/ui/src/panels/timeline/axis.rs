@@ -57,7 +57,9 @@ pub fn paint_background(frame: &Frame, view: &View, rows: &Rows, commands: &mut 
     let (area, tokens) = (frame.area, frame.tokens);
     let below = area.top() + RULER_HEIGHT;
     let mut layer = Mesh::default();
-    quad(&mut layer, frame.rect(0.0, view.width, area.top() + LINE_HEIGHT, LINE_HEIGHT), tokens.raised);
+    if !rows.phases.bars.is_empty() {
+        quad(&mut layer, frame.rect(0.0, view.width, area.top() + LINE_HEIGHT, LINE_HEIGHT), tokens.raised);
+    }
     for bar in rows.all.iter().flat_map(|row| &row.bars).filter(|bar| bar.style == Style::Fault) {
         quad(
             &mut layer,

@@ -86,7 +86,7 @@ fn add_bar(layer: &mut Mesh, tokens: &Tokens, style: Style, rect: Rect) {
     match style {
         Style::Waiting => hatch(layer, rect, 5.0, thin(tokens.waiting, 0.85)),
         Style::Down => hatch(layer, rect, 5.0, thin(tokens.fault, 0.85)),
-        Style::Degraded => quad(layer, rect.with_min_y(rect.bottom() - 1.5), tokens.waiting),
+        Style::Degraded => quad(layer, strip(2.0), tokens.waiting),
         Style::Fault => {
             hatch(layer, rect, 7.0, thin(tokens.fault, 0.35));
             quad(layer, strip(2.0), tokens.fault);
@@ -99,14 +99,16 @@ fn paint_label(frame: &Frame, label: &Label, top: f32, height: f32) {
     let (tokens, style) = (frame.tokens, label.bar.style);
     let (fill, colour) = match style {
         Style::Aborted if label.is_outside => (tokens.panel, tokens.fault),
+        Style::Caption(_) => (Color32::TRANSPARENT, tokens.violation_text),
         _ if label.is_outside => (Color32::TRANSPARENT, tokens.text),
         _ => colours(tokens, style),
     };
     let galley = frame.painter.layout_no_wrap(label.text.to_owned(), frame.font.clone(), colour);
-    let at = Pos2::new(frame.area.left() + label.x, top + (height - galley.size().y) / 2.0);
+    let indent = if matches!(style, Style::Fault | Style::Degraded) && !label.is_outside { 2.0 } else { 0.0 };
+    let at = Pos2::new(frame.area.left() + label.x + indent, top + (height - galley.size().y) / 2.0);
     // The label's own background hides hatching and other bars.
     let ground = match style {
-        Style::Fault => Some(frame.rect(label.x - 1.0, label.width + 3.0, top, height)),
+        Style::Fault => Some(frame.rect(label.x - 1.0, label.width + 4.0, top, height)),
         Style::Aborted if label.is_outside => Some(frame.rect(label.x - 3.0, label.width + 6.0, top, height)),
         Style::Waiting | Style::Down | Style::Contested(_) => {
             let text_height = galley.size().y.min(height);

@@ -1,5 +1,7 @@
 //! Paints the short timeline of the layout Watch, which fills its panel without scrolling.
 
+use std::mem::discriminant;
+
 use egui::{Sense, Ui};
 
 use super::axis::{RULER_HEIGHT, handle_input, paint_background, paint_foreground};
@@ -14,6 +16,8 @@ use crate::panels::{Scene, body, small};
 
 /// The least and the greatest height of a row, in points.
 const ROW_HEIGHTS: [f32; 2] = [14.0, 32.0];
+/// The room between faults, services and leaders, if the panel has any to spare.
+const SECTION_GAP: f32 = 4.0;
 /// From this height on, rows have the larger font.
 const LARGE_FONT_HEIGHT: f32 = 20.0;
 
@@ -32,6 +36,9 @@ pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let is_trimmed = slots.len() > capacity || rows.omitted > 0;
     let removed = if is_trimmed { trim(&mut slots, capacity.saturating_sub(1)) } else { Vec::new() };
     let room = room - if is_trimmed { ROW_HEIGHTS[0] } else { 0.0 };
+    let gaps = slots.windows(2).filter(|pair| starts_section(&pair[0], &pair[1])).count() as f32;
+    let gap = ((room - ROW_HEIGHTS[0] * slots.len() as f32) / gaps.max(1.0)).floor().clamp(0.0, SECTION_GAP);
+    let room = room - gap * gaps;
     let height = (room / slots.len().max(1) as f32).floor().clamp(ROW_HEIGHTS[0], ROW_HEIGHTS[1]);
 
     let painter = ui.painter_at(rect);
@@ -40,14 +47,17 @@ pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ui,
         painter: &painter,
         tokens: scene.tokens,
-        area: area.with_max_y(top + height * slots.len() as f32),
+        area: area.with_max_y(top + height * slots.len() as f32 + gap * gaps),
         left: rect.left(),
         font: if height >= LARGE_FONT_HEIGHT { body() } else { small() },
         has_clickable_bars: false,
     };
     paint_background(&frame, &view, &rows, commands);
-    for slot in slots {
-        top = paint_row(&frame, &Slot { height, ..slot }, top, commands);
+    for (position, slot) in slots.iter().enumerate() {
+        if position > 0 && starts_section(&slots[position - 1], slot) {
+            top += gap;
+        }
+        top = paint_row(&frame, &Slot { height, ..*slot }, top, commands);
     }
     let noun = if scene.model.has_queues() { "queue" } else { "partition" };
     if let Some(text) = describe_omitted(&removed, rows.omitted, noun) {
@@ -56,4 +66,8 @@ pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
     paint_foreground(scene, &frame, &view, &rows.phases);
     pair.store(ui, 0.0);
+}
+
+fn starts_section(previous: &Slot, slot: &Slot) -> bool {
+    discriminant(&previous.row.section) != discriminant(&slot.row.section)
 }

@@ -13,6 +13,9 @@ use crate::panels::queue::timeline::paint_depth;
 use crate::panels::{quad, small};
 use crate::theme::thin;
 
+/// The share of a row's height that activity fills at most, so that steady traffic does not look like a bar.
+const ACTIVITY_SHARE: f32 = 0.6;
+
 /// Paints the row of `slot`, and returns its bottom.
 pub fn paint_row(frame: &Frame, slot: &Slot, top: f32, commands: &mut Vec<Command>) -> f32 {
     let (row, height) = (slot.row, slot.height);
@@ -46,9 +49,9 @@ fn select(target: Target) -> Command {
 
 fn paint_chart(frame: &Frame, slot: &Slot, rect: Rect) {
     let tokens = frame.tokens;
-    let paint_shares = |shares: &mut dyn ExactSizeIterator<Item = f32>, colour| {
+    let paint_shares = |shares: Vec<f32>, colour| {
         let width = rect.width() / shares.len().max(1) as f32;
-        let columns = shares.enumerate().map(|(i, share)| (i as f32 * width, width, share));
+        let columns = shares.into_iter().enumerate().map(|(i, share)| (i as f32 * width, width, share));
         frame.paint_columns(rect.top(), rect.height(), columns, colour);
     };
     match &slot.row.chart {
@@ -56,9 +59,11 @@ fn paint_chart(frame: &Frame, slot: &Slot, rect: Rect) {
         Chart::Uptime(node) => {
             frame.painter.hline(rect.x_range(), rect.center().y, Stroke::new(2.0, thin(tokens.node(*node), 0.7)));
         }
-        Chart::Activity(shares) => paint_shares(&mut shares.iter().copied(), thin(tokens.good, 0.3)),
+        Chart::Activity(shares) => {
+            paint_shares(shares.iter().map(|it| it * ACTIVITY_SHARE).collect(), thin(tokens.good, 0.3))
+        }
         Chart::Lag(lags) => {
-            paint_shares(&mut lags.iter().map(|lag| *lag as f32 / slot.scale as f32), thin(tokens.good, 0.8));
+            paint_shares(lags.iter().map(|lag| *lag as f32 / slot.scale as f32).collect(), thin(tokens.good, 0.8));
         }
         Chart::Depth(lane) => paint_depth(frame, lane, rect, slot.scale, &slot.row.summary),
         Chart::Outcomes(columns) => paint_outcomes(frame, columns, rect),
