@@ -1,33 +1,47 @@
-//! Lays out the cluster map: nodes on rings, links, cuts and messages in flight. A node's position never changes.
+//! Lays out the panel Cluster: nodes, links, cuts and messages in flight. A node's position never changes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::f32::consts::TAU;
+use std::ops::Range;
 
-use scenario::{FaultType, Plan};
 use state::{ClusterState, ReplicaRole};
 use trace::{Name, Phase, StopReason, broker_id};
 
 use super::is_controller;
+use super::map::content::{Effect, Faults, is_runner_node};
 use crate::model::{Fate, Model, NodeRole, ProgramRole};
 
 /// A node's maximum radius, in points.
 const RADIUS: f32 = 11.0;
 /// With more brokers than this, they are arranged in a grid, because they would overlap on a ring.
-const MAX_IN_RING: usize = 12;
-/// With more nodes than this in a group on the outer ring, there is no room for their names.
-const MAX_NAMED: usize = 10;
+const MAX_IN_RING: usize = 6;
+/// The height of a row of nodes with their names, in points.
+const ROW_HEIGHT: f32 = 34.0;
+/// With more rows of clients than this, there is no room for their names.
+const MAX_CLIENT_ROWS: usize = 3;
+/// The mean width of a letter in a name, in points.
+const LETTER_WIDTH: f32 = 5.6;
 const MAX_MESSAGES: usize = 500;
 
 /// The layout of the cluster map.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Ring {
-    /// Brokers on the inner ring, the ensemble and clients on the outer one.
+    /// The metadata nodes at the top, the brokers on a ring, and the clients at the bottom. Lacks the runner's own nodes.
     pub nodes: Vec<RingNode>,
     /// Links between nodes that a fault cuts or that carry a message.
     pub links: Vec<Link>,
     /// Messages in flight.
     pub messages: Vec<Flight>,
-    /// The groups of nodes on each side of a network partition, each drawn as a convex hull.
+    /// The smaller side of each network partition.
     pub hulls: Vec<Hull>,
+}
+
+impl Ring {
+    /// The height that a queue broker's nodes and chips are laid out for: that of a map with a single row of clients.
+    pub(crate) fn upper_height(&self, height: f32) -> f32 {
+        let clients = self.nodes.iter().filter(|node| node.role == NodeRole::Client);
+        clients.map(|node| node.y).fold(height, f32::min) + super::queue::cluster::CLIENTS_HEIGHT - RADIUS
+    }
 }
 
 /// An active fault on a node.
@@ -44,7 +58,7 @@ pub struct Badge {
 pub struct RingNode {
     /// The node's name, such as `broker-1`.
     pub name: Name,
-    /// Determines the node's ring and shape.
+    /// Determines the node's row and shape.
     pub role: NodeRole,
     /// The x of the centre, in points.
     pub x: f32,
@@ -153,10 +167,11 @@ pub fn cluster(model: &Model, state: &ClusterState, index: usize, width: f32, he
 /// `time`.
 pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, width: f32, height: f32) -> Ring {
     let mut ring = Ring { nodes: position_nodes(model, width, height), ..Ring::default() };
+    let upper_height = ring.upper_height(height);
     if model.is_activemq() {
-        super::queue::activemq::arrange_nodes(&mut ring.nodes, width, height);
+        super::queue::activemq::arrange_nodes(&mut ring.nodes, width, upper_height);
     } else if model.has_queues() {
-        super::queue::cluster::spread_nodes(&mut ring.nodes, width, height);
+        super::queue::cluster::spread_nodes(&mut ring.nodes, width, upper_height);
     }
     ring.nodes.iter_mut().for_each(|node| apply_node_state(node, state));
     // A program is meant to run until the services are stopped, so an earlier exit is a failure.
@@ -165,21 +180,27 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
         let started = ring.nodes.iter_mut().filter(|node| state.nodes.contains_key(&node.name));
         started.filter(|node| is_program(node.name)).for_each(|node| node.absent = false);
     }
-    let mut cuts: BTreeSet<(usize, usize)> = BTreeSet::new();
-    for (fault, active) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
-        let effect = FaultEffect::of(model.plan(), &ring.nodes, *fault, active.kind.as_str(), active.target.as_str());
-        for index in effect.targets {
-            ring.nodes[index].badges.push(Badge { fault: *fault, kind: active.kind });
+    let names: Vec<Name> = ring.nodes.iter().map(|node| node.name).collect();
+    let indexes: BTreeMap<Name, usize> = names.iter().copied().zip(0..).collect();
+    let faults = Faults::of(model, state, &names);
+    for fault in &faults.active {
+        for target in &fault.targets {
+            ring.nodes[indexes[target]].badges.push(Badge { fault: fault.id, kind: fault.kind });
         }
-        cuts.extend(&effect.cuts);
-        for nodes in effect.hulls {
-            ring.hulls.push(Hull { fault: *fault, label: format!("{}: {}", fault, active.kind), nodes });
+        if fault.effect >= Some(Effect::Flapping) {
+            let side = if fault.peers.len() < fault.targets.len() { &fault.peers } else { &fault.targets };
+            let nodes = side.iter().map(|name| indexes[name]).collect();
+            ring.hulls.push(Hull { fault: fault.id, label: format!("{}: {}", fault.id, fault.kind), nodes });
         }
     }
-    let mut pairs: BTreeSet<(usize, usize)> = cuts.iter().map(|(a, b)| (*a.min(b), *a.max(b))).collect();
+    let cut_links = faults.links.iter().filter(|(_, effect)| **effect >= Effect::Flapping);
+    let cuts: BTreeSet<(usize, usize)> = cut_links.map(|((from, to), _)| (indexes[from], indexes[to])).collect();
+    // A line from an isolated node to every other one would hide the messages.
+    let is_drawn = |(a, b): &&(usize, usize)| [a, b].iter().all(|it| !faults.isolated.contains(&names[**it]));
+    let mut pairs: BTreeSet<(usize, usize)> =
+        cuts.iter().filter(is_drawn).map(|(a, b)| (*a.min(b), *a.max(b))).collect();
     for flying in model.flying(index, time).into_iter().take(MAX_MESSAGES) {
-        let node_index = |name: Name| ring.nodes.iter().position(|node| node.name == name);
-        let (Some(from), Some(to)) = (node_index(flying.from), node_index(flying.to)) else { continue };
+        let (Some(&from), Some(&to)) = (indexes.get(&flying.from), indexes.get(&flying.to)) else { continue };
         pairs.insert((from.min(to), from.max(to)));
         let (start, end) = (&ring.nodes[from], &ring.nodes[to]);
         // A dropped message stops halfway.
@@ -201,56 +222,89 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
     ring
 }
 
-/// Puts brokers on an inner ring. On the outer ring, the ensemble is at the top and clients are at the bottom.
+/// Puts the metadata nodes in a row at the top, the clients in rows at the bottom, and the brokers between them.
 fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
-    let nodes = &model.outline().nodes;
-    let count = |role: NodeRole| nodes.iter().filter(|node| node.role == role).count();
-    let mut seen = [0usize; 4];
-    let (centre_x, centre_y) = (width / 2.0, height / 2.0);
-    let radius = (width.min(height) / 2.0 - 36.0).max(10.0);
-    let x_scale = ((width / 2.0 - 40.0) / radius).clamp(1.0, 1.8);
-    let position = |item: &crate::model::NodeItem| {
-        let (role, tau) = (item.role, std::f32::consts::TAU);
-        let nth = seen[role as usize] as f32;
-        seen[role as usize] += 1;
-        let role_count = count(role).max(1);
-        let slots = role_count as f32;
-        let (angle, ring) = match role {
-            NodeRole::Broker => (-tau / 4.0 + tau * nth / slots, 0.5),
-            NodeRole::ZooKeeper | NodeRole::Store => (-tau / 4.0 + tau * 0.36 * ((nth + 0.5) / slots - 0.5), 1.0),
-            NodeRole::Client => (tau / 4.0 - tau * 0.44 * ((nth + 0.5) / slots - 0.5), 1.0),
-        };
-        let (mut x, mut y) = (radius * ring * angle.cos() * x_scale, radius * ring * angle.sin());
-        let mut size = RADIUS;
-        if role == NodeRole::Broker && role_count > MAX_IN_RING {
-            // Use a grid over the area of the inner ring, with enough columns to make the cells square.
-            let (grid_width, grid_height) = (radius * x_scale * 1.3, radius * 1.0);
-            let columns = (slots * grid_width / grid_height).sqrt().ceil().max(1.0);
-            let rows = (slots / columns).ceil();
-            (x, y) = ((nth % columns + 0.5) / columns - 0.5, ((nth / columns).floor() + 0.5) / rows - 0.5);
-            (x, y) = (x * grid_width, y * grid_height);
-            size = (grid_width / columns).min(grid_height / rows) * 0.42;
-        } else if role == NodeRole::Client {
-            size = radius * x_scale * tau * 0.44 / slots * 0.42;
-        }
-        RingNode {
-            name: item.name,
-            role,
-            x: centre_x + x,
-            y: centre_y + y,
-            radius: size.clamp(2.0, RADIUS),
-            named: role_count <= if role == NodeRole::Broker { MAX_IN_RING } else { MAX_NAMED },
-            up: false,
-            paused: false,
-            absent: true,
-            badges: Vec::new(),
-            controller: false,
-            zk_leader: false,
-            leads: 0,
-            believes_to_lead: 0,
-        }
+    let shown = model.outline().nodes.iter().filter(|item| !is_runner_node(item.name));
+    let node = |item: &crate::model::NodeItem| RingNode {
+        name: item.name,
+        role: item.role,
+        x: 0.0,
+        y: 0.0,
+        radius: RADIUS,
+        named: true,
+        up: false,
+        paused: false,
+        absent: true,
+        badges: Vec::new(),
+        controller: false,
+        zk_leader: false,
+        leads: 0,
+        believes_to_lead: 0,
     };
-    nodes.iter().map(position).collect()
+    let mut nodes: Vec<RingNode> = shown.map(node).collect();
+    // The outline lists the brokers first and the clients last.
+    let (brokers, rest) = nodes.split_at_mut(model.outline().nodes.partition_point(|it| it.role == NodeRole::Broker));
+    let (metadata, clients) = rest.split_at_mut(rest.partition_point(|it| it.role != NodeRole::Client));
+    let top = if metadata.is_empty() { 0.0 } else { ROW_HEIGHT + 14.0 };
+    fill_grid(metadata, metadata.len(), width, 2.0..2.0 + ROW_HEIGHT);
+    let columns = named_columns(clients, width);
+    let rows = clients.len().div_ceil(columns);
+    let bottom = (height - 2.0 - rows.min(MAX_CLIENT_ROWS) as f32 * ROW_HEIGHT).max(0.0);
+    if rows <= MAX_CLIENT_ROWS {
+        fill_grid(clients, clients.len().div_ceil(rows.max(1)), width, bottom..height - 2.0);
+    } else {
+        // The last line is left for a caption.
+        fill_square_grid(clients, width, bottom..(height - 16.0).max(bottom));
+    }
+    if brokers.len() > MAX_IN_RING {
+        let heights = top + 8.0..(bottom - 6.0).max(top + 8.0);
+        let rows = brokers.len().div_ceil(named_columns(brokers, width));
+        fill_grid(brokers, brokers.len().div_ceil(rows), width, heights.clone());
+        if !brokers[0].named {
+            fill_square_grid(brokers, width, heights);
+        }
+    } else {
+        // The lowest brokers leave room for their names and two notes.
+        fill_ring(brokers, width, top + 22.0..(bottom - 52.0).max(top + 22.0));
+    }
+    nodes
+}
+
+/// The number of these nodes whose names fit side by side.
+fn named_columns(nodes: &[RingNode], width: f32) -> usize {
+    let letters = nodes.iter().map(|node| node.name.as_str().chars().count()).max().unwrap_or(0);
+    ((width / (letters as f32 * LETTER_WIDTH + 4.0)) as usize).max(1)
+}
+
+/// Arranges nodes in rows between two heights. The nodes are named if each cell has room for a name.
+fn fill_grid(nodes: &mut [RingNode], columns: usize, width: f32, heights: Range<f32>) {
+    let columns = columns.max(1);
+    let cell_height = (heights.end - heights.start) / nodes.len().div_ceil(columns).max(1) as f32;
+    let named = columns <= named_columns(nodes, width) && cell_height >= ROW_HEIGHT - 0.5;
+    let shape_height = if named { (cell_height - 14.0).min(2.2 * RADIUS) } else { cell_height };
+    for (row, nodes) in nodes.chunks_mut(columns).enumerate() {
+        let cell_width = width / nodes.len().max(if named { 1 } else { columns }) as f32;
+        for (column, node) in nodes.iter_mut().enumerate() {
+            node.x = (column as f32 + 0.5) * cell_width;
+            node.y = heights.start + row as f32 * cell_height + shape_height / 2.0;
+            (node.radius, node.named) = ((cell_width.min(shape_height) * 0.48).clamp(2.0, RADIUS), named);
+        }
+    }
+}
+
+fn fill_square_grid(nodes: &mut [RingNode], width: f32, heights: Range<f32>) {
+    let columns = (nodes.len() as f32 * width / (heights.end - heights.start).max(1.0)).sqrt().ceil() as usize;
+    fill_grid(nodes, columns.min(nodes.len()), width, heights);
+}
+
+fn fill_ring(nodes: &mut [RingNode], width: f32, heights: Range<f32>) {
+    let count = nodes.len();
+    let angle = |nth: usize| TAU * nth as f32 / count as f32;
+    for (nth, node) in nodes.iter_mut().enumerate() {
+        let depth = (1.0 - angle(nth).cos()) / (1.0 - angle(count / 2).cos()).max(1.0);
+        node.x = width / 2.0 + angle(nth).sin() * width * 0.36;
+        node.y = heights.start + depth * (heights.end - heights.start);
+    }
 }
 
 fn apply_node_state(node: &mut RingNode, state: &ClusterState) {
@@ -269,58 +323,4 @@ fn apply_node_state(node: &mut RingNode, state: &ClusterState) {
         partition.leader != Some(id) && replica.is_some_and(|replica| replica.role == ReplicaRole::Leader)
     });
     node.believes_to_lead = if node.up { stale_leaderships.count() } else { 0 };
-}
-
-/// The nodes that a fault targets, the links that it cuts, and the sides of the cut.
-#[derive(Default)]
-struct FaultEffect {
-    targets: Vec<usize>,
-    cuts: Vec<(usize, usize)>,
-    hulls: Vec<Vec<usize>>,
-}
-
-impl FaultEffect {
-    fn of(plan: Option<&Plan>, nodes: &[RingNode], fault: Name, kind: &str, target: &str) -> FaultEffect {
-        let arrow = [" <-> ", " -> ", " <- "].into_iter().find(|arrow| target.contains(arrow));
-        let (first, second) = arrow.and_then(|arrow| target.split_once(arrow)).unwrap_or((target, ""));
-        let node_indexes = |text: &str| -> Vec<usize> {
-            let names: Vec<&str> = text.split(',').map(str::trim).collect();
-            let matching = nodes.iter().enumerate().filter(|(_, node)| names.contains(&node.name.as_str()));
-            matching.map(|(index, _)| index).collect()
-        };
-        let (first, mut second) = (node_indexes(first), node_indexes(second));
-        let cuts_links = FaultType::parse(kind).is_some_and(FaultType::cuts_links);
-        if !cuts_links {
-            let targets = first.into_iter().chain(second).collect();
-            return FaultEffect { targets, ..FaultEffect::default() };
-        }
-        if arrow.is_none() {
-            let reachable = reachable_nodes(plan, fault);
-            let is_cut_off = |(index, node): &(usize, &RingNode)| {
-                !first.contains(index) && !reachable.iter().any(|name| *name == node.name.as_str())
-            };
-            second = nodes.iter().enumerate().filter(is_cut_off).map(|(index, _)| index).collect();
-        }
-        let mut cuts = Vec::new();
-        for a in &first {
-            for b in &second {
-                if arrow != Some(" <- ") {
-                    cuts.push((*a, *b));
-                }
-                if arrow != Some(" -> ") {
-                    cuts.push((*b, *a));
-                }
-            }
-        }
-        FaultEffect { targets: first.clone(), cuts, hulls: vec![first, second] }
-    }
-}
-
-/// The nodes that an isolated node can still reach. The plan's `except` names a group of nodes or a single node.
-fn reachable_nodes(plan: Option<&Plan>, fault: Name) -> Vec<String> {
-    let Some(plan) = plan else { return Vec::new() };
-    let Some(fault) = plan.faults.iter().find(|known| known.id == fault.as_str()) else { return Vec::new() };
-    let scenario::FaultKind::Isolate { except: Some(except), .. } = &fault.kind else { return Vec::new() };
-    let selector = except.to_string();
-    plan.group(&selector).unwrap_or_else(|| vec![selector])
 }

@@ -106,7 +106,8 @@ fn the_ring_marks_the_cut_node_its_links_and_messages() {
     let cut = link(node("broker-1"), node("broker-2")).unwrap();
     assert!(cut.cut_ab && cut.cut_ba);
     assert!(link(node("broker-1"), node("order-service-0")).is_none_or(|link| !link.cut_ab && !link.cut_ba));
-    assert_eq!(ring.hulls.len(), 2);
+    assert_eq!(ring.hulls.iter().map(|hull| &hull.nodes[..]).collect::<Vec<_>>(), [[node("broker-1")]]);
+    assert!(ring.nodes.iter().all(|node| node.named && !["setup", "auditor"].contains(&node.name.as_str())));
     assert!(ring.nodes.iter().filter(|node| node.controller).count() == 1);
     for node in &ring.nodes {
         assert!((0.0..=400.0).contains(&node.x) && (0.0..=300.0).contains(&node.y), "{node:?}");
@@ -153,12 +154,10 @@ fn event_rows_cover_the_requested_range_and_map_back_to_events() {
 #[test]
 fn the_inspector_shows_fields_changes_and_causes() {
     let model = Model::example();
-    let change = model.history().leader_changes[0] as usize;
+    let change = model.history().leader_changes[1] as usize;
     let inspection = inspect(&model, change, None).unwrap();
-    assert!(
-        inspection.changes.iter().any(|change| change.field == "leader" && change.before == "1" && change.after == "2")
-    );
-    assert!(inspection.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "1"));
+    assert!(inspection.changes.iter().any(|change| change.field == "leader" && change.after == "2"));
+    assert!(inspection.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "2"));
     assert!(inspection.raw.starts_with('{'));
     let violation = inspect(&model, model.outline().violations[0].index, None).unwrap();
     assert!(violation.why.iter().any(|step| step.fault), "{:?}", violation.why);

@@ -41,7 +41,7 @@ impl Channel {
 
     /// Whether the channel is a partition of one of Kafka's own topics.
     pub(crate) fn is_internal(self) -> bool {
-        matches!(self, Channel::Partition(partition) if partition.topic.as_str().starts_with("__"))
+        matches!(self, Channel::Partition(partition) if state::is_internal(partition.topic))
     }
 }
 
@@ -106,8 +106,9 @@ pub struct Traffic {
     pub(crate) bindings: BTreeMap<(Name, Name), Counter>,
     /// Direct calls and HTTP requests, by caller and callee.
     pub(crate) calls: BTreeMap<(Name, Name), Route>,
-    /// The clients that are not nodes of the trace, under names made of their group or address.
-    pub(crate) outside: Vec<Name>,
+    /// The clients that are not nodes of the trace, under names made of their group or address, each with the
+    /// index of its first event.
+    pub(crate) outside: BTreeMap<Name, usize>,
     kafka: kafka::Pending,
     queue: queue::Pending,
     summary: OnceLock<Summary>,
@@ -138,14 +139,12 @@ impl Traffic {
     }
 
     /// The map's name for the peer of a broker. `label` names a peer that the trace knows only by its address.
-    fn client_name(&mut self, peer: Name, label: impl FnOnce() -> String) -> Name {
+    fn client_name(&mut self, peer: Name, index: usize, label: impl FnOnce() -> String) -> Name {
         if !is_address(peer) {
             return peer;
         }
         let name = Name::new(&label());
-        if !self.outside.contains(&name) {
-            self.outside.push(name);
-        }
+        self.outside.entry(name).or_insert(index);
         name
     }
 }

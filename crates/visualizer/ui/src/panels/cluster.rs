@@ -1,16 +1,16 @@
-//! Paints the cluster map: nodes, cut links, the sides of a network partition, and messages in flight.
+//! Paints the panel Cluster: nodes with their names, cut links, and messages in flight.
 
 use egui::epaint::Mesh;
-use egui::{Color32, Pos2, Shape, Stroke, Ui, Vec2};
+use egui::{Align2, Color32, Pos2, Rect, Shape, Stroke, Ui, Vec2};
+use trace::{Name, broker_id};
 
 use crate::app::command::Command;
+use crate::layout::map::content::{Faults, describe_node};
 use crate::layout::{Flight, Link, Ring, RingNode, cluster_at};
 use crate::model::{Fate, NodeRole, ProgramRole};
 use crate::panels::{Scene, crown, mark, small};
 use crate::theme::{Tokens, thin};
 
-/// A broker within this many points of the centre has room only for its name.
-const CROWDED_RADIUS: f32 = 60.0;
 /// More messages than this would be unreadable and slow to draw.
 const MAX_FLIGHTS: usize = 400;
 
@@ -26,7 +26,6 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let ring = cluster_at(scene.model, &scene.state, index, time, size.x, size.y);
     let to_screen = |x: f32, y: f32| rect.min + Vec2::new(x, y);
     let hidden = |node: usize| scene.view.hidden.contains(&ring.nodes[node].name);
-    paint_hulls(scene, &painter, &ring, &to_screen);
     for link in ring.links.iter().filter(|link| !hidden(link.a) && !hidden(link.b)) {
         paint_link(scene.tokens, &painter, &ring, link, &to_screen);
     }
@@ -36,24 +35,21 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         paint_flight(scene.tokens, &mut layer, &ring, flight, &to_screen);
     }
     painter.add(layer);
-    let clients = ring.nodes.iter().filter(|node| node.role == NodeRole::Client && !node.absent).count();
-    let mut names: Vec<egui::Rect> = Vec::new();
-    for (i, node) in ring.nodes.iter().enumerate().filter(|(i, _)| !hidden(*i)) {
-        // Stagger the names of adjacent clients on two lines.
-        let name_offset = if node.role == NodeRole::Client && clients > 3 && i % 2 == 1 { 11.0 } else { 0.0 };
-        paint_node(
-            scene,
-            &painter,
-            node,
-            (to_screen(node.x, node.y), ring_middle(&ring, &to_screen), name_offset),
-            &mut names,
-        );
-        let area = egui::Rect::from_center_size(to_screen(node.x, node.y), Vec2::splat(node.radius * 2.6));
-        let response = mark(ui, area, ("node", i), &node.label()).on_hover_text(node.label());
-        if response.clicked() {
+    let nodes: Vec<(&RingNode, Pos2)> =
+        ring.nodes.iter().enumerate().filter(|(i, _)| !hidden(*i)).map(|(_, it)| (it, to_screen(it.x, it.y))).collect();
+    for node in ring.hulls.iter().flat_map(|hull| &hull.nodes).filter(|node| !hidden(**node)) {
+        let node = &ring.nodes[*node];
+        let (at, stroke) = (to_screen(node.x, node.y), Stroke::new(1.5, scene.tokens.fault));
+        painter.circle(at, node.radius * 1.5, thin(scene.tokens.fault, 0.15), stroke);
+    }
+    for (node, at) in &nodes {
+        paint_node(scene, &painter, node, *at);
+        let area = Rect::from_center_size(*at, Vec2::splat(node.radius * 2.0));
+        if mark(ui, area, ("node", node.name), &node.label()).on_hover_text(node.label()).clicked() {
             commands.push(Command::Node(node.name));
         }
     }
+    paint_labels(scene, &painter, &nodes, time);
     if scene.model.has_queues() {
         crate::panels::queue::cluster::ui(scene, ui, &ring, rect, commands);
     }
@@ -67,12 +63,6 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             commands.push(Command::ShowAll);
         }
     }
-}
-
-fn ring_middle(ring: &Ring, to_screen: &impl Fn(f32, f32) -> Pos2) -> Pos2 {
-    let count = ring.nodes.len().max(1) as f32;
-    let sum = ring.nodes.iter().fold(Vec2::ZERO, |sum, node| sum + Vec2::new(node.x, node.y));
-    to_screen(sum.x / count, sum.y / count)
 }
 
 fn paint_link(
@@ -100,53 +90,6 @@ fn paint_link(
     }
 }
 
-fn paint_hulls(scene: &Scene, painter: &egui::Painter, ring: &Ring, to_screen: &impl Fn(f32, f32) -> Pos2) {
-    for hull in &ring.hulls {
-        let mut corners: Vec<Pos2> = Vec::new();
-        for node in &hull.nodes {
-            let centre = to_screen(ring.nodes[*node].x, ring.nodes[*node].y);
-            for (dx, dy) in
-                [(1.0, 0.0), (0.7, 0.7), (0.0, 1.0), (-0.7, 0.7), (-1.0, 0.0), (-0.7, -0.7), (0.0, -1.0), (0.7, -0.7)]
-            {
-                corners.push(centre + Vec2::new(dx, dy) * ring.nodes[*node].radius * 2.0);
-            }
-        }
-        let outline = convex_hull(corners);
-        if outline.len() < 3 {
-            continue;
-        }
-        let fill = thin(scene.tokens.fault, 0.10);
-        painter.add(Shape::convex_polygon(outline.clone(), fill, Stroke::new(1.0, scene.tokens.fault)));
-        // A side with one node is labelled by that node's badge.
-        if hull.nodes.len() < 2 {
-            continue;
-        }
-        let top = outline.iter().copied().min_by(|a, b| a.y.total_cmp(&b.y)).unwrap_or(Pos2::ZERO);
-        let at = Pos2::new(top.x, (top.y - 9.0).max(painter.clip_rect().top() + 13.0));
-        painter.text(at, egui::Align2::CENTER_BOTTOM, &hull.label, small(), scene.tokens.text);
-    }
-}
-
-/// The convex hull (monotone chain).
-fn convex_hull(mut points: Vec<Pos2>) -> Vec<Pos2> {
-    points.sort_by(|a, b| a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y)));
-    let turn = |a: Pos2, b: Pos2, c: Pos2| (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x);
-    let half = |points: &mut dyn Iterator<Item = Pos2>| {
-        let mut chain: Vec<Pos2> = Vec::new();
-        for point in points {
-            while chain.len() >= 2 && turn(chain[chain.len() - 2], chain[chain.len() - 1], point) <= 0.0 {
-                chain.pop();
-            }
-            chain.push(point);
-        }
-        chain.pop();
-        chain
-    };
-    let mut hull = half(&mut points.iter().copied());
-    hull.extend(half(&mut points.iter().rev().copied()));
-    hull
-}
-
 fn paint_flight(
     tokens: &Tokens,
     layer: &mut Mesh,
@@ -160,7 +103,7 @@ fn paint_flight(
     // Draw the two directions of a link on opposite sides of the line.
     let at = to_screen(flight.x, flight.y) + across * 4.0;
     let zookeeper = [from.role, to.role].iter().any(|role| matches!(role, NodeRole::ZooKeeper | NodeRole::Store));
-    let colour = if zookeeper { tokens.zookeeper } else { tokens.kafka };
+    let colour = if from.role == NodeRole::Broker { tokens.node(from.name) } else { tokens.muted };
     match flight.fate {
         Fate::Dropped => {
             for (one, other) in [(along + across, -along - across), (along - across, across - along)] {
@@ -195,26 +138,18 @@ fn add_line(layer: &mut Mesh, from: Pos2, to: Pos2, half: f32, colour: Color32) 
     add_polygon(layer, &[from + across, to + across, to - across, from - across], colour);
 }
 
-fn paint_node(
-    scene: &Scene,
-    painter: &egui::Painter,
-    node: &RingNode,
-    (at, middle, name_offset): (Pos2, Pos2, f32),
-    names: &mut Vec<egui::Rect>,
-) {
+fn paint_node(scene: &Scene, painter: &egui::Painter, node: &RingNode, at: Pos2) {
     let (tokens, radius) = (scene.tokens, node.radius);
     let program_role = scene.model.programs().role(node.name);
-    let colour = match node.role {
-        NodeRole::Broker => tokens.kafka,
-        NodeRole::ZooKeeper | NodeRole::Store => tokens.zookeeper,
-        NodeRole::Client => tokens.good,
-    };
+    let colour = if node.role == NodeRole::Broker { tokens.node(node.name) } else { tokens.muted };
     if scene.view.focus.node == Some(node.name) {
         painter.circle_stroke(at, radius + 4.0, Stroke::new(2.0, tokens.link));
     }
-    let colour = if node.absent { tokens.absent } else { colour };
-    let faint = thin(colour, 0.25);
-    let fill = if node.up && !node.paused { colour } else { faint };
+    let fill = match (node.absent, node.up && !node.paused) {
+        (true, _) => tokens.panel,
+        (false, true) => colour,
+        (false, false) => tokens.tinted_bar(colour).0,
+    };
     match node.role {
         NodeRole::ZooKeeper | NodeRole::Store => {
             let corners = vec![
@@ -240,9 +175,6 @@ fn paint_node(
             }
         }
     }
-    if node.controller || node.zk_leader {
-        crown(painter, at - Vec2::new(0.0, radius + 6.0), 11.0, true, tokens.text);
-    }
     if node.absent {
         // The node has not failed, so it gets no cross.
     } else if !node.up {
@@ -256,72 +188,102 @@ fn paint_node(
             painter
                 .line_segment([at + bar - Vec2::Y * 5.0, at + bar + Vec2::Y * 5.0], Stroke::new(2.5, tokens.waiting));
         }
-    } else if node.leads > 0 && radius >= 9.0 {
-        painter.text(at, egui::Align2::CENTER_CENTER, node.leads, crate::panels::body(), Tokens::on(fill));
+    } else if let Some(id) = broker_id(node.name).filter(|_| !node.named && radius >= 7.0) {
+        // One of many brokers has no room for its name, and shows its id.
+        painter.text(at, Align2::CENTER_CENTER, id, small(), Tokens::on(fill));
     }
-    // If a node is absent or one of many, name it only if it is selected, is the controller or has a fault.
-    let is_selected = scene.view.focus.node == Some(node.name);
-    let is_name_optional = !is_selected && !node.controller && node.badges.is_empty();
-    if is_name_optional && (node.absent || !node.named) {
-        return;
+}
+
+/// Paints each name below its node, and then the notes for which there is room: trouble, leadership and office.
+fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos2)], time: u64) {
+    let (model, state, tokens) = (scene.model, &*scene.state, scene.tokens);
+    let shape = |(node, at): &(&RingNode, Pos2)| Rect::from_center_size(*at, Vec2::splat(node.radius * 2.0));
+    let mut labels = Labels { painter, tokens, taken: nodes.iter().map(shape).collect() };
+    let mut bottoms: Vec<f32> = nodes.iter().map(|node| shape(node).bottom() + 1.0).collect();
+    for ((node, at), bottom) in nodes.iter().zip(&mut bottoms).filter(|((node, _), _)| node.named) {
+        let colour = if node.absent { tokens.muted } else { tokens.text };
+        let name = labels.paint(node.name.as_str(), colour, &[(Pos2::new(at.x, *bottom), Align2::CENTER_TOP)]);
+        *bottom = name.map_or(*bottom, |name| name.bottom());
     }
-    // A broker's name goes below it, because the ensemble may be above. The store is at the upper edge.
-    let below = at.y >= middle.y || matches!(node.role, NodeRole::Broker | NodeRole::Store);
-    let (anchor, dy) = if below {
-        (egui::Align2::CENTER_TOP, radius + 3.0 + name_offset)
-    } else {
-        (egui::Align2::CENTER_BOTTOM, -radius - 14.0)
-    };
-    let dy = if below || node.controller || node.zk_leader { dy } else { -radius - 3.0 };
-    let at_name = at + Vec2::new(0.0, dy);
-    let size = painter.layout_no_wrap(node.name.as_str().to_owned(), small(), tokens.text).size();
-    let name_rect = anchor.anchor_size(at_name, size).shrink(2.0);
-    // Skip a name that would overlap another. The tooltip still shows it.
-    if is_name_optional && names.iter().any(|other| other.intersects(name_rect)) {
-        return;
+    let unnamed_clients = nodes.iter().filter(|(node, _)| node.role == NodeRole::Client && !node.named).count();
+    if unnamed_clients > 1 {
+        let caption = format!("{unnamed_clients} clients; point at one for its name");
+        labels.paint(&caption, tokens.muted, &[(painter.clip_rect().center_bottom(), Align2::CENTER_BOTTOM)]);
     }
-    names.push(name_rect);
-    let label_rect = paint_label(painter, at_name, anchor, node.name.as_str(), tokens.text, tokens);
-    let mut badges: Vec<String> = node.badges.iter().map(|badge| badge.kind.to_string()).collect();
-    // On a small map the label would reach the outer ring, and the crown already marks the controller.
-    if node.controller && at.distance(middle) > CROWDED_RADIUS {
-        badges.push("controller".into());
+    let names: Vec<Name> = nodes.iter().map(|(node, _)| node.name).collect();
+    let faults = Faults::of(model, state, &names);
+    let leadership = selected_leader(scene);
+    for ((node, at), mut bottom) in nodes.iter().zip(bottoms) {
+        let described = describe_node(model, state, time, &faults, node.name);
+        let leads = leadership.clone().filter(|(leader, _)| *leader == node.name && node.up).map(|(_, text)| text);
+        if leads.is_some() && node.named {
+            crown(painter, *at - Vec2::Y * (node.radius + 6.0), 11.0, true, tokens.text);
+        }
+        // The chips of a queue broker tell most of this, and leave one line for a fault.
+        let has_chips = model.has_queues() && node.role != NodeRole::Client;
+        let notes = [
+            (described.trouble.filter(|_| !has_chips || !node.badges.is_empty()), tokens.fault, true),
+            (leads.filter(|_| !has_chips), tokens.text, true),
+            (described.office.filter(|_| !model.is_activemq()), tokens.muted, !has_chips),
+        ];
+        for (text, colour, may_be_below) in notes.into_iter().filter(|_| node.named) {
+            let reach = Vec2::X * (node.radius * 1.5 + 3.0);
+            let spots = [
+                (Pos2::new(at.x, bottom), Align2::CENTER_TOP),
+                (*at + reach, Align2::LEFT_CENTER),
+                (*at - reach, Align2::RIGHT_CENTER),
+            ];
+            // A note below a client would be as near to the client in the next row.
+            let is_below = may_be_below && node.role != NodeRole::Client;
+            let note = text.and_then(|text| {
+                let mut paint = |text: &str| labels.paint(text, colour, &spots[usize::from(!is_below)..]);
+                let whole = if node.role == NodeRole::Client { None } else { paint(&text) };
+                whole.or_else(|| paint(without_duration(&text)))
+            });
+            bottom = note.map_or(bottom, |note| note.bottom().max(bottom));
+        }
     }
-    if !badges.is_empty() {
-        let (anchor, edge) = if below {
-            (egui::Align2::CENTER_TOP, label_rect.bottom())
-        } else {
-            (egui::Align2::CENTER_BOTTOM, label_rect.top())
+}
+
+/// Shortens `crashed 4 s ago` to `crashed`, and `paused for 4 s` to `paused`.
+fn without_duration(trouble: &str) -> &str {
+    if !trouble.ends_with(" s ago") && !trouble.ends_with(" s") {
+        return trouble;
+    }
+    trouble.split(|letter: char| letter.is_ascii_digit()).next().unwrap_or(trouble).trim_end().trim_end_matches(" for")
+}
+
+/// The leader of the selected partition or queue, with a note such as `leads email/0`.
+fn selected_leader(scene: &Scene) -> Option<(Name, String)> {
+    let (state, focus) = (&scene.state, &scene.view.focus);
+    if scene.model.has_queues() {
+        let queue = focus.queue.filter(|_| !scene.model.is_activemq())?;
+        return Some((state.queueing.queues.get(&queue)?.leader?, format!("leads {queue}")));
+    }
+    let partition = focus.partition?;
+    let stored = state.partitions.get(&partition).filter(|it| it.leaderless_since.is_none() && !it.deleted)?;
+    Some((trace::broker_name(stored.leader?), format!("leads {partition}")))
+}
+
+/// Paints labels so that none covers a node or another label.
+struct Labels<'a> {
+    painter: &'a egui::Painter,
+    tokens: &'a Tokens,
+    taken: Vec<Rect>,
+}
+
+impl Labels<'_> {
+    /// Paints text at the first free spot, on a background that keeps it readable over lines.
+    fn paint(&mut self, text: &str, colour: Color32, spots: &[(Pos2, Align2)]) -> Option<Rect> {
+        let galley = self.painter.layout_no_wrap(text.to_owned(), small(), colour);
+        let is_free = |rect: &Rect| {
+            let inner = rect.shrink2(Vec2::Y);
+            self.painter.clip_rect().contains_rect(inner) && !self.taken.iter().any(|other| other.intersects(inner))
         };
-        paint_label(painter, Pos2::new(at.x, edge), anchor, &badges.join(", "), tokens.muted, tokens);
-    }
-}
-
-/// Paints text on a background, so that it stays readable over lines and hulls.
-fn paint_label(
-    painter: &egui::Painter,
-    at: Pos2,
-    anchor: egui::Align2,
-    text: &str,
-    colour: Color32,
-    tokens: &Tokens,
-) -> egui::Rect {
-    let galley = painter.layout_no_wrap(text.to_owned(), small(), colour);
-    let label_rect = anchor.anchor_size(at, galley.size());
-    painter.rect_filled(label_rect.expand2(Vec2::new(2.0, -1.0)), 2.0, thin(tokens.panel, 0.8));
-    painter.galley(label_rect.min, galley, colour);
-    label_rect
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_convex_hull_omits_interior_points() {
-        let square = [(0.0, 0.0), (10.0, 0.0), (10.0, 10.0), (0.0, 10.0), (5.0, 5.0)];
-        let hull = convex_hull(square.map(|(x, y)| Pos2::new(x, y)).to_vec());
-        assert_eq!(hull.len(), 4);
-        assert!(!hull.contains(&Pos2::new(5.0, 5.0)));
+        let rect = spots.iter().map(|(at, anchor)| anchor.anchor_size(*at, galley.size())).find(is_free)?;
+        self.painter.rect_filled(rect.expand2(Vec2::new(2.0, -1.0)), 2.0, self.tokens.panel);
+        self.painter.galley(rect.min, galley, colour);
+        self.taken.push(rect);
+        Some(rect)
     }
 }

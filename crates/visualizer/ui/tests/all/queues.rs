@@ -8,7 +8,7 @@ use visualizer_ui::app::command::Command;
 use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::model::{Model, load};
 
-use crate::support::{harness, run};
+use crate::support::{harness, investigating, run};
 
 fn transient() -> Model {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/transient/trace.jsonl.zst");
@@ -17,7 +17,7 @@ fn transient() -> Model {
 
 pub fn open(model: Model, focus: Option<&str>) -> Harness<'static, App> {
     let start = Start { at: None, focus: focus.map(|focus| focus.parse().unwrap()) };
-    let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, start);
+    let mut app = App::new(Settings { tour_seen: true, ..investigating() }, start);
     app.show(model, None);
     harness(app)
 }

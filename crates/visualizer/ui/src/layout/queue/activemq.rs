@@ -3,7 +3,7 @@
 use state::{ClusterState, limit_name};
 use trace::Name;
 
-use super::cluster::{CHIP_HEIGHT, CLIENTS_HEIGHT, Chip, MAX_BROKERS, NAME_HEIGHT, spread_clients};
+use super::cluster::{CHIP_HEIGHT, CLIENTS_HEIGHT, Chip, MAX_BROKERS, NAME_HEIGHT};
 use super::table::MemberRole;
 use crate::layout::subject::{fact, format_list};
 use crate::layout::{RingNode, grouped};
@@ -24,7 +24,7 @@ pub fn activemq_chip_limit(brokers: usize, height: f32) -> usize {
     if brokers > MAX_BROKERS { 0 } else { ((room / CHIP_HEIGHT) as usize).clamp(1, MAX_CHIPS) }
 }
 
-/// Puts the store at the top, the brokers in a row below it, and the clients in a row at the bottom.
+/// Puts the store at the top, and the brokers in a row below it.
 pub fn arrange_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
     let brokers = nodes.iter().filter(|node| node.role == NodeRole::Broker).count();
     for (nth, node) in nodes.iter_mut().filter(|node| node.role == NodeRole::Broker).enumerate() {
@@ -33,7 +33,6 @@ pub fn arrange_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
     for node in nodes.iter_mut().filter(|node| node.role == NodeRole::Store) {
         (node.x, node.y) = (width / 2.0, STORE_Y);
     }
-    spread_clients(nodes, width, height);
 }
 
 /// The text beside the store.

@@ -17,7 +17,7 @@ pub const NAME_HEIGHT: f32 = 38.0;
 pub(super) const MAX_BROKERS: usize = 7;
 const MAX_CHIPS: usize = 6;
 /// The height of the clients' row with their names.
-pub(super) const CLIENTS_HEIGHT: f32 = 48.0;
+pub(in crate::layout) const CLIENTS_HEIGHT: f32 = 48.0;
 /// The distance of the first broker from the top, which leaves room for a crown.
 const TOP_MARGIN: f32 = 26.0;
 
@@ -42,7 +42,7 @@ pub fn chip_limit(brokers: usize, height: f32) -> usize {
     ((room / CHIP_HEIGHT) as usize).clamp(1, MAX_CHIPS)
 }
 
-/// Spreads the brokers over the map so that their chips fit, and puts the clients in a row below them.
+/// Spreads the brokers over the map so that their chips fit above the clients.
 pub fn spread_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
     let brokers = nodes.iter().filter(|node| node.role == NodeRole::Broker).count();
     if brokers > MAX_BROKERS {
@@ -54,14 +54,6 @@ pub fn spread_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
     for (nth, node) in nodes.iter_mut().filter(|node| node.role == NodeRole::Broker).enumerate() {
         node.x = width / 2.0 + angle(nth).sin() * width * 0.3;
         node.y = TOP_MARGIN + (1.0 - angle(nth).cos()) / deepest * (lowest - TOP_MARGIN).max(0.0);
-    }
-    spread_clients(nodes, width, height);
-}
-
-pub(super) fn spread_clients(nodes: &mut [RingNode], width: f32, height: f32) {
-    let clients = nodes.iter().filter(|node| node.role == NodeRole::Client).count();
-    for (nth, node) in nodes.iter_mut().filter(|node| node.role == NodeRole::Client).enumerate() {
-        (node.x, node.y) = (width * (nth as f32 + 0.5) / clients as f32, height - CLIENTS_HEIGHT + 12.0);
     }
 }
 

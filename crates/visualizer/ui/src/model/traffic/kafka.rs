@@ -69,7 +69,8 @@ impl Traffic {
                 }
             }
             EventKind::Served { partition, base_offset, records, client, .. } => {
-                let (client, channel) = (self.reader(partition, client, base_offset), Channel::Partition(partition));
+                let (client, channel) =
+                    (self.reader(partition, client, base_offset, index), Channel::Partition(partition));
                 let via = self.via(channel, node);
                 let route = self.reads.entry((client, channel)).or_default();
                 route.via.set(index, via);
@@ -99,7 +100,8 @@ impl Traffic {
         }
         let Some(peer) = self.producer_of(events, event).filter(|_| !channel.is_internal()) else { return };
         self.kafka.last_append = Some((event.id, peer));
-        let (client, via) = (self.client_name(peer, || format!("producer {peer}")), self.via(channel, event.node));
+        let (client, via) =
+            (self.client_name(peer, index, || format!("producer {peer}")), self.via(channel, event.node));
         let route = open(&mut self.writes, (client, channel), index);
         route.via.set(index, via);
         if !is_built_in(client, state) {
@@ -129,7 +131,7 @@ impl Traffic {
 
     fn assign(&mut self, group: Name, peer: Name, partitions: &[Partition], index: usize) {
         // The members at one address cannot be told apart, so such a group is one client.
-        let client = self.client_name(peer, || format!("group {group}"));
+        let client = self.client_name(peer, index, || format!("group {group}"));
         for partition in partitions {
             let channel = Channel::Partition(*partition);
             let owner = Owner { client, peer, served: -1 };
@@ -142,7 +144,7 @@ impl Traffic {
     }
 
     /// The client that was served a batch. Of several groups at one address, that is the one whose last batch precedes it.
-    fn reader(&mut self, partition: Partition, peer: Name, offset: i64) -> Name {
+    fn reader(&mut self, partition: Partition, peer: Name, offset: i64, index: usize) -> Name {
         if !is_address(peer) {
             return peer;
         }
@@ -155,7 +157,7 @@ impl Traffic {
                 owner.served = offset;
                 owner.client
             }
-            None => self.client_name(peer, || format!("consumer {peer}")),
+            None => self.client_name(peer, index, || format!("consumer {peer}")),
         }
     }
 }

@@ -105,12 +105,12 @@ impl Traffic {
                 open(&mut self.reads, (node, Channel::Queue(queue)), index).passed.add(event.at, 1);
             }
             EventKind::ConsumerAdded { queue, client, .. } => {
-                let client = self.consumer_name(client, queue);
+                let client = self.consumer_name(client, queue, index);
                 open(&mut self.reads, (client, Channel::Queue(queue)), index);
             }
             EventKind::MessageAssigned { queue, consumer, .. } if is_applied(queue, event, state) => {
                 let Some(peer) = state.queueing.queues[&queue].consumers.get(&consumer) else { return };
-                let (client, channel) = (self.consumer_name(peer.client, queue), Channel::Queue(queue));
+                let (client, channel) = (self.consumer_name(peer.client, queue, index), Channel::Queue(queue));
                 let via = self.via(channel, node);
                 let route = open(&mut self.reads, (client, channel), index);
                 route.via.set(index, via);
@@ -123,8 +123,8 @@ impl Traffic {
     }
 
     /// The consumers at one address cannot be told apart, so those of each queue are one client.
-    fn consumer_name(&mut self, peer: Name, queue: Name) -> Name {
-        self.client_name(peer, || format!("consumer of {queue}"))
+    fn consumer_name(&mut self, peer: Name, queue: Name, index: usize) -> Name {
+        self.client_name(peer, index, || format!("consumer of {queue}"))
     }
 
     fn push_leader(&mut self, queue: Name, index: usize, state: &ClusterState) {
@@ -153,7 +153,7 @@ impl Traffic {
             // The brokers' events do not name the exchange, so the flow leads straight to the queue.
             None => {
                 if let Some(peer) = self.queue.silent_publisher(events, event) {
-                    let client = self.client_name(peer, || format!("producer {peer}"));
+                    let client = self.client_name(peer, index, || format!("producer {peer}"));
                     open(&mut self.writes, (client, channel), index).passed.add(event.at, 1);
                 }
                 None

@@ -53,6 +53,10 @@ impl Counter {
         }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The records per second in the two seconds before `time` (ns), or 0 if the flow has stopped.
     pub fn rate(&self, time: u64) -> f32 {
         let past = &self.0[..self.0.partition_point(|(at, _)| *at <= time)];

@@ -2,14 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use scenario::DEAD_LETTER_QUEUE;
 use trace::Name;
 
-use super::{Channel, Traffic};
+use super::{Channel, Placement, Traffic};
 use crate::model::{Model, Wait, service_of};
 
 /// Built on first use, and again after the trace has grown.
 pub(super) struct Summary {
-    /// The channels of each broker, without internal ones unless there are no others. Those whose leader changes come first.
+    /// The channels of each broker, those whose leader changes first. Internal topics and ActiveMQ's unused dead-letter queue
+    /// are left out, unless there is nothing else.
     ranked: BTreeMap<Name, Vec<Channel>>,
     /// The waits of each service by start, each with the latest end (ns) of the waits up to it.
     waits: BTreeMap<Name, Vec<(Wait, u64)>>,
@@ -18,8 +20,13 @@ pub(super) struct Summary {
 impl Summary {
     fn of(model: &Model) -> Summary {
         let channels = &model.traffic.channels;
-        let has_only_internal = channels.keys().all(|channel| channel.is_internal());
-        let mut shown: Vec<_> = channels.iter().filter(|(it, _)| has_only_internal || !it.is_internal()).collect();
+        let is_unused = |channel: &Channel, placement: &Placement| {
+            matches!(channel, Channel::Queue(name) if name.as_str() == DEAD_LETTER_QUEUE) && placement.stored.is_empty()
+        };
+        let mut shown: Vec<_> = channels.iter().filter(|it| !it.0.is_internal() && !is_unused(it.0, it.1)).collect();
+        if shown.is_empty() {
+            shown.extend(channels);
+        }
         shown.sort_by_key(|(_, placement)| placement.leaders.until(usize::MAX).len() < 2);
         let mut ranked: BTreeMap<Name, Vec<Channel>> = BTreeMap::new();
         for (channel, placement) in shown {

@@ -1,7 +1,8 @@
-//! Paints a queue broker's part of the cluster map: the crown of the metadata leader or primary, the store's lock, and each broker's chips.
+//! Paints a queue broker's part of the cluster map: the primary's crown, the store's lock, and each broker's chips.
 
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{Pos2, Rect, Stroke, StrokeKind, Ui, Vec2};
+use trace::Name;
 
 use crate::app::command::Command;
 use crate::layout::{
@@ -16,31 +17,25 @@ pub fn ui(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec<Com
     let painter = ui.painter_at(map);
     let brokers = ring.nodes.iter().filter(|node| node.role == NodeRole::Broker);
     let count = brokers.clone().count();
-    let (crowned, title, limit, max_width) = match scene.model.is_activemq() {
-        true => (
-            scene.state.primary(),
-            "primary",
-            activemq_chip_limit(count, map.height()),
-            map.width() * 0.9 / count.max(1) as f32,
-        ),
-        false => {
-            (scene.state.metadata_leader(), "metadata leader", chip_limit(count, map.height()), map.width() * 0.42)
-        }
+    let height = ring.upper_height(map.height());
+    let (limit, max_width) = match scene.model.is_activemq() {
+        true => (activemq_chip_limit(count, height), map.width() * 0.9 / count.max(1) as f32),
+        false => (chip_limit(count, height), map.width() * 0.42),
     };
     paint_lock(scene, ui, ring, map, commands);
     for node in brokers.filter(|node| !scene.view.hidden.contains(&node.name)) {
         let centre = map.min + Vec2::new(node.x, node.y);
-        if crowned == Some(node.name) {
+        if scene.state.primary() == Some(node.name) {
             let at = centre - Vec2::Y * (node.radius + 6.0);
             crown(&painter, at, 11.0, true, scene.tokens.text);
-            let label = format!("{} is the {title}", node.name);
-            mark(ui, Rect::from_center_size(at, Vec2::splat(11.0)), title, &label).on_hover_text(label);
+            let label = format!("{} is the primary", node.name);
+            mark(ui, Rect::from_center_size(at, Vec2::splat(11.0)), "primary", &label).on_hover_text(label);
         }
         // The line of a fault's badge is free while the broker has none.
         let top = centre.y + NAME_HEIGHT - if node.badges.is_empty() { 11.0 } else { 0.0 };
         for (row, chip) in chips(&scene.state, node.name, scene.view.focus.queue, limit).iter().enumerate() {
             let at = Pos2::new(centre.x, top + (row as f32 + 0.5) * CHIP_HEIGHT);
-            let rect = paint_chip(scene.tokens, &painter, chip, at, max_width);
+            let rect = paint_chip(scene.tokens, &painter, (node.name, chip), at, max_width);
             let label = format!("on {}: {}", node.name, chip.text);
             if mark(ui, rect, ("chip", node.name, row), &label).on_hover_text(&label).clicked() {
                 commands.push(chip.member.map_or(Command::Node(node.name), |(queue, _)| Command::Queue(queue)));
@@ -66,17 +61,23 @@ fn paint_lock(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec
     let chip = Chip { text: lock_label(&scene.state), member: None, is_warning: false };
     let width = painter.layout_no_wrap(chip.text.clone(), small(), scene.tokens.text).size().x;
     let at = centre + Vec2::new(store.radius + 10.0 + width / 2.0, -6.0);
-    let rect = paint_chip(scene.tokens, &painter, &chip, at, f32::INFINITY);
+    let rect = paint_chip(scene.tokens, &painter, (store.name, &chip), at, f32::INFINITY);
     let label = format!("on {}: {}", store.name, chip.text);
     if mark(ui, rect, "lock", &label).on_hover_text(&label).clicked() {
         commands.push(Command::Node(store.name));
     }
 }
 
-fn paint_chip(tokens: &Tokens, painter: &egui::Painter, chip: &Chip, centre: Pos2, max_width: f32) -> Rect {
+fn paint_chip(
+    tokens: &Tokens,
+    painter: &egui::Painter,
+    (node, chip): (Name, &Chip),
+    centre: Pos2,
+    max_width: f32,
+) -> Rect {
     let (fill, outline, colour) = match chip.member.map(|(_, role)| role) {
         _ if chip.is_warning => (tokens.waiting, tokens.waiting, Tokens::on(tokens.waiting)),
-        Some(MemberRole::Leader) => (tokens.selected, tokens.link, tokens.text),
+        Some(MemberRole::Leader) => (tokens.tinted_bar(tokens.node(node)).0, tokens.node(node), tokens.text),
         Some(MemberRole::RivalLeader | MemberRole::Candidate) => (tokens.raised, tokens.waiting, tokens.text),
         Some(MemberRole::Down) => (tokens.raised, tokens.fault, tokens.muted),
         Some(MemberRole::Follower) | None => (tokens.raised, tokens.line, tokens.muted),

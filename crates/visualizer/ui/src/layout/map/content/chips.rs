@@ -32,7 +32,10 @@ impl ChipPlan {
             }
             topics.len() <= max_chips / 2
         });
-        let (own, merged) = ranked.split_at(max_chips - if fits { topics.len() } else { 1 });
+        // A single chip beside the summary is only for the selection: an arbitrary one would say little about the broker.
+        let summaries = if fits { topics.len() } else { 1 };
+        let (own, merged) =
+            ranked.split_at(if max_chips == 2 { usize::from(selected.is_some()) } else { max_chips - summaries });
         let mut plan: BTreeMap<ChipKey, Vec<Channel>> = own_chips(own);
         for channel in merged {
             plan.entry(if fits { topic_key(*channel) } else { ChipKey::Others }).or_default().push(*channel);

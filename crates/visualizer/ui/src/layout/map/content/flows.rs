@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use state::Blocked;
+use state::{Blocked, ClusterState};
 use trace::{Name, Partition};
 
 use super::chips::{ChipPlan, role};
-use super::{Channel, ChipRole, Client, Context, End, Flow, FlowKind, Node, Status, counted, kafka};
+use super::{Channel, ChipKey, ChipRole, Client, Context, End, Flow, FlowKind, Node, Status, counted, kafka};
 use crate::model::{Awaited, Route, service_of};
 
 /// The sums over one client's flows.
@@ -20,11 +20,16 @@ pub(super) struct Load {
 }
 
 impl Load {
-    pub fn into_client(self, node: Node, time: u64) -> Client {
-        let awaited = self.waits.keys().next().map(|channel| match (self.waits.len(), channel) {
-            (1, _) => channel.to_string(),
-            (count, Channel::Partition(_)) => counted(count, "partition"),
-            (count, Channel::Queue(_)) => counted(count, "queue"),
+    pub fn into_client(self, node: Node, state: &ClusterState, time: u64) -> Client {
+        // The name of one of ActiveMQ's subscriptions is long, and says less than its topic.
+        let name = |channel: &Channel| match channel {
+            Channel::Queue(queue) => state.topic_of(*queue).map_or(queue.to_string(), str::to_owned),
+            Channel::Partition(partition) => partition.to_string(),
+        };
+        let awaited = self.waits.keys().next().map(|first| match first {
+            _ if self.waits.keys().all(|other| name(other) == name(first)) => name(first),
+            Channel::Partition(_) => counted(self.waits.len(), "partition"),
+            Channel::Queue(_) => counted(self.waits.len(), "queue"),
         });
         let duration = self.waits.values().min().map_or(0, |from| time.saturating_sub(*from));
         Client {
@@ -187,28 +192,22 @@ impl Builder<'_> {
                 self.add((End::Node(client), End::Exchange(exchange)), FlowKind::Produce, rate, is_stalled);
             }
         }
-        let bindings = &context.state.queueing.router.topology.bindings;
-        for binding in bindings.iter().filter(|binding| !binding.exchange.is_empty()) {
-            let (exchange, destination) = (Name::new(&binding.exchange), Name::new(&binding.destination));
-            let target = match binding.to_exchange {
+        // Several binding keys between the same ends are one flow.
+        let mut keys: BTreeMap<(&str, &str, bool), Vec<&str>> = BTreeMap::new();
+        for it in context.state.queueing.router.topology.bindings.iter().filter(|it| !it.exchange.is_empty()) {
+            keys.entry((&it.exchange, &it.destination, it.to_exchange)).or_default().push(&it.routing_key);
+        }
+        for ((exchange, destination, to_exchange), keys) in keys {
+            let (exchange, destination) = (Name::new(exchange), Name::new(destination));
+            let target = match to_exchange {
                 true => Some((End::Exchange(destination), self.forwarded_rate(exchange, destination), false)),
                 false => self.bound_queue(exchange, destination),
             };
             let Some((to, rate, is_stalled)) = target else { continue };
-            // A second binding key between the same ends carries the same messages.
-            let is_repeated = bindings
-                .iter()
-                .take_while(|it| !std::ptr::eq(*it, binding))
-                .any(|it| (&it.exchange, &it.destination) == (&binding.exchange, &binding.destination));
-            let is_merged = self.flows.contains_key(&(End::Exchange(exchange), to));
-            let flow = self.add(
-                (End::Exchange(exchange), to),
-                FlowKind::Binding,
-                if is_repeated { 0.0 } else { rate },
-                is_stalled,
-            );
-            flow.label =
-                if is_merged || context.model.is_activemq() { String::new() } else { binding.routing_key.clone() };
+            let flow = self.add((End::Exchange(exchange), to), FlowKind::Binding, rate, is_stalled);
+            if !context.model.is_activemq() && !matches!(to, End::Chip(_, ChipKey::Others)) {
+                flow.label = keys.join(", ");
+            }
         }
     }
 
@@ -220,7 +219,8 @@ impl Builder<'_> {
         let rate = taken.filter(|_| context.status(leader) == Status::Up).map_or(0.0, |it| it.rate(context.query.time));
         let partition = channel.as_partition();
         let is_awaited = self.send_waits.range((partition, 0)..=(partition, u64::MAX)).next().is_some();
-        Some((self.chip(leader, channel)?, rate, is_awaited))
+        let is_pending = context.state.queueing.queues.get(&queue)?.blocked.values().any(|it| it.pending() > 0);
+        Some((self.chip(leader, channel)?, rate, is_awaited || (is_pending && context.status(leader) != Status::Up)))
     }
 
     /// Estimates the rate between two exchanges, which no event counts, from the fastest binding of the second.
@@ -256,7 +256,10 @@ impl Builder<'_> {
                 .and_then(|it| self.read_waits.get(&(it, channel.as_partition())).copied());
             let backlog = match channel {
                 _ if !is_open => 0,
-                Channel::Partition(partition) => kafka::lag(context, client, route.group, partition),
+                Channel::Partition(partition) => {
+                    let lag = context.model.lag(context.state, route.group.unwrap_or(client), partition);
+                    lag.unwrap_or(0).max(0) as u64
+                }
                 Channel::Queue(name) => self.share_of_queue(name, client, &queue_consumers[&name]),
             };
             let load = self.load(client);

@@ -1,13 +1,18 @@
-//! Describes Kafka's replicas, controller and consumer lag for the map.
+//! Describes Kafka's replicas and controller for the map.
 
 use state::{ClusterState, ReplicaRole};
 use trace::{BrokerList, Name, Partition, broker_id};
 
 use super::chips::NOT_CREATED;
-use super::{Channel, ChipRole, Context};
+use super::{Channel, ChipRole, Context, counted};
 use crate::layout::{grouped, is_controller};
 
 pub(super) fn office(state: &ClusterState, node: Name) -> Option<String> {
+    // A group of clients outside the trace stays on the map with its lag after its last member has left.
+    if let Some(group) = node.as_str().strip_prefix("group ") {
+        let group = state.groups.get(&Name::known(group)?)?;
+        return Some(if group.size == 0 { "no members".into() } else { counted(group.size as usize, "member") });
+    }
     match is_controller(state, node) {
         true if broker_id(node).is_some() => Some("controller".into()),
         true => Some("active".into()),
@@ -62,14 +67,4 @@ pub(super) fn describe(context: &Context, broker: Name, partition: Partition) ->
         facts.extend([format!("in sync: {}", list(stored.isr)), format!("leader epoch: {}", replica.leader_epoch)]);
     }
     (offset(replica.log_end), facts)
-}
-
-/// The records of a partition that wait for a consumer.
-pub(super) fn lag(context: &Context, client: Name, group: Option<Name>, partition: Partition) -> u64 {
-    let state = context.state;
-    let own = state.clients.get(&client).and_then(|client| client.partitions.get(&partition));
-    let committed = group.and_then(|group| state.groups.get(&group)?.committed.get(&partition));
-    let Some(done) = own.map(|own| own.processed_to).max(committed.map(|it| it.offset)) else { return 0 };
-    let leader = state.partitions.get(&partition).and_then(|stored| stored.leading_replica());
-    leader.map_or(0, |leader| leader.high_watermark.saturating_sub(done).max(0) as u64)
 }

@@ -6,6 +6,8 @@ mod flows;
 mod kafka;
 mod nodes;
 mod queue;
+#[cfg(test)]
+mod tests;
 mod types;
 
 use std::collections::BTreeMap;
@@ -14,7 +16,7 @@ use state::ClusterState;
 use trace::Name;
 
 pub(crate) use faults::{Effect, Faults};
-pub(crate) use nodes::is_runner_node;
+pub(crate) use nodes::{describe_node, is_runner_node};
 pub use types::*;
 
 use crate::model::Model;
@@ -47,13 +49,13 @@ pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> Map
     let roster = Roster::of(model);
     let names = roster.all();
     let faults = Faults::of(model, state, &names);
-    let node = |name: &Name| (*name, nodes::node(model, state, query.time, &faults, *name));
+    let node = |name: &Name| (*name, describe_node(model, state, query.time, &faults, *name));
     let nodes = names.iter().map(node).collect();
     let context = Context { model, state, query, faults, nodes };
     let plans: BTreeMap<Name, ChipPlan> = roster.brokers.iter().map(|it| (*it, ChipPlan::of(&context, *it))).collect();
     let (flows, loads) = flows::flows(&context, &plans);
     let node = |name: &Name| context.nodes[name].clone();
-    let client = |name: &Name| loads.get(name).cloned().unwrap_or_default().into_client(node(name), query.time);
+    let client = |name: &Name| loads.get(name).cloned().unwrap_or_default().into_client(node(name), state, query.time);
     let broker = |name: &Name| Broker { node: node(name), chips: plans[name].chips(&context, *name) };
     MapContent {
         metadata: roster.metadata.iter().map(node).collect(),

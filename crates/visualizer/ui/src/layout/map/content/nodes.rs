@@ -26,7 +26,7 @@ impl Roster {
         clients.retain(|name| !is_runner_node(*name));
         // With a scenario on real sockets, the addresses are those of its own clients.
         if clients.is_empty() {
-            clients.extend(&traffic.outside);
+            clients.extend(traffic.outside.keys());
         }
         let writes = |name: Name| {
             let mut senders = traffic.calls.keys().chain(traffic.publishes.keys());
@@ -61,11 +61,16 @@ pub(crate) fn is_runner_node(node: Name) -> bool {
 }
 
 /// Describes a node at `time` (ns).
-pub(super) fn node(model: &Model, state: &ClusterState, time: u64, faults: &Faults, name: Name) -> Node {
+pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faults: &Faults, name: Name) -> Node {
     let own_faults = || faults.active.iter().filter(|fault| fault.targets.contains(&name));
     let elapsed = |process: &NodeState| {
         let since = model.index_of(process.event).map_or(time, |index| model.at(index));
         time.saturating_sub(since) / 1_000_000_000
+    };
+    // A trace may lack the start of a node, and a client outside the trace has none.
+    let runs_without_start = || match model.traffic().outside.get(&name) {
+        Some(first) => model.index_of(state.last) >= Some(*first),
+        None => model.header().dropped > 0,
     };
     let (status, trouble) = match state.nodes.get(&name) {
         Some(process) if process.paused => (Status::Paused, Some(format!("paused for {} s", elapsed(process)))),
@@ -76,8 +81,7 @@ pub(super) fn node(model: &Model, state: &ClusterState, time: u64, faults: &Faul
                 None => (Status::Absent, None),
             }
         }
-        // A trace may lack the start of a node, and a client outside the trace has none.
-        None if model.header().dropped == 0 && !model.traffic().outside.contains(&name) => (Status::Absent, None),
+        None if !runs_without_start() => (Status::Absent, None),
         _ if faults.isolated.contains(&name) => (Status::Isolated, Some("cut off".to_owned())),
         _ => (Status::Up, queue::trouble(state, name).or_else(|| own_faults().find_map(describe_fault))),
     };
