@@ -154,7 +154,8 @@ fn event_rows_cover_the_requested_range_and_map_back_to_events() {
 #[test]
 fn the_inspector_shows_fields_changes_and_causes() {
     let model = Model::example();
-    let change = model.history().leader_changes[1] as usize;
+    let is_election = |event: &trace::Event| matches!(event.kind, EventKind::LeadershipDecided { partition, leader: 2, .. } if partition.topic.as_str() == "orders");
+    let change = model.events().iter().position(is_election).unwrap();
     let inspection = inspect(&model, change, None).unwrap();
     assert!(inspection.changes.iter().any(|change| change.field == "leader" && change.after == "2"));
     assert!(inspection.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "2"));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use trace::Name;
 
-use super::{Channel, Chip, ChipKey, ChipRole, Context, Status, counted, kafka, queue};
+use super::{Broker, Channel, Chip, ChipKey, ChipRole, Context, Node, Status, counted, kafka, queue};
 use crate::layout::grouped;
 
 /// The text of a replica that does not exist yet.
@@ -49,12 +49,18 @@ impl ChipPlan {
         [ChipKey::Channel(channel)].into_iter().chain(summaries).find(|key| self.0.contains_key(key))
     }
 
-    pub fn chips(&self, context: &Context, broker: Name) -> Vec<Chip> {
-        let chip = |(key, channels): (&ChipKey, &Vec<Channel>)| match *key {
-            ChipKey::Channel(channel) => own_chip(context, broker, channel),
-            key => summary_chip(context, broker, key, channels, self.0.len() > 1),
-        };
-        self.0.iter().map(chip).collect()
+    pub fn broker(&self, context: &Context, node: Node) -> Broker {
+        let (broker, mut leads) = (node.name, 0);
+        let mut chips = Vec::new();
+        for (key, channels) in &self.0 {
+            let roles: Vec<ChipRole> = channels.iter().map(|channel| role(context, broker, *channel).0).collect();
+            leads += roles.iter().filter(|role| **role == ChipRole::Leader).count();
+            chips.push(match *key {
+                ChipKey::Channel(channel) => own_chip(context, broker, channel),
+                key => summary_chip(context, broker, key, &roles, self.0.len() > 1),
+            });
+        }
+        Broker { node, chips, leads }
     }
 }
 
@@ -100,16 +106,15 @@ fn own_chip(context: &Context, broker: Name, channel: Channel) -> Chip {
     }
 }
 
-fn summary_chip(context: &Context, broker: Name, key: ChipKey, channels: &[Channel], has_siblings: bool) -> Chip {
-    let roles: Vec<ChipRole> = channels.iter().map(|channel| role(context, broker, *channel).0).collect();
+fn summary_chip(context: &Context, broker: Name, key: ChipKey, roles: &[ChipRole], has_siblings: bool) -> Chip {
     let count = |role: ChipRole| roles.iter().filter(|it| **it == role).count() as u64;
     let (leads, stale, behind) = (count(ChipRole::Leader), count(ChipRole::StaleLeader), count(ChipRole::Behind));
     let noun = if context.model.has_queues() { "queue" } else { "partition" };
-    let total = grouped(channels.len() as u64);
+    let total = grouped(roles.len() as u64);
     let name = match key {
         ChipKey::Topic(topic) => format!("{topic} ({total})"),
         _ if has_siblings => format!("{total} more"),
-        _ => counted(channels.len(), noun),
+        _ => counted(roles.len(), noun),
     };
     let (role, role_text) = match context.status(broker) {
         Status::Down => (ChipRole::Offline, "down".to_owned()),
@@ -127,6 +132,6 @@ fn summary_chip(context: &Context, broker: Name, key: ChipKey, channels: &[Chann
         (count(ChipRole::Offline), "offline"),
     ];
     let lines = counts.into_iter().filter(|it| it.0 > 0).map(|(count, label)| format!("{label}: {}", grouped(count)));
-    let heading = format!("{} on {broker} without a chip", counted(channels.len(), noun));
+    let heading = format!("{} on {broker} without a chip", counted(roles.len(), noun));
     Chip { key, name, role, role_text, figure, details: [heading].into_iter().chain(lines).collect() }
 }

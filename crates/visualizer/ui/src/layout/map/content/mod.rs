@@ -56,7 +56,7 @@ pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> Map
     let (flows, loads) = flows::flows(&context, &plans);
     let node = |name: &Name| context.nodes[name].clone();
     let client = |name: &Name| loads.get(name).cloned().unwrap_or_default().into_client(node(name), state, query.time);
-    let broker = |name: &Name| Broker { node: node(name), chips: plans[name].chips(&context, *name) };
+    let broker = |name: &Name| plans[name].broker(&context, node(name));
     MapContent {
         metadata: roster.metadata.iter().map(node).collect(),
         producers: roster.producers.iter().map(client).collect(),

@@ -48,6 +48,7 @@ fn an_isolated_leader_is_stale_once_another_one_is_elected() {
     builder.lead(2, 1);
     let content = last_content(builder);
     assert_eq!(roles(&content), [ChipRole::StaleLeader, ChipRole::Leader, ChipRole::Behind]);
+    assert_eq!(content.brokers.iter().map(|broker| broker.leads).collect::<Vec<_>>(), [0, 1, 0]);
     let node = &content.brokers[0].node;
     assert_eq!((node.status, node.trouble.as_deref()), (Status::Isolated, Some("cut off")));
     assert_eq!((content.moves[0].from.as_str(), content.moves[0].to.as_str()), ("broker-1", "broker-2"));
@@ -106,7 +107,7 @@ fn too_many_partitions_are_merged_and_the_selected_one_keeps_its_chip() {
 #[test]
 fn a_consumer_that_fetches_from_a_follower_has_its_flow_from_there() {
     let mut builder = cluster();
-    for node in ["mail-0", "auditor", "operator-reassign-1"] {
+    for node in ["auditor", "operator-reassign-1", "mail-0"] {
         builder.emit(node, 0, K::NodeStarted { incarnation: 0 });
         builder.emit("broker-3", 0, served(node));
     }

@@ -73,6 +73,8 @@ pub struct Broker {
     pub node: Node,
     /// At most [`MapQuery::max_chips`], the same ones in the same order at every instant.
     pub chips: Vec<Chip>,
+    /// The number of partitions or queues that the broker leads, over all its chips.
+    pub leads: usize,
 }
 
 /// Identifies a chip within its broker.
