@@ -86,7 +86,9 @@ fn delta_frame(before: Option<&RgbaImage>, picture: &RgbaImage) -> gif::Frame<'s
         true => *picture.get_pixel(left + x, top + y),
         false => Rgba([0, 0, 0, 0]),
     });
-    let (palette, mut indexes) = indexed(&changed_region, usize::from(UNCHANGED));
+    let (mut palette, mut indexes) = indexed(&changed_region, usize::from(UNCHANGED));
+    // Some decoders paint the transparent index black if the palette does not reach it.
+    palette.resize(usize::from(UNCHANGED) + 1, [0; 3]);
     for (index, pixel) in indexes.iter_mut().zip(changed_region.pixels()) {
         if pixel[3] == 0 {
             *index = UNCHANGED;
@@ -125,13 +127,14 @@ mod tests {
         let frame = delta_frame(Some(&before), &after);
         assert_eq!((frame.left, frame.top, frame.width, frame.height), (4, 5, 3, 3));
         assert_eq!(frame.buffer.iter().filter(|index| **index != UNCHANGED).count(), 2);
+        assert_eq!(frame.palette.map(|palette| palette.len() / 3), Some(usize::from(UNCHANGED) + 1));
         let unchanged_frame = delta_frame(Some(&after), &after);
         assert_eq!((unchanged_frame.width, unchanged_frame.height, unchanged_frame.buffer[0]), (1, 1, UNCHANGED));
     }
 
     #[test]
     fn the_last_decoded_gif_frame_matches_the_app() {
-        let mut app = App::new(crate::app::Settings { tour_seen: true, ..Default::default() }, Default::default());
+        let mut app = App::new(Default::default(), Default::default());
         app.show_example();
         let mut screen = Screen::new(640, 400, 1.0);
         let film = Film { from: 21_900_000_000, to: 22_100_000_000, seconds: 1 };
