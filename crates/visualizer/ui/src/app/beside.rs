@@ -12,7 +12,7 @@ use crate::app::command::Command;
 use crate::app::layouts::{Pane, Preset};
 use crate::app::session::{Panes, Session};
 use crate::layout::Axis;
-use crate::model::first_divergence;
+use crate::model::{first_divergence, wording};
 use crate::panels::{self, Scene};
 use crate::run::added_faults;
 
@@ -64,7 +64,8 @@ impl Beside {
             return Arc::clone(changes);
         }
         let mut all = difference(&models[0].state_at(events[0]), &models[1].state_at(events[1]));
-        all.sort_by_key(|change| !is_significant(change));
+        all.sort_by_key(|change| (change.subject.starts_with("__"), !is_significant(change)));
+        let all = wording::reword_changes(all);
         Arc::clone(&self.cached_differences.insert((events, Arc::new(all))).1)
     }
 

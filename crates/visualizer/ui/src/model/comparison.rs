@@ -1,7 +1,7 @@
 //! Finds the first difference between two traces, as `odradek diff` does.
 
 use state::{divergence, story_divergence};
-use trace::Event;
+use trace::{Event, EventKind};
 
 use super::Model;
 use crate::layout::format_time;
@@ -52,13 +52,19 @@ impl Divergence {
         // The other side's next event on the subject may be much later, and then says nothing about this time.
         let describe_side = |side: usize| {
             let model = [left, right][side];
-            self.events[side].filter(|event| model.at(*event) == self.at).map(|event| self.describe_event(model, event))
+            // A fault says more than its effect in the same instant.
+            let fault = sides[side].filter(|it| it.at == self.at && matches!(it.kind, EventKind::FaultBegan { .. }));
+            let event = self.events[side].filter(|event| model.at(*event) == self.at)?;
+            Some(self.describe_event(model, index_of(model, fault).unwrap_or(event)))
         };
         let events = match [describe_side(0), describe_side(1)] {
             [Some(left), Some(right)] => format!("Left: {left}. Right: {right}."),
             [Some(left), None] => format!("Only on the left at that time: {left}."),
             [None, right] => format!("Only on the right at that time: {}.", right.unwrap_or_default()),
         };
+        if at == format_time(0) {
+            return ["The runs differ from the start.".to_owned(), events];
+        }
         if identical_until >= self.at {
             return [format!("First difference at {at}."), format!("Until then the runs are identical. {events}")];
         }
@@ -73,7 +79,7 @@ impl Divergence {
         }
         let event = &model.events()[index];
         let text = super::wording::describe(model, event);
-        if event.node.as_str() == "world" { text } else { format!("{}: {text}", event.node) }
+        if event.node.as_str() == "world" { text } else { format!("{} {text}", event.node) }
     }
 }
 

@@ -12,7 +12,7 @@ use crate::panels::Scene;
 #[allow(deprecated)]
 pub use crate::compat::beside::parting;
 
-const ROW_HEIGHT: f32 = 17.0;
+const ROW_HEIGHT: f32 = 18.0;
 
 /// Describes the first difference, with a link to it.
 pub fn first_difference(
@@ -58,15 +58,11 @@ pub fn differences(scene: &Scene, names: &[String; 2], changes: &[Change], ui: &
         1 => format!("One value differs at {time}:"),
         count => format!("{count} values differ at {time}:"),
     };
-    ui.label(RichText::new(count).strong());
-    if changes.is_empty() {
-        return;
-    }
     let width = ui.available_width();
     let row = |ui: &mut Ui, cells: [&str; 4], colours: [egui::Color32; 4]| {
         ui.horizontal(|ui| {
             for ((text, colour), share) in cells.into_iter().zip(colours).zip([0.2, 0.14, 0.31, 0.31]) {
-                let label = egui::Label::new(RichText::new(text).color(colour).small()).truncate();
+                let label = egui::Label::new(RichText::new(text).color(colour).size(12.0)).truncate();
                 ui.allocate_ui_with_layout(
                     egui::vec2(width * share, ROW_HEIGHT),
                     egui::Layout::left_to_right(egui::Align::Center),
@@ -80,11 +76,11 @@ pub fn differences(scene: &Scene, names: &[String; 2], changes: &[Change], ui: &
     };
     let tokens = scene.tokens;
     ui.spacing_mut().item_spacing.y = 0.0;
-    row(ui, ["", "", &names[0], &names[1]], [tokens.muted; 4]);
+    row(ui, [&count, "", &names[0], &names[1]], [tokens.text, tokens.muted, tokens.muted, tokens.muted]);
     egui::ScrollArea::vertical().auto_shrink(false).show_rows(ui, ROW_HEIGHT, changes.len(), |ui, rows| {
         for change in &changes[rows] {
             let cells = [change.subject.as_str(), change.field, &change.before, &change.after];
-            row(ui, cells, [tokens.link, tokens.muted, tokens.text, tokens.text]);
+            row(ui, cells, [tokens.text, tokens.muted, tokens.text, tokens.text]);
         }
     });
 }

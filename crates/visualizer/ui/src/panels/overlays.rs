@@ -37,6 +37,15 @@ pub(super) fn framed(ui: &mut Ui, width: f32, contents: impl FnOnce(&mut Ui)) {
     });
 }
 
+/// Gives a text field the keyboard focus unless it has it. Each request interrupts the input method, and on X11 a
+/// request in every frame keeps the window from handling its input.
+pub(super) fn keep_focus(field: &egui::Response) {
+    // `Response::has_focus` is false while the window is inactive.
+    if !field.ctx.memory(|memory| memory.has_focus(field.id)) {
+        field.request_focus();
+    }
+}
+
 fn show_time_dialog(context: &egui::Context, time: &mut Option<String>, commands: &mut Vec<Command>) {
     let Some(text) = time else { return };
     let mut done = false;
@@ -45,7 +54,7 @@ fn show_time_dialog(context: &egui::Context, time: &mut Option<String>, commands
             ui.label("Go to a time, such as 12.5s, or violation:1, or event:48211");
             let response = ui.add(egui::TextEdit::singleline(text).desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::TextInput, true, "Time"));
-            response.request_focus();
+            keep_focus(&response);
             let target_text = text.trim();
             // A bare number means seconds.
             let target_text =
@@ -81,7 +90,7 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
             let field = egui::TextEdit::singleline(&mut files.text);
             let response = ui.add(field.hint_text("runs/mail/1, or part of a name").desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::TextInput, true, "Trace file"));
-            response.request_focus();
+            keep_focus(&response);
             let height = (context.content_rect().height() - 300.0).max(80.0);
             let best_match = files.best_match();
             let mut to_highlight = best_match.clone();

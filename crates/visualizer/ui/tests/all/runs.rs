@@ -102,6 +102,20 @@ fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
 }
 
 #[test]
+fn a_fault_on_the_right_map_forks_the_right_run() {
+    let runs = RunsFolder::new("right-map");
+    let mut harness = mail_at("4s", &runs);
+    let other = visualizer_ui::model::load(&program().with_file_name("failover/trace.jsonl.zst")).wait().unwrap();
+    harness.state_mut().show_beside(other.model, None);
+    harness.run_steps(3);
+    harness.get_by_label("broker-2: standby, up").click_secondary();
+    harness.run_steps(3);
+    harness.get_by_label("Crash broker-2").click();
+    wait_until(&mut harness, "the fork", |_| runs.0.join("failover/fork-1/1/verdict.json").is_file());
+    assert_eq!(model(&harness).header().scenario, "failover");
+}
+
+#[test]
 fn an_error_of_the_program_is_shown_in_the_run_dialog() {
     let mut harness = example_with_fake_program();
     run(&mut harness, Command::Run(job(&["dance"])));

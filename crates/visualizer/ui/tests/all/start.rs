@@ -57,6 +57,16 @@ fn one_click_on_mail_plays_it_from_the_start_in_watch() {
 }
 
 #[test]
+fn the_search_field_of_an_inactive_window_does_not_interrupt_the_input_method() {
+    let mut harness = gallery(Settings::default(), &RunsFolder::new("inactive"));
+    for _ in 0..2 {
+        harness.input_mut().focused = false;
+        harness.step();
+    }
+    assert!(harness.output().platform_output.ime.is_some_and(|ime| !ime.should_interrupt_composition));
+}
+
+#[test]
 fn enter_runs_the_exact_name_and_not_an_earlier_match() {
     let runs = RunsFolder::new("enter");
     let mut harness = gallery(Settings::default(), &runs);

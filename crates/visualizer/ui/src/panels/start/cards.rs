@@ -14,7 +14,7 @@ const PADDING: f32 = 16.0;
 const TOP_HEIGHT: f32 = 200.0;
 const CARD_HEIGHT: f32 = 108.0;
 /// The least width of a featured card, in points.
-const CARD_WIDTH: f32 = 330.0;
+const CARD_WIDTH: f32 = 345.0;
 const RECENT_ROWS: usize = 4;
 
 /// Paints the cards.
@@ -72,7 +72,7 @@ fn show_first(gallery: &Gallery, scenario: &Listed, rect: Rect, ui: &mut Ui, act
     ui.add_space(4.0);
     ui.label(RichText::new("Start here").color(tokens.link));
     ui.label(RichText::new(name).size(24.0));
-    ui.label(RichText::new(&scenario.1).size(14.0));
+    ui.label(RichText::new(&scenario.1).size(14.0).line_height(Some(19.0)));
     let button = Rect::from_min_size(rect.left_bottom() + vec2(PADDING, -PADDING - 32.0), vec2(140.0, 32.0));
     let (painter, on_button) = (ui.painter(), Tokens::on(tokens.link));
     painter.rect_filled(button, 6.0, tokens.link);
@@ -144,7 +144,8 @@ fn show_recent(gallery: &Gallery, rect: Rect, ui: &mut Ui, action: &mut Option<A
     let mut ui = card(ui, rect, tokens.panel, tokens.line);
     ui.label(RichText::new("Recent runs").size(15.0));
     if gallery.recent.is_empty() {
-        ui.weak("Runs that you start or open appear here. You can also drop a trace on this window.");
+        let hint = "Runs that you start or open appear here. You can also drop a trace on this window.";
+        ui.weak(RichText::new(hint).size(13.0).line_height(Some(17.5)));
         let has_program = gallery.scenarios.all().is_some_and(|all| !all.is_empty());
         if has_program && ui.link(RichText::new("Open the bundled example").color(tokens.link)).clicked() {
             *action = Some(Action::Command(Command::OpenExample));
@@ -177,5 +178,5 @@ fn show_card(gallery: &Gallery, scenario: &Listed, rect: Rect, ui: &mut Ui, acti
     variants::choice(gallery, &scenario.0, title, &mut ui, action);
     ui.label(RichText::new(catalogue::short_name(&scenario.0)).size(16.0));
     ui.add_space(2.0);
-    ui.label(RichText::new(&scenario.1).size(13.0).color(tokens.muted));
+    ui.label(RichText::new(&scenario.1).size(13.0).line_height(Some(17.5)).color(tokens.muted));
 }

@@ -8,6 +8,7 @@ use egui::{Align, Key, Layout, Modifiers, RichText, Ui, UiBuilder, WidgetInfo, a
 
 use crate::app::command::Command;
 use crate::app::files::Entry;
+use crate::panels::overlays::keep_focus;
 use crate::run::catalogue::{self, Listed};
 use crate::run::{Running, Scenarios};
 use crate::theme::Tokens;
@@ -100,6 +101,9 @@ fn show_header(gallery: &Gallery, ui: &mut Ui, action: &mut Option<Action>) {
         ui.label(RichText::new("Odradek").size(26.0));
         ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
             ui.spacing_mut().button_padding = vec2(10.0, 5.0);
+            let button = &mut ui.visuals_mut().widgets.inactive;
+            (button.weak_bg_fill, button.bg_stroke) =
+                (gallery.tokens.panel, egui::Stroke::new(1.0, gallery.tokens.line));
             let back = gallery.previous.map(|name| (format!("Back to {name}"), "Esc", Action::Back));
             let buttons = [
                 ("Theme".to_owned(), "Light or dark", Action::Theme),
@@ -137,6 +141,8 @@ fn show_search(gallery: &Gallery, search: &mut Search, all: &[Listed], ui: &mut 
             *action = Some(Action::Run(name.clone(), None));
         }
     }
+    // The field nearly always has the focus, and its outline must not compete with the first card.
+    ui.visuals_mut().selection.stroke.color = gallery.tokens.muted;
     let field = egui::TextEdit::singleline(&mut search.text)
         .id(id)
         .hint_text(RichText::new("Search the scenarios: mail, transactions, power loss\u{2026}").size(14.0))
@@ -149,8 +155,8 @@ fn show_search(gallery: &Gallery, search: &mut Search, all: &[Listed], ui: &mut 
     if response.changed() {
         search.selected = 0;
     }
-    if is_typing && !response.has_focus() && ui.input(|input| !input.key_pressed(Key::Tab)) {
-        response.request_focus();
+    if is_typing && ui.input(|input| !input.key_pressed(Key::Tab)) {
+        keep_focus(&response);
     }
 }
 
