@@ -197,7 +197,9 @@ fn transaction_row(lane: &TransactionLane) -> Row {
             None => (Style::Waiting, "open"),
         };
         let description = format!("transactions of {}: {}", lane.id, block.label());
-        Bar::new(block.span, style, [block.label(), short.to_owned()], description)
+        // An abort's label hides the commits beside it, so it stays short.
+        let labels = (style != Style::Aborted).then(|| block.label()).into_iter().chain([short.to_owned()]);
+        Bar::new(block.span, style, Vec::from_iter(labels), description)
     });
     let mut bars: Vec<Bar> = bars.collect();
     // An abort and its label cover the commits around it.

@@ -109,7 +109,9 @@ fn paint_label(frame: &Frame, label: &Label, top: f32, height: f32) {
     // The label's own background hides hatching and other bars.
     let ground = match style {
         Style::Fault => Some(frame.rect(label.x - 1.0, label.width + 4.0, top, height)),
-        Style::Aborted if label.is_outside => Some(frame.rect(label.x - 3.0, label.width + 6.0, top, height)),
+        Style::Aborted if label.is_outside => {
+            Some(frame.rect(label.x - 3.0, label.width + 6.0, top + 1.5, height - 3.0))
+        }
         Style::Waiting | Style::Down | Style::Contested(_) => {
             let text_height = galley.size().y.min(height);
             Some(frame.rect(label.x - 2.0, label.width + 4.0, top + (height - text_height) / 2.0, text_height))
