@@ -48,10 +48,12 @@ fn assert_failover(mut harness: Harness<App>, name: &str, instants: [(&str, &[&s
 fn a_failover_of_kafka_shows_both_leaders_and_the_waiting_service() {
     let instants: [(&str, &[&str]); 3] = [
         ("11.9s", &["email/0 on broker-2: leader", "email/0 on broker-3: in sync"]),
-        ("17s", &["broker-2: crashed", "email/0 on broker-2: was leader", "order-service-0: waits for email/0"]),
+        ("16s", &["broker-2: crashed", "email/0 on broker-2: was leader", "mail-service-0: waits for email/0"]),
         ("23s", &["email/0 on broker-3: leader, from broker-2"]),
     ];
-    assert_failover(watch(trace("mail"), Theme::Dark), "kafka", instants);
+    let mut harness = watch(trace("mail"), Theme::Dark);
+    harness.state_mut().run(Command::Partition(Partition::new("email", 0)));
+    assert_failover(harness, "kafka", instants);
 }
 
 #[test]
@@ -78,14 +80,15 @@ fn a_failover_of_activemq_shows_both_primaries_and_the_lock() {
 fn a_click_selects_and_a_right_click_offers_faults() {
     let mut harness = watch(trace("mail"), Theme::Dark);
     go_to(&mut harness, "11.9s");
-    harness.get_by_label_contains("email/1 on broker-1: ").click();
+    run(&mut harness, Command::Partition(Partition::new("email", 1)));
+    harness.get_by_label_contains("email/0 on broker-1: in sync").click();
     harness.run_ok();
-    assert_eq!(harness.state().view().unwrap().focus.partition, Some(Partition::new("email", 1)));
-    harness.get_by_label_contains("zk-1: ").click();
+    assert_eq!(harness.state().view().unwrap().focus.partition, Some(Partition::new("email", 0)));
+    harness.get_by_label_contains("zk-1: leader").click();
     harness.run_ok();
     assert_eq!(harness.state().view().unwrap().focus.node, Some("zk-1".into()));
 
-    harness.get_by_label_contains("email/1 on broker-1: ").click_secondary();
+    harness.get_by_label_contains("email/1 on broker-1: in sync").click_secondary();
     harness.run_ok();
     assert_shown(&harness, &["Crash broker-1", "Pause broker-1", "Cut off broker-1"]);
     harness.get_by_label_contains("order-service-0 to email/0 on broker-2").click_secondary();

@@ -11,7 +11,7 @@ const CARD_HEIGHT: f32 = 46.0;
 /// The least height of a card with the space below it.
 const MIN_PITCH: f32 = 42.0;
 /// A working client's backlog is shown if it exceeds this number, and the records of [`HEALTHY_SECONDS`].
-const HEALTHY_BACKLOG: u64 = 10;
+const HEALTHY_BACKLOG: u64 = 30;
 const HEALTHY_SECONDS: f32 = 0.5;
 /// The side of a box in a pile, with the space beside it.
 const BOX_PITCH: f32 = 6.0;
@@ -145,7 +145,7 @@ impl Builder<'_> {
     /// Adds the pile beside a card, unless the backlog is small and healthy. Returns the pile's text.
     fn add_backlog(&mut self, group: &Group, card: Rect, column: Column, is_troubled: bool) -> Option<String> {
         let (backlog, is_producer) = (group.backlog(), column == Column::Producers);
-        let healthy = (HEALTHY_BACKLOG * group.members.len() as u64).max((group.rate() * HEALTHY_SECONDS) as u64);
+        let healthy = HEALTHY_BACKLOG.max((group.rate() * HEALTHY_SECONDS) as u64);
         if backlog <= if is_troubled { 0 } else { healthy } {
             return None;
         }

@@ -81,7 +81,9 @@ impl Builder<'_> {
         };
         let keys = bundle.flows.iter().map(|flow| flow.label.as_str()).filter(|key| !key.is_empty());
         let parts: Vec<&str> = [state.as_str()].into_iter().chain(bundle.cut.map(|cut| cut.text)).chain(keys).collect();
-        if flow.is_stalled && matches!(to.column, Column::Brokers | Column::Exchanges) && from.column != to.column {
+        // A narrow gap has room only for the pile of the client.
+        let has_room = (to.rect.left - from.rect.right).max(from.rect.left - to.rect.right) > 70.0;
+        if flow.is_stalled && has_room && matches!(to.column, Column::Brokers | Column::Exchanges) {
             let length = path.length();
             let boxes = [5.0, 12.0, 19.0].map(|back| Rect::around(path.at(length - back), 5.0, 8.0));
             self.map.piles.push(Pile { tray: None, boxes: boxes.into(), tone: Tone::Waiting });

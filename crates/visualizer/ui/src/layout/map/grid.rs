@@ -53,9 +53,9 @@ impl Builder<'_> {
 
     fn add_tile(&mut self, broker: &Broker, rect: Rect) {
         let (node, text) = (&broker.node, rect.inset(2.0, 2.0));
-        let summaries = broker.chips.iter().filter(|chip| chip.role == ChipRole::Summary);
+        let leads = if broker.leads == 0 { "leads none".to_owned() } else { format!("leads {}", broker.leads) };
         let office = node.office.as_deref().map(|office| (office, Tone::Text));
-        let second = trouble(node).or(office);
+        let second = trouble(node).or(office).unwrap_or((&leads, Tone::Muted));
         let has_name = text_width("broker-00", BODY) <= text.width();
         let has_two_lines = has_name && rect.height() >= 32.0;
         let first = if has_two_lines { text.band(rect.height() / 2.0 - 15.5, 16.0) } else { text };
@@ -64,17 +64,26 @@ impl Builder<'_> {
         let selected = self.options.selected;
         let role =
             broker.chips.iter().find(|chip| selected.is_some() && channel_of(chip) == selected).map(|chip| chip.role);
-        let is_filled = role == Some(ChipRole::Leader) && matches!(node.status, Status::Up | Status::Isolated);
+        // A small tile has no room for words, so its edge shows the trouble of a running broker.
+        let is_waiting = node.status == Status::Up && node.trouble.is_some();
+        let is_filled =
+            role == Some(ChipRole::Leader) && !is_waiting && matches!(node.status, Status::Up | Status::Isolated);
         let on_tile = |tone: Tone| if is_filled { Tone::OnBroker(node.name) } else { tone };
         self.line(first).whole(title, size, Align::Centre, on_tile(name_tone(node.status, Tone::Broker(node.name))));
-        if let Some((second, tone)) = second.filter(|_| has_two_lines) {
+        if has_two_lines {
+            let (second, tone) = second;
             self.line(text.band(rect.height() / 2.0 + 0.5, 14.0)).phrase(second, SMALL, Align::Centre, on_tile(tone));
         }
-        let lines = summaries.map(|chip| format!("\n{}: {}", chip.name, chip.role_text));
-        let description = describe(node) + &lines.collect::<String>();
+        let description = format!("{}, {leads}", describe(node));
         let icon = (node.status != Status::Up).then(|| point(rect.right - 4.0, rect.top + 4.0));
         let subject = Subject::Broker(node.name);
-        self.map.cards.push(Card { status: node.status, icon, role, ..Card::new(rect, subject, description) });
+        self.map.cards.push(Card {
+            status: node.status,
+            icon,
+            is_waiting,
+            role,
+            ..Card::new(rect, subject, description)
+        });
     }
 
     fn add_replicas(&mut self, rect: Rect) {

@@ -79,6 +79,8 @@ fn add_captions(builder: &mut Builder, exchanges: &str) {
     ] {
         // A caption stands on the first card of its column.
         let cards = builder.map.cards.iter().filter(|card| column.contains(card.rect));
+        // Metadata nodes may reach into the column of the brokers.
+        let cards = cards.filter(|card| column != columns.brokers || !matches!(card.subject, Subject::Node(_)));
         let top = cards.map(|card| card.rect.top).reduce(f32::min).unwrap_or(row.bottom);
         let mut line = builder.line(Rect::new(column.left + 2.0, top - 18.0, (column.width() - 11.0).max(60.0), 14.0));
         if !is_empty {

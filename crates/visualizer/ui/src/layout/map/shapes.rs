@@ -55,6 +55,7 @@ pub(crate) struct Card {
     pub status: Status,
     /// The centre of the status icon, if there is room for one.
     pub icon: Option<Point>,
+    /// Whether a client waits, or the broker of a tile runs with trouble.
     pub is_waiting: bool,
     /// The role of a tile's broker in the selected partition or queue.
     pub role: Option<ChipRole>,

@@ -20,6 +20,9 @@ const BASELINE: f32 = 4.4;
 /// The space between two labels in a row.
 pub(super) const SPACE: f32 = 7.0;
 
+/// In less width than this, an elided phrase could not be understood.
+const MIN_ELIDED_PHRASE: f32 = 80.0;
+
 /// The advances of the characters from space to `~` in egui's proportional font, in hundredths of the font size.
 const ADVANCES: [u8; 95] = [
     23, 28, 40, 66, 57, 84, 65, 24, 31, 31, 48, 57, 25, 29, 25, 36, 57, 57, 57, 57, 57, 57, 57, 57, 57, 57, 25, 25, 57,
@@ -134,6 +137,7 @@ impl<'a> Line<'a> {
         let clause = text.split([',', ';']).next().unwrap_or(text);
         let before_time = clause.strip_suffix(" ago").and_then(|rest| rest.split(|c: char| c.is_ascii_digit()).next());
         let choices = [text, clause, before_time.unwrap_or(clause).trim_end()];
-        choices.iter().any(|text| self.whole(text, size, align, tone)) || self.elided(choices[2], size, align, tone)
+        choices.iter().any(|text| self.whole(text, size, align, tone))
+            || (self.width() > MIN_ELIDED_PHRASE && self.elided(choices[2], size, align, tone))
     }
 }

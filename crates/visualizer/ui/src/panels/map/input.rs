@@ -1,6 +1,6 @@
 //! Makes the map's shapes clickable, and gives them tooltips, context menus and labels for screen readers.
 
-use egui::{Response, RichText, Ui, Vec2};
+use egui::{Response, Ui, Vec2};
 use trace::Name;
 
 use super::canvas::Canvas;
@@ -13,9 +13,35 @@ use crate::run::QuickFault;
 /// The pointer hits a line within this many units.
 const REACH: f32 = 6.0;
 
+/// The content of the context menus.
+pub(super) enum Offer {
+    /// Faults can be added. The text says when they would begin.
+    Faults(&'static str),
+    /// The reason why no fault can be added.
+    Refusal(String),
+    /// The trace has no plan, so there are no menus.
+    Nothing,
+}
+
+impl Offer {
+    fn menu(&self, response: &Response, add_faults: impl FnOnce(&mut Ui)) {
+        match self {
+            Offer::Faults(when) => response.context_menu(|ui| {
+                ui.style_mut().wrap_mode = Some(egui::TextWrapMode::Extend);
+                ui.weak(format!("Run again, and {when}:"));
+                add_faults(ui);
+            }),
+            Offer::Refusal(reason) => response.context_menu(|ui| {
+                ui.weak(reason);
+            }),
+            Offer::Nothing => None,
+        };
+    }
+}
+
 /// Adds the shapes as widgets. A later widget covers an earlier one.
-pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool, commands: &mut Vec<Command>) {
-    handle_wires(ui, canvas, map, can_inject, commands);
+pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, offer: &Offer, commands: &mut Vec<Command>) {
+    handle_wires(ui, canvas, map, offer, commands);
     for (i, card) in map.cards.iter().enumerate() {
         let response = mark(ui, canvas.rect(card.rect), ("card", i), &card.description);
         if response.clicked() {
@@ -25,9 +51,7 @@ pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool
                 Subject::Exchange | Subject::Group => None,
             });
         }
-        if can_inject {
-            node_menu(&response, map, card, commands);
-        }
+        node_menu(&response, map, card, offer, commands);
         response.on_hover_text(&card.description);
     }
     for (i, chip) in map.chips.iter().enumerate() {
@@ -39,8 +63,8 @@ pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool
                 None => Command::Node(chip.broker),
             });
         }
-        if let Some(card) = map.cards.iter().find(|card| can_inject && card.node() == Some(chip.broker)) {
-            node_menu(&response, map, card, commands);
+        if let Some(card) = map.cards.iter().find(|card| card.node() == Some(chip.broker)) {
+            node_menu(&response, map, card, offer, commands);
         }
         response.on_hover_ui(|ui| {
             ui.label(&chip.description);
@@ -53,7 +77,7 @@ pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool
 }
 
 /// Gives each line a small widget: under the pointer for the nearest line, and at its middle for the others.
-fn handle_wires(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool, commands: &mut Vec<Command>) {
+fn handle_wires(ui: &Ui, canvas: &Canvas, map: &MapLayout, offer: &Offer, commands: &mut Vec<Command>) {
     let pointer = ui.ctx().pointer_latest_pos().filter(|pos| canvas.rect(map.bounds).contains(*pos));
     let nearest = pointer.and_then(|pos| {
         let distances = map.wires.iter().map(|wire| wire.path.distance(canvas.point(pos))).enumerate();
@@ -68,9 +92,8 @@ fn handle_wires(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool, com
         let namesakes = map.wires[..i].iter().filter(|other| other.name == wire.name).count();
         let area = egui::Rect::from_center_size(pos, Vec2::splat(2.0 * REACH));
         let response = mark(ui, area, ("wire", &wire.name, namesakes), &description);
-        if let Some((one, other)) = wire.nodes.filter(|_| can_inject && wire.cross.is_none()) {
-            response.context_menu(|ui| {
-                menu_title(ui);
+        if let Some((one, other)) = wire.nodes.filter(|_| wire.cross.is_none()) {
+            offer.menu(&response, |ui| {
                 fault_button(
                     ui,
                     format!("Cut the link between {one} and {other}"),
@@ -83,14 +106,12 @@ fn handle_wires(ui: &Ui, canvas: &Canvas, map: &MapLayout, can_inject: bool, com
     }
 }
 
-fn node_menu(response: &Response, map: &MapLayout, card: &Card, commands: &mut Vec<Command>) {
+fn node_menu(response: &Response, map: &MapLayout, card: &Card, offer: &Offer, commands: &mut Vec<Command>) {
     let Some(node) = card.node() else { return };
-    response.context_menu(|ui| {
-        if matches!(card.status, Status::Down | Status::Absent) {
-            ui.weak(format!("{node} is not running at this moment."));
-            return;
-        }
-        menu_title(ui);
+    if matches!(card.status, Status::Down | Status::Absent) && matches!(offer, Offer::Faults(_)) {
+        return Offer::Refusal(format!("{node} is not running at this moment.")).menu(response, |_| {});
+    }
+    offer.menu(response, |ui| {
         fault_button(ui, format!("Crash {node}"), QuickFault::Crash(node), commands);
         fault_button(ui, format!("Pause {node}"), QuickFault::Pause(node), commands);
         fault_button(ui, format!("Cut off {node}"), QuickFault::Isolate(node), commands);
@@ -104,11 +125,6 @@ fn node_menu(response: &Response, map: &MapLayout, card: &Card, commands: &mut V
             });
         });
     });
-}
-
-fn menu_title(ui: &mut Ui) {
-    ui.style_mut().wrap_mode = Some(egui::TextWrapMode::Extend);
-    ui.label(RichText::new("Run again, and at this moment:").weak());
 }
 
 fn fault_button(ui: &mut Ui, text: String, fault: QuickFault, commands: &mut Vec<Command>) {

@@ -11,18 +11,21 @@ use crate::app::command::Command;
 use crate::layout::map::content::Channel;
 use crate::layout::map::{MapOptions, map_at};
 use crate::panels::Scene;
+use crate::run::fork_time;
 use canvas::Canvas;
+use input::Offer;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let (rect, _) = ui.allocate_exact_size(ui.available_size().max(egui::Vec2::ZERO), egui::Sense::hover());
     let (model, view, focus) = (scene.model, scene.view, scene.view.focus);
+    let fork_time = fork_time(model, focus.event);
     let options = MapOptions {
         size: (rect.width(), rect.height()),
         time: view.now(model),
         selected: focus.queue.map(Channel::Queue).or(focus.partition.map(Channel::Partition)),
         reduced_motion: view.reduced_motion,
-        can_inject: model.plan().is_some(),
+        can_inject: fork_time.is_ok(),
     };
     let map = map_at(model, &scene.state, focus.event, &options);
     let canvas = Canvas { painter: ui.painter_at(rect), origin: rect.min, scale: map.scale, tokens: scene.tokens };
@@ -35,5 +38,11 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     map.wires.iter().filter_map(|wire| wire.cross).for_each(|at| canvas.cut(at));
     map.labels.iter().for_each(|label| canvas.label(label));
     map.crowns.iter().for_each(|(at, broker)| canvas.moving_crown(*at, *broker));
-    input::handle(ui, &canvas, &map, options.can_inject, commands);
+    let offer = match fork_time {
+        Ok(time) if time == model.at(focus.event) => Offer::Faults("at this moment"),
+        Ok(_) => Offer::Faults("at the end of the warm-up"),
+        Err(reason) if model.plan().is_some() => Offer::Refusal(reason),
+        Err(_) => Offer::Nothing,
+    };
+    input::handle(ui, &canvas, &map, &offer, commands);
 }
