@@ -22,6 +22,8 @@ pub(super) const CHIP_INSET: f32 = 5.0;
 const CROWN_WIDTH: f32 = 23.0;
 /// The width of a leader's role with the previous leader, and of a figure. With less, a high chip takes two lines.
 const DETAILS_WIDTH: f32 = 160.0;
+/// The same for a queue, whose figure has a word.
+const QUEUE_DETAILS_WIDTH: f32 = 185.0;
 
 pub(super) fn channel_of(chip: &Chip) -> Option<Channel> {
     if let ChipKey::Channel(channel) = chip.key { Some(channel) } else { None }
@@ -40,7 +42,7 @@ impl Builder<'_> {
         let spacious = (self.columns.brokers.height() + WIDE_GAP) / brokers.len().max(1) as f32 - WIDE_GAP;
         let height = spacious.clamp(height_at(USUAL_CHIP_PITCH), height_at(MAX_CHIP_PITCH));
         let names = widest(brokers.iter().flat_map(|broker| &broker.chips).map(|chip| chip.name.as_str()), BODY);
-        for (broker, rect) in brokers.iter().zip(self.columns.brokers.rows(brokers.len(), height, (CARD_GAP, 44.0))) {
+        for (broker, rect) in brokers.iter().zip(self.columns.brokers.rows(brokers.len(), height, (CARD_GAP, 60.0))) {
             self.add_header(broker, rect);
             let pitch = (rect.height() - HEADER_HEIGHT - CARD_PADDING) / chips as f32;
             for (i, chip) in broker.chips.iter().enumerate() {
@@ -81,7 +83,8 @@ impl Builder<'_> {
         };
         let text = rect.inset(CROWN_WIDTH, 5.0);
         // The name has priority, then the role, then the figure, then the previous leader.
-        let (first, second) = if title_width + DETAILS_WIDTH > text.width() && text.height() >= 30.0 {
+        let details = if matches!(channel, Some(Channel::Queue(_))) { QUEUE_DETAILS_WIDTH } else { DETAILS_WIDTH };
+        let (first, second) = if title_width + details > text.width() && text.height() >= 30.0 {
             let half = text.height() / 2.0;
             (text.band(half - 15.0, 15.5), text.band(half + 0.5, 14.0))
         } else {

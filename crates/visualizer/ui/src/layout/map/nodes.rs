@@ -17,7 +17,7 @@ impl Builder<'_> {
         let brokers_top = self.map.cards.first().map_or(rows.body.top, |card| card.rect.top);
         let row = rows.metadata.band(brokers_top - rows.body.top, rows.metadata.height());
         let count = nodes.len() as f32;
-        // A single node is a store, whose office names a broker.
+        // The office of a store, which is always alone, names a broker.
         let usual = if nodes.len() == 1 { 190.0 } else { METADATA_WIDTH };
         let pitch = (usual + METADATA_GAP).min((row.width() + METADATA_GAP) / count);
         let width = pitch * count - METADATA_GAP;
