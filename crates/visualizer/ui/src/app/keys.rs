@@ -18,7 +18,7 @@ pub const TABLE: &[(&str, &str)] = &[
     ("Alt+Left, Alt+Right", "back to the focus before, and forward again"),
     ("A  D", "move the timeline"),
     ("W  S", "zoom the timeline in and out"),
-    ("[  ]", "select time: from the focus on, up to the focus; the mouse does it with Shift"),
+    ("[  ]", "select time from the focus on, up to the focus; or drag with Shift"),
     ("Z", "the timeline shows the selected time"),
     ("F", "bring the focus to the middle; FF shows the whole run"),
     ("R", "timeline by time or by rank of events"),

@@ -217,7 +217,7 @@ fn show_notices(
     if !has_text && opening.is_none() && running.is_none() {
         return;
     }
-    panels::shell::floating(context, |ui| {
+    panels::shell::floating(context, scene.tokens, |ui| {
         panels::shell::notices(scene, ui, commands);
         if let Some(opening) = opening {
             opening.progress(ui);

@@ -8,7 +8,7 @@ use crate::panels::overlays::framed;
 use crate::panels::{Scene, legend, queue, small};
 
 /// The width at which nothing wraps.
-const WIDTH: f32 = 880.0;
+const WIDTH: f32 = 920.0;
 
 /// Paints the help while it is open.
 pub fn ui(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {

@@ -84,11 +84,7 @@ fn timeline(tokens: &Tokens) -> Vec<Row> {
 
 fn logs(tokens: &Tokens) -> Vec<Row> {
     vec![
-        (
-            "\u{25a0} \u{25a1}",
-            tokens.broker(1),
-            "a record, in the colour of the leader that took it; hollow: not committed",
-        ),
+        ("\u{25a0} \u{25a1}", tokens.broker(1), "a record, coloured by the leader that took it; hollow: not committed"),
         ("\u{25b2}", tokens.text, "the high watermark; the bar after the last record is the end offset"),
         ("\u{2260}", tokens.violation_text, "framed: differs from the leader; skull: acknowledged, and lost"),
         ("///", tokens.absent, "below a row: records that were truncated"),
@@ -102,7 +98,8 @@ fn logs(tokens: &Tokens) -> Vec<Row> {
 fn cluster(scene: &Scene) -> Vec<Row> {
     let tokens = scene.tokens;
     let mut rows = vec![
-        ("\u{25b6}", tokens.kafka, "a request or response; cross: lost; bar before it: held"),
+        ("\u{25b6}", tokens.kafka, "a request or response, coloured by its sender; cross: lost; bar: held"),
+        ("\u{25cb}", tokens.fault, "red circle: the smaller side of a cut; a hollow node does not run"),
         ("| |", tokens.fault, "two bars across a dashed line: cut both ways; one bar: cut one way"),
     ];
     if scene.model.is_activemq() {

@@ -9,6 +9,7 @@ use crate::app::story::Story;
 use crate::panels::story::short_time;
 use crate::panels::toolbar::{self, language_name, primary_button};
 use crate::panels::{Scene, whole_words};
+use crate::theme::Tokens;
 
 /// The height of a row of the headline, and of the caption.
 const ROW_HEIGHT: f32 = 20.0;
@@ -117,13 +118,16 @@ pub fn caption(scene: &Scene, ui: &mut Ui) {
 }
 
 /// Paints a box that floats above the bottom of the window, so that no panel moves when it appears.
-pub(crate) fn floating(context: &egui::Context, contents: impl FnOnce(&mut Ui)) {
+pub(crate) fn floating(context: &egui::Context, tokens: &Tokens, contents: impl FnOnce(&mut Ui)) {
     let area = egui::Area::new(egui::Id::unique("notices")).order(egui::Order::Foreground);
     area.anchor(Align2::CENTER_BOTTOM, vec2(0.0, -32.0)).show(context, |ui| {
-        egui::Frame::popup(ui.style()).inner_margin(10.0).show(ui, |ui| {
-            ui.set_max_width((context.content_rect().width() - 40.0).clamp(40.0, MAX_NOTICE_WIDTH));
-            contents(ui);
-        });
+        egui::Frame::popup(ui.style()).fill(tokens.raised).stroke((1.0, tokens.muted)).inner_margin(10.0).show(
+            ui,
+            |ui| {
+                ui.set_max_width((context.content_rect().width() - 40.0).clamp(40.0, MAX_NOTICE_WIDTH));
+                contents(ui);
+            },
+        );
     });
 }
 

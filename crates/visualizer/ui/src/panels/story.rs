@@ -113,7 +113,12 @@ fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
     let format = |colour| TextFormat::simple(FontId::proportional(size), colour);
     let mut job = LayoutJob::default();
     job.wrap.max_width = (width - TIME_WIDTH - RIGHT_MARGIN - 2.0 * padding(line).x).max(40.0);
-    for word in fonts::readable(ui.ctx(), &line.text).0.split_inclusive(' ') {
+    let text = match line.text.split_once("; in sync: ") {
+        // Keep the lists of replicas in one row.
+        Some((start, lists)) => format!("{start}; {}", format!("in sync: {lists}").replace(' ', "\u{a0}")),
+        None => line.text.clone(),
+    };
+    for word in fonts::readable(ui.ctx(), &text).0.split_inclusive(' ') {
         let id = word.trim_end_matches([' ', ',', ';', ':', '.', ')']).strip_prefix("broker-");
         job.append(word, 0.0, format(id.and_then(|id| id.parse().ok()).map_or(colour, |id| tokens.broker(id))));
     }
