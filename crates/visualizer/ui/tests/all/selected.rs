@@ -131,7 +131,7 @@ fn two_traces_are_shown_side_by_side_with_their_first_difference() {
     let other = visualizer_ui::model::load(&path).wait().unwrap().model;
     harness.state_mut().show_beside(other, None);
     harness.run_ok();
-    assert!(has_label(&harness, "The stories part at") && has_label(&harness, "things differ at"));
+    assert!(has_label(&harness, "First difference") && has_label(&harness, "values differ at"));
     run(&mut harness, Command::FirstDifference);
     assert_eq!(harness.state().view().unwrap().parts_at, Some(focus(&harness)));
     run(&mut harness, Command::CloseBeside);

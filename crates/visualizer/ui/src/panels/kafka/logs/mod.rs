@@ -13,14 +13,12 @@ use trace::Partition;
 use self::frame::{Frame, Heights, RULER_HEIGHT};
 use crate::app::command::Command;
 use crate::app::view::LogCamera;
-use crate::layout::{LogView, partitions_by_need, replica_logs};
+use crate::layout::{LogView, replica_logs};
 use crate::panels::Scene;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    // A trace that grows may have had no partition when it was opened.
-    let first = || partitions_by_need(scene.model, &scene.view.pinned).first().copied();
-    let Some(partition) = scene.view.focus.partition.or_else(first) else {
+    let Some(partition) = scene.view.focus.partition else {
         ui.label("The trace names no partition.");
         return;
     };
