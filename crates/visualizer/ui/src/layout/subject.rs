@@ -8,6 +8,7 @@ use super::kafka::subject::{broker_facts, describe_group, describe_partition};
 use super::queue::subject::{count_names, describe_message, describe_queue, node_facts};
 use super::{describe_waits, format_time, grouped};
 use crate::model::wording::node::{condition, runner_job};
+use crate::model::wording::reword_obstacle;
 use crate::model::{Model, RecordId, Severity, service_of, text_of};
 
 /// The limit on names in one list.
@@ -58,7 +59,10 @@ pub fn subject(model: &Model, state: &ClusterState, thing: Thing) -> Subject {
 
 pub(super) fn trouble(model: &Model, obstacle: Option<state::Obstacle>) -> Option<(String, Option<usize>)> {
     obstacle.map(|it| {
-        (it.words, Some(it.event).filter(|event| *event != EventId::ROOT).and_then(|event| model.index_of(event)))
+        (
+            reword_obstacle(it.words),
+            Some(it.event).filter(|event| *event != EventId::ROOT).and_then(|event| model.index_of(event)),
+        )
     })
 }
 

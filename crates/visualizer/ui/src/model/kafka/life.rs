@@ -97,7 +97,9 @@ impl Model {
 
     /// The number of groups and standalone consumers that read a partition during the run.
     pub(crate) fn reader_count(&self, partition: Partition) -> usize {
-        self.readers_of(partition).len()
+        // In a trace without events of clients, only a group's commits show that it reads.
+        let groups = self.last_state().groups.values().filter(|group| group.committed.contains_key(&partition));
+        self.readers_of(partition).len().max(groups.count())
     }
 
     fn reader(&self, node: Name) -> Name {

@@ -31,6 +31,9 @@ pub(crate) fn describe_kind(system: System, kind: &EventKind) -> String {
         K::FrameDelivered(info) => format!("received {} from {}", frame(info), info.peer),
         K::FrameDropped(info) => format!("lost {} on a connection with {}", frame(info), info.peer),
         K::FrameHeld(info) => format!("held back {} on a connection with {}", frame(info), info.peer),
+        K::ConnectionClosed { peer, reason, .. } => format!("connection with {peer} ended: {}", spaced(reason)),
+        K::ConnectFailed { peer, reason } => format!("no connection to {peer}: {}", spaced(reason)),
+        K::NodeStopped { reason } => format!("stops: {}", spaced(reason)),
         K::RequestTimedOut { peer, api, .. } => format!("{api} request to {peer} timed out"),
         _ => kafka::describe(kind).unwrap_or_else(|| state::describe_on(system, kind)),
     }
@@ -42,6 +45,24 @@ fn frame(info: &FrameInfo) -> String {
     let is_continuation = info.protocol == Protocol::Http && info.api.as_str() == "unknown";
     let api = if is_continuation { "more of the HTTP" } else { info.api.as_str() };
     format!("{api} {}", if info.response { "response" } else { "request" })
+}
+
+/// Writes a variant such as `PeerClosed` as `peer closed`.
+fn spaced(variant: &impl std::fmt::Debug) -> String {
+    let mut text = String::new();
+    for letter in format!("{variant:?}").chars() {
+        text.extend((letter.is_uppercase() && !text.is_empty()).then_some(' '));
+        text.push(letter.to_ascii_lowercase());
+    }
+    text
+}
+
+/// Rewords the description of an obstacle that ends with an isolated node.
+pub(crate) fn reword_obstacle(text: String) -> String {
+    match text.split_once("is hit by isolate ") {
+        Some((subject, target)) if !target.contains(' ') => format!("{subject}is cut off"),
+        _ => text,
+    }
 }
 
 /// Rewords the differences between two states, and omits those that are only one of order.
@@ -64,6 +85,7 @@ mod tests {
         let isr = BrokerList::new([3, 1]);
         for (kind, text) in [
             (EventKind::FrameSent(ping), "sent ping request to zk-1"),
+            (EventKind::NodeStopped { reason: trace::StopReason::PowerLoss }, "stops: power loss"),
             (EventKind::ZabProposed { zxid: 0x1_0000_0039 }, "proposes change 57 of epoch 1"),
             (
                 EventKind::GroupStateChanged { group, state, generation: 2, members: 1 },
@@ -76,6 +98,12 @@ mod tests {
         ] {
             assert_eq!(describe_kind(System::Kafka, &kind), text);
         }
+    }
+
+    #[test]
+    fn an_isolated_node_in_an_obstacle_is_cut_off() {
+        let text = "broker-1, which leads mail, is hit by isolate broker-1";
+        assert_eq!(reword_obstacle(text.into()), "broker-1, which leads mail, is cut off");
     }
 
     #[test]
