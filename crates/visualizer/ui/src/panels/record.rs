@@ -7,7 +7,7 @@ use crate::app::fonts;
 use crate::layout::{describe_fates, format_time};
 use crate::model::{Life, LifeEvent, MAX_RECORDS, RecordId, RecordSearch, text_of};
 use crate::panels::inspector::Entry;
-use crate::panels::overlays::{dialog, framed};
+use crate::panels::overlays::{dialog, framed, keep_focus};
 use crate::panels::{Scene, line, queue};
 
 /// A record that is read repeatedly can have more steps than this.
@@ -44,7 +44,7 @@ pub fn show_search(
             let field = egui::TextEdit::singleline(&mut record_search.text).hint_text(hint);
             let response = ui.add(field.desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, format!("Find a {noun}")));
-            response.request_focus();
+            keep_focus(&response);
             if response.changed() {
                 *selected_row = 0;
             }
