@@ -157,7 +157,7 @@ fn the_inspector_shows_fields_changes_and_causes() {
     let is_election = |event: &trace::Event| matches!(event.kind, EventKind::LeadershipDecided { partition, leader: 2, .. } if partition.topic.as_str() == "orders");
     let change = model.events().iter().position(is_election).unwrap();
     let inspection = inspect(&model, change, None).unwrap();
-    assert!(inspection.changes.iter().any(|change| change.field == "leader" && change.after == "2"));
+    assert!(inspection.changes.iter().any(|change| change.field == "leader" && change.after == "broker-2"));
     assert!(inspection.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "2"));
     assert!(inspection.raw.starts_with('{'));
     let violation = inspect(&model, model.outline().violations[0].index, None).unwrap();

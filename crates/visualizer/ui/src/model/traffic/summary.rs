@@ -10,8 +10,8 @@ use crate::model::{Model, Wait, service_of};
 
 /// Built on first use, and again after the trace has grown.
 pub(super) struct Summary {
-    /// The channels of each broker, those whose leader changes first. Internal topics and ActiveMQ's unused dead-letter queue
-    /// are left out, unless there is nothing else.
+    /// The channels of each broker, those whose leader changes first. Internal topics are left out unless there is nothing
+    /// else, and so are deleted queues and ActiveMQ's dead-letter queue if they never had a message.
     ranked: BTreeMap<Name, Vec<Channel>>,
     /// The waits of each service by start, each with the latest end (ns) of the waits up to it.
     waits: BTreeMap<Name, Vec<(Wait, u64)>>,
@@ -20,8 +20,12 @@ pub(super) struct Summary {
 impl Summary {
     fn of(model: &Model) -> Summary {
         let channels = &model.traffic.channels;
-        let is_unused = |channel: &Channel, placement: &Placement| {
-            matches!(channel, Channel::Queue(name) if name.as_str() == DEAD_LETTER_QUEUE) && placement.stored.is_empty()
+        let is_unused = |channel: &Channel, placement: &Placement| match channel {
+            Channel::Queue(name) if placement.stored.is_empty() => {
+                let is_deleted = model.last_state().queueing.queues.get(name).is_some_and(|queue| queue.deleted);
+                is_deleted || name.as_str() == DEAD_LETTER_QUEUE
+            }
+            _ => false,
         };
         let mut shown: Vec<_> = channels.iter().filter(|it| !it.0.is_internal() && !is_unused(it.0, it.1)).collect();
         if shown.is_empty() {
