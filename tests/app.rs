@@ -58,15 +58,20 @@ impl Views {
         views
     }
 
-    /// The cells of the rows below the line of the screen that contains `header`, without indented rows.
+    /// The cells of the rows below the line of the screen that contains `header`.
     fn table(&self, header: &str) -> Vec<Vec<&str>> {
-        let rows = self.screen.lines().skip_while(|line| !line.contains(header)).skip(1);
-        let rows = rows.take_while(|line| !line.is_empty()).filter(|line| !line.starts_with(' '));
-        rows.map(|line| line.split_whitespace().collect()).collect()
+        let lines = self.screen.lines().skip_while(|line| !line.contains(header)).take_while(|line| !line.is_empty());
+        let lines: Vec<&str> = lines.collect();
+        let Some((header, rows)) = lines.split_first() else { return Vec::new() };
+        // A wide table has the numbers of each row on a second, indented line.
+        let rows = rows.chunks(if header.starts_with(' ') { 2 } else { 1 });
+        rows.map(|row| row.iter().flat_map(|line| line.split_whitespace()).collect()).collect()
     }
 
     fn compare_counts(&mut self) {
-        let topics = self.table("duplicated  lost");
+        let mut topics = self.table("duplicated  lost");
+        // The other rows are those of producers.
+        topics.retain(|row| !self.model.last_state().nodes.contains_key(&Name::new(row[0])));
         // A message that was routed to several queues counts in the row of each, and once in the total.
         let column = |from_end: usize| {
             let counts = topics.iter().map(|row| row[row.len() - from_end].parse::<u64>().unwrap());

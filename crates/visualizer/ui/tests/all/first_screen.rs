@@ -84,8 +84,12 @@ fn a_partition_without_a_leader_or_live_owner_is_labelled_and_listed_first() {
     run(&mut harness, Command::GoTo("14s".parse().unwrap()));
     assert!(has_label(&harness, "partition email/0: no leader for 2."));
     run(&mut harness, Command::GoTo("35s".parse().unwrap()));
-    let dead = harness.get_by_label_contains("its owner mail-service-0 is down, lag ");
-    let healthy = harness.get_by_label_contains(": broker-3 leads, in sync: 1, 2, 3");
+    let row = |text: &'static str| {
+        let is_row = move |label: String| label.starts_with("partition email/") && label.contains(text);
+        harness.get_by(move |node| node.label().is_some_and(is_row))
+    };
+    let dead = row(": its owner mail-service-0 is down, lag ");
+    let healthy = row(": broker-3 leads, in sync: 1, 2, 3");
     assert!(dead.rect().top() < healthy.rect().top());
 }
 
