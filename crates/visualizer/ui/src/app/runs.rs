@@ -8,7 +8,7 @@ use trace::{Name, Partition};
 use crate::app::App;
 use crate::app::focus::Focus;
 use crate::model::{Likelihood, Model};
-use crate::run::{FinishedRun, Job, RunOptions, Running, Scenarios, Targets, fault_template, variants};
+use crate::run::{FinishedRun, Job, RunOptions, Running, Scenarios, Targets, fault_template, fork_time, variants};
 
 /// The state of the dialog that starts a run.
 #[derive(Default)]
@@ -54,10 +54,23 @@ impl ForkDialog {
 
     /// Prefills the dialog with a crash of the selected node, or of the leader of the selected partition or queue.
     pub fn for_view(focus: Focus, model: &Model) -> ForkDialog {
-        let targets = Targets::of(model.plan(), focus.fault_target(), focus.partition);
+        let targets = fault_targets(focus, model);
         let crash = targets.crash().form();
         ForkDialog { kind: crash.name, text: targets.template(crash), problem: None }
     }
+}
+
+/// The names for the example of a fault. A running broker replaces a target that is down, which no fault would hit.
+pub(crate) fn fault_targets(focus: Focus, model: &Model) -> Targets {
+    let state = model.state_at(fork_time(model, focus.event).map_or(focus.event, |at| model.index_at(at)));
+    let is_up = |node: &Name| state.nodes.get(node).is_some_and(|node| node.up);
+    let queue_leader = || state.queue(focus.queue?.as_str())?.leader;
+    let partition_leader = || state.partitions.get(&focus.partition?)?.leader.map(trace::broker_name);
+    let target = match focus.node.or_else(queue_leader).or_else(partition_leader).filter(is_up) {
+        Some(_) => focus.fault_target(),
+        None => state.nodes.keys().copied().find(|node| trace::broker_id(*node).is_some() && is_up(node)),
+    };
+    Targets::of(model.plan(), target, focus.partition)
 }
 
 impl App {

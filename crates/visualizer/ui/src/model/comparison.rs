@@ -65,7 +65,7 @@ impl Divergence {
         if at == format_time(0) {
             return ["The runs differ from the start.".to_owned(), events];
         }
-        if identical_until >= self.at {
+        if identical_until >= self.at || format_time(identical_until) == at {
             return [format!("First difference at {at}."), format!("Until then the runs are identical. {events}")];
         }
         let timing = format!("Timing and counts differ from {} on.", format_time(identical_until));

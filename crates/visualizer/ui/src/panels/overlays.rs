@@ -31,7 +31,8 @@ pub(super) fn dialog(context: &egui::Context, name: &str) -> egui::Area {
 }
 
 pub(super) fn framed(ui: &mut Ui, width: f32, contents: impl FnOnce(&mut Ui)) {
-    egui::Frame::window(ui.style()).show(ui, |ui| {
+    let outline = egui::Stroke::new(1.0, ui.visuals().weak_text_color());
+    egui::Frame::window(ui.style()).stroke(outline).show(ui, |ui| {
         ui.set_width(width);
         contents(ui);
     });

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use egui::{Key, RichText, Ui, WidgetInfo, accesskit::Role};
+use egui::{Key, Modifiers, RichText, Ui, WidgetInfo, accesskit::Role};
 use scenario::{FaultType, Plan};
 
 use crate::app::command::Command;
-use crate::app::runs::{ForkDialog, RunDialog};
+use crate::app::runs::{ForkDialog, RunDialog, fault_targets};
 use crate::layout::format_time;
 use crate::panels::overlays::{dialog, framed};
 use crate::panels::{Scene, start};
 use crate::run::catalogue::{self, Listed};
-use crate::run::{RunOptions, Running, Targets, Variant, fork, fork_time};
+use crate::run::{RunOptions, Running, Variant, fork, fork_time};
 
 const ROW_HEIGHT: f32 = 20.0;
 
@@ -53,7 +53,10 @@ pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mu
             };
             ui.horizontal(|ui| {
                 let is_line_ended = response.lost_focus() || seed.inner.lost_focus();
-                let enter = ui.input(|it| it.key_pressed(Key::Enter) && (it.modifiers.command || is_line_ended));
+                let enter = ui.input_mut(|input| {
+                    input.consume_key(Modifiers::COMMAND, Key::Enter)
+                        || (is_line_ended && input.key_pressed(Key::Enter))
+                });
                 let button = ui.add_enabled(job.is_ok(), egui::Button::new("Run"));
                 if button.on_hover_text("Enter").clicked() || enter {
                     job_to_start = job.ok();
@@ -133,6 +136,7 @@ pub fn another_fault(
     let mut job = None;
     let mut close = false;
     let now = scene.view.focus.event;
+    let enter = context.input_mut(|input| input.consume_key(Modifiers::COMMAND, Key::Enter));
     dialog(context, "fork").show(context, |ui| {
         framed(ui, 560.0, |ui| {
             let time = fork_time(scene.model, now);
@@ -146,6 +150,9 @@ pub fn another_fault(
             let field = egui::TextEdit::multiline(&mut fault.text).code_editor().desired_rows(5);
             let response = ui.add(field.desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::MultilineTextInput, true, "Fault"));
+            if ui.memory(|memory| memory.focused().is_none()) && !egui::Popup::is_any_open(context) {
+                response.request_focus();
+            }
             if response.changed() {
                 fault.problem = None;
             }
@@ -156,7 +163,6 @@ pub fn another_fault(
                 _ => {}
             }
             ui.horizontal(|ui| {
-                let enter = ui.input(|input| input.key_pressed(Key::Enter) && input.modifiers.command);
                 let button = ui.add_enabled(time.is_ok(), egui::Button::new("Run it beside this one"));
                 if button.on_hover_text("Ctrl+Enter").clicked() || enter {
                     match fork(scene.model, now, &fault.text) {
@@ -184,7 +190,7 @@ fn show_kinds(scene: &Scene, ui: &mut Ui, fault: &mut ForkDialog) {
         let kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system.catalogue().faults().collect());
         for form in kinds.into_iter().map(FaultType::form) {
             if ui.selectable_label(fault.kind == form.name, form.name).on_hover_text(form.meaning).clicked() {
-                let text = Targets::of(plan, focus.fault_target(), focus.partition).template(form);
+                let text = fault_targets(focus, scene.model).template(form);
                 *fault = ForkDialog { kind: form.name, text, problem: None };
             }
         }

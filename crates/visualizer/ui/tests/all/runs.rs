@@ -95,10 +95,20 @@ fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
     let mut harness = mail_at("50s", &runs);
     run(&mut harness, Command::AskFork);
     harness.get_by_label_contains("No fault can begin after 45.000s");
-    run(&mut harness, Command::GoTo("1s".parse().unwrap()));
+    let example = |harness: &mut Harness<App>, time: &str| {
+        run(harness, Command::GoTo(time.parse().unwrap()));
+        run(harness, Command::AskFork);
+        harness.state().view().unwrap().overlays.dialogs.fork.as_ref().unwrap().text.clone()
+    };
+    assert!(example(&mut harness, "15s").contains("\"broker-1\""), "the leader of email/0 is down");
+    assert!(example(&mut harness, "1s").contains("leader(email/0)"));
     harness.get_by_label("The same run, with another fault at 10.000s");
     harness.get_by_label("Run it beside this one").click();
     wait_for_label(&mut harness, "Close the second trace");
+    run(&mut harness, Command::AskFork);
+    harness.key_press(Key::Escape);
+    harness.run_steps(2);
+    assert!(harness.query_by_label("Run it beside this one").is_none(), "one Esc closes the dialog");
 }
 
 #[test]

@@ -172,8 +172,10 @@ fn show_matches(gallery: &Gallery, search: &Search, all: &[Listed], ui: &mut Ui,
 
 /// Dims the gallery, and paints `contents` in the middle of the window.
 pub(crate) fn progress(context: &egui::Context, contents: impl FnOnce(&mut Ui)) {
-    let frame = egui::Frame::window(&context.global_style()).inner_margin(20.0);
-    egui::Modal::new(egui::Id::unique("gallery progress")).frame(frame).show(context, |ui| {
+    let style = context.global_style();
+    let frame = egui::Frame::window(&style).inner_margin(20.0).stroke((1.0, style.visuals.hyperlink_color));
+    let backdrop = crate::theme::thin(style.visuals.extreme_bg_color, 0.85);
+    egui::Modal::new(egui::Id::unique("gallery progress")).frame(frame).backdrop_color(backdrop).show(context, |ui| {
         ui.set_width(340.0);
         ui.spacing_mut().item_spacing.y = 10.0;
         ui.vertical_centered(contents);
