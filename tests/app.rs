@@ -52,6 +52,7 @@ impl Views {
         views.compare_counts();
         views.compare_groups();
         views.compare_stories();
+        views.compare_violations();
         views.compare_leaders();
         views.check_map();
         views.mismatches.iter_mut().for_each(|mismatch| mismatch.insert_str(0, &format!("{name}: ")));
@@ -139,13 +140,19 @@ impl Views {
                 lines.iter().find(|line| !in_report.contains(line) || !screen.contains(&line.replace(' ', "")));
             self.mismatches.push(format!("the stories differ; the app has {in_app:?}"));
         }
-        for violation in &self.model.outline().violations {
-            let (oracle, at) =
-                (violation.oracle, format_time(self.model.at(violation.commits.unwrap_or(violation.index))));
-            let texts = [format!("violation of {oracle}, {at}"), format!("<b>{oracle}</b> at {at}")];
-            if !self.page.contains(&texts[0]) || !(self.page.contains(&texts[1]) || self.page.contains("... and ")) {
-                self.mismatches.push(format!("the report has no violation of {oracle} at {at}"));
-            }
+    }
+
+    /// Compares the red lines of the report with its list of violations, which may be shortened, and with the app's list.
+    fn compare_violations(&mut self) {
+        let mut lines: Vec<String> =
+            between(&self.page, "<title>violation of ", "</title>").map(|it| it.replace(", ", " at ")).collect();
+        let listed: Vec<String> = between(&self.page, "<li><b>", " <span").map(|it| it.replace("</b>", "")).collect();
+        let is_listed = lines.starts_with(&listed) && lines.is_empty() == listed.is_empty();
+        lines.sort();
+        let mut in_app: Vec<&str> = self.model.outline().violations.iter().map(|it| it.oracle.as_str()).collect();
+        in_app.sort_unstable();
+        if !is_listed || !lines.iter().filter_map(|line| line.split(' ').next()).eq(in_app.iter().copied()) {
+            self.mismatches.push(format!("the report draws {lines:?} and lists {listed:?}; the app has {in_app:?}"));
         }
     }
 

@@ -36,7 +36,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let violation = main_violation_event(&events, &record);
     let own_nodes = plan.programs.iter().filter_map(|program| plan.group(&program.service)).flatten();
     let own_nodes: Vec<String> = own_nodes.chain(plan.stubs.iter().map(|stub| stub.name.clone())).collect();
-    let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes));
+    let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
     let queues = (plan.system != System::Kafka).then(|| QueueReport::new(&plan, &events, violation, lanes.as_mut()));
     let page = html(&Report {
         record: &record,

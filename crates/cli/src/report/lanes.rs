@@ -2,6 +2,7 @@
 
 use figures::colours::broker_index;
 use figures::text::broker_ids;
+use sim::ViolationRecord;
 use sorted::Map;
 use trace::{BrokerList, Event, EventKind, Name, Partition, Phase, broker_id};
 
@@ -55,7 +56,7 @@ pub struct Lanes {
     pub lanes: Vec<Lane>,
     /// The start of each phase in nanoseconds, and its name.
     pub phases: Vec<(u64, String)>,
-    /// The time in nanoseconds at which each violation was committed, and its oracle.
+    /// The time of each violation in nanoseconds, and its oracle.
     pub violations: Vec<(u64, String)>,
     /// The end of the run, in nanoseconds.
     pub end: u64,
@@ -68,6 +69,13 @@ pub struct Lanes {
 }
 
 impl Lanes {
+    /// Marks the violations at the times of the verdict. Their events may be much later, at the end of the run.
+    pub fn with_violations(self, violations: &[ViolationRecord]) -> Lanes {
+        let nanos = |time: &str| Some((time.strip_suffix('s')?.parse::<f64>().ok()? * 1e9).round() as u64);
+        let violations = violations.iter().filter_map(|it| Some((nanos(&it.at)?, it.oracle.clone())));
+        Lanes { violations: violations.collect(), ..self }
+    }
+
     /// Whether any lane shows a queue's depth.
     pub fn has_charts(&self) -> bool {
         self.lanes.iter().any(|lane| lane.chart.is_some())
@@ -125,11 +133,6 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
         let key = (!is_metadata_node(event.node), event.node);
         match &event.kind {
             EventKind::PhaseBegan { phase } => found.phases.push((at, phase_name(*phase).into())),
-            EventKind::Violation { oracle, .. } => {
-                // An oracle may report at the end of the run; the cause is the event that broke the property.
-                let cause = events.binary_search_by_key(&event.cause, |it| it.id);
-                found.violations.push((cause.map_or(at, |cause| events[cause].at), oracle.to_string()));
-            }
             EventKind::FaultBegan { fault, kind, target } => {
                 let (text, tooltip) = (format!("{kind} {target}"), format!("{fault}: {kind} {target}"));
                 faults.push((*fault, Segment { from: at, to: end, class: "fault".into(), text, tooltip }));
@@ -329,17 +332,15 @@ mod tests {
     }
 
     #[test]
-    fn an_instant_fault_has_a_labelled_mark_and_a_violation_is_drawn_at_its_cause() {
+    fn an_instant_fault_has_a_labelled_mark() {
         let (fault, kind, target) = (Name::new("scale-out"), Name::new("add-member"), Name::new("mail-2"));
-        let (oracle, summary, evidence) = (Name::new("lost-write"), "lost".into(), Box::default());
-        let violation = EventKind::Violation { oracle, signature: oracle, summary, evidence };
         let events = [
             event(1, 2, "world", EventKind::FaultBegan { fault, kind, target }),
             event(2, 2, "world", EventKind::FaultEnded { fault }),
-            Event { cause: EventId(2), ..event(3, 9, "world", violation) },
+            event(3, 9, "world", EventKind::RunEnded),
         ];
         let svg = crate::report::timeline::render(&lanes(&events, &[])).into_string();
-        assert!(svg.contains(">add-member mail-2</text>") && svg.contains("lost-write, 2.000s"), "{svg}");
+        assert!(svg.contains(">add-member mail-2</text>"), "{svg}");
     }
 
     #[test]

@@ -170,7 +170,7 @@ fn output(lines: &[Printed]) -> Markup {
 fn timeline_section(lanes: &lanes::Lanes) -> Markup {
     html! {
         div.wide { (timeline::render(lanes)) }
-        p.quiet { "Point at a bar for its times. Each broker has its own colour; amber and red mean trouble. A red line marks the event that caused a violation." }
+        p.quiet { "Point at a bar for its times. Each broker has its own colour; amber and red mean trouble. A red line is a violation." }
         @if lanes.has_charts() {
             p.quiet { "Depth: the strong band at the base is unacknowledged messages, the grey area above it ready ones. An amber strip below marks dead-lettered messages." }
         }

@@ -71,7 +71,7 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &ResultRow, commands: &mut Vec<Comm
         }
         ui.label(RichText::new(&row.did).small().color(scene.tokens.muted));
         if !row.waited.is_empty() {
-            ui.label(RichText::new(format!("\u{25b2}  {}", row.waited)).small().color(scene.tokens.waiting));
+            ui.label(RichText::new(format!("\u{25b2}\u{a0}{}", row.waited)).small().color(scene.tokens.waiting));
         }
     });
 }
