@@ -33,6 +33,8 @@ pub fn ui(scene: &Scene, ui: &mut Ui) {
         egui::Grid::new(title).num_columns(2).min_col_width(56.0).spacing([8.0, 1.0]).show(ui, |ui| {
             for (sign, colour, meaning) in rows {
                 show_sign(ui, sign, colour, tokens);
+                let meaning =
+                    if has_queues { meaning.replace("leader", scene.model.terms().leader) } else { meaning.into() };
                 ui.label(RichText::new(meaning).font(small()));
                 ui.end_row();
             }
@@ -58,8 +60,8 @@ fn show_sign(ui: &mut Ui, sign: &str, colour: Color32, tokens: &Tokens) {
 fn everywhere(tokens: &Tokens) -> Vec<Row> {
     vec![
         (BROKERS, tokens.text, "each broker has one colour; anything else that is healthy is grey"),
-        (CROWN, tokens.text, "the leader, or the primary"),
-        ("\u{25b2}", tokens.waiting, "amber: waits, is out of sync, or has no leader"),
+        (CROWN, tokens.text, "the leader"),
+        ("\u{25b2}", tokens.waiting, "amber: a wait, or a warning"),
         ("\u{26a1} \u{2716}", tokens.fault, "red: a fault, or a node that is down"),
         ("\u{26a0}", tokens.violation_text, "a violation: a check of the run failed"),
     ]
@@ -75,8 +77,8 @@ fn map(tokens: &Tokens) -> Vec<Row> {
 
 fn timeline(tokens: &Tokens) -> Vec<Row> {
     vec![
-        ("\u{2588}\u{2588}\u{2588}", tokens.broker(1), "this broker leads; with an amber frame: two at once"),
-        ("/////", tokens.waiting, "a service waits, or there is no leader or owner"),
+        ("\u{2588}\u{2588}\u{2588}", tokens.broker(1), "this broker is the leader; with an amber frame: two at once"),
+        ("/////", tokens.waiting, "a service waits, or there is no leader"),
         ("/////", tokens.fault, "a fault lasts, or a node is down"),
         ("\u{270f}", tokens.link, "a note of yours"),
     ]

@@ -6,7 +6,7 @@ use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::format_time;
 use crate::panels::Scene;
-use crate::panels::overlays::{dialog, framed};
+use crate::panels::overlays::{dialog, framed, keep_focus};
 
 /// Paints the note dialog while it is open.
 pub fn show_dialog(scene: &Scene, context: &egui::Context, note: &mut Option<String>, commands: &mut Vec<Command>) {
@@ -21,7 +21,7 @@ pub fn show_dialog(scene: &Scene, context: &egui::Context, note: &mut Option<Str
             let newline = egui::KeyboardShortcut::new(egui::Modifiers::SHIFT, Key::Enter);
             let response = ui.add(field.return_key(newline));
             response.widget_info(|| WidgetInfo::labeled(Role::MultilineTextInput, true, "Note"));
-            response.request_focus();
+            keep_focus(&response);
             let enter = ui.input(|input| input.key_pressed(Key::Enter) && !input.modifiers.shift);
             if ui.button("Store the note").clicked() || enter {
                 text_to_save = Some(text.clone());

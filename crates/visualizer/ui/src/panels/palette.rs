@@ -6,7 +6,7 @@ use crate::app::command::Command;
 use crate::app::layouts::Preset;
 use crate::model::{At, Direction, Jump};
 use crate::panels::Scene;
-use crate::panels::overlays::{dialog, framed};
+use crate::panels::overlays::{dialog, framed, keep_focus};
 
 const MAX_ROWS: usize = 12;
 
@@ -138,7 +138,7 @@ pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, 
                 egui::TextEdit::singleline(text).hint_text("a command, a node, violation:1, 12.5s, event:48211");
             let response = ui.add_sized([ui.available_width(), 22.0], field);
             response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, "Command palette"));
-            response.request_focus();
+            keep_focus(&response);
             if response.changed() {
                 *selected_row = 0;
             }

@@ -294,7 +294,7 @@ fn the_file_dialog_lists_recent_traces_and_their_verdicts() {
     let mut harness = harness(App::new(settings, Start::default()));
     harness.get_by_label("Open\u{2026}").click();
     harness.run_ok();
-    harness.get_by_label_contains("small-mail, seed 1: PASS: 198 acknowledged records").click();
+    harness.get_by_label_contains("Recent: small-mail, seed 1: PASS: 198 acknowledged records").click();
     for _ in 0..10_000 {
         harness.step();
         if harness.state().model().is_some() {
