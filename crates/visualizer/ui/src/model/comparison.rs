@@ -63,7 +63,7 @@ impl Divergence {
             [None, right] => format!("Only on the right at that time: {}.", right.unwrap_or_default()),
         };
         if at == format_time(0) {
-            return ["The runs differ from the start.".to_owned(), events];
+            return ["First difference at the very start.".to_owned(), events];
         }
         if identical_until >= self.at || format_time(identical_until) == at {
             return [format!("First difference at {at}."), format!("Until then the runs are identical. {events}")];

@@ -4,13 +4,13 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use crate::support::{self, example, focus, model, run};
+use crate::support::{self, example, focus, model};
 use egui::Key;
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable as _;
 use visualizer_ui::app::command::Command;
-use visualizer_ui::app::layouts::Preset;
-use visualizer_ui::app::{App, Start};
+use visualizer_ui::app::{App, Settings, Start};
+use visualizer_ui::model::load;
 use visualizer_ui::run::{Job, QuickFault};
 use visualizer_ui::theme::Theme;
 
@@ -46,9 +46,15 @@ pub fn wait_until(harness: &mut Harness<App>, subject: &str, condition: impl Fn(
     harness.step();
     while !condition(harness) {
         assert!(started_at.elapsed() < Duration::from_secs(60), "timed out waiting for {subject}");
-        std::thread::sleep(Duration::from_millis(10));
+        std::thread::sleep(Duration::from_millis(50));
         harness.step();
     }
+}
+
+/// Applies a command and runs two frames. Running until the UI is idle would spin while the program works.
+fn run(harness: &mut Harness<App>, command: Command) {
+    harness.state_mut().run(command);
+    harness.run_steps(2);
 }
 
 pub fn wait_for_label(harness: &mut Harness<App>, label: &str) {
@@ -63,12 +69,12 @@ pub fn type_text(harness: &mut Harness<App>, text: &str) {
 
 /// Opens the small mail run in Watch at `time`.
 fn mail_at(time: &str, runs: &RunsFolder) -> Harness<'static, App> {
-    let mut harness = support::mail();
-    harness.state_mut().run_with(program());
-    harness.state_mut().keep_runs_in(runs.0.clone());
-    harness.state_mut().run(Command::Layout(Preset::Watch));
-    run(&mut harness, Command::GoTo(time.parse().unwrap()));
-    harness
+    let mail = load(&program().with_file_name("mail/trace.jsonl.zst")).wait().unwrap();
+    let mut app = App::new(Settings::default(), Start { at: time.parse().ok(), focus: None });
+    app.run_with(program());
+    app.keep_runs_in(runs.0.clone());
+    app.show(mail.model, None);
+    support::harness(app)
 }
 
 fn job(arguments: &[&str]) -> Box<Job> {
@@ -115,7 +121,7 @@ fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
 fn a_fault_on_the_right_map_forks_the_right_run() {
     let runs = RunsFolder::new("right-map");
     let mut harness = mail_at("4s", &runs);
-    let other = visualizer_ui::model::load(&program().with_file_name("failover/trace.jsonl.zst")).wait().unwrap();
+    let other = load(&program().with_file_name("failover/trace.jsonl.zst")).wait().unwrap();
     harness.state_mut().show_beside(other.model, None);
     harness.run_steps(3);
     harness.get_by_label("broker-2: standby, up").click_secondary();
