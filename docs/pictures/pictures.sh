@@ -9,31 +9,40 @@ programs=${CARGO_TARGET_DIR:-target}/release
 runs=$(mktemp -d)
 trap 'rm -rf "$runs"' EXIT
 
-# PICTURE SCENARIO THEME WHERE...
-draw() {
-    picture=$1 scenario=$2 theme=$3
-    shift 3
-    "$programs/odradek" run "scenarios/$scenario.toml" --out "$runs/$scenario" >/dev/null
-    "$programs/odradek-visualizer" render "$runs/$scenario" "$@" --theme "$theme" --size 1500x860 \
-        --out "docs/pictures/$picture.png"
-    echo "docs/pictures/$picture.png"
+# SCENARIO OPTION...: runs it into the folder that `draw` reads.
+run() {
+    rm -rf "$runs/run"
+    "$programs/odradek" run "$@" --out "$runs/run" >/dev/null
 }
 
-draw mail-failover mail dark --at 23s --focus email/0
-draw split-brain split-brain dark --at 40s --focus orders/0
-draw visualizer-triage acks-one-loses light --at violation:1 --focus orders/0
-draw record acks-one-loses dark --at violation:1 --focus orders/0:283
-# One variant of several.
-"$programs/odradek" run scenarios/rebalance-storm.toml --variant eager --out "$runs/storm" >/dev/null
-"$programs/odradek-visualizer" render "$runs/storm" --at 45s --focus email/0 --theme light --size 1500x860 \
-    --out docs/pictures/rebalance-storm.png
-echo docs/pictures/rebalance-storm.png
-"$programs/odradek" run scenarios/activemq/amqp-or-jms.toml --variant jms --out "$runs/activemq" >/dev/null
-"$programs/odradek-visualizer" render "$runs/activemq" --at 12s --focus shop-0:33 --size 1500x860 \
-    --out docs/pictures/activemq.png
-echo docs/pictures/activemq.png
-# Two variants of one scenario, side by side.
-"$programs/odradek" run scenarios/acks-compared.toml --out "$runs/compared" >/dev/null
-"$programs/odradek-visualizer" render "$runs/compared/acks-1" --beside "$runs/compared/acks-all" --at 38s \
-    --size 1500x860 --out docs/pictures/beside.png
-echo docs/pictures/beside.png
+# FILE OPTION...
+draw() {
+    file=docs/pictures/$1
+    shift
+    "$programs/odradek-visualizer" render "$runs/run" "$@" --out "$file"
+    echo "$file"
+}
+
+investigate() { draw "$@" --layout investigate --size 1500x860; }
+
+run mail
+draw mail-failover.gif --from 9s --to 23s --seconds 14 --size 1100x680
+# The fork that a right-click on broker-1 starts.
+{ cat "$runs/run/plan.toml" && printf '[[fault]]\nid = "fork-1"\nat = "12s"\nkind = "crash"\nnode = "broker-1"\ndown = "25s"\n'; } >"$runs/fork.toml"
+"$programs/odradek" run "$runs/fork.toml" --out "$runs/fork" >/dev/null || [ $? = 1 ]
+draw beside.png --beside "$runs/fork" --at 26s --size 1500x860
+run multicast --variant rabbitmq
+draw watch-rabbitmq.png --at 20s --theme light --size 1280x800
+run split-brain
+investigate split-brain.png --at 40s --focus orders/0
+run acks-one-loses
+investigate investigate.png --at violation:1 --focus orders/0 --theme light
+investigate record.png --at violation:1 --focus orders/0:283
+run rebalance-storm --variant eager
+investigate rebalance-storm.png --at 45s --focus email/0 --theme light
+run rabbitmq/mail
+investigate queues.png --at 30s --focus shop-0:200
+run activemq/amqp-or-jms --variant jms
+investigate activemq.png --at 12s --focus shop-0:33
+# `render` cannot draw the gallery, so its picture is that of the tests.
+cp crates/visualizer/ui/tests/snapshots/start-dark.png docs/pictures/gallery.png
