@@ -44,5 +44,3 @@ run rabbitmq/mail
 investigate queues.png --at 30s --focus shop-0:200
 run activemq/amqp-or-jms --variant jms
 investigate activemq.png --at 12s --focus shop-0:33
-# `render` cannot draw the gallery, so its picture is that of the tests.
-cp crates/visualizer/ui/tests/snapshots/start-dark.png docs/pictures/gallery.png
