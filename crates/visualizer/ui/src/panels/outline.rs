@@ -4,6 +4,7 @@ use egui::{Color32, RichText, Ui};
 use trace::Name;
 
 use crate::app::command::Command;
+use crate::layout::map::elide;
 use crate::layout::{format_time, is_controller};
 use crate::model::wording::node::{condition, runner_job};
 use crate::model::{At, Severity};
@@ -171,7 +172,9 @@ pub(super) fn marked_line(ui: &mut Ui, selected: bool, parts: [(&str, Color32); 
     let space = GLYPH_WIDTH - ui.painter().layout_no_wrap(glyph.into(), body(), glyph_colour).size().x;
     let mut text = egui::text::LayoutJob::default();
     text.append(glyph, 0.0, text_format(body(), glyph_colour));
-    text.append(name, space.max(2.0), text_format(body(), name_colour));
+    // The end of a name tells partitions and instances apart, so a long one is shortened in its middle.
+    let shortened = elide(name, body().size, ui.available_width() - GLYPH_WIDTH - 2.0 * ui.spacing().button_padding.x);
+    text.append(shortened.as_deref().unwrap_or(name), space.max(2.0), text_format(body(), name_colour));
     let button = egui::Button::selectable(selected, text).truncate().min_size(egui::vec2(ui.available_width(), 18.0));
     let response = ui.add(button.right_text(RichText::new(right).small().color(right_colour)));
     response.widget_info(|| egui::WidgetInfo::selected(egui::accesskit::Role::Button, true, selected, label));

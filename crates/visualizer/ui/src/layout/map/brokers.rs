@@ -88,7 +88,10 @@ impl Builder<'_> {
             let half = text.height() / 2.0;
             (text.band(half - 15.0, 15.5), text.band(half + 0.5, 14.0))
         } else {
-            let title_width = title_width.min(text.width() * if text.width() < 120.0 { 1.0 } else { 0.65 });
+            // A long name leaves room for the role, down to this share of the chip.
+            let (min_share, max_share) = if text.width() < 120.0 { (1.0, 1.0) } else { (0.4, 0.65) };
+            let beside_role = text.width() - text_width(&chip.role_text, SMALL) - SPACE;
+            let title_width = title_width.min(beside_role.clamp(text.width() * min_share, text.width() * max_share));
             (text.inset(0.0, text.width() - title_width), text.inset(title_width + SPACE, 0.0))
         };
         self.line(first).elided(title, BODY, Align::Left, name_tone);

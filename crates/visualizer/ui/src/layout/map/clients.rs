@@ -113,7 +113,7 @@ impl Builder<'_> {
 
         let verb = if column == Column::Producers { "sends" } else { "receives" };
         let activity =
-            if group.rate() < 0.05 { "idle".to_owned() } else { format!("{verb} {}", rate_text(group.rate())) };
+            if group.rate() < 0.05 { "no traffic".to_owned() } else { format!("{verb} {}", rate_text(group.rate())) };
         let mut line = self.line(rect.inset(7.0, 4.0).band(middle + 1.0, 15.0));
         match (&trouble, &wait) {
             (Some((text, tone)), _) if status != Status::Up || wait.is_none() => {

@@ -75,7 +75,7 @@ impl Builder<'_> {
             _ if flow.is_stalled => (WireStyle::Stalled, Tone::Waiting, 2.0, "stalled".to_owned()),
             _ if is_blocked => (WireStyle::Broken, Tone::Fault, 1.4, rate_text(rate)),
             FlowKind::Lock => (WireStyle::Lock, own, 1.6, "holds the lock".to_owned()),
-            _ if rate < 0.05 => (WireStyle::Idle, own, 1.1, "idle".to_owned()),
+            _ if rate < 0.05 => (WireStyle::Idle, own, 1.1, "no traffic".to_owned()),
             FlowKind::Replicate => (WireStyle::Flowing, own, 1.5, format!("replicates {}", rate_text(rate))),
             _ => (WireStyle::Flowing, own, flow_width(rate), rate_text(rate)),
         };

@@ -20,7 +20,7 @@ use state::ClusterState;
 
 pub(crate) use geometry::{Path, Point, Rect};
 pub(crate) use shapes::{Card, ChipShape, Crown, MapLayout, Pile, Subject, Tone, Wire, WireStyle};
-pub(crate) use text::{Align, Label};
+pub(crate) use text::{Align, Label, elide};
 
 use crate::model::{Model, NodeRole};
 use builder::Builder;

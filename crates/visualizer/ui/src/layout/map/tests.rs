@@ -188,3 +188,15 @@ fn measured_widths_are_a_close_upper_bound_of_the_painted_widths() {
     });
     output.textures_delta.clear();
 }
+
+#[test]
+fn a_long_name_is_shortened_until_the_role_fits() {
+    let mut content = cluster(3, 1);
+    let chip = &mut content.brokers[1].chips[0];
+    (chip.name, chip.role_text) =
+        ("payments.eu-central-1.customer-order-confirmations.v2/0".into(), "thinks it leads".into());
+    // Several chips in each broker leave no room for a second line.
+    let filler = Chip { key: ChipKey::Others, role_text: "in sync".into(), ..chip.clone() };
+    content.brokers[0].chips.extend([filler.clone(), filler.clone(), filler]);
+    assert!(has_label(&lay_out(&content), "thinks it leads"));
+}

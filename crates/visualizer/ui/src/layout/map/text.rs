@@ -50,7 +50,7 @@ pub(super) fn widest<'a>(texts: impl IntoIterator<Item = &'a str>, size: f32) ->
 }
 
 /// Shortens `text` in its middle, because names differ at both ends. `None` if too little would be left.
-pub(super) fn elide(text: &str, size: f32, width: f32) -> Option<String> {
+pub(crate) fn elide(text: &str, size: f32, width: f32) -> Option<String> {
     if text_width(text, size) <= width + 0.01 {
         return Some(text.to_owned());
     }
