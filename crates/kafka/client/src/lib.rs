@@ -26,10 +26,7 @@ pub use admin::{Admin, Description, NewTopic, PartitionDescription};
 pub use assignor;
 #[allow(deprecated)]
 pub use compat::{read_far, read_together, read_together_as};
-pub use config::{
-    Acks, ClientConfig, ConsumerConfig, ConsumerFlaws, GroupConfig, Isolation, OffsetReset, ProducerConfig,
-    ProducerFlaws,
-};
+pub use config::*;
 pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, Receipt};
 pub use error::{ClientError, CommitError, ConfigError, ConsumerError, GroupError, SendError, TransactionError};
 pub use hash::{Partitioner, key_hash, partition_for_key};

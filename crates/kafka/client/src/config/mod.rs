@@ -1,0 +1,158 @@
+//! Client configuration, with Kafka's names and defaults.
+
+mod consumer;
+mod producer;
+
+use std::collections::BTreeMap;
+use std::str::FromStr;
+use std::time::Duration;
+
+pub use self::consumer::*;
+pub use self::producer::*;
+use crate::backoff::Backoff;
+use crate::error::ConfigError;
+
+/// The client library whose behaviour a client imitates. The defaults of settings do not depend on it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Library {
+    /// Kafka's Java client.
+    #[default]
+    Java,
+    /// librdkafka, which underlies most clients in Python, Go, C#, Node.js and Rust.
+    Librdkafka,
+}
+
+impl FromStr for Library {
+    type Err = ();
+
+    fn from_str(text: &str) -> Result<Self, ()> {
+        match text {
+            "java" => Ok(Library::Java),
+            "librdkafka" => Ok(Library::Librdkafka),
+            _ => Err(()),
+        }
+    }
+}
+
+/// Settings shared by producers, consumers and admin clients.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ClientConfig {
+    /// `request.timeout.ms`: the connection is closed when a request times out.
+    pub request_timeout: Duration,
+    /// `retry.backoff.ms`.
+    pub retry_backoff: Duration,
+    /// `retry.backoff.max.ms`.
+    pub retry_backoff_max: Duration,
+    /// `reconnect.backoff.ms`.
+    pub reconnect_backoff: Duration,
+    /// `reconnect.backoff.max.ms`.
+    pub reconnect_backoff_max: Duration,
+    /// `socket.connection.setup.timeout.ms`.
+    pub connection_setup_timeout: Duration,
+    /// `metadata.max.age.ms`.
+    pub metadata_max_age: Duration,
+    /// `metadata.recovery.strategy=rebootstrap`: falls back to the bootstrap servers when no known broker is reachable
+    /// (KIP-899).
+    pub rebootstraps: bool,
+    /// `allow.auto.create.topics`: whether this client's Metadata requests may create topics.
+    pub allow_auto_create_topics: bool,
+    /// `client.library`, which is not a setting of Kafka.
+    pub library: Library,
+}
+
+impl Default for ClientConfig {
+    fn default() -> Self {
+        Self::read(&mut Settings::new(&BTreeMap::new())).expect("defaults are valid")
+    }
+}
+
+impl ClientConfig {
+    pub(crate) fn retry_policy(&self) -> Backoff {
+        Backoff { initial: self.retry_backoff, maximum: self.retry_backoff_max }
+    }
+
+    pub(crate) fn reconnect_policy(&self) -> Backoff {
+        Backoff { initial: self.reconnect_backoff, maximum: self.reconnect_backoff_max }
+    }
+
+    fn read(settings: &mut Settings) -> Result<Self, ConfigError> {
+        let strategy: String = settings.get("metadata.recovery.strategy", "none".to_owned(), "")?;
+        if !matches!(strategy.as_str(), "none" | "rebootstrap") {
+            return Err(value_error("metadata.recovery.strategy", &strategy, "none or rebootstrap"));
+        }
+        let reconnect_backoff = settings.millis("reconnect.backoff.ms", 50)?;
+        // As in Kafka, setting only `reconnect.backoff.ms` disables exponential backoff.
+        let default_max =
+            if settings.is_set("reconnect.backoff.ms") { reconnect_backoff } else { Duration::from_secs(1) };
+        let default_max = u64::try_from(default_max.as_millis()).unwrap_or(u64::MAX);
+        Ok(Self {
+            request_timeout: settings.millis("request.timeout.ms", 30_000)?,
+            retry_backoff: settings.millis("retry.backoff.ms", 100)?,
+            retry_backoff_max: settings.millis("retry.backoff.max.ms", 1_000)?,
+            reconnect_backoff,
+            reconnect_backoff_max: settings.millis("reconnect.backoff.max.ms", default_max)?,
+            rebootstraps: strategy == "rebootstrap",
+            connection_setup_timeout: settings.millis("socket.connection.setup.timeout.ms", 10_000)?,
+            metadata_max_age: settings.millis("metadata.max.age.ms", 300_000)?,
+            allow_auto_create_topics: settings.get("allow.auto.create.topics", true, "true or false")?,
+            library: settings.get("client.library", Library::Java, "java or librdkafka")?,
+        })
+    }
+}
+
+/// Parses settings and tracks which names were read, so that the others can be rejected as unknown.
+struct Settings<'a> {
+    values: &'a BTreeMap<String, String>,
+    known_names: Vec<&'static str>,
+}
+
+impl<'a> Settings<'a> {
+    fn new(values: &'a BTreeMap<String, String>) -> Self {
+        Self { values, known_names: Vec::new() }
+    }
+
+    fn is_set(&self, name: &str) -> bool {
+        self.values.contains_key(name)
+    }
+
+    fn get<T: FromStr>(&mut self, name: &'static str, default: T, expected: &'static str) -> Result<T, ConfigError> {
+        self.known_names.push(name);
+        match self.values.get(name) {
+            None => Ok(default),
+            Some(value) => value.parse().map_err(|_| value_error(name, value, expected)),
+        }
+    }
+
+    fn number(
+        &mut self,
+        name: &'static str,
+        default: u64,
+        range: std::ops::RangeInclusive<u64>,
+    ) -> Result<u64, ConfigError> {
+        let number = self.get(name, default, "a whole number, not negative")?;
+        if range.contains(&number) { Ok(number) } else { Err(value_error(name, &number.to_string(), "out of range")) }
+    }
+
+    fn millis(&mut self, name: &'static str, default: u64) -> Result<Duration, ConfigError> {
+        // Kafka uses `Long.MAX_VALUE` for "forever".
+        self.number(name, default, 0..=i64::MAX as u64).map(Duration::from_millis)
+    }
+
+    fn ignore(&mut self, names: &[&'static str]) {
+        self.known_names.extend_from_slice(names);
+    }
+
+    fn reject_unknown(&self) -> Result<(), ConfigError> {
+        match self.values.keys().find(|name| !self.known_names.contains(&name.as_str())) {
+            None => Ok(()),
+            Some(name) => Err(ConfigError::Unknown(name.clone())),
+        }
+    }
+}
+
+fn value_error(name: &str, value: &str, expected: &'static str) -> ConfigError {
+    ConfigError::Value { name: name.to_owned(), value: value.to_owned(), expected }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,70 @@
+//! Tests the reading of settings.
+
+use super::*;
+
+fn settings(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
+    pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+}
+
+#[test]
+fn acks_1_disables_default_idempotence_but_conflicts_with_explicit_idempotence() {
+    let config = ProducerConfig::from_settings(&settings(&[("acks", "1")])).unwrap();
+    assert!(!config.enable_idempotence);
+    let explicit = ProducerConfig::from_settings(&settings(&[("acks", "1"), ("enable.idempotence", "true")]));
+    assert!(matches!(explicit, Err(ConfigError::Conflict(_))));
+    assert!(ProducerConfig::default().enable_idempotence);
+}
+
+#[test]
+fn transactions_need_idempotence() {
+    let config = ProducerConfig::from_settings(&settings(&[("transactional.id", "billing")])).unwrap();
+    assert_eq!((config.transactional_id, config.transaction_timeout.as_secs()), (Some(Name::new("billing")), 60));
+    let conflict = ProducerConfig::from_settings(&settings(&[("transactional.id", "billing"), ("acks", "1")]));
+    assert!(matches!(conflict, Err(ConfigError::Conflict(_))));
+}
+
+#[test]
+fn an_unknown_setting_is_rejected_with_its_name() {
+    let error = ConsumerConfig::from_settings(&settings(&[("fetch.min.byte", "1")])).unwrap_err();
+    assert_eq!(error, ConfigError::Unknown("fetch.min.byte".to_owned()));
+}
+
+#[test]
+fn supported_values_are_accepted_and_an_unknown_codec_is_rejected() {
+    let compressed = |name| ProducerConfig::from_settings(&settings(&[("compression.type", name)]));
+    assert_eq!(compressed("zstd").map(|config| config.compression), Ok(Compression::Zstd));
+    assert!(compressed("zip").is_err());
+    assert!(ConsumerConfig::from_settings(&settings(&[("session.timeout.ms", "6000")])).is_ok());
+}
+
+#[test]
+fn invalid_group_settings_are_rejected() {
+    let read = |pairs: &[(&str, &str)]| ConsumerConfig::from_settings(&settings(pairs));
+    let conflict = |pairs| matches!(read(pairs), Err(ConfigError::Conflict(_)));
+    assert!(
+        conflict(&[("group.id", "mail"), ("session.timeout.ms", "3000")]),
+        "the session timeout equals the heartbeat interval"
+    );
+    assert!(conflict(&[("enable.auto.commit", "true")]), "commits need a group");
+    for strategies in ["range,range", "", "fair"] {
+        assert!(read(&[("group.id", "mail"), ("partition.assignment.strategy", strategies)]).is_err());
+    }
+    assert!(read(&[("group.protocol", "consumer")]).is_err());
+}
+
+#[test]
+fn a_group_has_kafkas_defaults() {
+    let group = ConsumerConfig::from_settings(&settings(&[("group.id", "mail")])).unwrap().group.unwrap();
+    assert_eq!((group.session_timeout.as_secs(), group.heartbeat_interval.as_secs()), (45, 3));
+    assert_eq!((group.max_poll_interval.as_secs(), group.auto_commit), (300, Some(Duration::from_secs(5))));
+    assert_eq!(group.strategies, [Strategy::Range, Strategy::CooperativeSticky]);
+    assert_eq!(ConsumerConfig::default().group, None);
+}
+
+#[test]
+fn a_too_short_delivery_timeout_is_rejected_if_explicit_and_raised_if_default() {
+    let error = ProducerConfig::from_settings(&settings(&[("delivery.timeout.ms", "10000")])).unwrap_err();
+    assert!(matches!(error, ConfigError::Conflict(_)));
+    let raised = ProducerConfig::from_settings(&settings(&[("request.timeout.ms", "200000")])).unwrap();
+    assert_eq!(raised.delivery_timeout, Duration::from_secs(200));
+}

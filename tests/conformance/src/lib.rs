@@ -1,0 +1,1 @@
+//! Compares the simulated clients with the real libraries.
