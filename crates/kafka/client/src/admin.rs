@@ -70,7 +70,7 @@ pub(crate) enum RetryDecision {
 
 /// A Kafka admin client. Dropping it closes its connections.
 pub struct Admin {
-    network: Network,
+    pub(crate) network: Network,
 }
 
 impl Admin {
@@ -234,7 +234,7 @@ impl Admin {
         i32::try_from(self.network.config().request_timeout.as_millis()).unwrap_or(i32::MAX)
     }
 
-    async fn back_off(&self, failures: u32) {
+    pub(crate) async fn back_off(&self, failures: u32) {
         let wait = self.network.config().retry_policy().delay(failures, self.network.random());
         self.network.host().sleep(wait).await;
     }

@@ -65,10 +65,16 @@ fn yield_to_executor(yielder: YielderPtr) -> Waker {
     unsafe { yielder.as_ref() }.suspend(())
 }
 
+/// Whether [`block_on`] may wait here. A destructor cannot wait while a panic or a crash unwinds the task's stack.
+pub(super) fn can_block() -> bool {
+    CURRENT.with_borrow(Option::is_some) && !std::thread::panicking()
+}
+
 /// Runs a future to completion from synchronous code.
 ///
 /// # Panics
 /// If the future is pending and the task is not wrapped in [`blocking`].
+#[track_caller]
 pub(super) fn block_on<T>(future: impl Future<Output = T>) -> T {
     let mut future = pin!(future);
     loop {
@@ -78,7 +84,10 @@ pub(super) fn block_on<T>(future: impl Future<Output = T>) -> T {
             return value;
         }
         let Some((yielder, _)) = current else {
-            panic!("this call blocks, and a spawned task may not: spawn `rdkafka::blocking(...)` around it");
+            panic!(
+                "this call blocks, which a spawned task or `spawn_blocking` may not: use \
+                 `tokio::spawn(rdkafka::blocking(async move {{ ... }}))`"
+            );
         };
         let waker = yield_to_executor(yielder);
         CURRENT.set(Some((yielder, waker)));

@@ -1,37 +1,49 @@
 //! The context and the metadata requests that producers, consumers and admin clients share.
 
+use std::cell::LazyCell;
 use std::error::Error;
+use std::rc::Rc;
 use std::sync::Arc;
 
 use ::client::{Admin, OffsetSpec};
-use host::Address;
 use send_wrapper::SendWrapper;
 use trace::{EventId, Name, Partition};
 
 use super::blocking::block_on;
+pub(super) use super::bootstrap::bootstrap;
 use super::config::{ClientConfig, RDKafkaLogLevel};
 use super::error::{KafkaError, KafkaResult, RDKafkaErrorCode, client_error_code};
+use super::events::Events;
+use super::groups::GroupList;
 use super::metadata::Metadata;
 use super::node;
 use super::settings::{Role, to_java_settings};
+use super::statistics::Statistics;
 use super::util::Timeout;
 
-/// Callbacks that are common to all clients. The simulated client calls none of them.
+/// Callbacks that are common to all clients. They run while the client is polled.
 pub trait ClientContext: Send + Sync {
     /// Enables [`ClientContext::generate_oauth_token`] in rdkafka. Ignored in a simulation.
     const ENABLE_REFRESH_OAUTH_TOKEN: bool = false;
 
-    /// Receives a log line. Never called in a simulation.
+    /// Receives a log line. A simulation logs only failures of connections.
     #[allow(unused_variables)]
     fn log(&self, level: RDKafkaLogLevel, fac: &str, log_message: &str) {}
 
-    /// Receives a global client error. Never called in a simulation.
+    /// Receives an error that concerns the whole client, such as a refused connection.
     #[allow(unused_variables)]
     fn error(&self, error: KafkaError, reason: &str) {}
 
-    /// Receives client statistics. Never called in a simulation.
+    /// Receives the client's statistics every `statistics.interval.ms`.
     #[allow(unused_variables)]
-    fn stats_raw(&self, statistics: &[u8]) {}
+    fn stats(&self, statistics: Statistics) {}
+
+    /// Receives the statistics as JSON. The default implementation decodes them and calls [`ClientContext::stats`].
+    fn stats_raw(&self, statistics: &[u8]) {
+        if let Ok(statistics) = serde_json::from_slice(statistics) {
+            self.stats(statistics);
+        }
+    }
 
     /// Generates a token for `OAUTHBEARER` authentication. Never called in a simulation.
     ///
@@ -63,32 +75,39 @@ impl ClientContext for DefaultClientContext {}
 /// The part of a producer, consumer or admin client that holds the context and fetches metadata.
 pub struct Client<C: ClientContext = DefaultClientContext> {
     context: Arc<C>,
-    admin: SendWrapper<Admin>,
+    admin: SendWrapper<LazyAdmin>,
+    events: SendWrapper<Rc<Events>>,
 }
 
-/// Parses `bootstrap.servers`, or its alias `metadata.broker.list`.
-pub(super) fn bootstrap(config: &ClientConfig) -> KafkaResult<Vec<Address>> {
-    const DEFAULT_PORT: u16 = 9092;
-    let servers = config.get("bootstrap.servers").or(config.get("metadata.broker.list")).unwrap_or_default();
-    let address = |server: &str| {
-        let server = server.trim().rsplit("://").next()?;
-        let (host, port) = server.rsplit_once(':').unwrap_or((server, ""));
-        let port = if port.is_empty() { Some(DEFAULT_PORT) } else { port.parse().ok() };
-        port.filter(|_| !host.is_empty()).map(|port| Address::new(host, port))
-    };
-    let entries = servers.split(',').filter(|server| !server.trim().is_empty());
-    let addresses: Option<Vec<Address>> = entries.map(address).collect();
-    let invalid = || KafkaError::ClientCreation(format!("`{servers}` is no list of HOST:PORT"));
-    addresses.filter(|addresses| !addresses.is_empty()).ok_or_else(invalid)
-}
+/// Connects at the first use, since most producers and consumers never need it.
+type LazyAdmin = LazyCell<Rc<Admin>, Box<dyn FnOnce() -> Rc<Admin>>>;
 
 impl<C: ClientContext> Client<C> {
     pub(super) fn new(config: &ClientConfig, context: C) -> KafkaResult<Client<C>> {
         let settings = to_java_settings(&config.sorted_settings(), Role::Admin)?;
         let settings = ::client::ConsumerConfig::from_settings(&settings)
             .map_err(|error| KafkaError::ClientCreation(error.to_string()))?;
-        let admin = SendWrapper::new(Admin::new(node::host(), bootstrap(config)?, settings.client));
-        Ok(Client { context: Arc::new(context), admin })
+        let (host, bootstrap) = (node::host(), bootstrap(config)?);
+        let events = SendWrapper::new(Rc::new(Events::new(host.clone(), config)));
+        let admin = LazyAdmin::new(Box::new(move || Rc::new(Admin::new(host, bootstrap, settings.client))));
+        Ok(Client { context: Arc::new(context), admin: SendWrapper::new(admin), events })
+    }
+
+    /// Returns the code and the description of the error that has made the client unusable, if there is one.
+    pub fn fatal_error(&self) -> Option<(RDKafkaErrorCode, String)> {
+        self.events.fatal_error()
+    }
+
+    /// Replaces the SASL credentials, which a simulation does not check.
+    ///
+    /// # Errors
+    /// Never in a simulation.
+    pub fn sasl_set_credentials(&self, _username: &str, _password: &str) -> KafkaResult<()> {
+        Ok(())
+    }
+
+    pub(super) fn events(&self) -> &Rc<Events> {
+        &self.events
     }
 
     /// Returns the context that the client was created with.
@@ -100,6 +119,7 @@ impl<C: ClientContext> Client<C> {
     ///
     /// # Errors
     /// If no broker responds in time.
+    #[track_caller]
     pub fn fetch_metadata<T: Into<Timeout>>(&self, topic: Option<&str>, timeout: T) -> KafkaResult<Metadata> {
         let (names, timeout) = (topic.map(Name::new), timeout.into().duration());
         let description = match &names {
@@ -115,6 +135,7 @@ impl<C: ClientContext> Client<C> {
     ///
     /// # Errors
     /// If the partition's leader does not respond in time.
+    #[track_caller]
     pub fn fetch_watermarks<T: Into<Timeout>>(
         &self,
         topic: &str,
@@ -122,16 +143,25 @@ impl<C: ClientContext> Client<C> {
         timeout: T,
     ) -> KafkaResult<(i64, i64)> {
         let (partition, timeout) = (Partition::new(topic, partition), timeout.into().duration());
-        let list_offset = |spec| {
-            let listed = block_on(self.admin.list_offsets(EventId::ROOT, &[partition], spec, timeout));
+        let list_offset = async |spec| {
+            let listed = self.admin.list_offsets(EventId::ROOT, &[partition], spec, timeout).await;
             let offset = listed.map(|offsets| offsets.get(&partition).copied());
             offset.map_err(|error| KafkaError::MetadataFetch(client_error_code(error)))
         };
         let unknown = KafkaError::MetadataFetch(RDKafkaErrorCode::UnknownPartition);
-        list_offset(OffsetSpec::Earliest)?.zip(list_offset(OffsetSpec::Latest)?).ok_or(unknown)
+        block_on(list_offset(OffsetSpec::Earliest))?.zip(block_on(list_offset(OffsetSpec::Latest))?).ok_or(unknown)
     }
 
-    pub(super) fn admin(&self) -> &Admin {
+    /// Fetches the group with this name and its members, or all groups for `None`. Blocks.
+    ///
+    /// # Errors
+    /// If a broker does not respond in time.
+    #[track_caller]
+    pub fn fetch_group_list<T: Into<Timeout>>(&self, group: Option<&str>, timeout: T) -> KafkaResult<GroupList> {
+        block_on(GroupList::fetch(&self.admin, group, timeout.into().duration())).map_err(KafkaError::GroupListFetch)
+    }
+
+    pub(super) fn admin(&self) -> &Rc<Admin> {
         &self.admin
     }
 }

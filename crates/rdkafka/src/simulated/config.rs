@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 #[allow(clippy::disallowed_types, reason = "part of rdkafka's interface; its iteration order has no effect")]
 use std::collections::HashMap;
+use std::fmt;
 
 use super::client::ClientContext;
 use super::error::KafkaResult;
+use super::settings::Settings;
 
-/// A syslog severity level. The simulated client does not log.
+/// A syslog severity level.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RDKafkaLogLevel {
     /// The system is unusable.
@@ -28,13 +30,22 @@ pub enum RDKafkaLogLevel {
     Debug = 7,
 }
 
-/// A client's settings, under librdkafka's names. Settings that do not apply to the simulated client are ignored.
-#[derive(Clone, Debug)]
+/// A client's settings, under librdkafka's names. A setting that is not modelled gives a warning.
+#[derive(Clone)]
 #[allow(clippy::disallowed_types, reason = "rdkafka's interface")]
 pub struct ClientConfig {
     settings: HashMap<String, String>,
-    /// The log level. Ignored in a simulation.
+    /// The least severe level that is logged.
     pub log_level: RDKafkaLogLevel,
+}
+
+/// Leaves out passwords and secrets.
+impl fmt::Debug for ClientConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut settings = self.sorted_settings();
+        settings.retain(|name, _| !name.ends_with(".password") && !name.ends_with(".secret"));
+        f.debug_struct("ClientConfig").field("log_level", &self.log_level).field("conf_map", &settings).finish()
+    }
 }
 
 impl Default for ClientConfig {
@@ -72,10 +83,18 @@ impl ClientConfig {
         self
     }
 
-    /// Sets the log level. Ignored in a simulation.
+    /// Sets the least severe level that is logged.
     pub fn set_log_level(&mut self, log_level: RDKafkaLogLevel) -> &mut ClientConfig {
         self.log_level = log_level;
         self
+    }
+
+    /// Checks the name and the value of each setting.
+    ///
+    /// # Errors
+    /// If a setting is unknown or has an invalid value.
+    pub fn create_native_config(&self) -> KafkaResult<NativeClientConfig> {
+        Settings::new(&self.sorted_settings()).map(NativeClientConfig)
     }
 
     /// Creates a producer, consumer or admin client with these settings.
@@ -113,6 +132,19 @@ impl FromIterator<(String, String)> for ClientConfig {
 impl Extend<(String, String)> for ClientConfig {
     fn extend<I: IntoIterator<Item = (String, String)>>(&mut self, settings: I) {
         self.settings.extend(settings);
+    }
+}
+
+/// Checked settings, together with librdkafka's defaults.
+pub struct NativeClientConfig(Settings);
+
+impl NativeClientConfig {
+    /// Returns the value of a setting, or its default.
+    ///
+    /// # Errors
+    /// If the setting is unknown.
+    pub fn get(&self, key: &str) -> KafkaResult<String> {
+        self.0.lookup(key).map(str::to_owned)
     }
 }
 

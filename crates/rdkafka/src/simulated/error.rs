@@ -1,10 +1,10 @@
 //! rdkafka's error types, and the mapping from the errors of Odradek's client to librdkafka's codes.
 
 use std::error::Error;
+use std::ffi::NulError;
 use std::fmt;
 
-use ::client::{ClientError, CommitError, ConsumerError, GroupError, SendError};
-use trace::Name;
+use ::client::{ClientError, CommitError, ConsumerError, GroupError, RequestError};
 use wire::kafka::ErrorCode;
 
 pub use super::types::{RDKafkaConfRes, RDKafkaErrorCode};
@@ -100,8 +100,8 @@ macro_rules! errors {
                         $(write!(f, " {}", DebugAsDisplay($field))?;)*
                         Ok(())
                     })*
-                    KafkaError::Canceled => f.write_str("the client was dropped"),
-                    KafkaError::NoMessageReceived => f.write_str("no message came within the poll interval"),
+                    KafkaError::Canceled => f.write_str("KafkaError (Client dropped)"),
+                    KafkaError::NoMessageReceived => f.write_str("No message received within the given poll interval"),
                 }
             }
         }
@@ -119,49 +119,51 @@ impl<T: fmt::Debug> fmt::Display for DebugAsDisplay<'_, T> {
 
 errors! {
     /// An admin operation could not be created.
-    AdminOpCreation(reason: String) "cannot create the admin operation:";
+    AdminOpCreation(reason: String) "Admin operation creation error:";
     /// An admin operation failed.
-    AdminOp(code: RDKafkaErrorCode) "admin operation error:";
+    AdminOp(code: RDKafkaErrorCode) "Admin operation error:";
     /// A setting is unknown or invalid. Holds the kind of error, a description, the key and the value.
-    ClientConfig(kind: RDKafkaConfRes, reason: String, key: String, value: String) "client config error:";
+    ClientConfig(kind: RDKafkaConfRes, reason: String, key: String, value: String) "Client config error:";
     /// The client could not be created.
-    ClientCreation(reason: String) "client creation error:";
+    ClientCreation(reason: String) "Client creation error:";
     /// An offset commit failed.
-    ConsumerCommit(code: RDKafkaErrorCode) "consumer commit error:";
+    ConsumerCommit(code: RDKafkaErrorCode) "Consumer commit error:";
     /// The consumer could not be closed.
-    ConsumerQueueClose(code: RDKafkaErrorCode) "consumer queue close error:";
+    ConsumerQueueClose(code: RDKafkaErrorCode) "Consumer queue close error:";
     /// A flush timed out with records still in flight.
-    Flush(code: RDKafkaErrorCode) "flush error:";
+    Flush(code: RDKafkaErrorCode) "Flush error:";
     /// An error that concerns the whole client.
-    Global(code: RDKafkaErrorCode) "global error:";
+    Global(code: RDKafkaErrorCode) "Global error:";
     /// The list of groups could not be fetched.
-    GroupListFetch(code: RDKafkaErrorCode) "group list fetch error:";
+    GroupListFetch(code: RDKafkaErrorCode) "Group list fetch error:";
     /// Consuming from a partition failed.
-    MessageConsumption(code: RDKafkaErrorCode) "message consumption error:";
+    MessageConsumption(code: RDKafkaErrorCode) "Message consumption error:";
     /// The consumer failed and cannot continue.
-    MessageConsumptionFatal(code: RDKafkaErrorCode) "fatal message consumption error:";
+    MessageConsumptionFatal(code: RDKafkaErrorCode) "(Fatal) Message consumption error:";
     /// A record was not acknowledged. Depending on the code, it may still have been written.
-    MessageProduction(code: RDKafkaErrorCode) "message production error:";
+    MessageProduction(code: RDKafkaErrorCode) "Message production error:";
     /// Metadata or watermarks could not be fetched.
-    MetadataFetch(code: RDKafkaErrorCode) "metadata fetch error:";
+    MetadataFetch(code: RDKafkaErrorCode) "Meta data fetch error:";
+    /// A string contains a zero byte, which librdkafka cannot take.
+    Nul(error: NulError) "A string contains a zero byte:";
     /// Offsets could not be fetched.
-    OffsetFetch(code: RDKafkaErrorCode) "offset fetch error:";
+    OffsetFetch(code: RDKafkaErrorCode) "Offset fetch error:";
     /// The consumer reached the end of this partition.
-    PartitionEOF(partition: i32) "end of partition";
+    PartitionEOF(partition: i32) "Partition EOF:";
     /// Partitions could not be paused or resumed.
-    PauseResume(reason: String) "pause/resume error:";
+    PauseResume(reason: String) "Pause/resume error:";
     /// A rebalance failed.
-    Rebalance(code: RDKafkaErrorCode) "rebalance error:";
+    Rebalance(code: RDKafkaErrorCode) "Rebalance error:";
     /// A seek failed.
-    Seek(reason: String) "seek error:";
+    Seek(reason: String) "Seek error:";
     /// An offset could not be set in a topic partition list.
-    SetPartitionOffset(code: RDKafkaErrorCode) "set partition offset error:";
+    SetPartitionOffset(code: RDKafkaErrorCode) "Set partition offset error:";
     /// An offset could not be stored.
-    StoreOffset(code: RDKafkaErrorCode) "store offset error:";
+    StoreOffset(code: RDKafkaErrorCode) "Store offset error:";
     /// The consumer could not subscribe.
-    Subscription(reason: String) "subscription error:";
+    Subscription(reason: String) "Subscription error:";
     /// A transactional operation failed.
-    Transaction(error: RDKafkaError) "transaction error:";
+    Transaction(error: RDKafkaError) "Transaction error:";
 }
 
 impl fmt::Debug for KafkaError {
@@ -172,12 +174,17 @@ impl fmt::Debug for KafkaError {
 
 impl Error for KafkaError {}
 
+impl From<NulError> for KafkaError {
+    fn from(error: NulError) -> KafkaError {
+        KafkaError::Nul(error)
+    }
+}
+
 impl KafkaError {
     /// Returns the error code, if this variant has one.
     pub fn rdkafka_error_code(&self) -> Option<RDKafkaErrorCode> {
         match self {
-            KafkaError::AdminOp(code)
-            | KafkaError::ConsumerCommit(code)
+            KafkaError::ConsumerCommit(code)
             | KafkaError::ConsumerQueueClose(code)
             | KafkaError::Flush(code)
             | KafkaError::Global(code)
@@ -210,6 +217,15 @@ pub(super) fn client_error_code(error: ClientError) -> RDKafkaErrorCode {
     }
 }
 
+/// librdkafka's code for an admin request that got no response.
+pub(super) fn request_error_code(error: RequestError) -> RDKafkaErrorCode {
+    match error {
+        RequestError::TimedOut => RDKafkaErrorCode::OperationTimedOut,
+        RequestError::Disconnected => RDKafkaErrorCode::BrokerTransportFailure,
+        RequestError::Unsupported => RDKafkaErrorCode::UnsupportedFeature,
+    }
+}
+
 /// librdkafka's code for an error that stops the consumption of a partition.
 pub(super) fn consumer_error_code(error: ConsumerError) -> RDKafkaErrorCode {
     match error {
@@ -238,28 +254,5 @@ pub(super) fn group_error_code(error: GroupError) -> RDKafkaErrorCode {
         GroupError::Refused(error) => broker_error_code(error),
         GroupError::NoGroup => RDKafkaErrorCode::UnknownGroup,
         GroupError::Closed => RDKafkaErrorCode::BrokerDestroy,
-    }
-}
-
-/// librdkafka's code for a record that the producer did not accept.
-pub(super) fn send_error_code(error: SendError) -> RDKafkaErrorCode {
-    match error {
-        SendError::Metadata(_) => RDKafkaErrorCode::MessageTimedOut,
-        SendError::BufferExhausted => RDKafkaErrorCode::QueueFull,
-        SendError::TooLarge(_) => RDKafkaErrorCode::MessageSizeTooLarge,
-        SendError::NoPartition(_) => RDKafkaErrorCode::UnknownPartition,
-        SendError::Closed => RDKafkaErrorCode::BrokerDestroy,
-        SendError::Transaction(_) => RDKafkaErrorCode::State,
-    }
-}
-
-/// librdkafka's code for a failed delivery, given the error's name as the client's events record it.
-pub(super) fn delivery_error_code(name: Name) -> RDKafkaErrorCode {
-    let kafka_error = ErrorCode::ALL.iter().find(|error| error.name() == name.as_str());
-    match (kafka_error, name.as_str()) {
-        (Some(ErrorCode::RequestTimedOut), _) | (_, "DELIVERY_TIMEOUT") => RDKafkaErrorCode::MessageTimedOut,
-        (Some(error), _) => broker_error_code(*error),
-        (None, "PRODUCER_CLOSED") => RDKafkaErrorCode::PurgeQueue,
-        (None, _) => RDKafkaErrorCode::Fail,
     }
 }

@@ -42,8 +42,7 @@ impl From<i64> for Timestamp {
 #[allow(clippy::disallowed_types, reason = "services use SystemTime, which madsim simulates")]
 impl From<std::time::SystemTime> for Timestamp {
     fn from(at: std::time::SystemTime) -> Timestamp {
-        let since = at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-        Timestamp::CreateTime(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
+        Timestamp::CreateTime(super::util::millis_to_epoch(at))
     }
 }
 
@@ -187,6 +186,14 @@ pub trait Message {
     /// Returns the record's headers, if it has any.
     fn headers(&self) -> Option<&Self::Headers>;
 
+    /// Returns the record's value for changing it in place. The default implementation returns `None`.
+    ///
+    /// # Safety
+    /// Always safe in a simulation. In rdkafka, the value is memory that librdkafka owns.
+    unsafe fn payload_mut(&mut self) -> Option<&mut [u8]> {
+        None
+    }
+
     /// Returns the value converted to `P`, such as `str`.
     fn payload_view<P: ?Sized + FromBytes>(&self) -> Option<Result<&P, P::Error>> {
         self.payload().map(P::from_bytes)
@@ -283,6 +290,10 @@ impl Message for OwnedMessage {
         self.payload.as_deref()
     }
 
+    unsafe fn payload_mut(&mut self) -> Option<&mut [u8]> {
+        self.payload.as_deref_mut()
+    }
+
     fn topic(&self) -> &str {
         &self.topic
     }
@@ -364,6 +375,10 @@ impl Message for BorrowedMessage<'_> {
 
     fn payload(&self) -> Option<&[u8]> {
         self.message.payload()
+    }
+
+    unsafe fn payload_mut(&mut self) -> Option<&mut [u8]> {
+        self.message.payload.as_deref_mut()
     }
 
     fn topic(&self) -> &str {

@@ -6,6 +6,10 @@ use host::Host;
 ///
 /// # Panics
 /// Outside a simulation.
+#[track_caller]
 pub(super) fn host() -> Host {
-    host::current().expect("a Kafka client works inside a simulation only, in a build with `--cfg madsim`")
+    host::current().expect(
+        "a simulated Kafka client was used outside a simulation: this build has `--cfg madsim`; build for production \
+         without it",
+    )
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use host::{Address, Connection, Frame, FrameReceiver, FrameSender, Host, Notify, Task, Time};
-use trace::{EventId, EventKind};
+use trace::{ConnectFailure, EventId, EventKind};
 use wire::kafka::messages::ApiVersionsRequest;
 use wire::kafka::messages::api_versions_response::ApiVersion;
 use wire::kafka::{
@@ -16,10 +16,11 @@ use wire::kafka::{
     versions,
 };
 
+use super::events::Disconnect;
 use super::{Failure, FailureReason, Reply, Signal};
 use crate::config::ClientConfig;
 use crate::framing::{interned_api_name, kafka_framing};
-use crate::race::race;
+use crate::race::{Either, race};
 
 /// A request's `FrameSent` event, set once the request is written to the socket.
 pub(crate) type SentEvent = Rc<Cell<Option<EventId>>>;
@@ -40,12 +41,15 @@ pub(crate) enum ResponseTimeout {
     /// This time or `request.timeout.ms`, whichever is longer. For JoinGroup, which the broker may hold for a long
     /// time.
     AtLeast(Duration),
+    /// This time or `request.timeout.ms`, whichever is shorter. librdkafka's Produce times out with its first record.
+    AtMost(Duration),
 }
 
 /// The connection to one node and its in-flight requests. Persists across reconnects.
 pub(super) struct NodeConnection {
     host: Host,
     config: Rc<ClientConfig>,
+    node: i32,
     pub(super) address: Address,
     client_id: StrBytes,
     signal: Signal,
@@ -70,7 +74,7 @@ struct State {
 #[derive(Default)]
 struct NodeApiVersions {
     versions: Vec<ApiVersion>,
-    /// Whether the cluster has transactions version 2 (KIP-890).
+    /// Whether both the cluster and the client have transactions version 2 (KIP-890).
     has_transactions_v2: bool,
 }
 
@@ -110,7 +114,13 @@ impl InFlightRequest {
 }
 
 impl NodeConnection {
-    pub(super) fn new(host: Host, config: Rc<ClientConfig>, address: Address, signal: Signal) -> Rc<NodeConnection> {
+    pub(super) fn new(
+        host: Host,
+        config: Rc<ClientConfig>,
+        node: i32,
+        address: Address,
+        signal: Signal,
+    ) -> Rc<NodeConnection> {
         let state = State {
             status: ConnectionStatus::Disconnected(Time::ZERO),
             peer: NodeApiVersions::default(),
@@ -124,6 +134,7 @@ impl NodeConnection {
         Rc::new(NodeConnection {
             host,
             config,
+            node,
             address,
             client_id,
             signal,
@@ -153,7 +164,8 @@ impl NodeConnection {
         state.status = ConnectionStatus::Connecting;
         let connection = self.clone();
         state.task = Some(self.host.spawn("kafka connection", async move {
-            connection.run(cause).await;
+            let disconnect = connection.run(cause).await;
+            connection.signal.report_disconnect(connection.node, connection.address, disconnect, connection.host.now());
             connection.on_disconnected();
         }));
     }
@@ -212,10 +224,10 @@ impl NodeConnection {
             return callback(Err(Failure { reason: FailureReason::UnsupportedVersion, sent: None, cause }));
         };
         let default_timeout = self.config.request_timeout;
-        let timeout = if let ResponseTimeout::AtLeast(timeout) = response_timeout {
-            timeout.max(default_timeout)
-        } else {
-            default_timeout
+        let timeout = match response_timeout {
+            ResponseTimeout::AtLeast(timeout) => timeout.max(default_timeout),
+            ResponseTimeout::AtMost(timeout) => timeout.min(default_timeout),
+            ResponseTimeout::Default | ResponseTimeout::NoResponse => default_timeout,
         };
         let deadline = self.host.now() + timeout;
         let expects_response = response_timeout != ResponseTimeout::NoResponse;
@@ -285,30 +297,36 @@ impl NodeConnection {
         self.signal.on_disconnected();
     }
 
-    async fn run(&self, cause: EventId) {
+    async fn run(&self, cause: EventId) -> Disconnect {
+        const TIMED_OUT: Disconnect = Disconnect::NotEstablished(ConnectFailure::TimedOut);
         let connecting = self.host.connect(self.address, kafka_framing(), cause);
         let connected = self.host.timeout(self.config.connection_setup_timeout, connecting).await;
-        let Ok(Ok(Connection { sender, mut receiver, .. })) = connected else { return };
+        let Connection { sender, mut receiver, .. } = match connected {
+            Ok(Ok(connection)) => connection,
+            Ok(Err(failure)) => return Disconnect::NotEstablished(failure),
+            Err(_) => return TIMED_OUT,
+        };
         let request_event = Cell::new(None);
         let handshaking = self.handshake(&sender, &mut receiver, cause, &request_event);
         let peer = match self.host.timeout(self.config.request_timeout, handshaking).await {
             Ok(Some(peer)) => peer,
-            Ok(None) => return,
+            Ok(None) => return Disconnect::ClosedByPeer { in_flight: 1 },
             Err(_) => {
-                return self.report_timeout(
-                    request_event.get().unwrap_or(cause),
-                    Api::ApiVersions,
-                    HANDSHAKE_CORRELATION_ID,
-                );
+                self.report_timeout(request_event.get().unwrap_or(cause), Api::ApiVersions, HANDSHAKE_CORRELATION_ID);
+                return TIMED_OUT;
             }
         };
         {
             let mut state = self.state.borrow_mut();
             (state.peer, state.status, state.failures) = (peer, ConnectionStatus::Ready, 0);
         }
+        self.signal.report_connected(self.node);
         self.signal.notify_changed();
         let io = pin!(race(self.receive(&mut receiver), self.transmit(&sender)));
-        race(io, self.watch_deadlines()).await;
+        match race(io, self.watch_deadlines()).await {
+            Either::Left(_) => Disconnect::ClosedByPeer { in_flight: self.in_flight() },
+            Either::Right(()) => Disconnect::Planned,
+        }
     }
 
     /// Sends ApiVersions. A broker that does not support the request's version returns its own range, and the request
@@ -337,7 +355,8 @@ impl NodeConnection {
             match ErrorCode::from_code(response.error_code) {
                 ErrorCode::None => {
                     let level = response.finalized_features.iter().find(|it| it.name.as_str() == "transaction.version");
-                    let has_transactions_v2 = level.is_some_and(|level| level.max_version_level >= 2);
+                    let has_transactions_v2 = self.config.library.supports_transactions_v2()
+                        && level.is_some_and(|level| level.max_version_level >= 2);
                     return Some(NodeApiVersions { versions: response.api_keys, has_transactions_v2 });
                 }
                 ErrorCode::UnsupportedVersion => {

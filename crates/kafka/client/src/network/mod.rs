@@ -1,6 +1,8 @@
 //! Manages a client's connections and runs the task that refreshes its metadata.
 
 mod connection;
+mod events;
+mod monitor;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -10,13 +12,16 @@ use host::{Address, Entropy, Host, Notify, Task, Time};
 use sorted::Map;
 use tokio::sync::oneshot;
 use trace::{EventId, Name, Partition};
-use wire::kafka::messages::MetadataRequest;
 use wire::kafka::messages::metadata_request::MetadataRequestTopic;
+use wire::kafka::messages::{MetadataRequest, MetadataResponse};
 use wire::kafka::{Request, Response, StrBytes, TopicName};
 
 pub(crate) use self::connection::{Callback, ResponseTimeout, SentEvent};
 use self::connection::{ConnectionStatus, NodeConnection};
-use crate::config::ClientConfig;
+pub use self::events::{ClientEvent, ClientEventKind};
+use self::events::{ClientEvents, Disconnect, EventFilter};
+pub use self::monitor::{BrokerStatus, Monitor};
+use crate::config::{ClientConfig, Library};
 use crate::metadata::{LeaderAndEpoch, Metadata};
 use crate::race::{Either, race};
 
@@ -75,6 +80,16 @@ struct Signals {
     /// moved.
     connection_lost: Cell<bool>,
     entropy: RefCell<Entropy>,
+    events: ClientEvents,
+    /// `None` unless the client imitates librdkafka.
+    reporter: Option<RefCell<Reporter>>,
+}
+
+struct Reporter {
+    filter: EventFilter,
+    /// The known brokers or, before the first Metadata response, the bootstrap servers.
+    brokers: Vec<i32>,
+    reconnect_backoff_max: Duration,
 }
 
 impl Signal {
@@ -87,6 +102,31 @@ impl Signal {
         self.0.connection_lost.set(true);
         self.0.refresh.notify_one();
         self.notify_changed();
+    }
+
+    fn report_connected(&self, node: i32) {
+        let Some(mut reporter) = self.0.reporter.as_ref().map(RefCell::borrow_mut) else { return };
+        if node < 0 || reporter.brokers.contains(&node) {
+            reporter.filter.on_broker_up();
+        }
+    }
+
+    fn report_disconnect(&self, node: i32, address: Address, disconnect: Disconnect, now: Time) {
+        let Some(mut reporter) = self.0.reporter.as_ref().map(RefCell::borrow_mut) else { return };
+        let Reporter { filter, brokers, reconnect_backoff_max } = &mut *reporter;
+        // librdkafka drops its connections to the bootstrap servers once it knows the brokers.
+        if node >= 0 || brokers.contains(&node) {
+            self.0.events.extend(filter.on_disconnect(node, address, disconnect, now));
+            self.0.events.extend(filter.check_all_down(brokers, *reconnect_backoff_max, now));
+        }
+    }
+
+    fn report_metadata(&self, response: &MetadataResponse) {
+        let Some(mut reporter) = self.0.reporter.as_ref().map(RefCell::borrow_mut) else { return };
+        if !response.brokers.is_empty() {
+            reporter.brokers = response.brokers.iter().map(|broker| broker.node_id.0).collect();
+        }
+        self.0.events.extend(reporter.filter.on_metadata(response));
     }
 
     fn random(&self) -> u64 {
@@ -120,16 +160,24 @@ impl Network {
     /// metadata.
     pub(crate) fn new(host: Host, config: ClientConfig, bootstrap: Vec<Address>, client: Rc<Notify>) -> Network {
         let entropy = RefCell::new(host.entropy("client network"));
+        let metadata = Metadata::new(bootstrap);
+        let reporter = (config.library == Library::Librdkafka).then(|| Reporter {
+            filter: EventFilter::default(),
+            brokers: metadata.bootstrap().collect(),
+            reconnect_backoff_max: config.reconnect_backoff_max,
+        });
         let signals = Signals {
             changed: Notify::new(),
             client,
             refresh: Notify::new(),
             connection_lost: Cell::new(false),
             entropy,
+            events: ClientEvents::default(),
+            reporter: reporter.map(RefCell::new),
         };
         let network = Network(Rc::new(Inner {
             config: Rc::new(config),
-            metadata: RefCell::new(Metadata::new(bootstrap)),
+            metadata: RefCell::new(metadata),
             connections: RefCell::default(),
             signal: Signal(Rc::new(signals)),
             task: RefCell::default(),
@@ -152,6 +200,10 @@ impl Network {
 
     pub(crate) fn config(&self) -> &ClientConfig {
         &self.0.config
+    }
+
+    pub(crate) fn monitor(&self) -> Monitor {
+        Monitor(self.clone())
     }
 
     /// Draws from the client's random stream.
@@ -358,7 +410,7 @@ impl Network {
             connections.remove(&node);
         }
         let connection =
-            NodeConnection::new(self.0.host.clone(), self.0.config.clone(), address?, self.0.signal.clone());
+            NodeConnection::new(self.0.host.clone(), self.0.config.clone(), node, address?, self.0.signal.clone());
         connections.insert(node, connection.clone());
         Some(connection)
     }
@@ -404,6 +456,7 @@ impl Network {
         let now = self.0.host.now();
         match result {
             Ok(Reply { response: Some(Response::Metadata(response)), .. }) => {
+                self.0.signal.report_metadata(&response);
                 let is_unchanged = self.with_metadata(|metadata| {
                     let before = metadata.current_leaders();
                     metadata.update(&response, now);

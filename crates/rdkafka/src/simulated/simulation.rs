@@ -1,0 +1,33 @@
+//! Connects the simulated clients to the test library, which knows the cluster and reports to the user. Not part of
+//! rdkafka's interface.
+
+use std::cell::RefCell;
+
+use host::Address;
+use trace::{EventKind, Name};
+
+thread_local! {
+    static BROKERS: RefCell<Vec<Address>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Names the brokers of the simulation that runs on this thread. A loopback address in `bootstrap.servers` stands for
+/// them.
+pub fn set_brokers(brokers: Vec<Address>) {
+    BROKERS.set(brokers);
+}
+
+/// The addresses of the cluster's brokers. Empty if the test library has not named them.
+pub(super) fn brokers() -> Vec<Address> {
+    BROKERS.with_borrow(Clone::clone)
+}
+
+/// Records a warning, which the test library prints once for each test.
+pub(super) fn warn(sentence: &str) {
+    let Some(host) = host::current() else { return };
+    host.emit(host.started(), EventKind::ProgramWarned { problem: Name::new("rdkafka"), subject: Name::new(sentence) });
+}
+
+/// Warns that the setting or call `name` has no effect in a simulation.
+pub(super) fn warn_not_modelled(name: &str) {
+    warn(&format!("`{name}` changes what librdkafka does, and has no effect in a simulation"));
+}
