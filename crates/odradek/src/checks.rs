@@ -1,23 +1,30 @@
 //! Checks of the facts that services report with `did`.
 
 use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard};
 
 use sim::{Broken, Fact};
 
+use crate::labels::{UsedLabels, describe_reported};
+
 /// The facts that the services reported with [`did`](crate::did) during one run, in order.
 #[derive(Clone, Copy, Debug)]
-pub struct Facts<'a>(pub(crate) &'a [Fact]);
+pub struct Facts<'a> {
+    pub(crate) all: &'a [Fact],
+    pub(crate) used_labels: &'a Mutex<UsedLabels>,
+}
 
 impl<'a> Facts<'a> {
     /// Returns all facts.
     pub fn all(&self) -> &'a [Fact] {
-        self.0
+        self.all
     }
 
     /// Iterates over the facts that were reported as `did(what, ..)`.
     pub fn of(&self, what: &str) -> impl Iterator<Item = &'a Fact> {
         let what = what.to_owned();
-        self.0.iter().filter(move |fact| fact.what.as_str() == what)
+        self.used_labels().read.insert(what.clone());
+        self.all.iter().filter(move |fact| fact.what.as_str() == what)
     }
 
     /// Returns the facts that were reported as `did(what, id)`, grouped by id.
@@ -28,6 +35,15 @@ impl<'a> Facts<'a> {
         }
         found
     }
+
+    /// Makes the test fail if no run reports `what`.
+    fn require(&self, what: &str) {
+        self.used_labels().required.insert(what.to_owned());
+    }
+
+    fn used_labels(&self) -> MutexGuard<'a, UsedLabels> {
+        self.used_labels.lock().expect("the lock is not poisoned")
+    }
 }
 
 /// A check for [`Cluster::expect`](crate::Cluster::expect): every id reported as `first` is also reported as `then`,
@@ -35,18 +51,24 @@ impl<'a> Facts<'a> {
 ///
 /// For example, `each_once("ordered", "invoiced")` finds both missing and duplicate invoices.
 pub fn each_once(first: &str, then: &str) -> impl Fn(Facts<'_>) -> Result<(), Broken> + Send + Sync + use<> {
+    let (check_missing, check_duplicates) = (at_least_once(first, then), at_most_once(then));
+    move |facts| check_missing(facts).and_then(|()| check_duplicates(facts))
+}
+
+/// A check for [`Cluster::expect`](crate::Cluster::expect): every id reported as `first` is also reported as `then`,
+/// once or more.
+pub fn at_least_once(first: &str, then: &str) -> impl Fn(Facts<'_>) -> Result<(), Broken> + Send + Sync + use<> {
     let (first, then) = (first.to_owned(), then.to_owned());
-    let check_duplicates = at_most_once(&then);
     move |facts| {
+        facts.require(&first);
         let done = facts.by_id(&then);
-        let missing = facts.of(&first).find(|fact| !done.contains_key(fact.id.as_str()));
-        match missing {
-            Some(fact) => {
-                let summary = format!("`{}` was {first} by {} and never {then}", fact.id, fact.node);
-                Err(Broken { summary, evidence: vec![fact.event] })
-            }
-            None => check_duplicates(facts),
+        let Some(fact) = facts.of(&first).find(|fact| !done.contains_key(fact.id.as_str())) else { return Ok(()) };
+        let mut summary = format!("`{}` was {first} by {} and never {then}", fact.id, fact.node);
+        if done.is_empty() {
+            let reported = describe_reported(&facts.all.iter().map(|fact| fact.what.as_str()).collect());
+            summary = format!("{summary}; no service reported `{then}`; {reported}");
         }
+        Err(Broken { summary, evidence: vec![fact.event] })
     }
 }
 
@@ -54,6 +76,7 @@ pub fn each_once(first: &str, then: &str) -> impl Fn(Facts<'_>) -> Result<(), Br
 pub fn at_most_once(what: &str) -> impl Fn(Facts<'_>) -> Result<(), Broken> + Send + Sync + use<> {
     let what = what.to_owned();
     move |facts| {
+        facts.require(&what);
         let duplicate = facts.by_id(&what).into_values().find(|done| done.len() > 1);
         duplicate.map_or(Ok(()), |done| {
             let by: Vec<&str> = done.iter().map(|fact| fact.node.as_str()).collect();
@@ -81,10 +104,22 @@ mod tests {
         reported.iter().enumerate().map(fact).collect()
     }
 
+    fn violation(check: impl Fn(Facts<'_>) -> Result<(), Broken>, reported: &[(&str, &str)]) -> Option<Broken> {
+        check(Facts { all: &facts(reported), used_labels: &Mutex::default() }).err()
+    }
+
+    #[test]
+    fn at_least_once_allows_duplicates_and_names_the_labels_if_the_second_never_occurs() {
+        let reported = [("ordered", "1"), ("invoiced", "1"), ("invoiced", "1")];
+        assert_eq!(violation(at_least_once("ordered", "invoiced"), &reported), None);
+        let summary = violation(at_least_once("ordered", "invoced"), &reported).expect("a wrong label").summary;
+        assert!(summary.ends_with("the reported labels are `invoiced`, `ordered`"), "{summary}");
+    }
+
     #[test]
     fn each_once_reports_missing_and_duplicate_facts_with_evidence() {
         let check = each_once("ordered", "invoiced");
-        let found = |reported: &[(&str, &str)]| check(Facts(&facts(reported))).err();
+        let found = |reported: &[(&str, &str)]| violation(&check, reported);
         assert_eq!(found(&[("ordered", "1"), ("invoiced", "1")]), None);
         let never = found(&[("ordered", "1"), ("ordered", "2"), ("invoiced", "1")]).expect("order 2 has no invoice");
         assert_eq!(

@@ -2,18 +2,21 @@
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use scenario::{Destination, Diagnostic, Options, Plan, Properties, Scenario};
-use sim::{Broken, Check, Outcome, RunOptions, ServiceFn, UserServices};
+use sim::{Broken, Check, ObserverFn, Outcome, RunOptions, UserServices};
 use trace::Mode;
 
 use crate::checks::Facts;
-use crate::failure::{FailedRun, render_failure};
+use crate::failure::render_failure;
 use crate::files::{read, read_properties};
+use crate::labels::UsedLabels;
+use crate::observations::Observations;
+use crate::service::{self, ServiceOutput};
 use crate::watchdog::start_watchdog;
+use crate::{console, sweep};
 
 /// The environment variable that restricts a test to one seed.
 const SEED_VARIABLE: &str = "ODRADEK_SEED";
@@ -30,10 +33,8 @@ fn panic_with(error: &dyn std::fmt::Display) -> ! {
     panic!("{}", state::printable(&error.to_string()))
 }
 
-/// Writes directly to standard error, because the test harness hides what a passing test prints with `eprintln!`.
 fn warn(warning: &Diagnostic) {
-    let line = format!("warning: {}\n", state::printable(&warning.to_string()));
-    let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
+    console::print_line(&format!("warning: {warning}"));
 }
 
 /// A Kafka properties file, and the path in the scenario to which its settings were applied.
@@ -52,6 +53,9 @@ pub struct Cluster {
     options: Options,
     properties: Vec<PropertiesFile>,
     user_services: UserServices,
+    /// The labels of each check in `user_services`.
+    used_labels: Vec<Arc<Mutex<UsedLabels>>>,
+    test_name: String,
     seeds: Range<u64>,
     out: PathBuf,
     hang_timeout: Duration,
@@ -81,6 +85,8 @@ impl Cluster {
             options,
             properties: Vec::new(),
             user_services,
+            used_labels: Vec::new(),
+            test_name: String::new(),
             seeds: 0..20,
             out: target_dir().join("odradek"),
             hang_timeout,
@@ -127,13 +133,15 @@ impl Cluster {
     ///
     /// `body` is called again whenever a machine restarts. Keep state that must survive a restart outside the service,
     /// as you would in a database.
+    ///
+    /// If the future returns an `Err`, the process ends, the error is shown, and the service starts again as under a
+    /// supervisor. With `()` or `Ok` the process stays down.
     #[must_use]
     pub fn service<F>(mut self, name: &str, body: impl Fn() -> F + Send + Sync + 'static) -> Cluster
     where
-        F: Future<Output = ()> + 'static,
+        F: Future<Output: ServiceOutput> + 'static,
     {
-        let body: ServiceFn = Arc::new(move |_| Box::pin(rdkafka::blocking(body())));
-        self.user_services.services.insert(name.to_owned(), body);
+        self.user_services.services.insert(name.to_owned(), service::entry_point(body));
         self
     }
 
@@ -145,7 +153,10 @@ impl Cluster {
         name: &str,
         check: impl Fn(Facts<'_>) -> Result<(), Broken> + Send + Sync + 'static,
     ) -> Cluster {
-        let judge: sim::CheckFn = Arc::new(move |facts| check(Facts(facts)).err().into_iter().collect());
+        let used_labels = Arc::new(Mutex::default());
+        self.used_labels.push(used_labels.clone());
+        let judge: sim::CheckFn =
+            Arc::new(move |all| check(Facts { all, used_labels: &used_labels }).err().into_iter().collect());
         self.user_services.checks.push(Check { name: name.to_owned(), judge });
         self
     }
@@ -178,83 +189,40 @@ impl Cluster {
     /// If the scenario is invalid, or a task that a service spawned panics.
     pub fn run(&self, seed: u64) -> Outcome {
         self.warn_of_conflicts();
-        self.run_plan(&self.plan(seed), Mode::Full).unwrap_or_else(|error| panic!("seed {seed}: {error}"))
+        self.run_plan(&self.plan(seed), Mode::Full).outcome.unwrap_or_else(|error| panic!("seed {seed}: {error}"))
     }
 
-    /// Runs all seeds in parallel, with one thread per core. The environment variable `ODRADEK_SEED` selects a single
-    /// seed instead.
+    /// Runs all seeds in parallel, with one thread per core, and shows the progress on standard error. The environment
+    /// variable `ODRADEK_SEED` selects a single seed instead.
     ///
     /// # Panics
     /// At the first seed that fails. The message has the story of a smaller run that fails the same way, the cause, and
-    /// the command to repeat it. Also panics if the range of seeds is empty, or if two runs of the first seed differ.
+    /// the command to repeat it. Also panics if the range of seeds is empty, if two runs of the first seed differ, or
+    /// if no run reports the labels of a check.
     pub fn test(&self) {
-        let seeds = match std::env::var(SEED_VARIABLE) {
-            Ok(seed) => {
-                let seed = seed
-                    .trim()
-                    .parse()
-                    .unwrap_or_else(|_| panic!("{SEED_VARIABLE}={seed} is not a valid seed: expected a whole number"));
-                seed..seed + 1
-            }
-            Err(_) => self.seeds.clone(),
-        };
+        let single_seed = std::env::var(SEED_VARIABLE).ok().map(|seed| {
+            let parsed = seed.trim().parse::<u64>();
+            parsed.unwrap_or_else(|_| panic!("{SEED_VARIABLE}={seed} is not a valid seed: expected a whole number"))
+        });
+        let seeds = single_seed.map_or_else(|| self.seeds.clone(), |seed| seed..seed + 1);
         assert!(
             !seeds.is_empty(),
             "the seed range {seeds:?} is empty, so nothing would be tested; the end is exclusive"
         );
         self.warn_of_conflicts();
-        self.assert_deterministic(seeds.start);
-        if let Some(found) = self.first_failure(seeds) {
-            panic!("{}", state::printable(&render_failure(self, found, &self.out)));
-        }
-    }
-
-    /// Finds the failing run with the lowest seed.
-    fn first_failure(&self, seeds: Range<u64>) -> Option<FailedRun> {
-        let (next, failed) = (AtomicU64::new(seeds.start), AtomicU64::new(seeds.end));
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let work = || {
-            let mut failure: Option<FailedRun> = None;
-            loop {
-                let seed = next.fetch_add(1, Ordering::Relaxed);
-                if seed >= failed.load(Ordering::Relaxed) {
-                    return failure;
-                }
-                let plan = self.plan(seed);
-                if let Some(signature) = self.signature(&plan) {
-                    failed.fetch_min(seed, Ordering::Relaxed);
-                    failure = Some(FailedRun { plan, signature });
-                }
+        let cluster = Cluster { test_name: console::test_name(), ..self.clone() };
+        sweep::assert_deterministic(&cluster, seeds.start);
+        let labels = sweep::run_seeds(&cluster, seeds)
+            .unwrap_or_else(|failed_run| panic_with(&render_failure(&cluster, &failed_run, &self.out)));
+        for (check, used) in self.user_services.checks.iter().zip(&self.used_labels) {
+            let vacuity = used.lock().expect("the lock is not poisoned").describe_vacuity(&check.name, &labels);
+            match vacuity {
+                // A rare label may occur only with other seeds.
+                Some(vacuity) if single_seed.is_some() => console::warn_once(&vacuity),
+                Some(vacuity) => panic_with(&vacuity),
+                None => {}
             }
-        };
-        std::thread::scope(|scope| {
-            let threads: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
-            let found = threads.into_iter().filter_map(|thread| match thread.join() {
-                Ok(found) => found,
-                Err(panic) => std::panic::resume_unwind(panic),
-            });
-            found.min_by_key(|found| found.plan.seed)
-        })
-    }
-
-    /// Runs one seed twice and compares the runs. A service that reads the real clock or iterates over a map in random
-    /// order cannot be tested.
-    fn assert_deterministic(&self, seed: u64) {
-        let plan = self.plan(seed);
-        let run = || self.run_plan(&plan, Mode::Full);
-        let (Ok(first), Ok(second)) = (run(), run()) else { return };
-        if first.record.fingerprint == second.record.fingerprint {
-            return;
         }
-        let pairs = first.events.iter().zip(&second.events);
-        let divergence = pairs.clone().find(|(one, other)| one != other);
-        let difference = divergence.map_or("one run ends before the other".to_owned(), |(one, other)| {
-            format!("first   {}\nsecond  {}", state::format_event(one), state::format_event(other))
-        });
-        panic!(
-            "seed {seed} is not deterministic: two runs differ. A service may use the real clock, a thread, or \
-             random numbers that do not come from `rand` under madsim. The first difference:\n{difference}"
-        );
     }
 
     fn scenario(&self) -> Scenario {
@@ -299,20 +267,43 @@ impl Cluster {
         &self.file
     }
 
-    /// Whether the test supplies the code for this producer or consumer.
-    pub(crate) fn has_user_service(&self, service: &str) -> bool {
-        self.user_services.services.contains_key(service)
+    /// The name of the running test. Empty outside [`Cluster::test`].
+    pub(crate) fn test_name(&self) -> &str {
+        &self.test_name
     }
 
-    pub(crate) fn run_plan(&self, plan: &Plan, trace: Mode) -> Result<Outcome, sim::RunError> {
-        let options = RunOptions { trace, ..RunOptions::default() };
-        let _watchdog = start_watchdog(plan.seed, options.progress.clone(), self.hang_timeout);
-        sim::run_plan_with(plan, &options, &self.user_services)
+    /// The producers and consumers for which the test supplies the code.
+    pub(crate) fn service_names(&self) -> Vec<String> {
+        self.user_services.services.keys().cloned().collect()
     }
 
-    /// Runs a plan and returns the signature of its failure, or `None` if it passes.
-    pub(crate) fn signature(&self, plan: &Plan) -> Option<String> {
-        match self.run_plan(plan, Mode::None) {
+    /// Runs a plan, and prints the warnings that are new.
+    pub(crate) fn run_plan(&self, plan: &Plan, trace: Mode) -> Run {
+        let again = console::repeat_command(plan.seed, &self.test_name);
+        let options = RunOptions { trace, again, ..RunOptions::default() };
+        let _watchdog = start_watchdog(plan.seed, &options, self.hang_timeout);
+        let shared = Arc::new(Mutex::new(Observations::default()));
+        let collector = shared.clone();
+        let observer: ObserverFn =
+            Arc::new(move |event| collector.lock().expect("the lock is not poisoned").observe(event));
+        let user_services = UserServices { observer: Some(observer), ..self.user_services.clone() };
+        let outcome = sim::run_plan_with(plan, &options, &user_services);
+        let observations = std::mem::take(&mut *shared.lock().expect("the lock is not poisoned"));
+        observations.warnings.iter().for_each(|warning| console::warn_once(warning));
+        Run { outcome, observations }
+    }
+}
+
+/// The results of one run.
+pub(crate) struct Run {
+    pub outcome: Result<Outcome, sim::RunError>,
+    pub observations: Observations,
+}
+
+impl Run {
+    /// Returns the signature of the run's failure, or `None` if it has passed.
+    pub fn signature(&self) -> Option<String> {
+        match &self.outcome {
             Ok(outcome) => outcome.record.signature(),
             Err(error) => Some(format!("broken/{error}")),
         }

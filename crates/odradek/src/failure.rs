@@ -1,5 +1,6 @@
-//! Shrinks a failing run, saves its trace, and renders the message that the test fails with.
+//! Shrinks a failing run, saves it, and renders the message that the test fails with.
 
+use std::io;
 use std::path::Path;
 
 use scenario::Plan;
@@ -7,71 +8,110 @@ use shrink::{Runner, Search, ShrinkTarget, Size};
 use sim::Outcome;
 use trace::{EventKind, Mode, Name};
 
-use crate::{Cluster, files};
+use crate::cluster::Run;
+use crate::{Cluster, console, files};
 
 /// The maximum number of smaller plans to try.
-const MAX_SHRINK_ATTEMPTS: usize = 300;
+const MAX_SHRINK_ATTEMPTS: usize = 150;
+
+/// The subfolder of a saved run that holds the run before shrinking.
+const ORIGINAL_FOLDER: &str = "original";
 
 pub struct FailedRun {
     pub plan: Plan,
     pub signature: String,
 }
 
-impl Runner for Cluster {
+/// Accepts a smaller plan only if it fails for the reason of the original run.
+#[derive(Clone)]
+struct SameFailure<'a> {
+    cluster: &'a Cluster,
+    /// The signatures of the original run's violations. A smaller run may have no others.
+    signatures: Vec<String>,
+    /// Whether the failure disappears with the original plan's faults. It must then disappear with those of a smaller
+    /// plan too, or the reduction itself has caused it.
+    needs_faults: bool,
+}
+
+impl Runner for SameFailure<'_> {
     fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
-        self.signature(plan).is_some_and(|signature| signature == wanted)
+        let run = self.cluster.run_plan(plan, Mode::None);
+        let is_known = |outcome: &Outcome| outcome.signature().iter().all(|it| self.signatures.contains(it));
+        run.signature().as_deref() == Some(wanted)
+            && run.outcome.as_ref().is_ok_and(is_known)
+            && !(self.needs_faults && fails_without_faults(self.cluster, plan, wanted))
     }
 }
 
+fn fails_without_faults(cluster: &Cluster, plan: &Plan, wanted: &str) -> bool {
+    let mut plan = plan.clone();
+    plan.faults.clear();
+    cluster.run_plan(&plan, Mode::None).signature().as_deref() == Some(wanted)
+}
+
 /// Shrinks and saves the run. Returns its story, its cause, and the commands to repeat and view it.
-pub fn render_failure(cluster: &Cluster, failed_run: FailedRun, out: &Path) -> String {
-    let seed = failed_run.plan.seed;
-    let smallest = shrink_plan(cluster, &failed_run);
-    let name = std::thread::current().name().unwrap_or_default().to_owned();
-    let rerun = format!("again: ODRADEK_SEED={seed} cargo test {name}");
-    let outcome = match cluster.run_plan(&smallest, Mode::Full) {
+pub fn render_failure(cluster: &Cluster, failed_run: &FailedRun, out: &Path) -> String {
+    let (seed, test) = (failed_run.plan.seed, cluster.test_name());
+    let again = format!("again: {}", console::repeat_command(seed, test));
+    let describe_error = |error| format!("seed {seed} fails with an error: {error}\n{again}");
+    let original = match cluster.run_plan(&failed_run.plan, Mode::Full).outcome {
         Ok(outcome) => outcome,
-        Err(error) => return format!("seed {seed} fails with an error: {error}\n{rerun}"),
+        Err(error) => return describe_error(error),
     };
-    let explanation =
-        describe_unconnected_services(cluster, &smallest, &outcome) + &explain_violation(&outcome).unwrap_or_default();
-    let owner = format!("{name}\n{}\n", cluster.file().display());
-    let folder = files::claim_folder(out, &format!("{}-{seed}", smallest.name), &owner);
-    let view_hint = match folder.and_then(|folder| files::write_run(&folder, &smallest, &outcome)) {
-        Ok(trace) => format!("look:  odradek view {}", trace.display()),
-        Err(error) => format!("cannot write the trace under {}: {error}", out.display()),
+    let headline = format!("seed {seed} fails: {}", state::one_line(&failed_run.signature));
+    console::print_line(&format!("{test}: {headline}; shrinking"));
+    let smallest = shrink_plan(cluster, failed_run, &original);
+    let Run { outcome, observations } = cluster.run_plan(&smallest, Mode::Full);
+    let outcome = match outcome {
+        Ok(outcome) => outcome,
+        Err(error) => return describe_error(error),
     };
+    let warnings: String = observations.warnings.iter().map(|warning| format!("warning: {warning}\n\n")).collect();
+    let unconnected = describe_unconnected_services(cluster, &outcome);
+    let why = explain_violation(&outcome).unwrap_or_default();
+    let saved = save(cluster, out, (&smallest, &outcome), (&failed_run.plan, &original))
+        .unwrap_or_else(|error| format!("cannot write the trace under {}: {error}", out.display()));
     format!(
-        "seed {seed} fails: {}\n\nThe smallest run that fails the same way ({}, shrunk from {}):\n\n{}\n\n{explanation}\n{rerun}\n{view_hint}\n",
-        state::one_line(&failed_run.signature),
+        "{headline}\n\nThe smallest run that fails the same way ({}, shrunk from {}):\n\n{}\n\n{warnings}{unconnected}{why}\n{again}\n{saved}\n",
         Size::of(&smallest),
         Size::of(&failed_run.plan),
         outcome.digest.render(true).trim_end(),
     )
 }
 
-fn shrink_plan(cluster: &Cluster, failed_run: &FailedRun) -> Plan {
+/// Writes both runs, and returns the commands that show them.
+fn save(cluster: &Cluster, out: &Path, shrunk: (&Plan, &Outcome), original: (&Plan, &Outcome)) -> io::Result<String> {
+    let owner = format!("{}\n{}\n", cluster.test_name(), cluster.file().display());
+    let folder = files::claim_folder(out, &format!("{}-{}", shrunk.0.name, shrunk.0.seed), &owner)?;
+    let original_folder = files::claim_folder(&folder, ORIGINAL_FOLDER, &owner)?;
+    let trace = files::write_run(&folder, shrunk.0, shrunk.1)?;
+    let original_trace = files::write_run(&original_folder, original.0, original.1)?;
+    Ok(format!("look:  odradek view {}\nbefore shrinking: odradek view {}", trace.display(), original_trace.display()))
+}
+
+fn shrink_plan(cluster: &Cluster, FailedRun { plan, signature }: &FailedRun, original: &Outcome) -> Plan {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let trial = ShrinkTarget { wanted: failed_run.signature.clone(), schedules: 1 };
-    match Search::new(trial, vec![cluster.clone(); cores], MAX_SHRINK_ATTEMPTS) {
-        Ok(mut search) => search.shrink(failed_run.plan.clone()),
-        Err(_) => failed_run.plan.clone(),
+    let needs_faults = !plan.faults.is_empty() && !fails_without_faults(cluster, plan, signature);
+    let runner = SameFailure { cluster, signatures: original.signature(), needs_faults };
+    let target = ShrinkTarget { wanted: signature.clone(), schedules: 1 };
+    match Search::new(target, vec![runner; cores], MAX_SHRINK_ATTEMPTS) {
+        Ok(search) => search.with_user_services(cluster.service_names()).shrink(plan.clone()),
+        Err(_) => plan.clone(),
     }
 }
 
 /// Lists the user's services that never connected, which usually explains any other failure.
-fn describe_unconnected_services(cluster: &Cluster, plan: &Plan, outcome: &Outcome) -> String {
+fn describe_unconnected_services(cluster: &Cluster, outcome: &Outcome) -> String {
     let connected = |name: &str| {
-        let is_service_node = |node: Name| node.as_str().strip_prefix(name).is_some_and(|rest| rest.starts_with('-'));
+        let is_service_node = |node: Name| node.as_str().rsplit_once('-').is_some_and(|(service, _)| service == name);
         outcome
             .events
             .iter()
             .any(|it| matches!(it.kind, EventKind::ConnectionOpened { .. }) && is_service_node(it.node))
     };
-    let user_services = plan.clients().map(|(name, _)| name).filter(|name| cluster.has_user_service(name));
-    user_services
-        .filter(|name| !connected(name))
-        .map(|name| format!("{name} never connected to the cluster.\n\n"))
+    let unconnected = cluster.service_names().into_iter().filter(|name| !connected(name));
+    unconnected
+        .map(|name| format!("{name} never connected to the cluster, whose address is `localhost:9092`.\n\n"))
         .collect()
 }
 

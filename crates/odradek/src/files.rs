@@ -1,4 +1,4 @@
-//! Reads a test's input files, and saves the plan and trace of a failing run.
+//! Reads a test's input files, and saves a failing run.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
@@ -11,7 +11,7 @@ use trace::TraceWriter;
 /// The size limit of a scenario or a properties file, in bytes.
 const MAX_FILE_BYTES: u64 = scenario::limits::FILE_BYTES;
 
-/// The file that names the test and the scenario that a run's folder belongs to.
+/// The file that names the test and the scenario that a run's folder belongs to. `odradek replay` looks for it.
 const OWNER_FILE: &str = "test.txt";
 
 /// Reads a scenario file as UTF-8. Panics if it cannot be read.
@@ -59,7 +59,7 @@ pub fn claim_folder(root: &Path, name: &str, owner: &str) -> io::Result<PathBuf>
     }
 }
 
-/// Writes the plan and the trace, and returns the path of the trace.
+/// Writes the files of a run directory, and returns the path of the trace.
 pub fn write_run(folder: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<PathBuf> {
     let header = outcome.trace_header(plan, "unknown");
     let trace = folder.join("trace.jsonl.zst");
@@ -68,7 +68,11 @@ pub fn write_run(folder: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<Pa
         outcome.events.iter().try_for_each(|event| writer.event(event))?;
         writer.finish().map(drop)
     })?;
-    write_atomically(&folder.join("plan.toml"), |mut file| file.write_all(header.plan.as_bytes()))?;
+    let verdict = serde_json::to_string(&outcome.record)? + "\n";
+    let digest = outcome.digest.render(false);
+    for (name, text) in [("plan.toml", &header.plan), ("digest.txt", &digest), ("verdict.json", &verdict)] {
+        write_atomically(&folder.join(name), |mut file| file.write_all(text.as_bytes()))?;
+    }
     trace.canonicalize()
 }
 

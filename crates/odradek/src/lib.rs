@@ -12,7 +12,7 @@
 //! }
 //! ```
 //!
-//! `ODRADEK_SEED=7 cargo test NAME` repeats one seed.
+//! `ODRADEK_SEED=7 cargo sim NAME` repeats one seed. docs/rust-services.md defines that alias, which builds with `--cfg madsim`.
 
 // This crate runs outside the simulation, so it may use real files and threads.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
@@ -22,16 +22,28 @@ mod checks;
 #[cfg(madsim)]
 mod cluster;
 #[cfg(madsim)]
+mod console;
+#[cfg(madsim)]
 mod failure;
 #[cfg(madsim)]
 mod files;
 #[cfg(madsim)]
+mod labels;
+#[cfg(madsim)]
+mod observations;
+#[cfg(madsim)]
+mod service;
+#[cfg(madsim)]
+mod sweep;
+#[cfg(madsim)]
 mod watchdog;
 
 #[cfg(madsim)]
-pub use checks::{Facts, at_most_once, each_once};
+pub use checks::{Facts, at_least_once, at_most_once, each_once};
 #[cfg(madsim)]
 pub use cluster::Cluster;
+#[cfg(madsim)]
+pub use service::{ServiceOutput, sigterm};
 #[cfg(madsim)]
 pub use sim::{Broken, Fact, Outcome};
 

@@ -5,11 +5,12 @@ use std::io::Write;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
-use sim::Progress;
+use sim::RunOptions;
 
 /// Exits the process if the run's simulated clock does not advance for `hang_timeout` of real time. Drop the returned
 /// sender to stop the watchdog.
-pub fn start_watchdog(seed: u64, progress: Progress, hang_timeout: Duration) -> Sender<()> {
+pub fn start_watchdog(seed: u64, options: &RunOptions, hang_timeout: Duration) -> Sender<()> {
+    let (progress, again) = (options.progress.clone(), options.again.clone());
     let (running, finished) = channel();
     std::thread::spawn(move || {
         let mut reached = None;
@@ -20,7 +21,7 @@ pub fn start_watchdog(seed: u64, progress: Progress, hang_timeout: Duration) -> 
                 let _ = writeln!(
                     std::io::stderr(),
                     "seed {seed} hangs: the simulated clock has been stuck at {:.3} s for {hang_timeout:?}. A service loops without awaiting, or waits \
-                     for a thread, a lock or a socket of this machine.\nagain: ODRADEK_SEED={seed} cargo test",
+                     for a thread, a lock or a socket of this machine.\nagain: {again}",
                     now.as_secs_f64()
                 );
                 std::process::exit(101);

@@ -1,11 +1,16 @@
-//! Tests the failure messages for services that hang, panic or never connect.
+//! Tests the failure messages for services that hang, panic, return an error or never connect.
 
+// The tests read the files that the library saves.
+#![allow(clippy::disallowed_methods)]
+
+use std::cell::Cell;
 use std::future::pending;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 use std::time::Duration;
 
 use odradek::Cluster;
+use rdkafka::consumer::{BaseConsumer, Consumer};
 
 const CLUSTER: &str = r#"
 schema = 1
@@ -53,7 +58,7 @@ fn a_properties_file_changes_the_cluster_settings() {
 
 #[test]
 fn a_service_that_never_connects_fails_the_test() {
-    let message = failure_message(&Cluster::from_toml(CLUSTER).service("billing", pending));
+    let message = failure_message(&Cluster::from_toml(CLUSTER).service("billing", pending::<()>));
     assert!(message.contains("billing never connected to the cluster"), "{message}");
 }
 
@@ -74,6 +79,81 @@ fn the_message_of_a_failing_test_has_no_control_characters_or_ci_commands() {
         message.contains("\\u001b[31m") && !message.contains('\u{1b}') && !message.contains("\n::error"),
         "{message}"
     );
+}
+
+#[test]
+fn a_service_that_returns_an_error_is_restarted_and_the_story_shows_the_error() {
+    thread_local!(static STARTS: Cell<u32> = const { Cell::new(0) });
+    let fails_once = || async {
+        if STARTS.replace(STARTS.get() + 1) == 0 { Err("the database is down") } else { Ok(pending::<()>().await) }
+    };
+    let story = Cluster::from_toml(CLUSTER).service("billing", fails_once).run(0).digest.render(true);
+    assert!(
+        story.contains("billing-0 ended with error: the database is down") && story.contains("started again"),
+        "{story}"
+    );
+}
+
+#[test]
+fn a_shutdown_fault_completes_sigterm() {
+    let fault = "[[fault]]\nat = \"1s\"\nkind = \"shutdown\"\nnode = \"billing-0\"\ndown = \"1s\"";
+    let stops = || async {
+        odradek::sigterm().await;
+        Err::<(), _>("stopped")
+    };
+    let story = Cluster::from_toml(format!("{CLUSTER}{fault}")).service("billing", stops).run(0).digest.render(true);
+    assert!(story.contains("billing-0 ended with error: stopped after SIGTERM"), "{story}");
+}
+
+#[test]
+fn a_check_whose_labels_never_occur_fails_and_names_the_reported_labels() {
+    let cluster = Cluster::from_toml(format!("{CLUSTER}[[consumer]]\nname = \"idle\"\ntopics = [\"orders\"]"))
+        .set("expect.always=[\"lost-write\"]")
+        .service("idle", || async { odradek::did("ordered", 1) })
+        .expect("invoices", odradek::each_once("orderd", "invoced"));
+    let message = failure_message(&cluster);
+    assert!(message.ends_with("`invoced` or `orderd`; the reported labels are `ordered`"), "{message}");
+}
+
+#[test]
+fn a_failing_test_keeps_its_service_and_saves_the_shrunk_and_the_original_run() {
+    let out = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("saved-runs");
+    let cluster = Cluster::from_toml(CLUSTER)
+        .service("billing", || async { odradek::did("ordered", 1) })
+        .expect("invoices", odradek::at_least_once("ordered", "invoiced"));
+    let message = failure_message(&cluster.out(&out));
+    assert!(message.contains("before shrinking: odradek view "), "{message}");
+    for folder in ["services-0", "services-0/original"] {
+        let read = |name| std::fs::read_to_string(out.join(folder).join(name)).expect("the file is saved");
+        assert!(read("plan.toml").contains("\"billing\""));
+        assert!(read("verdict.json").contains("\"again\":\"ODRADEK_SEED=0 cargo "));
+    }
+}
+
+#[test]
+fn a_blocking_call_in_a_spawned_task_names_the_line_of_the_call() {
+    let spawns = || async {
+        let mut config = rdkafka::ClientConfig::new();
+        let consumer: BaseConsumer = config.set("bootstrap.servers", "localhost:9092").create()?;
+        let host = host::current().expect("a service has a host");
+        host.spawn("blocks", async move { drop(consumer.fetch_metadata(None, Duration::from_secs(1))) });
+        pending::<rdkafka::error::KafkaResult<()>>().await
+    };
+    let message = Cluster::from_toml(CLUSTER).service("billing", spawns).run(0).record.reason;
+    assert!(message.contains("this call blocks") && message.contains(file!()), "{message}");
+}
+
+#[test]
+fn an_unknown_bootstrap_address_and_an_unsimulated_setting_are_named_in_the_failure() {
+    let connects = || async {
+        let mut config = rdkafka::ClientConfig::new();
+        config.set("bootstrap.servers", "kafka:19092").set("connections.max.idle.ms", "1000");
+        let _consumer: BaseConsumer = config.create()?;
+        pending::<rdkafka::error::KafkaResult<()>>().await
+    };
+    let message = failure_message(&Cluster::from_toml(CLUSTER).service("billing", connects));
+    assert!(message.contains("names `kafka:19092`, which is not a broker"), "{message}");
+    assert!(message.contains("`connections.max.idle.ms` changes what librdkafka does"), "{message}");
 }
 
 #[test]

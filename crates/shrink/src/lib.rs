@@ -7,6 +7,7 @@ mod compat;
 mod programs;
 mod queue;
 mod reductions;
+mod user_services;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -105,6 +106,7 @@ pub struct Search<R> {
     passing_candidates: BTreeSet<String>,
     attempts: usize,
     max_attempts: usize,
+    user_services: Vec<String>,
 }
 
 /// The failure is a missing expected violation, which any plan without faults reproduces.
@@ -129,8 +131,18 @@ impl<R: Runner> Search<R> {
         assert!(!runners.is_empty(), "a search needs at least one runner");
         match target.wanted.starts_with("missing/") {
             true => Err(NothingToShrink),
-            false => Ok(Search { target, runners, passing_candidates: BTreeSet::new(), attempts: 0, max_attempts }),
+            false => {
+                let (passing_candidates, user_services) = (BTreeSet::new(), Vec::new());
+                Ok(Search { target, runners, passing_candidates, attempts: 0, max_attempts, user_services })
+            }
         }
+    }
+
+    /// Names the producers and consumers that the runners replace with the user's code. [`Search::shrink`] then keeps
+    /// them, all topics, the cluster and the settle phase.
+    #[must_use]
+    pub fn with_user_services(self, user_services: Vec<String>) -> Search<R> {
+        Search { user_services, ..self }
     }
 
     /// Returns the number of candidates tried so far.
@@ -206,7 +218,10 @@ impl<R: Runner> Search<R> {
     fn apply_reductions(&mut self, reductions: &[reductions::Reduction], plan: Plan) -> Plan {
         let mut best = plan;
         for reduction in reductions {
-            while let Some(smaller) = self.first_failing(reduction(&best)) {
+            loop {
+                let mut candidates = reduction(&best);
+                candidates.retain(|candidate| user_services::is_preserved(&self.user_services, &best, candidate));
+                let Some(smaller) = self.first_failing(candidates) else { break };
                 best = smaller;
             }
         }
@@ -261,6 +276,22 @@ mod tests {
         let small = search("lost-write").expect("the signature can be shrunk").shrink(plan);
         let left: Vec<&str> = small.faults.iter().map(|fault| fault.kind.name()).collect();
         assert_eq!(left, ["crash"]);
+    }
+
+    #[test]
+    fn shrinking_keeps_user_services_with_all_topics_and_brokers() {
+        let text = "schema = 1\nname = \"it\"\nintent = \"A crash.\"\nseed = 1\n[cluster]\nbrokers = 3\nzookeepers = 3\n\
+                    [[topic]]\nname = \"in\"\npartitions = 4\n[[topic]]\nname = \"out\"\n\
+                    [[consumer]]\nname = \"mine\"\ncount = 2\ngroup = \"g\"\ntopics = [\"in\"]\n\
+                    [[consumer]]\nname = \"other\"\ntopics = [\"in\"]\n\
+                    [[fault]]\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
+        let plan = Plan::parse("plan.toml", text).expect("a plan");
+        let search = search("lost-write").expect("the signature can be shrunk");
+        let small = search.with_user_services(vec!["mine".into()]).shrink(plan.clone());
+        let topics: Vec<_> = small.topics.iter().map(|topic| (topic.name.as_str(), topic.partitions)).collect();
+        assert_eq!(small.clients().collect::<Vec<_>>(), [("mine", 1)]);
+        assert_eq!(topics, [("in", 1), ("out", 1)]);
+        assert_eq!((small.cluster, small.phases.settle), (plan.cluster, plan.phases.settle));
     }
 
     #[test]

@@ -278,6 +278,7 @@ impl Judge {
         let Folds { state, oracles, digest, expectations, history, findings, facts, flow_history, .. } = folds;
         let change = Change::of(&event.kind);
         facts.extend(fact_of(event));
+        self.0.user_services.observe(event);
         if let EventKind::NodePanicked { message } = &event.kind {
             findings.push(Finding {
                 oracle: "panic",

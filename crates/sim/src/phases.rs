@@ -57,14 +57,13 @@ pub(crate) async fn run_phases(
 }
 
 async fn drive(system: Rc<dyn System>, run: RunContext, external: Option<ExternalNodeFn>, judge: Judge) -> RunData {
-    let RunContext { world, plan, .. } = &run;
     match external {
         Some(external) => add_external_nodes(&*system, &run, &external),
         None => system.add_nodes(&run),
     }
     system.add_services(&run);
     program::add_nodes(&run, system.client_endpoint());
-    supervisor::start(world, plan, &run.state);
+    supervisor::start(&run);
     let injector = Injector::new(&run, system.clone(), judge.clone());
     let reads = tokio::select! {
         biased;

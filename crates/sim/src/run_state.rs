@@ -54,8 +54,11 @@ impl RunContext {
     /// exist, as built-in services do.
     pub fn add_user_service(&self, service: &str, node: &str) -> bool {
         let Some(entry) = self.user_services.entry_point(service) else { return false };
-        let state = self.state.clone();
+        crate::user_process::enter(self);
+        let (state, shutdowns) = (self.state.clone(), self.shutdowns.clone());
         self.world.add_node(node, move |host| {
+            // A process that does not wait for SIGTERM yet is killed by it.
+            shutdowns.unregister(host.name());
             let (state, entry) = (state.clone(), entry.clone());
             Box::pin(async move {
                 while state.topics_ready.get().is_none() {

@@ -25,6 +25,16 @@ impl ShutdownRequests {
         true
     }
 
+    /// Whether the node's registered process has got a request.
+    pub fn is_requested(&self, node: Name) -> bool {
+        self.0.borrow().get(&node).is_some_and(Option::is_none)
+    }
+
+    /// Removes the registration of the node's previous process.
+    pub fn unregister(&self, node: Name) {
+        self.0.borrow_mut().remove(&node);
+    }
+
     /// Registers a newly started process and waits for its shutdown request. Returns the request's cause.
     pub async fn wait_for_request(self: Rc<Self>, node: Name) -> EventId {
         let (sender, receiver) = oneshot::channel();

@@ -1,52 +1,60 @@
 //! Restarts services that exited on a fatal error, and programs that exited, as an init system would.
 
-use std::rc::Rc;
-
-use host::World;
-use scenario::Plan;
+use scenario::{Consumer, Plan};
 use trace::{EventId, Name};
 
-use crate::run_state::SharedState;
+use crate::run_state::RunContext;
 
 /// Ensures that the old process has exited before the restart.
 const MIN_RESTART_DELAY_NS: u64 = 1_000_000;
 
-/// Starts the supervisor if the plan has services that can be restarted.
-pub fn start(world: &World, plan: &Rc<Plan>, state: &SharedState) {
+/// Starts the supervisor if the run has services that can be restarted.
+pub(crate) fn start(run: &RunContext) {
+    let RunContext { world, plan, user_services, .. } = run;
     let has_restartable_consumer = plan.consumers.iter().any(|consumer| consumer.restart.is_some());
     let has_transactions = plan.producers.iter().any(|producer| producer.transactions.is_some());
-    if has_restartable_consumer || has_transactions || !plan.programs.is_empty() {
-        world.spawn(supervise(world.clone(), plan.clone(), state.clone()));
+    let has_user_code = !plan.programs.is_empty() || !user_services.services.is_empty();
+    if has_restartable_consumer || has_transactions || has_user_code {
+        world.spawn(supervise(run.clone()));
     }
 }
 
-async fn supervise(world: World, plan: Rc<Plan>, state: SharedState) {
+async fn supervise(run: RunContext) {
     loop {
-        state.node_failed.notified().await;
-        for node in state.failed_nodes.take() {
-            if let Some(after) = restart_delay_ns(&plan, node) {
-                let (task_world, state) = (world.clone(), state.clone());
-                world.spawn(async move {
-                    task_world.sleep(after.max(MIN_RESTART_DELAY_NS)).await;
-                    // A fault may have started the node already.
-                    if !task_world.is_up(node) && !state.services_stopped.get() && !state.programs.is_done(node, &state)
-                    {
-                        task_world.start(node, EventId::ROOT);
-                    }
-                });
+        run.state.node_failed.notified().await;
+        for node in run.state.failed_nodes.take() {
+            let is_user_service = run.user_services.services.keys().any(|it| belongs_to(&run.plan, node, it));
+            if let Some(after) = restart_delay_ns(&run.plan, node, is_user_service) {
+                run.world.spawn(restart(run.clone(), node, after, is_user_service));
             }
         }
     }
 }
 
+async fn restart(RunContext { world, plan, state, .. }: RunContext, node: Name, after_ns: u64, is_user_service: bool) {
+    world.sleep(after_ns.max(MIN_RESTART_DELAY_NS)).await;
+    // A user's producer does not read `stop_producing`.
+    let is_stopped_producer = is_user_service
+        && state.stop_producing.get()
+        && plan.producers.iter().any(|producer| belongs_to(&plan, node, &producer.name));
+    let is_done = is_stopped_producer || state.services_stopped.get() || state.programs.is_done(node, &state);
+    // A fault may have started the node already.
+    if !world.is_up(node) && !is_done {
+        world.start(node, EventId::ROOT);
+    }
+}
+
+fn belongs_to(plan: &Plan, node: Name, service: &str) -> bool {
+    plan.group(service).unwrap_or_default().iter().any(|name| name == node.as_str())
+}
+
 /// The delay before a node is restarted, or `None` if it stays down.
-fn restart_delay_ns(plan: &Plan, node: Name) -> Option<u64> {
-    let belongs_to = |service: &str| plan.group(service).unwrap_or_default().iter().any(|name| name == node.as_str());
-    if let Some(program) = plan.programs.iter().find(|program| belongs_to(&program.service)) {
+fn restart_delay_ns(plan: &Plan, node: Name, is_user_service: bool) -> Option<u64> {
+    if let Some(program) = plan.programs.iter().find(|program| belongs_to(plan, node, &program.service)) {
         return Some(program.restart.nanos());
     }
-    match plan.consumers.iter().find(|consumer| belongs_to(&consumer.name)) {
-        Some(consumer) => Some(consumer.restart?.nanos()),
-        None => Some(scenario::Consumer::RESTART.nanos()),
+    match plan.consumers.iter().find(|consumer| belongs_to(plan, node, &consumer.name)) {
+        Some(consumer) => Some(consumer.restart.or(is_user_service.then_some(Consumer::RESTART))?.nanos()),
+        None => Some(Consumer::RESTART.nanos()),
     }
 }

@@ -39,6 +39,9 @@ pub struct Broken {
 /// Examines all facts at the end of a run and returns the violations.
 pub type CheckFn = Arc<dyn Fn(&[Fact]) -> Vec<Broken> + Send + Sync>;
 
+/// Receives an event that a user service has recorded.
+pub type ObserverFn = Arc<dyn Fn(&Event) + Send + Sync>;
+
 /// A user-defined property of the facts that services report.
 #[derive(Clone)]
 pub struct Check {
@@ -55,6 +58,8 @@ pub struct UserServices {
     pub services: Map<String, ServiceFn>,
     /// The checks to run at the end.
     pub checks: Vec<Check>,
+    /// Receives each `Did`, `ProgramWarned` and `ProgramExited` event, also in a run without a trace.
+    pub observer: Option<ObserverFn>,
 }
 
 impl fmt::Debug for UserServices {
@@ -63,7 +68,7 @@ impl fmt::Debug for UserServices {
         f.debug_struct("UserServices")
             .field("services", &self.services.keys().collect::<Vec<_>>())
             .field("checks", &checks.collect::<Vec<_>>())
-            .finish()
+            .finish_non_exhaustive()
     }
 }
 
@@ -71,6 +76,16 @@ impl UserServices {
     /// The user code that replaces this producer or consumer, if any.
     pub(crate) fn entry_point(&self, service: &str) -> Option<ServiceFn> {
         self.services.get(service).cloned()
+    }
+
+    /// Passes an event to the observer, if it is of a kind that the observer receives.
+    #[inline]
+    pub(crate) fn observe(&self, event: &Event) {
+        if let EventKind::Did { .. } | EventKind::ProgramWarned { .. } | EventKind::ProgramExited { .. } = event.kind
+            && let Some(observer) = &self.observer
+        {
+            observer(event);
+        }
     }
 
     /// Weakens the oracles' assumptions: user code need not follow the scenario's settings or rate.

@@ -23,6 +23,14 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let plan = input::plan(&path, &Changes::default(), None, None)?;
+    if let Some(command) = directory::test_command(output::folder_of(&path), plan.seed) {
+        return Err(CliError::input(format!(
+            "error: {} is from a Rust test, and cannot be replayed without the services that are compiled into it\n\
+             help: in that test's package, run `{}`",
+            what.display(),
+            state::one_line(&command)
+        )));
+    }
     let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
     let folder = temp_folder()?;
     let new_trace = folder.path().join(TRACE);

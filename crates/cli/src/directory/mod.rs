@@ -28,6 +28,9 @@ pub const OUTPUT: &str = "program-output.txt";
 /// The default file name for `odradek report`.
 pub const REPORT: &str = "report.html";
 
+/// The file in which the library `odradek` names the test that has written a run directory.
+const TEST: &str = "test.txt";
+
 /// The files that a run writes. The verdict is the last, so that a reader who sees a new verdict sees the new run.
 const FILES: [&str; 4] = [TRACE, DIGEST, PLAN, VERDICT];
 
@@ -80,6 +83,20 @@ impl EarlierRun {
     }
 }
 
+/// Returns the command that repeats the run in `directory`, if a test that uses the library `odradek` has written it.
+pub fn test_command(directory: &Path, seed: u64) -> Option<String> {
+    let owner = input::file::peek(&directory.join(TEST), input::file::TEXT_LIMIT)?;
+    match EarlierRun::read(directory) {
+        Some(run) => run.again.starts_with("ODRADEK_SEED=").then_some(run.again),
+        // Older versions of the library wrote a trace and no verdict.
+        None if directory.join(TRACE).exists() => {
+            let owner = String::from_utf8_lossy(&owner);
+            Some(format!("ODRADEK_SEED={seed} cargo test {}", owner.lines().next()?))
+        }
+        None => None,
+    }
+}
+
 /// Reads a directory's `verdict.json`, if it has one.
 pub fn read_verdict(directory: &Path) -> Result<Option<VerdictFile>, CliError> {
     protect(directory);
@@ -102,4 +119,21 @@ pub fn read_verdict(directory: &Path) -> Result<Option<VerdictFile>, CliError> {
 /// Like [`read_verdict`], but returns only the record.
 pub fn read_record(directory: &Path) -> Result<Option<RunRecord>, CliError> {
     Ok(read_verdict(directory)?.map(|recorded| recorded.record))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_directory_of_a_rust_test_has_a_test_command() {
+        let command = |again: &str| {
+            let folder = tempfile::tempdir().unwrap();
+            std::fs::write(folder.path().join(TEST), "pays\ncluster.toml\n").unwrap();
+            std::fs::write(folder.path().join(VERDICT), format!(r#"{{"type":"run","again":"{again}"}}"#)).unwrap();
+            test_command(folder.path(), 4)
+        };
+        assert_eq!(command("ODRADEK_SEED=4 cargo sim pays").as_deref(), Some("ODRADEK_SEED=4 cargo sim pays"));
+        assert_eq!(command("odradek run cluster.toml --seed 4"), None);
+    }
 }

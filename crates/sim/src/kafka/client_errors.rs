@@ -122,6 +122,12 @@ fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Opt
         "INVALID_PRODUCER_ID_MAPPING" => {
             format!("idle for longer than {}", duration_setting(Some(&broker), "transactional.id.expiration.ms"))
         }
+        "OUT_OF_ORDER_SEQUENCE_NUMBER" | "UNKNOWN_PRODUCER_ID"
+            if producer.is_some_and(|it| it.library() == scenario::ClientLibrary::Librdkafka) =>
+        {
+            "the leader lacks earlier records of this producer, which is fatal in librdkafka with enable.idempotence"
+                .into()
+        }
         "FENCED_INSTANCE_ID" => "another member has its group.instance.id".into(),
         "INVALID_SESSION_TIMEOUT" => format!(
             "session.timeout.ms is not between the brokers' {} and {}",
