@@ -8,6 +8,7 @@ mod app;
 mod as_kafka;
 mod buggify;
 mod causes;
+mod client_profiles;
 mod command_line;
 mod common_questions;
 mod conditions;

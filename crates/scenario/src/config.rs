@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::secrets::hide_secrets;
 use crate::settings::{self, Scope, Setting};
-use crate::{Duration, Kind, Problem};
+use crate::{ClientLibrary, Duration, Kind, Problem};
 
 /// A setting's value, in the setting's own unit (milliseconds, bytes, a count).
 #[derive(Clone, Debug, PartialEq)]
@@ -26,18 +26,28 @@ pub enum Value {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
     scope: Scope,
+    library: ClientLibrary,
     values: BTreeMap<String, Value>,
 }
 
 impl Config {
     /// Creates a config in which every setting has its default.
     pub fn new(scope: Scope) -> Self {
-        Config { scope, values: BTreeMap::new() }
+        Config { scope, library: ClientLibrary::default(), values: BTreeMap::new() }
     }
 
     /// The kind of component that these settings configure.
     pub fn scope(&self) -> Scope {
         self.scope
+    }
+
+    /// The library of the producer or consumer that these settings configure. Its defaults count as explicitly set.
+    pub fn library(&self) -> ClientLibrary {
+        self.library
+    }
+
+    pub(crate) fn set_library(&mut self, library: ClientLibrary) {
+        self.library = library;
     }
 
     /// The explicitly set values, sorted by name.
@@ -69,7 +79,8 @@ impl Config {
     pub fn only(&self, scope: Scope) -> Config {
         let is_in_scope = |name: &String| settings::find_in_any(scope, name).is_some();
         let values = self.values.iter().filter(|(name, _)| is_in_scope(name));
-        Config { scope, values: values.map(|(name, value)| (name.clone(), value.clone())).collect() }
+        let values = values.map(|(name, value)| (name.clone(), value.clone())).collect();
+        Config { scope, library: self.library, values }
     }
 
     /// Merges these settings over `base`.

@@ -101,6 +101,7 @@ static KEYS: &[Key] = &[
     key("processor", "exactly_once", "true", "Whether the processor uses transactions, which commit its output and its consumed offsets atomically."),
     key("processor", "process", "\"2ms\"", "The processing time of one record."),
     key("processor", "restart", "\"1s\"", "The delay before a process that exited, such as a fenced one, is restarted; default: 1s."),
+    key("processor", "client", "\"librdkafka\"", "The client library of both its consumer and its producer: `java`, the default, `java-3`, `java-4` or `librdkafka`."),
     key("processor", "consumer", "{ auto.offset.reset = \"earliest\" }", "Settings of the processor's consumer. With `exactly_once`, `isolation.level` defaults to read_committed."),
     key("processor", "producer", "{ transaction.timeout.ms = \"10s\" }", "Settings of the processor's producer. `transactional.id` defaults to the node's name."),
     key("program", "command", "[\"python\", \"billing.py\"]", "The program and its arguments, which may contain the placeholders of `env`. No shell reads them."),

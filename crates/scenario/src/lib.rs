@@ -74,8 +74,8 @@ pub use functions::{Argument, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};
 pub use kafka::{
-    APIS, BUGGIFY, DescribedCluster, Destination, FLAWS, FUNCTIONS, MARKS, Properties, SELECTORS, Topology,
-    WRITE_ERRORS, WriteError, flaw, scenario_of, template,
+    APIS, BUGGIFY, ClientLibrary, DescribedCluster, Destination, FLAWS, FUNCTIONS, MARKS, Properties, SELECTORS,
+    Topology, WRITE_ERRORS, WriteError, flaw, scenario_of, template,
 };
 pub use model::{
     BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,

@@ -30,7 +30,7 @@ pub static SERVICE_KEYS: &[ServiceKey] = &[
     producer("transaction", "10", "The number of records per transaction; default: no transactions."),
     producer("aborts", "\"10%\"", "The share of transactions that the producer aborts on purpose; default: none."),
     producer("resends", "true", "Whether the service sends a record again after Kafka's producer reported it as failed, as many services do; default: false."),
-    producer("client", "\"librdkafka\"", "The client library, whose defaults apply to settings that `config` omits; default: `java`."),
+    producer("client", "\"librdkafka\"", "The client library: `java`, the default, `java-3`, `java-4` or `librdkafka`. It decides the behaviour, and the defaults of settings that `config` omits."),
     producer("config", "{ acks = \"all\" }", "Settings of Kafka's producer."),
     consumer("name", "\"mail-service\"", "The service's name. Its nodes are NAME-0, NAME-1 and so on."),
     consumer("count", "2", "The number of nodes; default: 1."),
@@ -40,6 +40,6 @@ pub static SERVICE_KEYS: &[ServiceKey] = &[
     consumer("process", "\"2ms\"", "The processing time of one record."),
     consumer("commit", "\"after-processing\"", "The point at which a group member commits: `after-processing`, `before-processing` or `auto` (see scenarios/commit-modes.toml)."),
     consumer("restart", "\"5s\"", "The delay before a process that exited, such as a fenced static member, is restarted."),
-    consumer("client", "\"librdkafka\"", "The client library, whose defaults apply to settings that `config` omits; default: `java`."),
+    consumer("client", "\"librdkafka\"", "The client library: `java`, the default, `java-3`, `java-4` or `librdkafka`. It decides the behaviour, and the defaults of settings that `config` omits."),
     consumer("config", "{ auto.offset.reset = \"earliest\" }", "Settings of Kafka's consumer."),
 ];

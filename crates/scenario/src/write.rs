@@ -6,8 +6,8 @@ use std::fmt::{Display, Write};
 use crate::document::{Item, Node};
 use crate::fault::ParameterValue;
 use crate::{
-    Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, Producer, Program, SCHEMA,
-    Selector, System, Trigger, Value,
+    ClientLibrary, Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, Producer, Program,
+    SCHEMA, Selector, System, Trigger, Value,
 };
 
 pub(crate) fn plan(plan: &Plan) -> String {
@@ -117,6 +117,12 @@ impl Writer {
         self.settings("config", config);
     }
 
+    fn library(&mut self, config: &Config) {
+        if config.library() != ClientLibrary::default() {
+            self.key("client", text(config.library().name()));
+        }
+    }
+
     fn settings(&mut self, key: &str, config: &Config) {
         if !config.is_empty() {
             self.key(key, settings(config));
@@ -193,6 +199,7 @@ impl Writer {
             if producer.resends {
                 self.key("resends", true);
             }
+            self.library(&producer.config);
             self.config(&producer.config);
         }
         for consumer in plan.consumers.iter().filter(|consumer| consumer.output.is_none()) {
@@ -217,6 +224,7 @@ impl Writer {
             if let Some(restart) = consumer.restart {
                 self.key("restart", quoted(restart));
             }
+            self.library(&consumer.config);
             self.config(&consumer.config);
         }
         for consumer in &plan.consumers {
@@ -257,6 +265,7 @@ impl Writer {
         self.key("exactly_once", output.exactly_once);
         self.key("process", quoted(processor.process));
         self.key("restart", quoted(processor.restart.unwrap_or(Consumer::RESTART)));
+        self.library(&processor.config);
         self.settings("consumer", &processor.config);
         self.settings("producer", &output.config);
     }

@@ -9,7 +9,7 @@ use crate::document::{Entry, Item};
 use crate::kafka::read::client_config::{
     apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts,
 };
-use crate::kafka::read::libraries::apply_library_defaults;
+use crate::kafka::read::libraries::{apply_library, library};
 use crate::pattern;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
@@ -131,7 +131,8 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     }
     let resends = resends.is_some_and(|it| it.value);
     let mut config = config(&mut table, "config", Scope::Producer, &mut reader.report);
-    apply_library_defaults(reader, &mut table, &mut config, transactions.is_some());
+    apply_library(library(reader, &mut table), &mut config, transactions.is_some());
+    reader.record_setting_locations(&format!("producer.{name}"), &table, "config", &config);
     if direct.is_none() {
         apply_version_defaults(reader, &mut config);
     }
@@ -289,7 +290,7 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
     let commit = commit(reader, &mut table, group.is_some());
     let restart = reader.program(&name).map(|it| it.restart).or_else(|| restart(reader, &mut table, group.is_some()));
     let mut config = config(&mut table, "config", Scope::Consumer, &mut reader.report);
-    apply_library_defaults(reader, &mut table, &mut config, false);
+    apply_library(library(reader, &mut table), &mut config, false);
     apply_version_defaults(reader, &mut config);
     reader.record_config_locations(&format!("consumer.{name}"), &table, "config", &config);
     for (setting, problem) in group_conflicts(&config, group.is_some()) {

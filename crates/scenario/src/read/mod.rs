@@ -64,6 +64,11 @@ impl Reader {
     /// Records the locations of a table and of the settings under its `key`, below `path`.
     pub(crate) fn record_config_locations(&mut self, path: &str, table: &Table<'_>, key: &str, config: &Config) {
         self.record_location(path, table.span);
+        self.record_setting_locations(path, table, key, config);
+    }
+
+    /// Records the locations of the settings under `key`, but not that of their owner.
+    pub(crate) fn record_setting_locations(&mut self, path: &str, table: &Table<'_>, key: &str, config: &Config) {
         self.record_location(format!("{path}.config"), table.key_span(key));
         for (name, _) in config.given() {
             self.record_location(format!("{path}.config.{name}"), config::setting_span(table, key, name));

@@ -7,6 +7,7 @@ mod docs;
 mod errors;
 mod grammar;
 mod input;
+mod libraries;
 mod programs;
 mod properties;
 mod rabbitmq;

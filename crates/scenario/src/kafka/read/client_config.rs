@@ -2,7 +2,7 @@
 
 use crate::model::is_idempotent;
 use crate::read::Reader;
-use crate::{Config, Problem, Value};
+use crate::{ClientLibrary, Config, Problem, Value};
 
 /// Gives the clients of a KRaft cluster the default of Kafka 4.0: rebootstrap when no known broker responds.
 pub(crate) fn apply_version_defaults(reader: &Reader, config: &mut Config) {
@@ -14,6 +14,7 @@ pub(crate) fn apply_version_defaults(reader: &Reader, config: &mut Config) {
 
 /// Finds the combinations of producer settings that Kafka's Java client rejects (KIP-91, KIP-679).
 pub(crate) fn producer_conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
+    const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
     let mut found = Vec::new();
     let min = config.duration("request.timeout.ms").plus(config.duration("linger.ms"));
     // An unset delivery.timeout.ms is raised automatically instead.
@@ -24,7 +25,15 @@ pub(crate) fn producer_conflicts(config: &Config) -> Vec<(&'static str, Problem)
         );
         found.push(("delivery.timeout.ms", Problem::new(message)));
     }
-    if !(config.gives("enable.idempotence") && config.boolean("enable.idempotence")) {
+    if !config.boolean("enable.idempotence") {
+        return found;
+    }
+    if !config.gives("enable.idempotence") {
+        // Java 3.x disables idempotence instead.
+        if config.library() == ClientLibrary::Java4 && config.integer(IN_FLIGHT) > 5 {
+            let message = format!("Java 4.x is idempotent by default, which needs {IN_FLIGHT} of at most 5");
+            found.push((IN_FLIGHT, Problem::with_help(message, "lower it, or write enable.idempotence = false")));
+        }
         return found;
     }
     let mut conflict = |name, needs| {
@@ -34,8 +43,8 @@ pub(crate) fn producer_conflicts(config: &Config) -> Vec<(&'static str, Problem)
     if config.text("acks").as_deref() != Some("all") {
         conflict("acks", "= \"all\"");
     }
-    if config.integer("max.in.flight.requests.per.connection") > 5 {
-        conflict("max.in.flight.requests.per.connection", "of at most 5");
+    if config.integer(IN_FLIGHT) > 5 {
+        conflict(IN_FLIGHT, "of at most 5");
     }
     if config.integer("retries") == 0 {
         conflict("retries", "above 0");

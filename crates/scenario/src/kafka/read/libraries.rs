@@ -1,26 +1,29 @@
-//! Applies the defaults of a client library. `client = "librdkafka"` selects the library that underlies most clients in
-//! Python, Go, C#, Node and Rust.
+//! Reads `client`, and applies the defaults of that library.
 
 use crate::diagnostic::unknown;
 use crate::read::Reader;
 use crate::settings::{Fallback, Scope};
 use crate::table::{Spanned, Table};
-use crate::{Config, Value};
+use crate::{ClientLibrary, Config, Value};
 
-/// The Java client. The catalogue of settings has its defaults.
-const JAVA: &str = "java";
-const LIBRDKAFKA: &str = "librdkafka";
+type Defaults = &'static [(&'static str, Fallback)];
+
+/// Java 3.x does not rebootstrap by default, whichever brokers it talks to.
+const JAVA_3: Defaults = &[("metadata.recovery.strategy", Fallback::Text("none"))];
+/// The defaults that Kafka 4.0 changed (KIP-1030, KIP-1102). The catalogue of settings has those of 3.x.
+const JAVA_4: Defaults = &[("metadata.recovery.strategy", Fallback::Text("rebootstrap"))];
+const JAVA_4_PRODUCER: Defaults = &[("linger.ms", Fallback::Integer(5))];
 
 /// From librdkafka's CONFIGURATION.md (2.x), under Java's names: `request.timeout.ms` is its `socket.timeout.ms`, `delivery.timeout.ms` its
 /// `message.timeout.ms`, `buffer.memory` its `queue.buffering.max.kbytes`.
-const COMMON_DEFAULTS: &[(&str, Fallback)] = &[
+const LIBRDKAFKA: Defaults = &[
     ("request.timeout.ms", Fallback::Integer(60_000)),
     ("reconnect.backoff.ms", Fallback::Integer(100)),
     ("reconnect.backoff.max.ms", Fallback::Integer(10_000)),
     ("socket.connection.setup.timeout.ms", Fallback::Integer(30_000)),
     ("metadata.recovery.strategy", Fallback::Text("rebootstrap")),
 ];
-const PRODUCER_DEFAULTS: &[(&str, Fallback)] = &[
+const LIBRDKAFKA_PRODUCER: Defaults = &[
     ("enable.idempotence", Fallback::Boolean(false)),
     ("max.in.flight.requests.per.connection", Fallback::Integer(1_000_000)),
     ("partitioner", Fallback::Text("consistent_random")),
@@ -30,45 +33,67 @@ const PRODUCER_DEFAULTS: &[(&str, Fallback)] = &[
     ("max.request.size", Fallback::Integer(1_000_000)),
     ("buffer.memory", Fallback::Integer(1 << 30)),
 ];
-const CONSUMER_DEFAULTS: &[(&str, Fallback)] = &[("partition.assignment.strategy", Fallback::Text("range,roundrobin"))];
+const LIBRDKAFKA_CONSUMER: Defaults = &[
+    ("partition.assignment.strategy", Fallback::Text("range,roundrobin")),
+    ("isolation.level", Fallback::Text("read_committed")),
+    ("allow.auto.create.topics", Fallback::Boolean(false)),
+    ("check.crcs", Fallback::Boolean(false)),
+];
 
-/// Reads `client`, and fills in that library's defaults for unset settings.
-pub(crate) fn apply_library_defaults(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    config: &mut Config,
-    transactional: bool,
-) {
-    let Some(Spanned { value, span }) = table.optional::<Spanned<String>>("client", &mut reader.report) else { return };
-    match value.as_str() {
-        JAVA => {}
-        LIBRDKAFKA => {
-            if config.scope() == Scope::Producer {
-                derive_defaults(config, transactional);
-            }
-            let scope_defaults = if config.scope() == Scope::Producer { PRODUCER_DEFAULTS } else { CONSUMER_DEFAULTS };
-            for (name, default) in
-                COMMON_DEFAULTS.iter().chain(scope_defaults).filter(|(name, _)| !config.gives(name)).collect::<Vec<_>>()
-            {
-                config.set(name, default.value());
-            }
-            if config.scope() == Scope::Producer {
-                shorten_request_timeout(config);
-            }
+/// Reads `client`.
+pub(crate) fn library(reader: &mut Reader, table: &mut Table<'_>) -> ClientLibrary {
+    let given = table.optional::<Spanned<String>>("client", &mut reader.report);
+    let library = given.and_then(|Spanned { value, span }| {
+        let found = ClientLibrary::ALL.into_iter().find(|library| library.name() == value);
+        let problem = || unknown("client library", &value, ClientLibrary::ALL.into_iter().map(ClientLibrary::name));
+        reader.report.check(span, found.ok_or_else(problem))
+    });
+    library.unwrap_or_default()
+}
+
+/// Records the library in `config`, and fills in its defaults for unset settings. Applying it again changes nothing, so
+/// a plan reads back as it was written.
+pub(crate) fn apply_library(library: ClientLibrary, config: &mut Config, transactional: bool) {
+    config.set_library(library);
+    let is_producer = config.scope() == Scope::Producer;
+    match library {
+        ClientLibrary::Java => {}
+        ClientLibrary::Java3 => fill_in(config, &[JAVA_3]),
+        ClientLibrary::Java4 if is_producer => fill_in(config, &[JAVA_4, JAVA_4_PRODUCER]),
+        ClientLibrary::Java4 => fill_in(config, &[JAVA_4]),
+        ClientLibrary::Librdkafka if is_producer => {
+            derive_defaults(config, transactional);
+            fill_in(config, &[LIBRDKAFKA, LIBRDKAFKA_PRODUCER]);
+            shorten_request_timeout(config);
         }
-        _ => reader.report.error(span, unknown("client library", &value, [JAVA, LIBRDKAFKA].into_iter())),
+        ClientLibrary::Librdkafka => fill_in(config, &[LIBRDKAFKA, LIBRDKAFKA_CONSUMER]),
     }
 }
 
-/// In librdkafka, transactions imply idempotence, and idempotence limits the requests in flight.
+fn fill_in(config: &mut Config, defaults: &[Defaults]) {
+    for (name, default) in defaults.iter().copied().flatten() {
+        set_default(config, name, default.value());
+    }
+}
+
+fn set_default(config: &mut Config, name: &str, value: Value) {
+    if !config.gives(name) {
+        config.set(name, value);
+    }
+}
+
+/// In librdkafka, transactions imply idempotence and limit the timeouts, and idempotence limits the requests in flight
+/// (`rd_kafka_conf_finalize`).
 fn derive_defaults(config: &mut Config, transactional: bool) {
     const IDEMPOTENCE: &str = "enable.idempotence";
-    const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
-    if transactional && !config.gives(IDEMPOTENCE) {
-        config.set(IDEMPOTENCE, Value::Boolean(true));
+    if transactional {
+        let timeout = config.integer("transaction.timeout.ms");
+        set_default(config, IDEMPOTENCE, Value::Boolean(true));
+        set_default(config, "delivery.timeout.ms", Value::Integer(timeout));
+        set_default(config, "request.timeout.ms", Value::Integer((timeout - 100).max(900)));
     }
-    if config.gives(IDEMPOTENCE) && config.boolean(IDEMPOTENCE) && !config.gives(IN_FLIGHT) {
-        config.set(IN_FLIGHT, Value::Integer(5));
+    if config.gives(IDEMPOTENCE) && config.boolean(IDEMPOTENCE) {
+        set_default(config, "max.in.flight.requests.per.connection", Value::Integer(5));
     }
 }
 

@@ -1,12 +1,13 @@
 //! Reads `[[processor]]`: services that consume, transform and produce records.
 
 use super::client_config::{apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts};
+use super::libraries::{apply_library, library};
 use crate::read::Reader;
 use crate::read::clients::{check_topic, client, topics};
 use crate::read::config::{self, config};
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
-use crate::{Commit, Config, Consumer, Duration, Output, Problem, Value};
+use crate::{ClientLibrary, Commit, Config, Consumer, Duration, Output, Problem, Value};
 
 pub(crate) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
     root.tables("processor", &mut reader.report).into_iter().filter_map(|table| processor(reader, table)).collect()
@@ -40,8 +41,9 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
     let restart =
         program_restart.or_else(|| table.optional("restart", &mut reader.report)).unwrap_or(Consumer::RESTART);
-    let input = input_config(reader, &mut table, &name, exactly_once);
-    let output = output_config(reader, &mut table, exactly_once);
+    let library = library(reader, &mut table);
+    let input = input_config(reader, &mut table, &name, library, exactly_once);
+    let output = output_config(reader, &mut table, &name, library, exactly_once);
     table.finish(&mut reader.report);
     Some(Consumer {
         name,
@@ -59,11 +61,18 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
 }
 
 /// Reads the settings of the processor's consumer.
-fn input_config(reader: &mut Reader, table: &mut Table<'_>, name: &str, exactly_once: bool) -> Config {
+fn input_config(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    name: &str,
+    library: ClientLibrary,
+    exactly_once: bool,
+) -> Config {
     let mut config = config(table, "consumer", Scope::Consumer, &mut reader.report);
     if exactly_once && !config.gives("isolation.level") {
         config.set("isolation.level", Value::Text("read_committed".into()));
     }
+    apply_library(library, &mut config, false);
     apply_version_defaults(reader, &mut config);
     reader.record_config_locations(&format!("consumer.{name}"), table, "consumer", &config);
     for (setting, problem) in group_conflicts(&config, true) {
@@ -73,9 +82,17 @@ fn input_config(reader: &mut Reader, table: &mut Table<'_>, name: &str, exactly_
 }
 
 /// Reads the settings of the processor's producer.
-fn output_config(reader: &mut Reader, table: &mut Table<'_>, exactly_once: bool) -> Config {
+fn output_config(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    name: &str,
+    library: ClientLibrary,
+    exactly_once: bool,
+) -> Config {
     let mut config = config(table, "producer", Scope::Producer, &mut reader.report);
+    apply_library(library, &mut config, exactly_once);
     apply_version_defaults(reader, &mut config);
+    reader.record_setting_locations(&format!("producer.{name}"), table, "producer", &config);
     for (setting, problem) in
         producer_conflicts(&config).into_iter().chain(transaction_conflicts(&config, exactly_once))
     {

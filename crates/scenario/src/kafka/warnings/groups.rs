@@ -1,7 +1,7 @@
 //! Warns about settings under which a consumer group cannot work.
 
 use super::{Warnings, cluster_setting_paths};
-use crate::{Consumer, Duration, OFFSETS_TOPIC, Plan, Problem};
+use crate::{ClientLibrary, Consumer, Duration, OFFSETS_TOPIC, Plan, Problem};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // A program has settings of its own, and may be in a group that the scenario does not name.
@@ -80,6 +80,9 @@ fn check_poll_interval(member: &Consumer, warnings: &mut Warnings<'_>) {
     if processing_nanos <= limit.nanos() {
         return;
     }
+    if member.config.library() == ClientLibrary::Librdkafka {
+        return check_record_interval(member, warnings);
+    }
     let message = format!(
         "a full poll of {records} records takes `{}` {}, and max.poll.interval.ms is {limit}: the group reassigns its partitions \
          while it works",
@@ -89,6 +92,18 @@ fn check_poll_interval(member: &Consumer, warnings: &mut Warnings<'_>) {
     let max_records = (limit.nanos() / member.process.nanos().max(1)).max(1);
     let help = format!("write max.poll.records = {max_records} or less, or raise max.poll.interval.ms");
     warnings.add(&consumer_setting_paths(member, "max.poll.records"), Problem::with_help(message, help));
+}
+
+/// A member on librdkafka polls for each record, so only the time for one record counts.
+fn check_record_interval(member: &Consumer, warnings: &mut Warnings<'_>) {
+    let limit = member.config.duration("max.poll.interval.ms");
+    if member.process > limit {
+        let message = format!(
+            "one record takes `{}` {}, and max.poll.interval.ms is {limit}: the group reassigns its partitions while it works",
+            member.name, member.process
+        );
+        warnings.add(&consumer_setting_paths(member, "max.poll.interval.ms"), Problem::new(message));
+    }
 }
 
 /// The paths at which to report a consumer's setting, most specific first.

@@ -4,6 +4,7 @@ mod capacity;
 mod ensemble;
 mod faults;
 mod groups;
+mod libraries;
 mod outages;
 mod topics;
 mod unapplied;
@@ -19,6 +20,7 @@ pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
     topics::check_min_insync(plan, warnings);
     topics::check_record_sizes(plan, warnings);
     groups::check(plan, warnings);
+    libraries::check(plan, warnings);
 }
 
 /// Adds the warnings about faults.

@@ -1,7 +1,7 @@
 //! Warns about topic settings that conflict with the replication factor or with a producer.
 
 use super::Warnings;
-use crate::{Payload, Plan, Problem, Size, Topic};
+use crate::{ClientLibrary, Payload, Plan, Problem, Size, Topic};
 
 pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
     for topic in &plan.topics {
@@ -73,12 +73,11 @@ pub(super) fn check_record_sizes(plan: &Plan, warnings: &mut Warnings<'_>) {
                 format!("{name} is {limit}: every record of `{}` fails, since its value has {size}", producer.name);
             warnings.add(&[format!("producer.{}.value", producer.name)], Problem::new(message));
         }
-        // A plan records only the defaults of the client library, so recognise librdkafka by its partitioner.
-        let is_librdkafka = producer.config.text("partitioner").as_deref() == Some("consistent_random");
+        let is_librdkafka = producer.config.library() == ClientLibrary::Librdkafka;
         let (batch, (_, limit)) = (producer.config.integer("batch.size"), limits[1]);
         if is_librdkafka && batch > limit.0 as i64 {
             let message = format!(
-                "batch.size {batch} is above max.message.bytes {limit}: this run splits a batch that is too large, and librdkafka fails it"
+                "batch.size {batch} is above max.message.bytes {limit}: if a batch grows too large, librdkafka fails it instead of splitting it"
             );
             let help = "set the producer's batch.size to max.message.bytes or less";
             warnings.add(&[format!("producer.{}", producer.name)], Problem::with_help(message, help));

@@ -11,7 +11,7 @@ use host::Host;
 use scenario::{Commit, Plan};
 use trace::{EventId, EventKind, Name, Partition};
 
-use super::{NODE_PLACEHOLDER, SharedState, bootstrap, direct, settings};
+use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
 
 pub(super) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The time that a closing member waits for its coordinator.
@@ -48,7 +48,7 @@ pub async fn consume(
 }
 
 pub(super) fn config(host: &Host, plan: &Plan, consumer: &scenario::Consumer) -> ConsumerConfig {
-    let mut settings = settings(&consumer.config);
+    let mut settings = client_settings(&consumer.config);
     if let Some(group) = &consumer.group {
         settings.insert("group.id".into(), group.clone());
         settings.insert("enable.auto.commit".into(), (consumer.commit == Commit::Auto).to_string());

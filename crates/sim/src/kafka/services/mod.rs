@@ -20,7 +20,7 @@ pub use setup::SETUP;
 
 use broker::Flaws;
 use host::Address;
-use scenario::{Config, Plan};
+use scenario::{ClientLibrary, Config, Plan};
 use trace::Name;
 
 use crate::run_state::{RunState, SharedState};
@@ -52,6 +52,16 @@ pub fn bootstrap(plan: &scenario::Plan) -> Vec<Address> {
 /// Converts the explicitly set values to Kafka properties.
 pub fn settings(config: &Config) -> BTreeMap<String, String> {
     config.given().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
+}
+
+/// The properties of a producer or consumer, with its library.
+fn client_settings(config: &Config) -> BTreeMap<String, String> {
+    let mut settings = settings(config);
+    // Java 4.x differs from the client's default only in settings, which the plan has already.
+    if matches!(config.library(), ClientLibrary::Java3 | ClientLibrary::Librdkafka) {
+        settings.insert("client.library".into(), config.library().name().into());
+    }
+    settings
 }
 
 /// The broker and client flaws that the plan enables.

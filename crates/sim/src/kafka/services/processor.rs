@@ -84,6 +84,9 @@ impl Processor<'_> {
             };
             match result {
                 PollResult::Done => {}
+                PollResult::Retry if !self.output.exactly_once && self.producer.fatal_error().is_some() => {
+                    return ExitReason::Failed;
+                }
                 PollResult::Retry => rewind(&self.consumer, &records),
                 PollResult::Fatal => return ExitReason::Failed,
             }

@@ -6,12 +6,12 @@ use std::time::Duration;
 use broker::Flaw;
 use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record};
 use host::Host;
-use scenario::{Config, Plan, Renderer};
+use scenario::{ClientLibrary, Config, Plan, Renderer};
 use tokio::sync::mpsc::UnboundedReceiver;
-use trace::Name;
+use trace::{EventId, EventKind, Name};
 
 use super::transactional::{FatalError, TransactionBatcher};
-use super::{NODE_PLACEHOLDER, SharedState, bootstrap, direct, settings};
+use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
 
 /// Produces at a constant rate until `stop_producing` is set. Record n depends only on (seed, client, n).
 pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: u32, state: SharedState) {
@@ -53,6 +53,9 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
             // Fast path for most records, which creates no future.
             Destination::Kafka(kafka) if outcomes.is_none() && batcher.is_none() && source.try_send(kafka, n) => {}
             Destination::Kafka(kafka) => {
+                if let Some(error) = kafka.fatal_error().filter(|_| batcher.is_none()) {
+                    return give_up(&host, kafka, error);
+                }
                 resend_failed(kafka, outcomes.as_mut(), &mut source).await;
                 if publish_one(kafka, &mut source, n, batcher.as_mut()).await.is_err() {
                     return state.report_failure(&host);
@@ -73,13 +76,24 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
             return state.report_failure(&host);
         }
         kafka.flush().await;
-        while resend_failed(kafka, outcomes.as_mut(), &mut source).await {
+        while kafka.fatal_error().is_none() && resend_failed(kafka, outcomes.as_mut(), &mut source).await {
             kafka.flush().await;
             host.sleep(RESEND_BACKOFF).await;
+        }
+        if let Some(error) = kafka.fatal_error().filter(|_| batcher.is_none()) {
+            return give_up(&host, kafka, error);
         }
     }
     // The process stays up after it has finished producing.
     std::future::pending::<()>().await;
+}
+
+/// Prepares the exit of a producer without transactions after a fatal error. The node is not restarted, because a
+/// restart would hide the error from the verdict.
+fn give_up(host: &Host, kafka: &Producer, error: Name) {
+    kafka.purge_in_flight();
+    // The client has reported the error already, but acknowledgements since then would count as a recovery.
+    host.emit(EventId::ROOT, EventKind::ClientFailed { error });
 }
 
 /// The way in which a producer delivers its records.
@@ -127,16 +141,17 @@ async fn publish_one(
 
 /// Creates a producer for the service `name`. `id` is the default `transactional.id` of a transactional producer.
 pub(super) fn new_producer(host: &Host, plan: &Plan, name: &str, config: &Config, id: Option<Name>) -> Producer {
-    let mut settings = settings(config);
+    let mut settings = client_settings(config);
     if let Some(id) = id {
         let given = settings.entry("transactional.id".into()).or_insert_with(|| id.to_string());
         *given = given.replace(NODE_PLACEHOLDER, host.name().as_str());
     }
+    let is_java = config.library() != ClientLibrary::Librdkafka;
     let mut config = ProducerConfig::from_settings(&settings)
         .unwrap_or_else(|error| panic!("invalid producer settings for {name} in a validated scenario: {error}"));
     let flaws = super::flaws(plan);
     config.flaws = ProducerFlaws {
-        resends_in_doubt: true,
+        resends_in_doubt: is_java,
         metadata_blip_resets_sequences: flaws.has(Flaw::MetadataBlipResetsSeq),
         leaks_buffer_memory: flaws.has(Flaw::BufferMemoryLeak),
         keeps_former_leader: flaws.has(Flaw::KeepsFormerLeader),
