@@ -81,7 +81,8 @@ fn invalid_control_requests_are_rejected_and_the_cluster_keeps_running() {
     let control = serving.ready()["control"].as_str().unwrap().to_owned();
     for (arguments, expected) in [
         (vec!["fault", "crash", "broker-9"], vec!["broker-9", "broker-1"]),
-        (vec!["fault", "crash", "leader(orders/0)"], vec!["leader(orders/0)", "brokers and zookeepers"]),
+        (vec!["fault", "crash", "leader(orders/0)"], vec!["there is no topic `orders`"]),
+        (vec!["fault", "crash", "controllers"], vec!["controllers", "brokers and zookeepers"]),
         (vec!["fault", "crash", "laeder(orders/0)"], vec!["laeder", "leader"]),
         (vec!["fault", "crash"], vec!["<NODE>"]),
         (vec!["fault", "crash", "broker-1", "--for", "soon"], vec!["soon", "12.5s"]),
@@ -109,6 +110,8 @@ fn invalid_control_requests_are_rejected_and_the_cluster_keeps_running() {
         (format!("POST /v1/faults HTTP/1.1\r\nHost: localhost\r\n{json}"), "{no json", "400"),
         ("POST /v1/faults HTTP/1.1\r\nHost: localhost".to_owned(), "{}", "415"),
         ("GET /v1/state HTTP/1.1\r\nHost: page.example".to_owned(), "", "403"),
+        (format!("POST /v1/topics HTTP/1.1\r\nHost: localhost\r\n{json}"), r#"{"name": "mail"}"#, "200"),
+        (format!("POST /v1/topics HTTP/1.1\r\nHost: localhost\r\n{json}"), r#"{"name": "mail"}"#, "400"),
         ("GET /v2/state HTTP/1.1\r\nHost: localhost".to_owned(), "", "404"),
         ("PUT /v1/state HTTP/1.1\r\nHost: localhost".to_owned(), "", "405"),
     ] {

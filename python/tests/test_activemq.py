@@ -26,7 +26,7 @@ def test_the_fixture_has_a_primary_a_standby_and_the_store(odradek_activemq: Clu
 
 
 def test_a_persistent_message_survives_a_crash_of_the_primary() -> None:
-    with Cluster(system="activemq", settings={"lockAcquireSleepInterval": "200"}) as cluster:
+    with Cluster(system="activemq", short_timeouts=True) as cluster:
         with connect(cluster.url) as connection:
             connection.create_sender("mail").send(Message(body="mail 1", durable=True))
         [crashed] = cluster.crash("primary")

@@ -21,6 +21,7 @@ def open_mail(connection: pika.BlockingConnection) -> BlockingChannel:
     return channel
 
 
+@pytest.mark.odradek(short_timeouts=True)
 def test_confirmed_messages_survive_a_crash_of_their_leader(odradek_rabbitmq: Cluster) -> None:
     with connect(odradek_rabbitmq.url) as connection:
         open_mail(connection).basic_publish("", "mail", b"mail 1")
@@ -44,6 +45,8 @@ def test_a_cluster_has_the_given_settings_and_virtual_hosts() -> None:
         with connect(cluster.url.removesuffix("%2F") + "shop") as connection:
             open_mail(connection)
         assert [queue["name"] for queue in cluster.state()["queues"]] == ["shop/mail"]
+        with pytest.raises(OdradekError, match="only Kafka has topics"):
+            cluster.create_topic("orders")
 
 
 def test_options_of_the_other_system_are_refused() -> None:

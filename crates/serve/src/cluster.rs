@@ -97,6 +97,10 @@ impl Cluster {
         }
     }
 
+    pub(crate) fn setup(&self) -> Arc<dyn ClusterSetup> {
+        self.setup.clone()
+    }
+
     /// Starts a node on the data in its folder. The first start locks the folder until the cluster is dropped.
     ///
     /// # Errors

@@ -18,6 +18,7 @@ mod probe;
 mod queue;
 mod rabbitmq;
 mod setup;
+mod short_timeouts;
 mod trace_file;
 
 pub use activemq::{ActiveMqOptions, ActiveMqSetup};
@@ -33,4 +34,5 @@ pub use probe::{Probe, Readiness};
 pub use queue::elections::PendingElections;
 pub use rabbitmq::{RabbitMqOptions, RabbitMqSetup};
 pub use setup::ClusterSetup;
+pub use short_timeouts::short_timeouts;
 pub use trace_file::TraceFile;

@@ -8,6 +8,7 @@ use scenario::System;
 use tokio::sync::oneshot;
 use trace::EventId;
 
+use crate::control::api::TopicRequest;
 use crate::{DataDirectory, Node, Probe, ServeError};
 
 /// The nodes, addresses and settings of a cluster, for one kind of broker.
@@ -59,6 +60,14 @@ pub trait ClusterSetup: Send + Sync {
 
     /// Starts polling these nodes until they are ready for clients.
     fn probe(&self, nodes: &[Node]) -> Probe;
+
+    /// Creates a topic through `brokers` unless it exists, and blocks until they all know its leaders.
+    ///
+    /// # Errors
+    /// If the topic is refused, the brokers do not respond, or the cluster is not Kafka.
+    fn create_topic(&self, _topic: &TopicRequest, _brokers: &[Node]) -> Result<(), String> {
+        Err("only Kafka has topics to create; declare queues with your client".into())
+    }
 }
 
 /// Completes when a shutdown is requested, and never if the sender is dropped.

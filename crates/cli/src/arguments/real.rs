@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use scenario::System;
+use serve::control::api::TopicRequest;
 
 use super::Changes;
 use super::values::{seed, validated_time};
@@ -14,7 +15,7 @@ use crate::settings_file::SettingsFile;
 /// `odradek serve`
 #[derive(Args)]
 #[command(
-    after_help = "Node N listens on its option's port + N - 1. ZooKeeper nodes also use the ports 707 and 1707 above their own, to reach each other.\nThe options for ZooKeeper and controllers, and --properties, are Kafka's; --vhost is RabbitMQ's."
+    after_help = "Node N listens on its option's port + N - 1. ZooKeeper nodes also use the ports 707 and 1707 above their own, to reach each other.\nThe options for ZooKeeper and controllers, --properties and --topic are Kafka's; --vhost is RabbitMQ's."
 )]
 pub struct Serve {
     /// Run this scenario or plan, with its faults, in real time, and judge it as `run` does; then end.
@@ -81,6 +82,15 @@ pub struct Serve {
     /// Take the brokers' settings from a file of Kafka's, such as server.properties (repeatable). --set overrides it.
     #[arg(long, value_name = "FILE", value_parser = SettingsFile::read)]
     pub properties: Vec<SettingsFile>,
+    /// Notice a failed node within about 2 s, so that failovers are quick. Overrides --properties; --set overrides it.
+    #[arg(long, conflicts_with = "scenario")]
+    pub short_timeouts: bool,
+    /// Create this topic, with up to three replicas, before the cluster is ready (repeatable); default: one partition.
+    #[arg(long, value_name = "NAME[:PARTITIONS]", value_parser = topic, conflicts_with_all = ["scenario", "node"])]
+    pub topic: Vec<TopicRequest>,
+    /// For a cluster that a test starts: also stop when standard input closes, and stop at once, by killing the nodes.
+    #[arg(long, conflicts_with = "scenario")]
+    pub stop_on_eof: bool,
     /// Write the events to this file while they happen (of a scenario, at the end); compressed if it ends with .zst.
     #[arg(long, value_name = "FILE")]
     pub trace: Option<PathBuf>,
@@ -99,6 +109,12 @@ impl Serve {
         })
     }
 
+    /// The `NAME=VALUE` settings of `--short-timeouts` and then those of `--set`, which override them.
+    pub fn settings(&self) -> Vec<String> {
+        let preset = if self.short_timeouts { serve::short_timeouts(self.system) } else { &[] };
+        preset.iter().map(|setting| (*setting).to_owned()).chain(self.set.iter().cloned()).collect()
+    }
+
     /// The number of ZooKeeper nodes, unless there are controllers.
     pub fn zookeepers(&self) -> u32 {
         self.zookeepers.unwrap_or(3)
@@ -108,6 +124,13 @@ impl Serve {
     pub fn controllers(&self) -> u32 {
         self.controllers.unwrap_or(0)
     }
+}
+
+fn topic(text: &str) -> Result<TopicRequest, String> {
+    let (name, partitions) = text.split_once(':').unwrap_or((text, "1"));
+    let partitions = partitions.parse().ok().filter(|count| *count > 0);
+    let partitions = partitions.ok_or("the number of partitions must be at least 1, as in orders:3")?;
+    Ok(TopicRequest { name: name.to_owned(), partitions: Some(partitions), ..TopicRequest::default() })
 }
 
 fn system() -> impl TypedValueParser<Value = System> {

@@ -1,6 +1,8 @@
 //! The JSON requests and responses of the control API, documented in docs/control.md. Fields may be added, but never
 //! changed.
 
+use std::collections::BTreeMap;
+
 use scenario::FaultType;
 use serde::{Deserialize, Serialize};
 
@@ -9,6 +11,8 @@ pub use crate::compat::{Begun, Healed, Refusal, Wanted};
 
 /// The route for faults: `POST` injects one, `DELETE` heals all.
 pub const FAULTS: &str = "/v1/faults";
+/// The route whose `POST` creates a Kafka topic.
+pub const TOPICS: &str = "/v1/topics";
 /// The route whose `GET` returns the [`StateResponse`].
 pub const STATE: &str = "/v1/state";
 /// The route whose `GET` returns the [`Verdict`].
@@ -78,6 +82,28 @@ pub struct ActiveFault {
 pub struct HealResponse {
     /// The names of the faults that were healed.
     pub ended: Vec<String>,
+}
+
+/// The body of `POST /v1/topics`.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TopicRequest {
+    /// The name of the topic.
+    pub name: String,
+    /// The number of partitions; default: 1.
+    pub partitions: Option<i32>,
+    /// The number of replicas of each partition; default: 3, or the number of brokers if that is lower.
+    pub replication_factor: Option<i16>,
+    /// The topic's settings, such as `min.insync.replicas`.
+    #[serde(default)]
+    pub config: BTreeMap<String, String>,
+}
+
+/// The response to `POST /v1/topics`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TopicResponse {
+    /// The name of the topic that was created.
+    pub topic: String,
 }
 
 /// One node in the [`State`].

@@ -70,6 +70,11 @@ impl ActiveFaults {
         self.targets(|fault_type| fault_type == FaultType::Pause)
     }
 
+    /// Nodes that clients cannot reach now.
+    pub fn unreachable(&self) -> BTreeSet<Node> {
+        self.targets(|fault_type| !matches!(fault_type, FaultType::Partition | FaultType::SlowLink))
+    }
+
     /// The active link faults.
     pub fn links(&self) -> Vec<LinkFault> {
         self.active.iter().filter_map(|fault| fault.link.clone()).collect()

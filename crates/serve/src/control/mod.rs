@@ -13,7 +13,8 @@ mod status;
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
 use std::net::SocketAddr;
-use std::sync::mpsc::Receiver;
+use std::sync::mpsc::{Receiver, Sender};
+use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use host::real::{LinkFault, SharedRecorder};
@@ -22,7 +23,9 @@ use scenario::{FaultType, Problem, Selector, System};
 use state::{ClusterState, Roles};
 use trace::{Event, EventId, EventKind, Name};
 
-use self::api::{ActiveFault, FaultRequest, HealResponse, State, StateResponse, Verdict, Violation};
+use self::api::{
+    ActiveFault, FaultRequest, HealResponse, State, StateResponse, TopicRequest, TopicResponse, Verdict, Violation,
+};
 use self::faults::{ActiveFaults, Fault};
 use self::http::{ControlRequest, ControlResponse, PendingRequest};
 use crate::node::{find, groups, nodes_in_group};
@@ -39,9 +42,14 @@ pub struct Control {
     /// Nodes that a fault has stopped and that have not been restarted yet.
     stopped: BTreeSet<Node>,
     paused: BTreeSet<Node>,
+    /// Restarted Kafka brokers that have not registered yet. Until its former session expires, such a broker stays in the
+    /// ISR and does not serve.
+    unregistered: BTreeSet<Node>,
     state: ClusterState,
     judge: Judge,
     findings: Vec<Finding>,
+    /// The threads that are creating topics, each with the channel for its response.
+    creations: Vec<(JoinHandle<ControlResponse>, Sender<ControlResponse>)>,
 }
 
 impl Control {
@@ -84,9 +92,11 @@ impl Control {
             faults: ActiveFaults::default(),
             stopped: BTreeSet::new(),
             paused: BTreeSet::new(),
+            unregistered: BTreeSet::new(),
             state: ClusterState::default(),
             judge,
             findings: Vec::new(),
+            creations: Vec::new(),
         })
     }
 
@@ -99,6 +109,9 @@ impl Control {
     pub fn observe(&mut self, events: &[Event]) {
         for event in events {
             self.state.apply(event);
+            if matches!(event.kind, EventKind::BrokerRegistered { .. }) {
+                self.unregistered.retain(|broker| broker.name() != event.node);
+            }
             self.judge.observe(event, &mut self.findings);
         }
     }
@@ -114,9 +127,22 @@ impl Control {
     /// If a node cannot be started.
     pub fn poll(&mut self, cluster: &mut Cluster) -> Result<(), ServeError> {
         while let Ok(PendingRequest { request, reply_to }) = self.requests.try_recv() {
-            let response = self.handle_request(&request, cluster);
+            let response = match (request.method.as_str(), request.path.as_str()) {
+                ("POST", api::TOPICS) => match self.begin_creation(&request.body, cluster) {
+                    Ok(thread) => {
+                        self.creations.push((thread, reply_to));
+                        continue;
+                    }
+                    Err(problem) => ControlResponse::error(400, problem),
+                },
+                _ => self.handle_request(&request, cluster),
+            };
             // The HTTP thread may have timed out.
             let _ = reply_to.send(response);
+        }
+        // These responses follow the loop, so that the caller's next request finds the topic's events applied.
+        for (thread, reply_to) in self.creations.extract_if(.., |(thread, _)| thread.is_finished()) {
+            let _ = reply_to.send(thread.join().expect("creating a topic does not panic"));
         }
         let expired = self.faults.remove_expired(Instant::now());
         self.heal(&expired, cluster);
@@ -128,6 +154,9 @@ impl Control {
             if !cluster.is_running(node) {
                 cluster.start(node)?;
                 self.stopped.remove(&node);
+                if self.system == System::Kafka && matches!(node, Node::Broker(_)) {
+                    self.unregistered.insert(node);
+                }
             }
         }
         Ok(())
@@ -165,14 +194,30 @@ impl Control {
             }
             ("GET", api::STATE) => ControlResponse::ok(&self.state()),
             ("GET", api::VERDICT) => ControlResponse::ok(&self.verdict()),
-            (_, api::FAULTS | api::STATE | api::VERDICT) => {
+            (_, api::FAULTS | api::TOPICS | api::STATE | api::VERDICT) => {
                 ControlResponse::error(405, format!("{} takes no {}", request.path, request.method))
             }
             _ => {
-                let known = [api::FAULTS, api::STATE, api::VERDICT].join(", ");
+                let known = [api::FAULTS, api::TOPICS, api::STATE, api::VERDICT].join(", ");
                 ControlResponse::error(404, format!("there is no {}, only {known}", request.path))
             }
         }
+    }
+
+    /// Creates a topic on another thread, since faults must still end on time.
+    fn begin_creation(&self, body: &str, cluster: &Cluster) -> Result<JoinHandle<ControlResponse>, String> {
+        let topic: TopicRequest =
+            serde_json::from_str(body).map_err(|error| format!("the body is not a valid topic: {error}"))?;
+        if status::partition_count(&self.state, &topic.name) > 0 {
+            return Err(format!("the topic `{}` already exists", topic.name));
+        }
+        let (setup, unreachable) = (cluster.setup(), self.faults.unreachable());
+        let is_reachable_broker = |node: &Node| matches!(node, Node::Broker(_)) && !unreachable.contains(node);
+        let brokers: Vec<Node> = self.nodes.iter().copied().filter(is_reachable_broker).collect();
+        Ok(std::thread::spawn(move || match setup.create_topic(&topic, &brokers) {
+            Ok(()) => ControlResponse::ok(&TopicResponse { topic: topic.name }),
+            Err(problem) => ControlResponse::error(400, problem),
+        }))
     }
 
     fn inject(&mut self, request: &FaultRequest, cluster: &mut Cluster) -> Result<ActiveFault, String> {
@@ -232,6 +277,15 @@ impl Control {
                 Selector::QueueLeader(queue) | Selector::QueueFollower(queue) if self.state.queue(queue).is_none() => {
                     unknown = Some(format!("there is no queue `{queue}`"));
                 }
+                Selector::Leader(topic, index) | Selector::Follower(topic, index) => {
+                    match status::partition_count(&self.state, topic) {
+                        0 => unknown = Some(format!("there is no topic `{topic}`; create it, or write to it first")),
+                        count if count <= *index as usize => {
+                            unknown = Some(format!("the last partition of `{topic}` is {topic}/{}", count - 1));
+                        }
+                        _ => {}
+                    }
+                }
                 Selector::Group(group) if !groups(self.system).contains(&group.as_str()) => {
                     let forms = self.system.catalogue().selectors.iter().map(|form| form.form);
                     unknown = Some(format!(
@@ -264,7 +318,10 @@ impl Control {
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
         };
         let is_in_sync = match self.system {
-            System::Kafka => partitions.iter().all(|it| it.isr.len() == it.replicas.len()),
+            System::Kafka => {
+                self.unregistered.is_empty()
+                    && partitions.iter().all(|it| it.leader.is_some() && it.isr.len() == it.replicas.len())
+            }
             System::RabbitMq => queue::control::is_in_sync(&self.state, &self.nodes),
             System::ActiveMq => self.state.is_store_in_sync(),
         };

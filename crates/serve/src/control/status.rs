@@ -31,6 +31,11 @@ pub(super) fn partition_states(cluster: &ClusterState) -> Vec<PartitionState> {
     states.collect()
 }
 
+/// The number of partitions of a topic; 0 if the topic does not exist.
+pub(super) fn partition_count(cluster: &ClusterState, topic: &str) -> usize {
+    cluster.partitions.iter().filter(|(partition, it)| partition.topic.as_str() == topic && !it.deleted).count()
+}
+
 /// The roles of ActiveMQ's brokers.
 pub(super) fn shared_store_state(cluster: &ClusterState) -> SharedStoreState {
     SharedStoreState {

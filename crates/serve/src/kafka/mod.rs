@@ -8,6 +8,7 @@ mod layout;
 pub(crate) mod probe;
 mod settings;
 mod setup;
+mod topics;
 
 pub use layout::{KAFKA_PORT, Layout, LayoutOptions, ZOOKEEPER_PORT};
 pub use settings::ClusterSettings;

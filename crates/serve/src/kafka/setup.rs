@@ -6,6 +6,7 @@ use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use scenario::System;
 use tokio::sync::oneshot;
 
+use crate::control::api::TopicRequest;
 use crate::{ClusterSettings, ClusterSetup, DataDirectory, Layout, Node, Probe, ServeError};
 
 /// A Kafka cluster, with ZooKeeper or KRaft.
@@ -64,5 +65,10 @@ impl ClusterSetup for KafkaSetup {
 
     fn probe(&self, nodes: &[Node]) -> Probe {
         Probe::start(&self.layout, nodes)
+    }
+
+    fn create_topic(&self, topic: &TopicRequest, brokers: &[Node]) -> Result<(), String> {
+        let created = super::topics::create(&self.layout, topic, brokers);
+        created.map_err(|reason| format!("cannot create the topic `{}`: {reason}", topic.name))
     }
 }

@@ -17,7 +17,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         port: arguments.port.unwrap_or(ActiveMqOptions::default().port),
         bind: arguments.bind,
         advertise: arguments.advertise.clone(),
-        settings: arguments.set.clone(),
+        settings: arguments.settings(),
     })?);
     Ok(ServedCluster { setup: setup.clone(), ready: Box::new(move || ready_block(&setup)) })
 }

@@ -25,7 +25,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     for file in &arguments.properties {
         settings.extend(file.broker_settings(arguments)?);
     }
-    settings.extend(arguments.set.iter().cloned());
+    settings.extend(arguments.settings());
     let settings = ClusterSettings::parse(arguments.brokers(), &settings)?;
     let controller_port = arguments.controller_port.unwrap_or(DEFAULT_CONTROLLER_PORT);
     let (layout, settings) = match arguments.controllers() {

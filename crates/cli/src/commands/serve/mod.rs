@@ -95,7 +95,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let formatter = EventFormatter::for_system(setup.system());
     let mut logger = EventLogger { recorder: recorder.clone(), formatter, trace, events: Vec::new() };
     let mut cluster = Cluster::with_setup(setup.clone(), data.path().to_owned(), recorder);
-    let interrupts = interrupts()?;
+    let interrupts = interrupts(arguments.stop_on_eof)?;
     nodes.iter().try_for_each(|node| cluster.start(*node))?;
     let probe = setup.probe(&nodes);
     let mut elections = PendingElections::default();
@@ -130,6 +130,10 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         match elections.restrict(probed) {
             Readiness::Ready { warnings } => {
                 ready = true;
+                let brokers: Vec<Node> = nodes.iter().copied().filter(|it| matches!(it, Node::Broker(_))).collect();
+                if let Err(problem) = arguments.topic.iter().try_for_each(|it| setup.create_topic(it, &brokers)) {
+                    return Err(CliError::input(format!("error: --topic: {problem}")));
+                }
                 print_limited("warning: ", &warnings);
                 let at = control.as_ref().map(Control::address);
                 if let Err(error) = print_ready(arguments, (&served, at), &data, &nodes, started.elapsed()) {
@@ -148,7 +152,13 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     // The verdict also covers the events since the last tick.
     logger.drain();
     control.iter_mut().for_each(|control| control.observe(&logger.events));
-    errln!("stopping; press Ctrl-C again to end at once");
+    if arguments.stop_on_eof {
+        for node in &nodes {
+            cluster.kill(*node);
+        }
+    } else {
+        errln!("stopping; press Ctrl-C again to end at once");
+    }
     let timeout = if ready { SHUTDOWN_TIMEOUT } else { EARLY_SHUTDOWN_TIMEOUT };
     for ended in cluster.shut_down(timeout, &mut || logger.drain()) {
         if let Some(error_text) = ended.error_message() {
@@ -179,6 +189,7 @@ fn refuse_kafka_options(arguments: &Serve, metadata: &str, file: &str) -> Result
         ("--controller-port", arguments.controller_port.is_some()),
     ];
     refuse_options(&metadata_options, "Kafka", &format!("leave it out; {metadata}"))?;
+    refuse_options(&[("--topic", !arguments.topic.is_empty())], "Kafka", "declare queues with your client")?;
     let properties = [("--properties", !arguments.properties.is_empty())];
     refuse_options(&properties, "Kafka", &format!("give each setting of {file} as --set NAME=VALUE"))
 }
@@ -193,11 +204,20 @@ fn print_limited(prefix: &str, lines: &[String]) {
     }
 }
 
-/// Returns a channel that receives the first SIGINT or SIGTERM. A second signal exits the process at once.
-fn interrupts() -> Result<Receiver<()>, CliError> {
+/// Returns a channel that receives the first SIGINT or SIGTERM, and with `on_eof` the end of standard input. A second
+/// signal exits the process at once.
+fn interrupts(on_eof: bool) -> Result<Receiver<()>, CliError> {
     let signals = Signals::new([SIGINT, SIGTERM]);
     let mut signals = signals.map_err(|error| CliError::broken(format!("error: cannot wait for signals: {error}")))?;
     let (sender, receiver) = channel();
+    if on_eof {
+        let sender = sender.clone();
+        std::thread::spawn(move || {
+            // A read error also means that the parent process is gone.
+            let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+            let _ = sender.send(());
+        });
+    }
     std::thread::spawn(move || {
         for (count, _) in signals.forever().enumerate() {
             if count > 0 || sender.send(()).is_err() {

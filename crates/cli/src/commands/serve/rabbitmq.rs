@@ -24,7 +24,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         advertise: arguments.advertise.clone(),
         separate_processes: arguments.node.is_some(),
         virtual_hosts: arguments.vhost.clone(),
-        settings: arguments.set.clone(),
+        settings: arguments.settings(),
     })?;
     let urls = setup.urls();
     // A process that runs one node names that node, since the others may not have been started.

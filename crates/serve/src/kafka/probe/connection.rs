@@ -17,7 +17,7 @@ pub(super) fn responds_to_ruok(socket: SocketAddr) -> io::Result<bool> {
 }
 
 /// Sends a request to a broker, in the newest version.
-pub(super) fn call(socket: SocketAddr, request: &Request) -> io::Result<Response> {
+pub(crate) fn call(socket: SocketAddr, request: &Request) -> io::Result<Response> {
     let (api, version) = (request.api(), request.api().range().maximum);
     let frame = encode_request(&RequestHeader::new(api, version, 1, None), request).map_err(io::Error::other)?;
     let mut stream = connect(socket)?;

@@ -1,6 +1,6 @@
 //! Checks, with the requests of an ordinary client, whether Kafka and ZooKeeper nodes are ready.
 
-mod connection;
+pub(super) mod connection;
 mod readable;
 
 use std::net::SocketAddr;

@@ -1,10 +1,7 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 
 /** Is an acknowledged order still there when the leader that took it is gone? */
@@ -12,12 +9,7 @@ class OrdersTest {
     @Test
     void ordersSurviveACrashOfTheirLeader() throws Exception {
         try (var cluster = new Cluster()) {
-            Map<String, Object> settings = Map.of("bootstrap.servers", cluster.bootstrapServers);
-            try (var admin = Admin.create(settings)) {
-                var topic = new NewTopic("orders", 1, (short) 3).configs(Map.of("min.insync.replicas", "2"));
-                admin.createTopics(List.of(topic)).all().get();
-            }
-            cluster.waitUntilHealthy();
+            cluster.createTopic("orders", 1);
             List<String> placed = IntStream.range(0, 40).mapToObj(number -> "order " + number).toList();
             try (var orders = new Orders(cluster.bootstrapServers, "all")) {
                 for (String order : placed) {

@@ -1,0 +1,44 @@
+"""Runs a scenario in simulated time."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+import warnings
+from collections.abc import Mapping
+
+from ._errors import OdradekError, ScenarioFailed
+from ._program import find_program
+
+
+def sweep(
+    scenario: str | os.PathLike[str],
+    seeds: int | range = 20,
+    *,
+    variant: str | None = None,
+    overrides: Mapping[str, str] | None = None,
+    jobs: int | None = None,
+) -> None:
+    """Runs a scenario with each seed in simulated time, and raises `ScenarioFailed` at the first failure.
+
+    `seeds` is a count or a range. `variant`, `overrides` and `jobs` are `--variant`, `--set` and `--jobs` of `odradek sweep`.
+    """
+    __tracebackhide__ = True  # pytest then reports a failure at the caller's line
+    seeds = range(seeds) if isinstance(seeds, int) else seeds
+    if not seeds or seeds.step != 1:
+        raise ValueError(f"seeds must be a positive count, or a range with step 1 that is not empty; got {seeds}")
+    options = [f"--seeds={seeds.start}..{seeds.stop}", "--fail-fast"]
+    options += [f"--set={path}={value}" for path, value in (overrides or {}).items()]
+    options += [f"--{name}={value}" for name, value in (("variant", variant), ("jobs", jobs)) if value is not None]
+    # A new folder keeps the sweep from resuming an earlier one.
+    with tempfile.TemporaryDirectory() as results:
+        command = [find_program(), "sweep", *options, f"--out={results}", f"--ledger={results}/ledger.jsonl", "--", os.fspath(scenario)]
+        swept = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
+    output = f"{os.fspath(scenario)}\n{swept.stderr}{swept.stdout}".rstrip()
+    if swept.returncode == 1:
+        raise ScenarioFailed(output)
+    if swept.returncode != 0:
+        raise OdradekError(output)
+    if "\nwarning:" in output:
+        warnings.warn(output, stacklevel=2)
