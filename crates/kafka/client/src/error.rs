@@ -37,7 +37,7 @@ pub enum ClientError {
 /// The producer did not accept a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum SendError {
-    /// The topic's metadata did not arrive within `max.block.ms`.
+    /// The topic's metadata did not arrive within `max.block.ms`, or librdkafka's `topic.metadata.propagation.max.ms`.
     #[error("topic {0} not present in metadata after max.block.ms")]
     Metadata(Name),
     /// `buffer.memory` stayed full for `max.block.ms`.
@@ -52,7 +52,7 @@ pub enum SendError {
     /// The producer is closed.
     #[error("the producer is closed")]
     Closed,
-    /// The producer is transactional, and no transaction can accept records now.
+    /// No transaction can accept records now, or the producer has a fatal error ([`TransactionError::Over`]).
     #[error("{0}")]
     Transaction(TransactionError),
 }

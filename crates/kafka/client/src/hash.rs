@@ -49,10 +49,40 @@ pub enum Partitioner {
     Murmur2,
     /// `consistent_random`: librdkafka's default.
     Crc32,
+    /// `fnv1a_random`: compatible with Sarama.
+    Fnv1a,
+    /// `murmur2`: also hashes a null key.
+    Murmur2Always,
+    /// `consistent`: also hashes a null or empty key.
+    Crc32Always,
+    /// `fnv1a`: also hashes a null key.
+    Fnv1aAlways,
+    /// `random`: ignores the key.
+    Random,
+}
+
+/// FNV-1a (32 bits). Like Sarama, librdkafka takes the absolute value of the signed hash.
+fn fnv1a(key: &[u8]) -> u32 {
+    let hash = key.iter().fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193));
+    (hash as i32).unsigned_abs()
 }
 
 impl Partitioner {
-    /// Returns the key's partition in a topic with `partitions` partitions.
+    pub(crate) const NAMES: &str =
+        "random, consistent, consistent_random, murmur2, murmur2_random, fnv1a or fnv1a_random";
+
+    /// Whether librdkafka hashes this key. Otherwise it chooses a partition at random.
+    pub(crate) fn hashes(self, key: Option<&[u8]>) -> bool {
+        match self {
+            Partitioner::Murmur2Always | Partitioner::Crc32Always | Partitioner::Fnv1aAlways => true,
+            Partitioner::Murmur2 | Partitioner::Fnv1a => key.is_some(),
+            Partitioner::Crc32 => key.is_some_and(|key| !key.is_empty()),
+            Partitioner::Random => false,
+        }
+    }
+
+    /// Returns the key's partition in a topic with `partitions` partitions. [`Partitioner::Random`] has no hash of its
+    /// own, and gives Java's.
     ///
     /// # Panics
     /// If `partitions` is not positive.
@@ -63,8 +93,11 @@ impl Partitioner {
     /// Like [`Partitioner::choose`], for a caller that has already computed the [`key_hash`].
     pub(crate) fn choose_hashed(self, key: &[u8], hash: u32, partitions: i32) -> i32 {
         match self {
-            Partitioner::Murmur2 => partition_for_hash(hash, partitions),
-            Partitioner::Crc32 => (crc32fast::hash(key) % partitions as u32) as i32,
+            Partitioner::Murmur2 | Partitioner::Murmur2Always | Partitioner::Random => {
+                partition_for_hash(hash, partitions)
+            }
+            Partitioner::Crc32 | Partitioner::Crc32Always => (crc32fast::hash(key) % partitions as u32) as i32,
+            Partitioner::Fnv1a | Partitioner::Fnv1aAlways => (fnv1a(key) % partitions as u32) as i32,
         }
     }
 }
@@ -76,6 +109,11 @@ impl FromStr for Partitioner {
         match text {
             "murmur2_random" => Ok(Partitioner::Murmur2),
             "consistent_random" => Ok(Partitioner::Crc32),
+            "fnv1a_random" => Ok(Partitioner::Fnv1a),
+            "murmur2" => Ok(Partitioner::Murmur2Always),
+            "consistent" => Ok(Partitioner::Crc32Always),
+            "fnv1a" => Ok(Partitioner::Fnv1aAlways),
+            "random" => Ok(Partitioner::Random),
             _ => Err(()),
         }
     }
@@ -104,6 +142,13 @@ mod tests {
     #[test]
     fn a_negative_hash_gives_a_partition_by_its_lower_31_bits() {
         assert_eq!(partition_for_key(b"21", 3), (-973_932_308_i32 & i32::MAX) % 3);
+    }
+
+    /// FNV-1a's published values for these keys are 0x811c9dc5, 0xe40c292c and 0xbf9cf968.
+    #[test]
+    fn a_negative_fnv1a_hash_is_negated() {
+        let expected = [0x811c_9dc5_u32, 0xe40c_292c, 0xbf9c_f968].map(u32::wrapping_neg);
+        assert_eq!([fnv1a(b""), fnv1a(b"a"), fnv1a(b"foobar")], expected);
     }
 
     /// librdkafka computes `rd_crc32(key) % partitions`. The key here is CRC-32's standard check input.

@@ -7,6 +7,7 @@
 
 mod admin;
 mod admin_operations;
+mod admin_requests;
 mod backoff;
 mod compat;
 mod config;
@@ -23,6 +24,7 @@ mod race;
 mod reader;
 
 pub use admin::{Admin, Description, NewTopic, PartitionDescription};
+pub use admin_requests::{Recipient, RequestError};
 pub use assignor;
 #[allow(deprecated)]
 pub use compat::{read_far, read_together, read_together_as};
@@ -30,7 +32,8 @@ pub use config::*;
 pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, Receipt};
 pub use error::{ClientError, CommitError, ConfigError, ConsumerError, GroupError, SendError, TransactionError};
 pub use hash::{Partitioner, key_hash, partition_for_key};
+pub use network::{BrokerStatus, ClientEvent, ClientEventKind, Monitor};
 pub use offsets::OffsetSpec;
 pub use origin::{ORIGIN_HEADER, OriginLookup, set_origin_lookup};
-pub use producer::{Delivery, Outcome, Producer, Record};
+pub use producer::{CustomPartitioner, Delivery, Outcome, Producer, QueueUsage, Record};
 pub use reader::{read_all, read_committed, read_identities, read_partitions, read_partitions_as, read_until_error};

@@ -15,11 +15,20 @@ use crate::error::ConfigError;
 /// The client library whose behaviour a client imitates. The defaults of settings do not depend on it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Library {
-    /// Kafka's Java client.
+    /// Kafka's Java client, which uses every protocol version that the brokers offer.
     #[default]
     Java,
+    /// Kafka's Java client 3.x, which knows only transactions version 1.
+    Java3,
     /// librdkafka, which underlies most clients in Python, Go, C#, Node.js and Rust.
     Librdkafka,
+}
+
+impl Library {
+    /// Whether the library uses transactions version 2 with brokers that have it (KIP-890).
+    pub fn supports_transactions_v2(self) -> bool {
+        self == Library::Java
+    }
 }
 
 impl FromStr for Library {
@@ -28,6 +37,7 @@ impl FromStr for Library {
     fn from_str(text: &str) -> Result<Self, ()> {
         match text {
             "java" => Ok(Library::Java),
+            "java-3" => Ok(Library::Java3),
             "librdkafka" => Ok(Library::Librdkafka),
             _ => Err(()),
         }
@@ -95,7 +105,7 @@ impl ClientConfig {
             connection_setup_timeout: settings.millis("socket.connection.setup.timeout.ms", 10_000)?,
             metadata_max_age: settings.millis("metadata.max.age.ms", 300_000)?,
             allow_auto_create_topics: settings.get("allow.auto.create.topics", true, "true or false")?,
-            library: settings.get("client.library", Library::Java, "java or librdkafka")?,
+            library: settings.get("client.library", Library::Java, "java, java-3 or librdkafka")?,
         })
     }
 }

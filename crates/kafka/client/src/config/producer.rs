@@ -7,7 +7,7 @@ use std::time::Duration;
 use trace::Name;
 use wire::batch::Compression;
 
-use super::{ClientConfig, Settings, value_error};
+use super::{ClientConfig, Library, Settings, value_error};
 use crate::error::ConfigError;
 use crate::hash::Partitioner;
 
@@ -66,6 +66,37 @@ pub struct ProducerFlaws {
     pub renews_epoch_within_transaction: bool,
 }
 
+/// The settings of a producer that only librdkafka has. They apply with [`Library::Librdkafka`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct LibrdkafkaProducerConfig {
+    /// `queue.buffering.max.messages`: the limit of records without an outcome.
+    pub max_queued_records: usize,
+    /// `batch.num.messages`.
+    pub max_batch_records: usize,
+    /// `sticky.partitioning.linger.ms`: the time for which records without a key go to one partition.
+    pub sticky_linger: Duration,
+    /// `topic.metadata.propagation.max.ms`: the time after which an unknown topic counts as nonexistent.
+    pub topic_propagation_timeout: Duration,
+    /// `enable.gapless.guarantee`: a batch that the broker rejects for good is a fatal error.
+    pub gapless: bool,
+}
+
+impl LibrdkafkaProducerConfig {
+    fn read(settings: &mut Settings) -> Result<Self, ConfigError> {
+        let max_queued_records = match settings.number("queue.buffering.max.messages", 100_000, 0..=i32::MAX as u64)? {
+            0 => usize::MAX,
+            limit => limit as usize,
+        };
+        Ok(Self {
+            max_queued_records,
+            max_batch_records: settings.number("batch.num.messages", 10_000, 1..=1_000_000)? as usize,
+            sticky_linger: settings.millis("sticky.partitioning.linger.ms", 10)?,
+            topic_propagation_timeout: settings.millis("topic.metadata.propagation.max.ms", 30_000)?,
+            gapless: settings.get("enable.gapless.guarantee", false, "true or false")?,
+        })
+    }
+}
+
 /// A producer's settings. [`ProducerConfig::default`] has Kafka's defaults.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProducerConfig {
@@ -81,7 +112,7 @@ pub struct ProducerConfig {
     pub linger: Duration,
     /// `compression.type`.
     pub compression: Compression,
-    /// `buffer.memory` in bytes.
+    /// `buffer.memory` in bytes. librdkafka's `queue.buffering.max.kbytes` counts only the records' values.
     pub buffer_memory: usize,
     /// `max.block.ms`.
     pub max_block: Duration,
@@ -101,6 +132,8 @@ pub struct ProducerConfig {
     pub partitioner: Partitioner,
     /// Whether a batch that gets `MESSAGE_TOO_LARGE` is split, as in Java. librdkafka fails it. Not a Kafka setting.
     pub splits_batches: bool,
+    /// Has librdkafka's defaults with every other library.
+    pub librdkafka: LibrdkafkaProducerConfig,
     /// The enabled flaws. Not a Kafka setting.
     pub flaws: ProducerFlaws,
 }
@@ -124,6 +157,12 @@ impl ProducerConfig {
             .ok_or_else(|| value_error("compression.type", &compression, "none, gzip, snappy, lz4 or zstd"))?;
         let linger = settings.millis("linger.ms", 0)?;
         let transactional_id: String = settings.get("transactional.id", String::new(), "a producer's name")?;
+        let is_librdkafka = client.library == Library::Librdkafka;
+        let librdkafka = if is_librdkafka {
+            LibrdkafkaProducerConfig::read(&mut settings)?
+        } else {
+            LibrdkafkaProducerConfig::read(&mut Settings::new(&BTreeMap::new()))?
+        };
         let mut config = Self {
             acks: settings.get("acks", Acks::All, "0, 1 or all")?,
             enable_idempotence: settings.get("enable.idempotence", true, "true or false")?,
@@ -136,8 +175,9 @@ impl ProducerConfig {
             retries: settings.number("retries", i32::MAX as u64, 0..=i32::MAX as u64)? as u32,
             delivery_timeout: settings.millis("delivery.timeout.ms", 120_000)?,
             max_in_flight: settings.number("max.in.flight.requests.per.connection", 5, 1..=i32::MAX as u64)? as usize,
-            partitioner: settings.get("partitioner", Partitioner::Murmur2, "murmur2_random or consistent_random")?,
-            splits_batches: true,
+            partitioner: settings.get("partitioner", Partitioner::Murmur2, Partitioner::NAMES)?,
+            splits_batches: !is_librdkafka,
+            librdkafka,
             transactional_id: (!transactional_id.is_empty()).then(|| Name::new(&transactional_id)),
             transaction_timeout: settings.millis("transaction.timeout.ms", 60_000)?,
             flaws: ProducerFlaws::default(),
@@ -147,10 +187,32 @@ impl ProducerConfig {
         if config.transactional_id.is_some() && !config.enable_idempotence {
             return Err(ConfigError::Conflict("transactional.id needs enable.idempotence, and acks=all"));
         }
-        resolve_delivery_timeout(&mut config, &settings)?;
+        if is_librdkafka {
+            resolve_librdkafka_limits(&mut config, &mut settings)?;
+        } else {
+            resolve_delivery_timeout(&mut config, &settings)?;
+        }
         settings.reject_unknown()?;
         Ok(config)
     }
+
+    #[inline]
+    pub(crate) fn is_librdkafka(&self) -> bool {
+        self.client.library == Library::Librdkafka
+    }
+}
+
+/// In librdkafka the delivery timeout may be shorter than the request timeout, and 0 disables it.
+fn resolve_librdkafka_limits(config: &mut ProducerConfig, settings: &mut Settings) -> Result<(), ConfigError> {
+    const MAX_KIBIBYTES: &str = "queue.buffering.max.kbytes";
+    if config.delivery_timeout.is_zero() {
+        config.delivery_timeout = Duration::from_millis(i64::MAX as u64);
+    }
+    let kibibytes = settings.number(MAX_KIBIBYTES, 1_048_576, 1..=i32::MAX as u64)?;
+    if settings.is_set(MAX_KIBIBYTES) || !settings.is_set("buffer.memory") {
+        config.buffer_memory = (kibibytes as usize).saturating_mul(1_024);
+    }
+    Ok(())
 }
 
 /// Disables idempotence if another setting rules it out. If it was enabled explicitly, that is an error (KIP-679).

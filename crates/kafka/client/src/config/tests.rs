@@ -1,5 +1,9 @@
 //! Tests the reading of settings.
 
+use assignor::Strategy;
+use trace::Name;
+use wire::batch::Compression;
+
 use super::*;
 
 fn settings(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
@@ -13,6 +17,15 @@ fn acks_1_disables_default_idempotence_but_conflicts_with_explicit_idempotence()
     let explicit = ProducerConfig::from_settings(&settings(&[("acks", "1"), ("enable.idempotence", "true")]));
     assert!(matches!(explicit, Err(ConfigError::Conflict(_))));
     assert!(ProducerConfig::default().enable_idempotence);
+}
+
+#[test]
+fn only_librdkafka_accepts_its_own_settings_and_a_delivery_timeout_of_0() {
+    for setting in [("delivery.timeout.ms", "0"), ("queue.buffering.max.kbytes", "1"), ("batch.num.messages", "1")] {
+        assert!(ProducerConfig::from_settings(&settings(&[setting])).is_err());
+        let config = ProducerConfig::from_settings(&settings(&[setting, ("client.library", "librdkafka")])).unwrap();
+        assert!(!config.delivery_timeout.is_zero());
+    }
 }
 
 #[test]

@@ -42,7 +42,9 @@ pub(crate) struct Batch {
     pub(crate) records: Vec<PendingRecord>,
     /// The bytes of `buffer.memory` that the batch holds.
     pub(crate) reserved: usize,
-    /// The time at which the first record was appended.
+    /// The size in bytes at which the batch is full.
+    capacity: usize,
+    /// The start of `delivery.timeout.ms`: the time of the first record, or with librdkafka of the last.
     pub(crate) created: Time,
     pub(crate) retries: u32,
     /// The end of the retry backoff.
@@ -87,6 +89,7 @@ impl Batch {
             queue,
             records: Vec::with_capacity(INITIAL_RECORDS),
             reserved,
+            capacity: reserved,
             created: now,
             retries: 0,
             not_before: Time::ZERO,
@@ -105,7 +108,7 @@ impl Batch {
     #[inline]
     pub(crate) fn has_room(&self, size: usize) -> bool {
         match &self.body {
-            Body::Open(builder) => builder.is_empty() || self.size() + size <= self.reserved,
+            Body::Open(builder) => builder.is_empty() || self.size() + size <= self.capacity,
             Body::Closed(_) => false,
         }
     }
@@ -113,7 +116,7 @@ impl Batch {
     #[inline]
     pub(crate) fn is_full(&self) -> bool {
         match &self.body {
-            Body::Open(_) => self.size() >= self.reserved,
+            Body::Open(_) => self.size() >= self.capacity,
             Body::Closed(_) => true,
         }
     }

@@ -168,9 +168,15 @@ impl ProducerCore {
         if failure.error == ErrorCode::MessageTooLarge && batch.records.len() > 1 && self.config.splits_batches {
             return self.split(id, failure.cause);
         }
+        if let Some(error) = self.fatal_error_of(id, failure.error) {
+            self.set_fatal_error(error, failure.cause, effects);
+            return self.fail_batch(id, Name::new(failure.error.name()), failure.cause, effects);
+        }
         let in_time = now < batch.created + self.config.delivery_timeout;
         if in_time && batch.retries < self.config.retries && self.can_retry(id, failure) {
             self.retry(now, id, failure.cause, random);
+        } else if !in_time && failure.error.retriable() && self.config.is_librdkafka() {
+            self.fail_batch(id, Name::new("DELIVERY_TIMEOUT"), failure.cause, effects);
         } else {
             self.fail_batch(id, Name::new(failure.error.name()), failure.cause, effects);
         }
@@ -237,7 +243,7 @@ impl ProducerCore {
     }
 
     /// Completes a batch without success: as failed if it is certainly in no log, otherwise as unknown.
-    fn fail_batch(&mut self, id: BatchId, error: Name, cause: EventId, effects: &mut Effects) {
+    pub(super) fn fail_batch(&mut self, id: BatchId, error: Name, cause: EventId, effects: &mut Effects) {
         let batch = &self.batches[&id];
         let (in_doubt, sequence_range, queue) = (batch.in_doubt(), batch.sequence_range, batch.queue);
         match (sequence_range, in_doubt) {

@@ -75,6 +75,8 @@ pub(crate) struct Effects {
     pub(crate) completed: Vec<CompletedBatch>,
     /// An event that showed the metadata to be stale.
     pub(crate) stale_metadata: Option<EventId>,
+    /// The producer's first fatal error, and the event that showed it.
+    pub(crate) fatal_error: Option<(Name, EventId)>,
 }
 
 /// The result of [`ProducerCore::ready_check`], like Java's `ReadyCheckResult`.
@@ -115,7 +117,7 @@ pub(super) struct PartitionQueue {
     pub(super) sequences: Sequences,
     /// The last batch, until it is full or sent, and the end of its `linger.ms`. Cached because the sender checks every
     /// queue on each wakeup.
-    lingering: Option<(BatchId, Time)>,
+    pub(super) lingering: Option<(BatchId, Time)>,
 }
 
 impl PartitionQueue {
@@ -125,7 +127,7 @@ impl PartitionQueue {
     }
 
     /// Stops appending to this batch.
-    fn close(&mut self, id: BatchId) {
+    pub(super) fn close(&mut self, id: BatchId) {
         self.lingering.take_if(|(lingering, _)| *lingering == id);
     }
 }
@@ -154,7 +156,9 @@ pub(crate) struct ProducerCore {
     pub(super) requests: Map<RequestId, Vec<(usize, BatchId)>>,
     next_request: RequestId,
     pub(super) free_memory: usize,
-    records: usize,
+    pub(super) records: usize,
+    /// The error after which librdkafka sends nothing more.
+    pub(super) fatal_error: Option<Name>,
     pub(super) id_and_epoch: Option<ProducerIdAndEpoch>,
     /// The queues whose sequenced batches get new sequence numbers under the next epoch.
     pub(super) to_renumber: Map<usize, InDoubtPolicy>,
@@ -183,6 +187,7 @@ impl ProducerCore {
             requests: Map::new(),
             next_request: 0,
             records: 0,
+            fatal_error: None,
             id_and_epoch: None,
             to_renumber: Map::new(),
             next_queue: 0,
@@ -248,7 +253,7 @@ impl ProducerCore {
         }
     }
 
-    fn queue(&mut self, partition: Partition) -> usize {
+    pub(super) fn queue(&mut self, partition: Partition) -> usize {
         let known = self
             .queue_indexes
             .get(&partition.topic)
@@ -284,13 +289,17 @@ impl ProducerCore {
             return Err(AppendError::BufferFull);
         }
         self.free_memory -= reserved;
+        Ok(self.add_batch(queue, reserved, now))
+    }
+
+    pub(super) fn add_batch(&mut self, queue: usize, capacity: usize, now: Time) -> BatchId {
         let id = self.next_batch;
         self.next_batch += BATCH_ID_STRIDE;
         let factor = self.ratios.factor(self.queues[queue].partition.topic);
-        self.batches.insert(id, Batch::new(queue, reserved, now, self.config.compression, factor));
+        self.batches.insert(id, Batch::new(queue, capacity, now, self.config.compression, factor));
         self.queues[queue].waiting.push_back(id);
         self.queues[queue].lingering = Some((id, now + self.config.linger));
-        Ok(id)
+        id
     }
 
     /// Whether InitProducerId must be sent.
@@ -310,7 +319,7 @@ impl ProducerCore {
     /// (KIP-360).
     pub(crate) fn bump_epoch_if_needed(&mut self) -> Option<(ProducerIdAndEpoch, Effects)> {
         // Only the coordinator may bump a transactional producer's epoch.
-        let current = self.id_and_epoch.filter(|_| self.txn_partitions.is_none())?;
+        let current = self.id_and_epoch.filter(|_| self.txn_partitions.is_none() && self.fatal_error.is_none())?;
         for (queue_index, queue) in self.queues.iter_mut().enumerate() {
             if queue.sequenced.is_empty() && !queue.sequences.try_resolve() {
                 self.to_renumber.entry(queue_index).or_insert(InDoubtPolicy::ReportUnknown);
@@ -495,7 +504,7 @@ impl ProducerCore {
         // determines their outcome.
         let awaits_renumbering =
             self.to_renumber.contains_key(&queue_index) && (self.txn_partitions.is_none() || sequenced_batch.is_none());
-        if is_muted || self.needs_producer_id() || awaits_renumbering {
+        if is_muted || self.needs_producer_id() || awaits_renumbering || self.fatal_error.is_some() {
             return false;
         }
         if self.txn_partitions.as_ref().is_some_and(|txn_partitions| !txn_partitions.contains(&queue.partition)) {
@@ -503,8 +512,9 @@ impl ProducerCore {
         }
         let Some(id_and_epoch) = self.id_and_epoch else { return true };
         if let Some(id) = sequenced_batch {
-            // Retries are sent one at a time, each after all earlier sequence numbers have completed.
-            queue.sequenced.first() == Some(&id)
+            // Retries are sent one at a time, each after all earlier sequence numbers have completed. librdkafka also
+            // waits for the responses to later batches, which it would otherwise mistake for a lost sequence.
+            queue.sequenced.first() == Some(&id) && (queue.in_flight == 0 || !self.config.is_librdkafka())
         } else {
             // Send no new batch while batches of another epoch are incomplete, or earlier sequence numbers are
             // unresolved.

@@ -5,8 +5,10 @@ mod completion;
 mod compression_ratio;
 mod core;
 mod incomplete;
+mod librdkafka;
 #[cfg(test)]
 mod model;
+mod record;
 mod sender;
 mod sequences;
 mod split;
@@ -19,7 +21,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use host::{Address, BoxFuture, Host, LocalBoxFuture, Notify, Task, Time};
 use sorted::Map;
 use tokio::sync::{Mutex, mpsc, oneshot};
@@ -27,6 +28,10 @@ use trace::{EventId, EventKind, Name, Partition, RecordText, Text};
 
 use self::batch::PendingRecord;
 use self::core::{AppendError, CompletedBatch, Effects, ProducerCore};
+use self::librdkafka::Topics;
+pub use self::librdkafka::{CustomPartitioner, QueueUsage};
+pub(crate) use self::record::RecordBody;
+pub use self::record::{Delivery, Outcome, Record};
 use self::sender::{Completion, ProducerIdRequest};
 use self::transactions::TransactionManager;
 use crate::config::ProducerConfig;
@@ -34,101 +39,6 @@ use crate::consumer::{CommitOffset, GroupMetadata};
 use crate::error::{SendError, TransactionError};
 use crate::hash::key_hash;
 use crate::network::{Network, timeout_at};
-
-/// A record to send, like Java's `ProducerRecord`.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Record {
-    /// The destination topic.
-    pub topic: Name,
-    /// An explicit partition. With `None` the key's hash decides or, without a key, the sticky partitioner.
-    pub partition: Option<i32>,
-    /// The key; `None` for a null key.
-    pub key: Option<Bytes>,
-    /// The value; `None` for a null value.
-    pub value: Option<Bytes>,
-    /// The headers. The producer appends the origin header, replacing any header of that name.
-    pub headers: Vec<(String, Option<Bytes>)>,
-    /// The client's own number for the record, from 0. Not Kafka's idempotence sequence number.
-    pub sequence: u64,
-    /// The event that made the client send the record.
-    pub cause: EventId,
-}
-
-impl Record {
-    /// Creates a record without a key, value or headers.
-    pub fn new(topic: impl Into<Name>, sequence: u64) -> Record {
-        let topic = topic.into();
-        Record { topic, partition: None, key: None, value: None, headers: Vec::new(), sequence, cause: EventId::ROOT }
-    }
-
-    /// Sets the key.
-    #[must_use]
-    pub fn key(mut self, key: impl Into<Bytes>) -> Record {
-        self.key = Some(key.into());
-        self
-    }
-
-    /// Sets the value.
-    #[must_use]
-    pub fn value(mut self, value: impl Into<Bytes>) -> Record {
-        self.value = Some(value.into());
-        self
-    }
-
-    /// Sets an explicit partition.
-    #[must_use]
-    pub fn partition(mut self, partition: i32) -> Record {
-        self.partition = Some(partition);
-        self
-    }
-
-    /// Sets the event that caused the send.
-    #[must_use]
-    pub fn cause(mut self, cause: EventId) -> Record {
-        self.cause = cause;
-        self
-    }
-}
-
-/// The borrowed contents of a record being appended to a batch.
-pub(crate) struct RecordBody<'a> {
-    pub(crate) key: Option<&'a [u8]>,
-    pub(crate) value: Option<&'a [u8]>,
-    pub(crate) headers: &'a [(String, Option<Bytes>)],
-}
-
-/// The final result of sending a record.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Outcome {
-    /// The record was acknowledged.
-    Acked {
-        /// The record's offset; -1 with acks=0, or if the broker recognized a duplicate but no longer knows its offset.
-        offset: i64,
-    },
-    /// The record is certainly not in the log.
-    Failed {
-        /// The error's name.
-        error: Name,
-    },
-    /// The record may or may not be in the log.
-    Unknown {
-        /// The error's name.
-        error: Name,
-    },
-}
-
-/// The delivery report for one record.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Delivery {
-    /// The partition that the record was sent to.
-    pub partition: Partition,
-    /// The record's [`Record::sequence`].
-    pub sequence: u64,
-    /// Whether the record was written.
-    pub outcome: Outcome,
-    /// The `RecordAcked`, `RecordFailed` or `RecordUnknown` event.
-    pub cause: EventId,
-}
 
 /// A Kafka producer. Every record gets exactly one outcome, as an event and, on request, as a [`Delivery`].
 ///
@@ -154,6 +64,9 @@ struct Shared {
     waiters: Cell<u32>,
     flushes_in_progress: Cell<u32>,
     sticky: RefCell<Map<Name, StickyPartition>>,
+    /// librdkafka's partitioning, with the records that wait for metadata.
+    topics: RefCell<Topics>,
+    custom_partitioner: RefCell<Option<Rc<CustomPartitioner>>>,
     listeners: RefCell<Vec<mpsc::UnboundedSender<Delivery>>>,
     /// The event of the last response or failure handled.
     last_cause: Cell<EventId>,
@@ -188,6 +101,8 @@ impl Producer {
             waiters: Cell::new(0),
             flushes_in_progress: Cell::new(0),
             sticky: RefCell::default(),
+            topics: RefCell::default(),
+            custom_partitioner: RefCell::default(),
             listeners: RefCell::default(),
             last_cause: Cell::new(EventId::ROOT),
             closed: Cell::new(false),
@@ -199,6 +114,7 @@ impl Producer {
     }
 
     /// Appends a record to a batch. Waits up to `max.block.ms` in total for the topic's metadata and for buffer memory.
+    /// librdkafka waits only for the latter.
     ///
     /// # Errors
     /// If the record is not accepted. It is then traced as sent and failed, with partition -1 if none was chosen.
@@ -211,13 +127,16 @@ impl Producer {
     #[must_use]
     pub fn try_send(&self, topic: Name, sequence: u64, key: &[u8], value: &[u8]) -> bool {
         let shared = &self.shared;
+        if shared.config.is_librdkafka() {
+            return shared.try_enqueue(Record::new(topic, sequence).key(key.to_vec()).value(value.to_vec()));
+        }
         let count = shared.network.with_metadata(|metadata| metadata.partition_count(topic));
         let Some(count) = count.filter(|_| shared.waiters.get() == 0) else { return false };
         let hash = key_hash(key);
         let partition = Partition { topic, index: shared.config.partitioner.choose_hashed(key, hash, count) };
         let body = RecordBody { key: Some(key), value: Some(value), headers: &[] };
         let mut pending = PendingRecord { sequence, report: None };
-        matches!(shared.try_append(partition, &body, hash, EventId::ROOT, &mut pending), Some(Ok(())))
+        matches!(shared.try_append(partition, &body, None, hash, EventId::ROOT, &mut pending), Some(Ok(())))
     }
 
     /// Like [`Producer::send`], but returns a receiver for the record's delivery report.
@@ -287,7 +206,13 @@ impl Producer {
 
     /// How many records have no outcome yet.
     pub fn in_flight(&self) -> usize {
-        self.shared.core.borrow().records()
+        self.shared.queue_usage().records
+    }
+
+    /// The error after which the producer accepts no more records, if there was one.
+    pub fn fatal_error(&self) -> Option<Name> {
+        let transactions = self.shared.transactions.as_ref();
+        self.shared.core.borrow().fatal_error.or_else(|| transactions?.fatal_error())
     }
 
     /// Sends lingering batches immediately, and waits until every record sent so far has its outcome.
@@ -304,7 +229,9 @@ impl Producer {
             self.shared.closed.set(true);
             let deadline = self.shared.host.now() + timeout;
             if timeout_at(&self.shared.host, deadline, self.shared.flush()).await.is_none() {
-                let effects = self.shared.core.borrow_mut().abort(Name::new("PRODUCER_CLOSED"));
+                let error = Name::new("PRODUCER_CLOSED");
+                let mut effects = self.shared.core.borrow_mut().abort(error);
+                self.shared.fail_unassigned(error, &mut effects);
                 self.shared.apply_effects(effects);
             }
         })
@@ -357,23 +284,34 @@ impl Drop for WaiterGuard<'_> {
 
 impl Shared {
     async fn send(&self, record: Record, report: Option<oneshot::Sender<Delivery>>) -> Result<(), SendError> {
+        if self.config.is_librdkafka() {
+            return Box::pin(self.enqueue_when_room(record, report)).await;
+        }
         let deadline = self.host.now() + self.config.max_block;
-        let Record { topic, partition, key, value, headers, sequence, cause } = record;
-        let key_hash = key.as_deref().map_or(0, key_hash);
-        let body = RecordBody { key: key.as_deref(), value: value.as_deref(), headers: &headers };
-        let mut pending = PendingRecord { sequence, report };
-        let mut target = Partition { topic, index: partition.unwrap_or(-1) };
-        let failure = match self.choose_partition(&mut target, &body, cause, deadline).await {
+        let mut pending = PendingRecord { sequence: record.sequence, report };
+        let mut target = Partition { topic: record.topic, index: record.partition.unwrap_or(-1) };
+        let failure = match self.choose_partition(&mut target, &record.body(), record.cause, deadline).await {
             Err(error) => error,
-            Ok(()) => match self.append(target, &body, key_hash, cause, &mut pending, deadline).await {
+            Ok(()) => match self.append(target, &record, &mut pending, deadline).await {
                 Ok(()) => return Ok(()),
                 Err(error) => error,
             },
         };
-        let sent = self.emit_sent(cause, target, sequence, key_hash, &body);
-        let outcome = Outcome::Failed { error: failure.name() };
-        self.report_outcomes(CompletedBatch { partition: target, records: vec![pending], outcome, cause: sent });
+        self.report_outcomes(self.fail_record(target, &record, pending, failure.name()));
         Err(failure)
+    }
+
+    /// Traces a record that is in no batch as sent, and returns its failure for reporting.
+    fn fail_record(
+        &self,
+        partition: Partition,
+        record: &Record,
+        pending: PendingRecord,
+        error: Name,
+    ) -> CompletedBatch {
+        let key_hash = record.key.as_deref().map_or(0, key_hash);
+        let cause = self.emit_sent(record.cause, partition, record.sequence, key_hash, &record.body());
+        CompletedBatch { partition, records: vec![pending], outcome: Outcome::Failed { error }, cause }
     }
 
     /// Waits for the topic's metadata and, if `target` has no partition index, fills one in.
@@ -446,14 +384,13 @@ impl Shared {
     async fn append(
         &self,
         partition: Partition,
-        body: &RecordBody<'_>,
-        key: u32,
-        cause: EventId,
+        record: &Record,
         pending: &mut PendingRecord,
         deadline: Time,
     ) -> Result<(), SendError> {
+        let (body, key, cause) = (&record.body(), record.key.as_deref().map_or(0, key_hash), record.cause);
         if self.waiters.get() == 0
-            && let Some(result) = self.try_append(partition, body, key, cause, pending)
+            && let Some(result) = self.try_append(partition, body, record.timestamp, key, cause, pending)
         {
             return result;
         }
@@ -466,7 +403,7 @@ impl Shared {
             let _lock = self.waiter_queue.lock().await;
             loop {
                 let progress = self.progress.notified();
-                if let Some(result) = self.try_append(partition, body, key, cause, pending) {
+                if let Some(result) = self.try_append(partition, body, record.timestamp, key, cause, pending) {
                     return result;
                 }
                 progress.await;
@@ -485,6 +422,7 @@ impl Shared {
         &self,
         partition: Partition,
         body: &RecordBody<'_>,
+        timestamp: Option<i64>,
         key: u32,
         cause: EventId,
         pending: &mut PendingRecord,
@@ -498,7 +436,8 @@ impl Shared {
         let sequence = pending.sequence;
         let record = PendingRecord { sequence, report: pending.report.take() };
         let mut core = self.core.borrow_mut();
-        let result = core.append(self.host.now(), self.host.wall(), partition, body, record);
+        let result =
+            core.append(self.host.now(), timestamp.unwrap_or_else(|| self.host.wall()), partition, body, record);
         let appended = match result {
             Ok(appended) => appended,
             Err((error, returned)) => {
@@ -541,6 +480,9 @@ impl Shared {
 
     async fn flush(&self) {
         let _flush = FlushGuard::begin(self);
+        while !self.topics.borrow().is_empty() {
+            self.progress.notified().await;
+        }
         let bound = self.core.borrow().next_batch();
         loop {
             let progress = self.progress.notified();
@@ -565,6 +507,9 @@ impl Shared {
         };
         let first_error = effects.completed.iter().find_map(error_of);
         effects.completed.into_iter().for_each(|completed| self.report_outcomes(completed));
+        if let Some((error, cause)) = effects.fatal_error {
+            self.on_fatal_error(error, cause);
+        }
         if let Some(error) = first_error {
             self.fail_transaction(error);
         }

@@ -183,7 +183,12 @@ impl Model {
         let partition = Partition::new("t", index % PARTITIONS);
         let body = RecordBody { key: None, value: Some(b"value"), headers: &[] };
         let pending = PendingRecord { sequence: self.next_sequence, report: None };
-        if let Ok(appended) = self.core.append(self.now, 0, partition, &body, pending) {
+        let appended = if self.core.config.is_librdkafka() {
+            Ok(self.core.append_accepted(self.now, 0, partition, &body, pending))
+        } else {
+            self.core.append(self.now, 0, partition, &body, pending)
+        };
+        if let Ok(appended) = appended {
             let event = self.event();
             self.core.update_batch_cause(appended.batch, event);
             self.sent.insert(self.next_sequence, partition);
@@ -218,7 +223,7 @@ impl Model {
         }
     }
 
-    fn report_outcomes(&mut self, effects: Effects) {
+    pub(super) fn report_outcomes(&mut self, effects: Effects) {
         for completed in effects.completed {
             let partition = completed.partition;
             for (record, outcome) in completed.into_outcomes() {

@@ -13,7 +13,7 @@ use super::completion::PartitionResponse;
 use super::core::{Cluster, ProduceRequestPlan, RequestId};
 use super::sequences::ProducerIdAndEpoch;
 use crate::config::Acks;
-use crate::network::{Failure, Network, Reply, topic_name};
+use crate::network::{Failure, Network, Reply, ResponseTimeout, topic_name};
 use crate::race::race;
 
 /// A finished request.
@@ -148,6 +148,7 @@ impl Shared {
         if self.host.buggify("client/asks-for-metadata", self.last_cause.get()) {
             self.network.request_refresh_once(self.last_cause.get());
         }
+        let unassigned_expiry = self.serve_unassigned(now);
         let expired = self.core.borrow_mut().expire(now);
         self.apply_effects(expired);
         let bumped = self.core.borrow_mut().bump_epoch_if_needed();
@@ -162,7 +163,7 @@ impl Shared {
             self.core.borrow_mut().reset_sequences_of_missing_topics(&view);
         }
         let mut ready_check = self.core.borrow().ready_check(now, &view);
-        let mut wake_at = producer_id_retry_at;
+        let mut wake_at = producer_id_retry_at.min(unassigned_expiry);
         let mut has_work = false;
         for (broker, cause) in std::mem::take(&mut ready_check.ready_nodes) {
             if !self.network.ready(broker, cause)
@@ -250,7 +251,14 @@ impl Shared {
             .into();
         let shared = self.clone();
         let callback = Box::new(move |result| shared.push_completion(Completion::Produce(id, result)));
-        let sent = self.network.send(broker, cause, &request, self.config.acks != Acks::None, callback);
+        let response_timeout = match self.config.acks {
+            Acks::None => ResponseTimeout::NoResponse,
+            _ if self.config.is_librdkafka() => {
+                ResponseTimeout::AtMost(self.core.borrow().request_timeout(id, self.host.now()))
+            }
+            _ => ResponseTimeout::Default,
+        };
+        let sent = self.network.send_with_timeout(broker, cause, &request, response_timeout, callback);
         self.core.borrow_mut().on_request_sent(id, &sent);
     }
 }

@@ -8,7 +8,7 @@ use wire::kafka::ErrorCode;
 use super::Outcome;
 use super::model::{InjectedError, Model, config};
 use super::sequences::ProducerIdAndEpoch;
-use crate::config::{ProducerConfig, ProducerFlaws};
+use crate::config::{Library, ProducerConfig, ProducerFlaws};
 
 /// A model in which records 0 and 1 are in the log of partitions 0 and 1.
 fn model() -> Model {
@@ -360,6 +360,17 @@ proptest! {
     #[test]
     fn order_and_outcomes_stay_correct_under_random_faults(actions in prop::collection::vec(any::<(u8, u8)>(), 0..200)) {
         assert_invariants_after(&actions, config(true));
+    }
+
+    #[test]
+    fn with_librdkafka_no_sequence_counts_as_lost_while_the_log_is_intact(actions in prop::collection::vec(any::<(u8, u8)>(), 0..120)) {
+        let mut config = ProducerConfig { splits_batches: false, ..config(true) };
+        config.client.library = Library::Librdkafka;
+        let mut model = Model::new(config);
+        actions.iter().for_each(|(choice, argument)| apply_action(&mut model, *choice, *argument));
+        model.run_to_completion();
+        model.assert_invariants(true);
+        prop_assert_ne!(model.core.fatal_error, Some(Name::new(ErrorCode::OutOfOrderSequenceNumber.name())));
     }
 
     #[test]

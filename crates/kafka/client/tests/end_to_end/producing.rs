@@ -327,3 +327,51 @@ fn identical_runs_have_the_same_fingerprint() {
     };
     assert_eq!(run(), run());
 }
+
+fn librdkafka_producer(host: &host::Host, delivery_timeout: Duration) -> Producer {
+    let client = client::ClientConfig { library: client::Library::Librdkafka, ..client_config() };
+    Producer::new(host.clone(), bootstrap(), ProducerConfig { client, delivery_timeout, ..ProducerConfig::default() })
+}
+
+#[test]
+fn with_librdkafka_a_topic_without_metadata_delays_no_send_and_its_records_time_out() {
+    simulate(1, |world, _| async move {
+        on_client(&world, |host| async move {
+            let (producer, start) = (librdkafka_producer(&host, 2 * SECOND), host.now());
+            let missing = producer.send_reported(Record::new("missing", 0)).await.unwrap();
+            assert_eq!(send(&producer, 1).await, Outcome::Acked { offset: 0 });
+            assert!(host.now() < start + SECOND);
+            assert_eq!(missing.await.unwrap().outcome, Outcome::Failed { error: Name::new("DELIVERY_TIMEOUT") });
+            assert_eq!((host.now() - start).as_secs(), 2);
+        })
+        .await;
+    });
+}
+
+#[test]
+fn with_librdkafka_a_topic_that_is_still_unknown_after_30_seconds_is_rejected() {
+    simulate(1, |world, _| async move {
+        on_client(&world, |host| async move {
+            let producer = librdkafka_producer(&host, 300 * SECOND);
+            let delivery = producer.send_reported(Record::new("missing", 0)).await.unwrap().await.unwrap();
+            assert_eq!(delivery.outcome, Outcome::Failed { error: Name::new("UNKNOWN_TOPIC_OR_PARTITION") });
+            assert_eq!(producer.send(Record::new("missing", 1)).await, Err(SendError::Metadata(Name::new("missing"))));
+        })
+        .await;
+    });
+}
+
+#[test]
+fn with_librdkafka_a_custom_partitioner_chooses_the_partition_of_a_record_with_a_key() {
+    simulate(3, |world, fake| async move {
+        on_client(&world, |host| async move {
+            let producer = librdkafka_producer(&host, 2 * SECOND);
+            producer.set_partitioner(Rc::new(|_, key, count, _| count - 1 + i32::from(key == Some(b"beyond"))));
+            send(&producer, 0).await;
+            let rejected = producer.send(record(1).key(b"beyond".as_slice())).await;
+            assert_eq!(rejected, Err(SendError::NoPartition(Partition::new("t", 3))));
+        })
+        .await;
+        assert_eq!(fake.values(2), ["value 0"]);
+    });
+}

@@ -1,21 +1,22 @@
 //! The producers that pass delivery reports to a [`ProducerContext`], either when polled or automatically.
 
-use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::fmt;
 use std::marker::PhantomData;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use send_wrapper::SendWrapper;
 
-use super::inner::{ProducerInner, SendResult};
-use super::{DefaultProducerContext, NoCustomPartitioner, Partitioner, Producer, ProducerContext, Transacting};
-use crate::simulated::blocking::block_on;
+use super::inner::ProducerHandle;
+use super::{
+    DefaultProducerContext, NoCustomPartitioner, Partitioner, Producer, ProducerContext, PurgeConfig, Transacting,
+};
+use crate::simulated::blocking::can_block;
 use crate::simulated::client::Client;
 use crate::simulated::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext};
-use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
+use crate::simulated::error::{KafkaError, KafkaResult};
 use crate::simulated::message::{BorrowedMessage, OwnedHeaders, OwnedMessage, Timestamp, ToBytes};
-use crate::simulated::node;
 use crate::simulated::util::{IntoOpaque, Timeout};
 
 /// A delivery report: the record with its partition and offset, or the error with the record. After some errors, such
@@ -33,7 +34,7 @@ pub struct BaseRecord<'a, K: ToBytes + ?Sized = (), P: ToBytes + ?Sized = (), D:
     pub payload: Option<&'a P>,
     /// The record's key, or `None` for null.
     pub key: Option<&'a K>,
-    /// The timestamp in milliseconds. The simulated client writes the time of sending instead.
+    /// The timestamp in milliseconds since the Unix epoch. With `None` or 0, the time of sending.
     pub timestamp: Option<i64>,
     /// The record's headers, if any.
     pub headers: Option<OwnedHeaders>,
@@ -78,12 +79,24 @@ impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized, D: IntoOpaque> BaseRecord<'a,
         BaseRecord { headers: Some(headers), ..self }
     }
 
-    fn message(&self) -> OwnedMessage {
+    /// Sets the destination topic.
+    #[must_use]
+    pub fn topic(self, topic: &'a str) -> Self {
+        BaseRecord { topic, ..self }
+    }
+
+    /// Sets the value that is passed back with the delivery report.
+    #[must_use]
+    pub fn delivery_opaque(self, delivery_opaque: D) -> Self {
+        BaseRecord { delivery_opaque, ..self }
+    }
+
+    pub(super) fn message(&self, timestamp: Timestamp) -> OwnedMessage {
         OwnedMessage::new(
             self.payload.map(|payload| payload.to_bytes().to_vec()),
             self.key.map(|key| key.to_bytes().to_vec()),
             self.topic.to_owned(),
-            self.timestamp.map_or_else(Timestamp::now, Timestamp::CreateTime),
+            timestamp,
             self.partition.unwrap_or(-1),
             0,
             self.headers.clone(),
@@ -101,32 +114,22 @@ impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> BaseRecord<'a, K, P, ()> {
 /// The error of `send`, which returns the record to the caller.
 type RejectedRecord<'a, K, P, D> = (KafkaError, BaseRecord<'a, K, P, D>);
 
-/// A delivery report that has not been passed to the context yet.
-type Report<D> = (SendResult, OwnedMessage, D);
-
-fn report<C: ProducerContext<Part>, Part: Partitioner>(
-    context: &C,
-    (outcome, message, opaque): Report<C::DeliveryOpaque>,
-) {
-    let result = match outcome {
-        Ok((partition, offset)) => Ok(BorrowedMessage::sent(message.set_partition(partition).set_offset(offset))),
-        Err(code) => Err((KafkaError::MessageProduction(code), BorrowedMessage::sent(message))),
-    };
-    context.delivery(&result, opaque);
-}
-
-type Reports<D> = Rc<RefCell<VecDeque<Report<D>>>>;
-
-/// A low-level producer. Call [`BaseProducer::poll`] regularly to receive delivery reports.
+/// A low-level producer. Call [`BaseProducer::poll`] regularly to receive delivery reports. Dropping the producer purges
+/// its records, so call [`Producer::flush`] first.
 pub struct BaseProducer<C = DefaultProducerContext, Part = NoCustomPartitioner>
 where
     Part: Partitioner,
     C: ProducerContext<Part> + 'static,
 {
+    inner: SendWrapper<ProducerHandle>,
     client: Client<C>,
-    inner: SendWrapper<ProducerInner>,
-    reports: SendWrapper<Reports<C::DeliveryOpaque>>,
     marker: PhantomData<fn() -> Part>,
+}
+
+impl<C: ProducerContext<Part> + 'static, Part: Partitioner> fmt::Debug for BaseProducer<C, Part> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BaseProducer").finish_non_exhaustive()
+    }
 }
 
 impl FromClientConfig for BaseProducer<DefaultProducerContext> {
@@ -137,8 +140,16 @@ impl FromClientConfig for BaseProducer<DefaultProducerContext> {
 
 impl<C: ProducerContext<Part> + 'static, Part: Partitioner> FromClientConfigAndContext<C> for BaseProducer<C, Part> {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self> {
-        let (client, inner) = (Client::new(config, context)?, SendWrapper::new(ProducerInner::new(config)?));
-        Ok(BaseProducer { client, inner, reports: SendWrapper::new(Reports::default()), marker: PhantomData })
+        let client = Client::new(config, context)?;
+        let inner = ProducerHandle::new(config, &client)?;
+        let context = client.context().clone();
+        if context.get_custom_partitioner().is_some() {
+            inner.kafka().set_partitioner(Rc::new(move |topic, key, count, is_available| {
+                let partitioner = context.get_custom_partitioner().expect("the context keeps its custom partitioner");
+                partitioner.partition(topic.as_str(), key, count, is_available)
+            }));
+        }
+        Ok(BaseProducer { inner: SendWrapper::new(inner), client, marker: PhantomData })
     }
 }
 
@@ -146,7 +157,8 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part
     /// Queues a record for sending. The context receives the delivery report during a later `poll` or `flush`.
     ///
     /// # Errors
-    /// If the queue is full.
+    /// If the queue is full, the record is too large, its topic or partition is known not to exist, no transaction is
+    /// open, or the producer has a fatal error.
     #[allow(clippy::result_large_err, reason = "rdkafka's interface")]
     pub fn send<'a, K, P>(
         &self,
@@ -156,50 +168,28 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
     {
-        let reports = Reports::clone(&self.reports);
-        self.enqueue(record, move |report| reports.borrow_mut().push_back(report))
+        let timestamp = record.timestamp.filter(|timestamp| *timestamp != 0);
+        let set_callback =
+            match self.inner.send(record.message(timestamp.map_or_else(Timestamp::now, Timestamp::CreateTime))) {
+                Ok(set_callback) => set_callback,
+                Err(error) => return Err((error, record)),
+            };
+        let (context, opaque) = (self.client.context().clone(), record.delivery_opaque);
+        set_callback(Box::new(move |message, error| {
+            let message = BorrowedMessage::sent(message);
+            let result = match error {
+                None => Ok(message),
+                Some(code) => Err((KafkaError::MessageProduction(code), message)),
+            };
+            context.delivery(&result, opaque);
+        }));
+        Ok(())
     }
 
-    /// Queues a record, and calls `on_delivery` with its delivery report.
-    #[allow(clippy::result_large_err, reason = "rdkafka's interface")]
-    fn enqueue<'a, K, P>(
-        &self,
-        record: BaseRecord<'a, K, P, C::DeliveryOpaque>,
-        on_delivery: impl FnOnce(Report<C::DeliveryOpaque>) + 'static,
-    ) -> Result<(), RejectedRecord<'a, K, P, C::DeliveryOpaque>>
-    where
-        K: ToBytes + ?Sized,
-        P: ToBytes + ?Sized,
-    {
-        let message = record.message();
-        match self.inner.send(&message) {
-            Err(error) => Err((error, record)),
-            Ok(outcome) => {
-                let opaque = record.delivery_opaque;
-                self.inner.spawn(async move { on_delivery((outcome.await, message, opaque)) });
-                Ok(())
-            }
-        }
-    }
-
-    /// Passes pending delivery reports to the context, waiting up to `timeout` for the first. Blocks.
+    /// Passes delivery reports and errors to the context, for the whole of `timeout`. Blocks.
+    #[track_caller]
     pub fn poll<T: Into<Timeout>>(&self, timeout: T) {
-        let (host, timeout) = (node::host(), timeout.into().duration());
-        let first_report = async {
-            while self.reports.borrow().is_empty() && self.inner.in_flight() > 0 {
-                host.sleep(std::time::Duration::from_millis(1)).await;
-            }
-        };
-        if self.reports.borrow().is_empty() && !timeout.is_zero() {
-            let _ = block_on(host.timeout(timeout, first_report));
-        }
-        self.report_all();
-    }
-
-    fn report_all(&self) {
-        while let Some(next) = { self.reports.borrow_mut().pop_front() } {
-            report::<C, Part>(self.client.context(), next);
-        }
+        self.inner.poll(timeout.into().duration());
     }
 }
 
@@ -209,21 +199,29 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> Producer<C, Part> fo
     }
 
     fn transacting(&self) -> Transacting<'_> {
-        Transacting::new(&self.inner)
+        Transacting(&self.inner)
     }
 
     fn in_flight_count(&self) -> i32 {
-        i32::try_from(self.inner.in_flight() + self.reports.borrow().len()).unwrap_or(i32::MAX)
+        i32::try_from(self.inner.in_flight()).unwrap_or(i32::MAX)
     }
 
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
-        let is_done = block_on(self.inner.flush(timeout.into().duration()));
-        self.report_all();
-        if is_done { Ok(()) } else { Err(KafkaError::Flush(RDKafkaErrorCode::OperationTimedOut)) }
+        self.inner.flush(timeout.into().duration())
+    }
+
+    fn purge(&self, flags: PurgeConfig) {
+        if flags.queue {
+            self.inner.kafka().purge_queue();
+        }
+        if flags.inflight {
+            self.inner.kafka().purge_in_flight();
+        }
     }
 }
 
 /// A producer that passes delivery reports to its context without being polled. Clones share the same producer.
+/// Dropping the last one purges the records that have no delivery report within up to 100 ms.
 pub struct ThreadedProducer<C, Part: Partitioner = NoCustomPartitioner>
 where
     C: ProducerContext<Part> + 'static,
@@ -243,7 +241,9 @@ where
     Part: Partitioner,
 {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self> {
-        Ok(ThreadedProducer { producer: Arc::new(BaseProducer::from_config_and_context(config, context)?) })
+        let producer = BaseProducer::from_config_and_context(config, context)?;
+        producer.inner.start_polling();
+        Ok(ThreadedProducer { producer: Arc::new(producer) })
     }
 }
 
@@ -251,7 +251,8 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> ThreadedProducer<C, 
     /// Queues a record for sending. The context receives the delivery report automatically.
     ///
     /// # Errors
-    /// If the queue is full.
+    /// If the queue is full, the record is too large, its topic or partition is known not to exist, no transaction is
+    /// open, or the producer has a fatal error.
     #[allow(clippy::result_large_err, reason = "rdkafka's interface")]
     pub fn send<'a, K, P>(
         &self,
@@ -261,12 +262,13 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> ThreadedProducer<C, 
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
     {
-        let context = self.producer.client.context().clone();
-        self.producer.enqueue(record, move |outcome| report::<C, Part>(&context, outcome))
+        self.producer.send(record)
     }
 
-    /// Does nothing: the simulated producer does not need to be polled.
-    pub fn poll<T: Into<Timeout>>(&self, _: T) {}
+    /// Like [`BaseProducer::poll`], but not needed. Returns immediately in a task that cannot block.
+    pub fn poll<T: Into<Timeout>>(&self, timeout: T) {
+        self.producer.poll(if can_block() { timeout.into() } else { Duration::ZERO.into() });
+    }
 }
 
 impl<C: ProducerContext<Part> + 'static, Part: Partitioner> Producer<C, Part> for ThreadedProducer<C, Part> {
@@ -284,6 +286,10 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> Producer<C, Part> fo
 
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
         self.producer.flush(timeout)
+    }
+
+    fn purge(&self, flags: PurgeConfig) {
+        self.producer.purge(flags);
     }
 }
 

@@ -1,24 +1,23 @@
 //! The asynchronous producer, which returns each delivery result as a future.
 
+use std::error::Error;
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures_channel::oneshot::Canceled;
-use host::LocalBoxFuture;
+use futures_channel::oneshot::{self, Canceled};
 use send_wrapper::SendWrapper;
 
-use super::base_producer::DeliveryResult;
-use super::inner::ProducerInner;
-use super::{NoCustomPartitioner, Partitioner, Producer, ProducerContext, Transacting};
-use crate::simulated::blocking::block_on;
-use crate::simulated::client::{Client, ClientContext, DefaultClientContext};
-use crate::simulated::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext};
+use super::base_producer::{BaseRecord, DeliveryResult, ThreadedProducer};
+use super::{NoCustomPartitioner, Partitioner, Producer, ProducerContext, PurgeConfig, Transacting};
+use crate::simulated::client::{Client, ClientContext, DefaultClientContext, OAuthToken};
+use crate::simulated::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext, RDKafkaLogLevel};
 use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
-use crate::simulated::message::{OwnedHeaders, OwnedMessage, Timestamp, ToBytes};
+use crate::simulated::message::{Message, OwnedHeaders, OwnedMessage, Timestamp, ToBytes};
 use crate::simulated::node;
+use crate::simulated::statistics::Statistics;
 use crate::simulated::util::{DefaultRuntime, Timeout};
 
 /// A record for [`FutureProducer::send`].
@@ -32,7 +31,7 @@ pub struct FutureRecord<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> {
     pub payload: Option<&'a P>,
     /// The record's key, or `None` for null.
     pub key: Option<&'a K>,
-    /// The timestamp in milliseconds. The simulated client writes the time of sending instead.
+    /// The timestamp in milliseconds since the Unix epoch. With `None` or 0, the time of sending.
     pub timestamp: Option<i64>,
     /// The record's headers, if any.
     pub headers: Option<OwnedHeaders>,
@@ -74,25 +73,25 @@ impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> FutureRecord<'a, K, P> {
         FutureRecord { headers: Some(headers), ..self }
     }
 
-    fn message(&self) -> OwnedMessage {
-        OwnedMessage::new(
-            self.payload.map(|payload| payload.to_bytes().to_vec()),
-            self.key.map(|key| key.to_bytes().to_vec()),
-            self.topic.to_owned(),
-            self.timestamp.map_or_else(Timestamp::now, Timestamp::CreateTime),
-            self.partition.unwrap_or(-1),
-            0,
-            self.headers.clone(),
-        )
+    fn into_base_record(self, delivery_opaque: DeliverySender) -> BaseRecord<'a, K, P, DeliverySender> {
+        let FutureRecord { topic, partition, payload, key, timestamp, headers } = self;
+        BaseRecord { topic, partition, payload, key, timestamp, headers, delivery_opaque }
+    }
+
+    fn from_base_record(record: BaseRecord<'a, K, P, DeliverySender>) -> Self {
+        let BaseRecord { topic, partition, payload, key, timestamp, headers, .. } = record;
+        FutureRecord { topic, partition, payload, key, timestamp, headers }
     }
 }
+
+type DeliverySender = Box<oneshot::Sender<OwnedDeliveryResult>>;
 
 /// The position and timestamp of a delivered record.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Delivery {
     /// The partition that the record was written to.
     pub partition: i32,
-    /// The record's offset, or -1 if it is unknown, as with `acks=0`.
+    /// The record's offset, or -1001 if it is unknown, as with `acks=0`.
     pub offset: i64,
     /// The timestamp that the record was given, or else the time at which it was queued.
     pub timestamp: Timestamp,
@@ -104,45 +103,75 @@ pub type OwnedDeliveryResult = Result<Delivery, (KafkaError, OwnedMessage)>;
 
 /// The future of a record's delivery result, returned by [`FutureProducer::send_result`].
 pub struct DeliveryFuture {
-    outcome: SendWrapper<LocalBoxFuture<OwnedDeliveryResult>>,
+    receiver: oneshot::Receiver<OwnedDeliveryResult>,
 }
 
 impl Future for DeliveryFuture {
     type Output = Result<OwnedDeliveryResult, Canceled>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.outcome.as_mut().poll(cx).map(Ok)
+        Pin::new(&mut self.receiver).poll(cx)
     }
 }
 
 /// The context of a [`FutureProducer`].
 #[derive(Clone, Debug)]
 pub struct FutureProducerContext<C: ClientContext + 'static> {
-    _wrapped: C,
+    wrapped: C,
 }
 
-impl<C: ClientContext + 'static> ClientContext for FutureProducerContext<C> {}
+impl<C: ClientContext + 'static> ClientContext for FutureProducerContext<C> {
+    const ENABLE_REFRESH_OAUTH_TOKEN: bool = C::ENABLE_REFRESH_OAUTH_TOKEN;
+
+    fn log(&self, level: RDKafkaLogLevel, fac: &str, log_message: &str) {
+        self.wrapped.log(level, fac, log_message);
+    }
+
+    fn error(&self, error: KafkaError, reason: &str) {
+        self.wrapped.error(error, reason);
+    }
+
+    fn stats(&self, statistics: Statistics) {
+        self.wrapped.stats(statistics);
+    }
+
+    fn stats_raw(&self, statistics: &[u8]) {
+        self.wrapped.stats_raw(statistics);
+    }
+
+    fn generate_oauth_token(&self, oauthbearer_config: Option<&str>) -> Result<OAuthToken, Box<dyn Error>> {
+        self.wrapped.generate_oauth_token(oauthbearer_config)
+    }
+}
 
 impl<C: ClientContext + 'static, Part: Partitioner> ProducerContext<Part> for FutureProducerContext<C> {
-    type DeliveryOpaque = ();
+    type DeliveryOpaque = Box<oneshot::Sender<OwnedDeliveryResult>>;
 
-    fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
+    fn delivery(&self, delivery_result: &DeliveryResult<'_>, sender: DeliverySender) {
+        // The application may have dropped the future.
+        let _ = sender.send(match delivery_result {
+            Ok(sent) => {
+                Ok(Delivery { partition: sent.partition(), offset: sent.offset(), timestamp: sent.timestamp() })
+            }
+            Err((error, message)) => Err((error.clone(), message.detach())),
+        });
+    }
 }
 
-/// An asynchronous producer. Clones share the same producer.
+/// An asynchronous producer. Clones share the same producer. Dropping the last one purges the records that have no
+/// delivery result within up to 100 ms.
 pub struct FutureProducer<C = DefaultClientContext, R = DefaultRuntime, Part = NoCustomPartitioner>
 where
     Part: Partitioner,
     C: ClientContext + 'static,
 {
-    client: Arc<Client<FutureProducerContext<C>>>,
-    inner: Arc<SendWrapper<ProducerInner>>,
-    marker: PhantomData<fn() -> (R, Part)>,
+    producer: Arc<ThreadedProducer<FutureProducerContext<C>, Part>>,
+    marker: PhantomData<fn() -> R>,
 }
 
 impl<C: ClientContext + 'static, R, Part: Partitioner> Clone for FutureProducer<C, R, Part> {
     fn clone(&self) -> Self {
-        FutureProducer { client: self.client.clone(), inner: self.inner.clone(), marker: PhantomData }
+        FutureProducer { producer: self.producer.clone(), marker: PhantomData }
     }
 }
 
@@ -154,9 +183,8 @@ impl<R> FromClientConfig for FutureProducer<DefaultClientContext, R> {
 
 impl<C: ClientContext + 'static, R> FromClientConfigAndContext<C> for FutureProducer<C, R> {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self> {
-        let client = Arc::new(Client::new(config, FutureProducerContext { _wrapped: context })?);
-        let inner = Arc::new(SendWrapper::new(ProducerInner::new(config)?));
-        Ok(FutureProducer { client, inner, marker: PhantomData })
+        let producer = ThreadedProducer::from_config_and_context(config, FutureProducerContext { wrapped: context })?;
+        Ok(FutureProducer { producer: Arc::new(producer), marker: PhantomData })
     }
 }
 
@@ -172,26 +200,24 @@ impl<C: ClientContext + 'static, R, Part: Partitioner> FutureProducer<C, R, Part
         T: Into<Timeout>,
     {
         const RETRY_BACKOFF: Duration = Duration::from_millis(100);
-        let (message, max_wait) = (record.message(), queue_timeout.into().duration());
-        drop(record);
-        let delivery = SendWrapper::new(async move {
-            let host = node::host();
-            let deadline = host.now() + max_wait;
-            loop {
-                match self.enqueue(&message) {
-                    Ok(outcome) => return outcome.await,
-                    Err(error) if host.now() >= deadline => return Err((error, message)),
-                    Err(_) => host.sleep(RETRY_BACKOFF).await,
-                }
+        let deadline = node::host().now() + queue_timeout.into().duration();
+        let (sender, receiver) = oneshot::channel();
+        let mut record = record.into_base_record(Box::new(sender));
+        while let Err((error, rejected)) = self.producer.send(record) {
+            if error != KafkaError::MessageProduction(RDKafkaErrorCode::QueueFull) || node::host().now() >= deadline {
+                let timestamp = rejected.timestamp.map_or(Timestamp::NotAvailable, Timestamp::CreateTime);
+                return Err((error, rejected.message(timestamp)));
             }
-        });
-        delivery.await
+            record = rejected;
+            SendWrapper::new(async { node::host().sleep(RETRY_BACKOFF).await }).await;
+        }
+        receiver.await.expect("a producer that is borrowed keeps the senders of its records")
     }
 
     /// Queues a record without waiting, and returns the future of its delivery result.
     ///
     /// # Errors
-    /// If the queue is full.
+    /// As [`ThreadedProducer::send`].
     #[allow(clippy::result_large_err, reason = "rdkafka's interface")]
     pub fn send_result<'a, K, P>(
         &self,
@@ -201,27 +227,16 @@ impl<C: ClientContext + 'static, R, Part: Partitioner> FutureProducer<C, R, Part
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
     {
-        match self.enqueue(&record.message()) {
-            Ok(outcome) => Ok(DeliveryFuture { outcome: SendWrapper::new(outcome) }),
-            Err(error) => Err((error, record)),
+        let (sender, receiver) = oneshot::channel();
+        match self.producer.send(record.into_base_record(Box::new(sender))) {
+            Ok(()) => Ok(DeliveryFuture { receiver }),
+            Err((error, record)) => Err((error, FutureRecord::from_base_record(record))),
         }
     }
 
-    /// Does nothing: the simulated producer does not need to be polled.
-    pub fn poll<T: Into<Timeout>>(&self, _: T) {}
-
-    fn enqueue(&self, message: &OwnedMessage) -> Result<LocalBoxFuture<OwnedDeliveryResult>, KafkaError> {
-        let (outcome, message) = (self.inner.send(message)?, message.clone());
-        Ok(Box::pin(async move {
-            match outcome.await {
-                Ok((partition, offset)) => Ok(Delivery {
-                    partition,
-                    offset,
-                    timestamp: crate::simulated::message::Message::timestamp(&message),
-                }),
-                Err(code) => Err((KafkaError::MessageProduction(code), message)),
-            }
-        }))
+    /// See [`ThreadedProducer::poll`].
+    pub fn poll<T: Into<Timeout>>(&self, timeout: T) {
+        self.producer.poll(timeout);
     }
 }
 
@@ -231,21 +246,22 @@ where
     Part: Partitioner,
 {
     fn client(&self) -> &Client<FutureProducerContext<C>> {
-        &self.client
+        self.producer.client()
     }
 
     fn transacting(&self) -> Transacting<'_> {
-        Transacting::new(&self.inner)
+        self.producer.transacting()
     }
 
     fn in_flight_count(&self) -> i32 {
-        i32::try_from(self.inner.in_flight()).unwrap_or(i32::MAX)
+        self.producer.in_flight_count()
     }
 
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
-        match block_on(self.inner.flush(timeout.into().duration())) {
-            true => Ok(()),
-            false => Err(KafkaError::Flush(RDKafkaErrorCode::OperationTimedOut)),
-        }
+        self.producer.flush(timeout)
+    }
+
+    fn purge(&self, flags: PurgeConfig) {
+        self.producer.purge(flags);
     }
 }

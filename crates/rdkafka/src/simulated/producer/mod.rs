@@ -10,6 +10,7 @@ use super::topic_partition_list::TopicPartitionList;
 use super::util::{IntoOpaque, Timeout};
 
 pub mod base_producer;
+mod errors;
 pub mod future_producer;
 mod inner;
 mod transactions;
@@ -27,13 +28,16 @@ pub trait ProducerContext<Part: Partitioner = NoCustomPartitioner>: ClientContex
     /// Called once for each record, when its delivery has succeeded or failed.
     fn delivery(&self, delivery_result: &DeliveryResult<'_>, delivery_opaque: Self::DeliveryOpaque);
 
-    /// Returns a custom partitioner. Ignored in a simulation, where only the `partitioner` setting applies.
+    /// Returns a partitioner that replaces the `partitioner` setting.
     fn get_custom_partitioner(&self) -> Option<&Part> {
         None
     }
 }
 
-/// A custom partitioner. Never called in a simulation.
+/// The partition of a record that has none yet. A [`Partitioner`] returns it if it cannot choose.
+pub const PARTITION_UA: i32 = -1;
+
+/// A custom partitioner. Records without a key reach it only with `sticky.partitioning.linger.ms=0`.
 pub trait Partitioner {
     /// Returns the partition for a record with this key.
     fn partition(
@@ -51,7 +55,7 @@ pub struct NoCustomPartitioner {}
 
 impl Partitioner for NoCustomPartitioner {
     fn partition(&self, _: &str, _: Option<&[u8]>, _: i32, _: impl Fn(i32) -> bool) -> i32 {
-        unreachable!("no one asks it")
+        unreachable!("a context without a custom partitioner returns none")
     }
 }
 
@@ -67,29 +71,50 @@ impl ProducerContext for DefaultProducerContext {
     fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
 }
 
-/// Selects the records that [`Producer::purge`] discards. Ignored in a simulation.
+/// Selects the records that [`Producer::purge`] discards. The default selects none.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PurgeConfig {
-    _private: (),
+    queue: bool,
+    inflight: bool,
+    #[allow(dead_code, reason = "a simulated purge takes no time, so only `Debug` shows this")]
+    non_blocking: bool,
 }
 
 impl PurgeConfig {
-    /// Selects the records that have not been sent yet.
+    /// Selects the records that wait to be sent or retried.
     #[must_use]
     pub fn queue(self) -> PurgeConfig {
-        self
+        PurgeConfig { queue: true, ..self }
     }
 
-    /// Selects the records that were sent but not yet acknowledged.
+    /// Reverts [`PurgeConfig::queue`].
+    #[must_use]
+    pub fn no_queue(self) -> PurgeConfig {
+        PurgeConfig { queue: false, ..self }
+    }
+
+    /// Selects the records that were sent but not yet acknowledged. They may still be written.
     #[must_use]
     pub fn inflight(self) -> PurgeConfig {
-        self
+        PurgeConfig { inflight: true, ..self }
+    }
+
+    /// Reverts [`PurgeConfig::inflight`].
+    #[must_use]
+    pub fn no_inflight(self) -> PurgeConfig {
+        PurgeConfig { inflight: false, ..self }
     }
 
     /// Makes the purge return without waiting for it to complete.
     #[must_use]
     pub fn non_blocking(self) -> PurgeConfig {
-        self
+        PurgeConfig { non_blocking: true, ..self }
+    }
+
+    /// Reverts [`PurgeConfig::non_blocking`].
+    #[must_use]
+    pub fn blocking(self) -> PurgeConfig {
+        PurgeConfig { non_blocking: false, ..self }
     }
 }
 
@@ -110,15 +135,15 @@ where
     /// Returns the number of records whose delivery result has not been reported yet.
     fn in_flight_count(&self) -> i32;
 
-    /// Waits until the delivery of every record has succeeded or failed. Blocks.
+    /// Polls, in steps of 100 ms, until the delivery of every record has been reported. Blocks.
     ///
     /// # Errors
     /// If records are still in flight at the timeout.
+    #[track_caller]
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()>;
 
-    /// Discards pending records in rdkafka. Does nothing in a simulation, where every record gets its normal delivery
-    /// result.
-    fn purge(&self, _: PurgeConfig) {}
+    /// Fails the selected records with `PurgeQueue` or `PurgeInflight`. A later `poll` or `flush` reports them.
+    fn purge(&self, flags: PurgeConfig);
 
     /// Returns the implementation of the transactional calls.
     #[doc(hidden)]
@@ -128,6 +153,7 @@ where
     ///
     /// # Errors
     /// If the request times out or is rejected.
+    #[track_caller]
     fn init_transactions<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
         self.transacting().init(timeout.into().duration())
     }
@@ -144,6 +170,7 @@ where
     ///
     /// # Errors
     /// If the request times out or is rejected.
+    #[track_caller]
     fn send_offsets_to_transaction<T: Into<Timeout>>(
         &self,
         offsets: &TopicPartitionList,
@@ -157,15 +184,18 @@ where
     ///
     /// # Errors
     /// If the request times out or is rejected, or the transaction has failed and must be aborted.
+    #[track_caller]
     fn commit_transaction<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
-        self.transacting().end(true, timeout.into().duration())
+        self.transacting().commit(timeout.into().duration())
     }
 
-    /// Aborts the transaction. Blocks.
+    /// Purges the queued records, waits until all delivery reports have been served, and aborts the transaction. Blocks.
+    /// A [`BaseProducer`] is not polled meanwhile.
     ///
     /// # Errors
     /// If the request times out or is rejected.
+    #[track_caller]
     fn abort_transaction<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
-        self.transacting().end(false, timeout.into().duration())
+        self.transacting().abort(timeout.into().duration())
     }
 }

@@ -1,4 +1,4 @@
-//! Implements the producers' transactional calls, and converts their errors to rdkafka's.
+//! Implements the producers' transactional calls.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,59 +6,62 @@ use std::time::Duration;
 use ::client::{GroupMetadata, TransactionError};
 use trace::Partition;
 
+use super::errors::transaction_error;
 use super::inner::ProducerInner;
 use crate::simulated::blocking::block_on;
-use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaError, RDKafkaErrorCode, delivery_error_code};
+use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaError, RDKafkaErrorCode};
 
 /// The transactional calls of one producer.
 #[doc(hidden)]
-pub struct Transacting<'a>(&'a ProducerInner);
+pub struct Transacting<'a>(pub(super) &'a ProducerInner);
 
-impl<'a> Transacting<'a> {
-    pub(super) fn new(inner: &'a ProducerInner) -> Transacting<'a> {
-        Transacting(inner)
-    }
-
+impl Transacting<'_> {
+    #[track_caller]
     pub(super) fn init(&self, timeout: Duration) -> KafkaResult<()> {
-        to_kafka_result(block_on(self.0.kafka().init_transactions(timeout)))
+        self.call(self.0.kafka().init_transactions(timeout))
     }
 
     pub(super) fn begin(&self) -> KafkaResult<()> {
-        to_kafka_result(self.0.kafka().begin_transaction())
+        self.call(async { self.0.kafka().begin_transaction() })
     }
 
+    #[track_caller]
     pub(super) fn send_offsets(
         &self,
         offsets: &BTreeMap<Partition, ::client::CommitOffset>,
         group: &GroupMetadata,
         timeout: Duration,
     ) -> KafkaResult<()> {
-        to_kafka_result(block_on(self.0.kafka().send_offsets(offsets, group, timeout)))
+        self.call(self.0.kafka().send_offsets(offsets, group, timeout))
     }
 
-    pub(super) fn end(&self, commit: bool, timeout: Duration) -> KafkaResult<()> {
-        // Records may still be queued on their way to the underlying producer.
-        if commit && !block_on(self.0.flush(timeout)) {
-            return to_kafka_result(Err(TransactionError::TimedOut));
-        }
-        to_kafka_result(block_on(async {
-            match commit {
-                true => self.0.kafka().commit_transaction(timeout).await,
-                false => self.0.kafka().abort_transaction(timeout).await,
-            }
-        }))
+    /// As in rdkafka, the flush and the commit each get the whole timeout.
+    #[track_caller]
+    pub(super) fn commit(&self, timeout: Duration) -> KafkaResult<()> {
+        self.0.flush(timeout)?;
+        self.call(self.0.kafka().commit_transaction(timeout))
     }
-}
 
-fn to_kafka_result(result: Result<(), TransactionError>) -> KafkaResult<()> {
-    result.map_err(|error| {
-        let text = error.to_string();
-        KafkaError::Transaction(match error {
-            TransactionError::TimedOut => RDKafkaError::new(RDKafkaErrorCode::OperationTimedOut, text).retriable(),
-            TransactionError::Failed(reason) => RDKafkaError::new(delivery_error_code(reason), text).needs_abort(),
-            TransactionError::Over(_) => RDKafkaError::new(RDKafkaErrorCode::Fenced, text).fatal(),
-            TransactionError::Misused(_) => RDKafkaError::new(RDKafkaErrorCode::State, text),
-            TransactionError::Closed => RDKafkaError::new(RDKafkaErrorCode::BrokerDestroy, text).fatal(),
+    /// librdkafka waits until the delivery reports have been served, and rdkafka does not poll meanwhile.
+    #[track_caller]
+    pub(super) fn abort(&self, timeout: Duration) -> KafkaResult<()> {
+        let (host, kafka) = (self.0.host(), self.0.kafka());
+        self.call(async {
+            let deadline = host.now() + timeout;
+            kafka.prepare_abort()?;
+            host.timeout(timeout, self.0.all_served()).await.map_err(|_| TransactionError::TimedOut)?;
+            kafka.abort_transaction(deadline - host.now().min(deadline)).await
         })
-    })
+    }
+
+    #[track_caller]
+    fn call(&self, call: impl Future<Output = Result<(), TransactionError>>) -> KafkaResult<()> {
+        if !self.0.is_transactional() {
+            let error = RDKafkaError::new(RDKafkaErrorCode::NotConfigured, "transactions need a transactional.id");
+            return Err(KafkaError::Transaction(error));
+        }
+        let result = block_on(call);
+        self.0.collect();
+        result.map_err(transaction_error)
+    }
 }

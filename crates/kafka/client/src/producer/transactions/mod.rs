@@ -60,6 +60,17 @@ impl TransactionManager {
         self.state.get().check_open()
     }
 
+    pub(super) fn fatal_error(&self) -> Option<Name> {
+        match self.state.get() {
+            TransactionState::FatalError(error) => Some(error),
+            _ => None,
+        }
+    }
+
+    pub(super) fn set_fatal_error(&self, error: Name) {
+        self.state.set(TransactionState::FatalError(error));
+    }
+
     /// Records an abortable error.
     fn fail(&self, reason: Name) {
         self.state.set(self.state.get().fail(reason));
@@ -85,7 +96,11 @@ impl Shared {
         transactions.state.set(transactions.state.get().on_error(error, self.network.has_transactions_v2()));
         match transactions.state.get() {
             TransactionState::FatalError(error) => {
-                self.host.emit(self.last_cause.get(), EventKind::ClientFailed { error });
+                if self.config.is_librdkafka() {
+                    self.raise_fatal_error(error);
+                } else {
+                    self.host.emit(self.last_cause.get(), EventKind::ClientFailed { error });
+                }
                 TransactionError::Over(error)
             }
             _ => TransactionError::Failed(Name::new(error.name())),
@@ -184,9 +199,26 @@ impl Shared {
                 self.handle_coordinator_error(transactions, ErrorCode::InvalidProducerIdMapping);
             }
             transactions.fail(reason);
-            let dropped = self.core.borrow_mut().drop_unsent(Name::new("TRANSACTION_ABORTED"));
-            self.apply_effects(dropped);
+            self.drop_unsent();
         }
+    }
+
+    /// Fails the records of a transaction that will be aborted. librdkafka includes those that wait for a retry.
+    fn drop_unsent(&self) {
+        let error = Name::new("TRANSACTION_ABORTED");
+        if self.config.is_librdkafka() {
+            return self.purge_queue(error);
+        }
+        let dropped = self.core.borrow_mut().drop_unsent(error);
+        self.apply_effects(dropped);
+    }
+
+    pub(super) fn prepare_abort(&self) -> Result<(), TransactionError> {
+        let transactions = self.transaction_manager()?;
+        transactions.state.get().end(false)?;
+        transactions.fail(Name::new("TRANSACTION_ABORTED"));
+        self.drop_unsent();
+        Ok(())
     }
 
     pub(super) async fn send_offsets(
@@ -218,8 +250,7 @@ impl Shared {
         let deadline = self.host.now() + timeout;
         transactions.state.get().end(commit)?;
         if !commit {
-            let dropped = self.core.borrow_mut().drop_unsent(Name::new("TRANSACTION_ABORTED"));
-            self.apply_effects(dropped);
+            self.drop_unsent();
         }
         if timeout_at(&self.host, deadline, self.quiesce(transactions)).await.is_none() {
             return Err(TransactionError::TimedOut);

@@ -1,0 +1,102 @@
+//! The parts of the producer's core in which librdkafka differs from Java: the limits of batches, purging, and fatal
+//! errors.
+
+use std::time::Duration;
+
+use host::Time;
+use trace::{EventId, Name, Partition};
+use wire::batch::HEADER_LENGTH;
+use wire::kafka::ErrorCode;
+
+use super::QueueUsage;
+use crate::producer::RecordBody;
+use crate::producer::batch::{BatchId, PendingRecord, record_size};
+use crate::producer::core::{AppendResult, Effects, ProducerCore, RequestId};
+
+/// librdkafka times out each record on its own, in a scan at this interval. A batch here accepts records for this long
+/// after its linger and times out with its last, so no record fails early or much later than in librdkafka.
+const TIMEOUT_SCAN_INTERVAL: Duration = Duration::from_secs(1);
+
+impl ProducerCore {
+    /// The records in batches, and the bytes of their values.
+    pub(super) fn queue_usage(&self) -> QueueUsage {
+        QueueUsage { records: self.records(), bytes: self.config.buffer_memory - self.free_memory }
+    }
+
+    /// Appends a record that was accepted at `enqueued`. The caller has checked its size and the queue's limits.
+    pub(in crate::producer) fn append_accepted(
+        &mut self,
+        enqueued: Time,
+        timestamp: i64,
+        partition: Partition,
+        record: &RecordBody,
+        pending: PendingRecord,
+    ) -> AppendResult {
+        let size = record_size(record, &self.origins);
+        let queue = self.queue(partition);
+        let accepts = |(id, linger_end): &(BatchId, Time)| {
+            enqueued < *linger_end + TIMEOUT_SCAN_INTERVAL && self.batches[id].has_room(size)
+        };
+        let capacity = self.config.batch_size.min(self.config.max_request_size).max(size + HEADER_LENGTH);
+        let last = self.queues[queue].lingering.filter(accepts).map(|(id, _)| id);
+        let id = last.unwrap_or_else(|| self.add_batch(queue, capacity, enqueued));
+        let batch = self.batches.get_mut(&id).expect("the lingering batch exists");
+        let value_size = record.value.map_or(0, <[u8]>::len);
+        batch.reserved = if last.is_some() { batch.reserved + value_size } else { value_size };
+        batch.created = batch.created.max(enqueued);
+        batch.append(record, pending, timestamp, &mut self.origins);
+        self.free_memory -= value_size;
+        self.records += 1;
+        let is_full = batch.is_full() || batch.records.len() >= self.config.librdkafka.max_batch_records;
+        if is_full {
+            self.queues[queue].close(id);
+        }
+        AppendResult { batch: id, wake_sender: is_full || last.is_none(), size }
+    }
+
+    /// The timeout of a Produce request, which in librdkafka ends with that of its oldest records.
+    pub(in crate::producer) fn request_timeout(&self, request: RequestId, now: Time) -> Duration {
+        let oldest = self.requests[&request].iter().map(|(_, id)| self.batches[id].created).fold(now, Time::min);
+        self.config.delivery_timeout.saturating_sub(now - oldest)
+    }
+
+    /// Fails the batches that are in flight, or else all the others.
+    pub(in crate::producer) fn purge(&mut self, in_flight: bool, error: Name) -> Effects {
+        let mut effects = Effects::default();
+        for id in self.batches.ids() {
+            let batch = &self.batches[&id];
+            if batch.attempt.is_some() == in_flight {
+                self.fail_batch(id, error, batch.cause, &mut effects);
+            }
+        }
+        effects
+    }
+
+    /// The fatal error that librdkafka raises if a batch gets `error`.
+    pub(in crate::producer) fn fatal_error_of(&self, id: BatchId, error: ErrorCode) -> Option<Name> {
+        let batch = &self.batches[&id];
+        let range = batch.sequence_range.filter(|_| self.config.is_librdkafka())?;
+        let sequences = &self.queues[batch.queue].sequences;
+        let is_transactional = self.txn_partitions.is_some();
+        let is_fatal = match error {
+            // Every earlier batch was acknowledged, so the leader has lost records.
+            ErrorCode::OutOfOrderSequenceNumber => sequences.is_next(range.base) && sequences.unresolved().is_none(),
+            // An earlier attempt may be in the log, and new sequence numbers would duplicate it.
+            ErrorCode::UnknownProducerId => !is_transactional && batch.retries > 0,
+            ErrorCode::InvalidProducerEpoch if is_transactional => true,
+            _ if self.config.librdkafka.gapless && !is_transactional && !error.retriable() => {
+                return Some(Name::new("GAPLESS_GUARANTEE"));
+            }
+            _ => false,
+        };
+        is_fatal.then(|| Name::new(error.name()))
+    }
+
+    /// Stops all sending. Only the first fatal error counts.
+    pub(in crate::producer) fn set_fatal_error(&mut self, error: Name, cause: EventId, effects: &mut Effects) {
+        if self.fatal_error.is_none() {
+            self.fatal_error = Some(error);
+            effects.fatal_error = Some((error, cause));
+        }
+    }
+}
