@@ -11,6 +11,7 @@ use ::client::CommitOffset;
 use trace::Partition;
 
 use super::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
+use super::simulation::warn_not_modelled;
 
 const BEGINNING: i64 = -2;
 const END: i64 = -1;
@@ -62,14 +63,15 @@ impl Offset {
     }
 }
 
-/// One partition of a list. The offset and metadata have interior mutability, because librdkafka lets any element
-/// handle change them.
+/// One partition of a list. The offset, metadata and error have interior mutability, because librdkafka changes them
+/// through any handle.
 #[derive(Debug)]
 struct Entry {
     topic: String,
     partition: i32,
     offset: AtomicI64,
     metadata: Mutex<String>,
+    error: Mutex<Option<RDKafkaErrorCode>>,
 }
 
 impl Clone for Entry {
@@ -79,6 +81,7 @@ impl Clone for Entry {
             partition: self.partition,
             offset: AtomicI64::new(self.offset.load(Ordering::Relaxed)),
             metadata: Mutex::new(self.metadata.lock().expect("no one panics with it").clone()),
+            error: Mutex::new(*self.error.lock().expect("no one panics with it")),
         }
     }
 }
@@ -98,9 +101,10 @@ impl TopicPartitionListElem<'_> {
     /// Returns the error for this partition.
     ///
     /// # Errors
-    /// Never fails in a simulation.
+    /// If the operation that took or returned this list failed for this partition.
     pub fn error(&self) -> KafkaResult<()> {
-        Ok(())
+        let error = *self.entry.error.lock().expect("no one panics with it");
+        error.map_or(Ok(()), |code| Err(KafkaError::OffsetFetch(code)))
     }
 
     /// Returns the partition's number.
@@ -130,6 +134,7 @@ impl TopicPartitionListElem<'_> {
 
     /// Attaches a metadata string to the offset. The simulated client does not commit it.
     pub fn set_metadata<M: AsRef<str>>(&mut self, metadata: M) {
+        warn_not_modelled("TopicPartitionListElem::set_metadata");
         self.metadata = metadata.as_ref().to_owned();
         self.entry.metadata.lock().expect("no one panics with it").clone_from(&self.metadata);
     }
@@ -197,7 +202,7 @@ impl TopicPartitionList {
     /// Adds a partition without an offset.
     pub fn add_partition<'a>(&'a mut self, topic: &str, partition: i32) -> TopicPartitionListElem<'a> {
         let (offset, metadata) = (AtomicI64::new(INVALID), Mutex::default());
-        self.entries.push(Entry { topic: topic.to_owned(), partition, offset, metadata });
+        self.entries.push(Entry { topic: topic.to_owned(), partition, offset, metadata, error: Mutex::default() });
         element(self.entries.last().expect("just added"))
     }
 
@@ -256,15 +261,32 @@ impl TopicPartitionList {
 
     pub(super) fn from_offsets(partitions: impl IntoIterator<Item = (Partition, Offset)>) -> TopicPartitionList {
         let mut list = TopicPartitionList::new();
-        for (partition, offset) in partitions {
-            // Offsets from the cluster are always in range.
-            let _ = list.add_partition_offset(partition.topic.as_str(), partition.index, offset);
-        }
+        partitions.into_iter().for_each(|(partition, offset)| list.push_result(partition, Ok(offset)));
         list
     }
 
     pub(super) fn partitions(&self) -> Vec<Partition> {
         self.entries.iter().map(|it| Partition::new(&it.topic, it.partition)).collect()
+    }
+
+    /// Adds a partition with the offset or the error that an operation had for it.
+    pub(super) fn push_result(&mut self, partition: Partition, result: Result<Offset, RDKafkaErrorCode>) {
+        let offset = AtomicI64::new(result.ok().and_then(Offset::to_raw).unwrap_or(INVALID));
+        let (topic, error) = (partition.topic.to_string(), Mutex::new(result.err()));
+        self.entries.push(Entry { topic, partition: partition.index, offset, metadata: Mutex::default(), error });
+    }
+
+    /// Calls `operation` for each partition, and keeps its error in the list.
+    pub(super) fn apply(
+        &self,
+        operation: impl Fn(Partition, Offset) -> Result<(), RDKafkaErrorCode>,
+    ) -> Vec<Result<(), RDKafkaErrorCode>> {
+        let apply = |entry: &Entry| {
+            let result = operation(Partition::new(&entry.topic, entry.partition), element(entry).offset());
+            *entry.error.lock().expect("no one panics with it") = result.err();
+            result
+        };
+        self.entries.iter().map(apply).collect()
     }
 
     /// The absolute offsets in the list. Logical offsets cannot be committed, and are skipped.
@@ -281,6 +303,19 @@ impl TopicPartitionList {
 
 fn element(entry: &Entry) -> TopicPartitionListElem<'_> {
     TopicPartitionListElem { entry, metadata: entry.metadata.lock().expect("no one panics with it").clone() }
+}
+
+impl FromIterator<(String, i32, Offset)> for TopicPartitionList {
+    fn from_iter<I: IntoIterator<Item = (String, i32, Offset)>>(partitions: I) -> TopicPartitionList {
+        let to_partition = |(topic, index, offset): (String, _, _)| (Partition::new(&topic, index), offset);
+        TopicPartitionList::from_offsets(partitions.into_iter().map(to_partition))
+    }
+}
+
+impl FromIterator<((String, i32), Offset)> for TopicPartitionList {
+    fn from_iter<I: IntoIterator<Item = ((String, i32), Offset)>>(partitions: I) -> TopicPartitionList {
+        partitions.into_iter().map(|((topic, index), offset)| (topic, index, offset)).collect()
+    }
 }
 
 impl PartialEq for TopicPartitionList {

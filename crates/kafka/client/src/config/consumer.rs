@@ -7,7 +7,7 @@ use std::time::Duration;
 use assignor::Strategy;
 use trace::Name;
 
-use super::{ClientConfig, Settings, value_error};
+use super::{ClientConfig, Library, Settings, value_error};
 use crate::error::ConfigError;
 
 /// `auto.offset.reset`.
@@ -107,7 +107,7 @@ pub struct GroupConfig {
 
 impl GroupConfig {
     /// Returns `None` without a `group.id`.
-    fn read(settings: &mut Settings) -> Result<Option<Self>, ConfigError> {
+    fn read(settings: &mut Settings, library: Library) -> Result<Option<Self>, ConfigError> {
         let id: String = settings.get("group.id", String::new(), "a group's name")?;
         let instance: String = settings.get("group.instance.id", String::new(), "a member's name")?;
         let enable_auto_commit = settings.get("enable.auto.commit", true, "true or false")?;
@@ -133,12 +133,12 @@ impl GroupConfig {
             }
             return Ok(None);
         }
-        config.check()?;
+        config.check(library)?;
         Ok(Some(config))
     }
 
-    fn check(&self) -> Result<(), ConfigError> {
-        if self.heartbeat_interval >= self.session_timeout {
+    fn check(&self, library: Library) -> Result<(), ConfigError> {
+        if self.heartbeat_interval >= self.session_timeout && library != Library::Librdkafka {
             return Err(ConfigError::Conflict("heartbeat.interval.ms must be below session.timeout.ms"));
         }
         if self.heartbeat_interval.is_zero() || self.max_poll_interval.is_zero() {
@@ -204,8 +204,10 @@ impl ConsumerConfig {
         const INT_RANGE: std::ops::RangeInclusive<u64> = 0..=i32::MAX as u64;
         let mut settings = Settings::new(settings);
         let rack: String = settings.get("client.rack", String::new(), "a rack's name")?;
+        let client = ClientConfig::read(&mut settings)?;
+        let library = client.library;
         let config = Self {
-            client: ClientConfig::read(&mut settings)?,
+            client,
             auto_offset_reset: settings.get("auto.offset.reset", OffsetReset::Latest, "earliest, latest or none")?,
             isolation: settings.get(
                 "isolation.level",
@@ -219,7 +221,7 @@ impl ConsumerConfig {
             max_poll_records: settings.number("max.poll.records", 500, 1..=i32::MAX as u64)? as usize,
             check_crcs: settings.get("check.crcs", true, "true or false")?,
             rack: (!rack.is_empty()).then(|| Name::new(&rack)),
-            group: GroupConfig::read(&mut settings)?,
+            group: GroupConfig::read(&mut settings, library)?,
             flaws: ConsumerFlaws::default(),
         };
         settings.ignore(&["default.api.timeout.ms"]);

@@ -207,11 +207,11 @@ impl Shared {
     }
 
     fn offset_request(&self, queries: &[PartitionQuery]) -> Request {
-        let spec = match self.config.auto_offset_reset {
-            OffsetReset::Earliest => OffsetSpec::Earliest,
-            OffsetReset::Latest | OffsetReset::None => OffsetSpec::Latest,
+        let spec = |query: &PartitionQuery| match query.target {
+            Target::Offset(OffsetReset::Earliest) => OffsetSpec::Earliest,
+            _ => OffsetSpec::Latest,
         };
-        let targets: Vec<_> = queries.iter().map(|query| (query.partition, query.leader_epoch, spec)).collect();
+        let targets: Vec<_> = queries.iter().map(|query| (query.partition, query.leader_epoch, spec(query))).collect();
         list_offsets_request(&targets, self.config.isolation)
     }
 
@@ -419,6 +419,7 @@ impl Shared {
             Isolation::ReadUncommitted => data.high_watermark,
             Isolation::ReadCommitted => data.last_stable_offset,
         });
+        state.end_of_log.on_fetched(offset, state.end_offset);
         let bytes = data.records.unwrap_or_default();
         if bytes.is_empty() {
             return;

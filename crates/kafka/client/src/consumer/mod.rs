@@ -1,8 +1,11 @@
 //! The consumer: reads partitions that are assigned manually or by its group.
 
 mod completed_fetch;
+mod end_of_log;
 mod fetcher;
 mod group;
+mod pace;
+mod partition_control;
 mod position;
 mod record;
 mod session;
@@ -22,12 +25,13 @@ use self::completed_fetch::FetchStep;
 use self::fetcher::Completion;
 pub use self::group::{CommitOffset, Polled};
 use self::group::{Group, Pattern};
+use self::pace::PollPace;
 pub(crate) use self::position::{ErrorAction, error_action};
 use self::position::{PartitionState, PositionChange};
 pub(crate) use self::record::BorrowedRecord;
 pub use self::record::{PolledRecord, Receipt};
 use self::session::FetchSessionHandler;
-use crate::config::ConsumerConfig;
+use crate::config::{ConsumerConfig, Library};
 use crate::error::{ClientError, CommitError, ConsumerError, GroupError};
 use crate::hash::key_hash;
 use crate::network::{Network, timeout_at};
@@ -66,6 +70,10 @@ struct Shared {
     topics: RefCell<Set<Name>>,
     /// Partitions with fetched records, in order of arrival.
     ready_partitions: RefCell<VecDeque<Partition>>,
+    /// See [`Consumer::split_partition`].
+    split_partitions: RefCell<Set<Partition>>,
+    /// Present if the consumer imitates librdkafka.
+    pace: Option<RefCell<PollPace>>,
     /// Brokers with a Fetch request in flight.
     fetches_in_flight: RefCell<Set<i32>>,
     /// Fetch sessions, by broker.
@@ -102,11 +110,13 @@ impl Consumer {
         let shared = Rc::new(Shared {
             group,
             host: host.clone(),
+            pace: (config.client.library == Library::Librdkafka).then(|| RefCell::new(PollPace::new())),
             config,
             network,
             partitions: RefCell::default(),
             topics: RefCell::default(),
             ready_partitions: RefCell::default(),
+            split_partitions: RefCell::default(),
             fetches_in_flight: RefCell::default(),
             sessions: RefCell::default(),
             completions: RefCell::default(),
@@ -190,7 +200,8 @@ impl Consumer {
     }
 
     /// Polls as a group member, and returns records or a change of assignment. The time between calls counts toward
-    /// `max.poll.interval.ms`.
+    /// `max.poll.interval.ms`. With librdkafka it counts for each record that is reported as processed, and slow
+    /// records are returned one at a time.
     ///
     /// # Errors
     /// On a fatal error: the member was fenced by another with its `group.instance.id`, or got a non-retriable error.
@@ -331,7 +342,7 @@ impl Consumer {
         let wait_for_records = pin!(async {
             loop {
                 let poll_wakeup = self.shared.poll_wakeup.notified();
-                let records = self.shared.collect_records(convert);
+                let records = self.shared.collect_records(self.shared.config.max_poll_records, convert);
                 if !records.is_empty() {
                     return records;
                 }
@@ -363,6 +374,9 @@ impl Consumer {
     /// Like [`Consumer::processed`], for a record from [`Consumer::poll_receipts`].
     pub fn processed_by_receipt(&self, receipt: &Receipt) -> EventId {
         let Receipt { partition, offset, sequence, producer, key, cause } = *receipt;
+        if self.shared.pace.as_ref().is_some_and(|pace| pace.borrow_mut().on_processed(self.shared.host.now())) {
+            self.restart_poll_interval();
+        }
         self.shared.host.emit_with(cause, || EventKind::RecordProcessed { partition, offset, sequence, producer, key })
     }
 
@@ -486,13 +500,14 @@ impl Shared {
         }
     }
 
-    /// Takes up to `max.poll.records` fetched records.
-    fn collect_records<T>(&self, convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy) -> Vec<T> {
-        let mut records = Vec::with_capacity(self.estimated_records().min(self.config.max_poll_records));
+    /// Takes up to `limit` fetched records.
+    fn collect_records<T>(&self, limit: usize, convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy) -> Vec<T> {
+        let mut records = Vec::with_capacity(self.estimated_records().min(limit));
         let mut unfinished = VecDeque::new();
-        while records.len() < self.config.max_poll_records {
+        while records.len() < limit {
             let Some(partition) = self.ready_partitions.borrow_mut().pop_front() else { break };
-            if self.collect_partition(partition, &mut records, convert) {
+            let is_split = self.split_partitions.borrow().contains(&partition);
+            if !is_split && self.collect_partition(partition, limit, &mut records, convert) {
                 unfinished.push_back(partition);
             }
         }
@@ -514,6 +529,7 @@ impl Shared {
     fn collect_partition<T>(
         &self,
         partition: Partition,
+        limit: usize,
         records: &mut Vec<T>,
         convert: impl Fn(&BorrowedRecord<'_>) -> T,
     ) -> bool {
@@ -523,7 +539,7 @@ impl Shared {
             return state.completed.is_some();
         }
         let Some(mut completed) = state.completed.take() else { return false };
-        while records.len() < self.config.max_poll_records {
+        while records.len() < limit {
             let cause = completed.cause;
             let take = |record: RecordView<'_>, epoch| {
                 state.advance(record.offset + 1, epoch);

@@ -7,6 +7,7 @@ use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
 use super::completed_fetch::CompletedFetch;
+use super::end_of_log::EndOfLog;
 use crate::config::OffsetReset;
 use crate::error::ConsumerError;
 use crate::metadata::LeaderAndEpoch;
@@ -85,7 +86,10 @@ pub(crate) struct PartitionState {
     pub(crate) end_offset: Option<i64>,
     /// Records fetched but not yet polled.
     pub(crate) completed: Option<CompletedFetch>,
+    pub(crate) end_of_log: EndOfLog,
     reset_policy: OffsetReset,
+    /// The origin and distance of a relative seek, which override `reset_policy` until the next reset.
+    relative_seek: Option<(OffsetReset, i64)>,
     fetch_state: FetchState,
     /// The error of [`FetchState::Failed`], until it is reported in an event.
     unreported_error: Option<ConsumerError>,
@@ -112,7 +116,9 @@ impl PartitionState {
             revoking: false,
             end_offset: None,
             completed: None,
+            end_of_log: EndOfLog::default(),
             reset_policy,
+            relative_seek: None,
             fetch_state: FetchState::Fetching,
             unreported_error: None,
             position: None,
@@ -227,7 +233,9 @@ impl PartitionState {
             return None;
         }
         let target = match (self.fetch_state, self.position) {
-            (FetchState::AwaitReset { .. }, _) => Target::Offset(self.reset_policy),
+            (FetchState::AwaitReset { .. }, _) => {
+                Target::Offset(self.relative_seek.map_or(self.reset_policy, |it| it.0))
+            }
             (FetchState::AwaitValidation, Some(Position { epoch: Some(epoch), .. })) => Target::EpochEnd(epoch),
             (FetchState::Fetching, Some(position)) if !self.paused && !self.revoking && self.completed.is_none() => {
                 Target::Records(position.offset)
@@ -300,7 +308,11 @@ impl PartitionState {
     pub(crate) fn on_listed_offset(&mut self, offset: i64, epoch: i32) -> Option<PositionChange> {
         let FetchState::AwaitReset { reason } = self.fetch_state else { return None };
         self.failures = 0;
-        Some(self.move_to(Position { offset, epoch: (epoch >= 0).then_some(epoch) }, reason))
+        let position = match self.relative_seek {
+            Some((_, distance)) => Position { offset: (offset - distance).max(0), epoch: None },
+            None => Position { offset, epoch: (epoch >= 0).then_some(epoch) },
+        };
+        Some(self.move_to(position, reason))
     }
 
     /// Applies an OffsetForLeaderEpoch result: the largest epoch not above the position's, and its end offset.
@@ -350,15 +362,25 @@ impl PartitionState {
         self.move_to(Position { offset, epoch: None }, "seek")
     }
 
+    pub(crate) fn seek_relative(&mut self, origin: OffsetReset, distance: i64) {
+        (self.relative_seek, self.end_of_log) = (Some((origin, distance)), EndOfLog::default());
+        self.transition_to(FetchState::AwaitReset { reason: "seek" });
+    }
+
+    pub(crate) fn is_initializing(&self) -> bool {
+        self.fetch_state == FetchState::Initializing
+    }
+
     fn move_to(&mut self, position: Position, reason: &'static str) -> PositionChange {
         let from = self.position.map_or(-1, |position| position.offset);
         self.position = Some(position);
-        self.completed = None;
+        (self.completed, self.end_of_log) = (None, EndOfLog::default());
         self.transition_to(FetchState::Fetching);
         PositionChange { from, to: position.offset, reason }
     }
 
     fn reset(&mut self, reason: &'static str, error: ConsumerError) {
+        self.relative_seek = None;
         let fetch_state = if self.reset_policy == OffsetReset::None {
             FetchState::Failed(error)
         } else {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use client::{
-    CommitError, CommitOffset, Consumer, ConsumerConfig, ConsumerError, ConsumerFlaws, GroupError, Polled,
-    PolledRecord, Record,
+    CommitError, CommitOffset, Consumer, ConsumerConfig, ConsumerError, ConsumerFlaws, GroupError, Library,
+    OffsetReset, Polled, PolledRecord, Record,
 };
 use host::Host;
 use trace::{Event, EventId, EventKind, Name, Partition};
@@ -494,5 +494,74 @@ fn plain_poll_joins_and_rebalances_without_notifications() {
         assert!(consumer.poll(2 * SECOND).await.is_empty());
         assert_eq!(fake.with_group(|group| group.generation), 2);
         assert_eq!(consumer.assignment().len(), 2);
+    });
+}
+
+fn librdkafka_member(host: &Host, settings: &[(&str, &str)]) -> Consumer {
+    let mut config = config(settings);
+    config.client.library = Library::Librdkafka;
+    member_with(host, config)
+}
+
+#[test]
+fn with_librdkafka_the_poll_interval_counts_for_each_record() {
+    run_group_test(1, |host, _| async move {
+        produce(&host, 0, 0, 15).await;
+        let consumer = librdkafka_member(&host, &[("max.poll.interval.ms", "2000")]);
+        join(&consumer).await;
+        // The records become slow only when the batches have grown.
+        for (size, time_per_record) in [(1, Duration::ZERO), (2, Duration::ZERO), (4, SECOND), (1, SECOND)] {
+            let batch = records(&consumer).await;
+            assert_eq!(batch.len(), size);
+            for record in &batch {
+                host.sleep(time_per_record).await;
+                consumer.processed(record);
+            }
+        }
+        assert!(!consumer.take_poll_interval_exceeded());
+        host.sleep(3 * SECOND).await;
+        assert!(consumer.take_poll_interval_exceeded() && consumer.is_assignment_lost());
+    });
+}
+
+#[test]
+fn with_librdkafka_a_session_without_heartbeat_responses_loses_the_partitions() {
+    run_group_test(1, |host, fake| async move {
+        let consumer = librdkafka_member(&host, &[("session.timeout.ms", "1000"), ("heartbeat.interval.ms", "100")]);
+        join(&consumer).await;
+        fake.script(Api::Heartbeat, [ScriptedFailure::Reject(ErrorCode::CoordinatorLoadInProgress); 30]);
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![partition_id(0)]));
+    });
+}
+
+#[test]
+fn a_suspended_revocation_keeps_the_member_in_its_group_until_it_is_resumed() {
+    run_group_test(1, |host, fake| async move {
+        let consumer = librdkafka_member(&host, &[]);
+        join(&consumer).await;
+        consumer.begin_unsubscribe();
+        assert_eq!(next_poll_result(&consumer).await, Polled::Revoking(vec![partition_id(0)]));
+        consumer.suspend_rebalance();
+        assert_eq!(consumer.poll_group(SECOND).await, Ok(Polled::Records(Vec::new())));
+        assert!(consumer.owns_partitions());
+        consumer.resume_rebalance();
+        host.sleep(SECOND).await;
+        assert_eq!(fake.with_group(|group| group.departed_members.len()), 1);
+    });
+}
+
+#[test]
+fn a_split_partition_is_read_apart_from_polls_from_a_relative_offset_to_its_end() {
+    run_group_test(1, |host, _| async move {
+        produce(&host, 0, 0, 5).await;
+        let (consumer, partition) = (Consumer::new(host.clone(), bootstrap(), config(&[])), partition_id(0));
+        consumer.split_partition(partition);
+        consumer.add_partitions(&[partition]);
+        consumer.seek_relative(partition, OffsetReset::Latest, 2);
+        assert!(consumer.poll(SECOND).await.is_empty());
+        let offsets = std::iter::from_fn(|| consumer.take_record(partition)).map(|record| record.offset);
+        assert_eq!(offsets.collect::<Vec<_>>(), [3, 4]);
+        host.sleep(2 * SECOND).await;
+        assert_eq!([(); 2].map(|()| consumer.take_end_reached(|_| true)), [Some(partition), None]);
     });
 }

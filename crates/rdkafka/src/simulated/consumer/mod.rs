@@ -3,15 +3,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ::client::CommitOffset;
+use trace::Partition;
+
 use super::client::{Client, ClientContext};
 use super::error::{KafkaError, KafkaResult};
-use super::message::BorrowedMessage;
+use super::groups::GroupList;
+use super::message::{BorrowedMessage, Message};
 use super::metadata::Metadata;
 use super::topic_partition_list::{Offset, TopicPartitionList};
+use super::types::RDKafkaRespErr;
 use super::util::Timeout;
 
+mod assignment;
 pub mod base_consumer;
+mod commits;
 mod inner;
+mod offset_store;
+mod queries;
 pub mod stream_consumer;
 
 pub use base_consumer::BaseConsumer;
@@ -30,6 +39,25 @@ pub enum Rebalance<'a> {
 
 /// Callbacks for a consumer's rebalances and commits. They run while the consumer is being polled.
 pub trait ConsumerContext: ClientContext + Sized {
+    /// Applies a rebalance between [`ConsumerContext::pre_rebalance`] and [`ConsumerContext::post_rebalance`]. An
+    /// implementation that replaces this one must assign the partitions itself.
+    fn rebalance(&self, base_consumer: &BaseConsumer<Self>, err: RDKafkaRespErr, tpl: &mut TopicPartitionList) {
+        let rebalance = match err {
+            RDKafkaRespErr::RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS => Rebalance::Assign(tpl),
+            RDKafkaRespErr::RD_KAFKA_RESP_ERR__REVOKE_PARTITIONS => Rebalance::Revoke(tpl),
+            _ => Rebalance::Error(KafkaError::Rebalance(err)),
+        };
+        self.pre_rebalance(base_consumer, &rebalance);
+        // rdkafka ignores the result too.
+        let _ = match (&rebalance, base_consumer.rebalance_protocol()) {
+            (Rebalance::Assign(_), RebalanceProtocol::Cooperative) => base_consumer.incremental_assign(tpl),
+            (Rebalance::Assign(_), _) => base_consumer.assign(tpl),
+            (_, RebalanceProtocol::Cooperative) => base_consumer.incremental_unassign(tpl),
+            (_, _) => base_consumer.unassign(),
+        };
+        self.post_rebalance(base_consumer, &rebalance);
+    }
+
     /// Called before a rebalance. On a revocation, offsets of the revoked partitions can still be committed here.
     #[allow(unused_variables)]
     fn pre_rebalance(&self, base_consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {}
@@ -38,7 +66,7 @@ pub trait ConsumerContext: ClientContext + Sized {
     #[allow(unused_variables)]
     fn post_rebalance(&self, base_consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {}
 
-    /// Called with the result of an asynchronous or periodic commit.
+    /// Called with the result of an automatic commit. As in rdkafka, not called for the application's own commits.
     #[allow(unused_variables)]
     fn commit_callback(&self, result: KafkaResult<()>, offsets: &TopicPartitionList) {}
 
@@ -60,7 +88,7 @@ impl ConsumerContext for DefaultConsumerContext {}
 pub enum CommitMode {
     /// Block until the commit has completed.
     Sync = 0,
-    /// Return at once. The result goes to [`ConsumerContext::commit_callback`].
+    /// Return at once. The result is not reported.
     Async = 1,
 }
 
@@ -73,7 +101,7 @@ pub struct ConsumerGroupMetadata {
 /// The protocol by which a group reassigns partitions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RebalanceProtocol {
-    /// The consumer is not in a group.
+    /// The consumer has not joined a group.
     None,
     /// Every member revokes all its partitions in a rebalance.
     Eager,
@@ -105,110 +133,123 @@ where
         self.base().inner().kafka.group_metadata().map(|group| ConsumerGroupMetadata { group })
     }
 
-    /// Joins the consumer's group and subscribes to these topics. A name that starts with `^` is a pattern; in a
-    /// simulation, the first pattern replaces all other names.
+    /// Joins the consumer's group and subscribes to these topics. A name that starts with `^` is a regular
+    /// expression.
     ///
     /// # Errors
-    /// If the consumer has no `group.id`.
+    /// If the consumer has no `group.id`, or the list is empty or has an invalid or repeated entry.
     fn subscribe(&self, topics: &[&str]) -> KafkaResult<()> {
         self.base().inner().subscribe(topics)
     }
 
-    /// Ends the subscription and leaves the group.
+    /// Ends the subscription. The next poll revokes the partitions, and the consumer then leaves the group.
     fn unsubscribe(&self) {
         self.base().inner().unsubscribe();
     }
 
-    /// Assigns partitions manually, replacing any subscription or earlier assignment.
+    /// Replaces the assignment, but not the subscription. A partition without an offset starts at its committed one.
     ///
     /// # Errors
-    /// Never fails in a simulation.
+    /// If the consumer has no `group.id`, or has joined a group with the cooperative protocol.
     fn assign(&self, assignment: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().inner().assign(assignment);
-        Ok(())
+        self.base().inner().assign(assignment)
     }
 
     /// Clears the assignment.
     ///
     /// # Errors
-    /// Never fails in a simulation.
+    /// As for [`Consumer::assign`].
     fn unassign(&self) -> KafkaResult<()> {
         self.assign(&TopicPartitionList::new())
     }
 
-    /// Moves a partition's position to `offset`. The seek takes effect at the next poll, and the timeout is ignored.
+    /// Adds partitions to the assignment.
     ///
     /// # Errors
-    /// If the offset is out of range for [`Offset::to_raw`].
-    fn seek<T: Into<Timeout>>(&self, topic: &str, partition: i32, offset: Offset, _: T) -> KafkaResult<()> {
-        let mut list = TopicPartitionList::new();
-        list.add_partition_offset(topic, partition, offset)?;
-        self.base().inner().seek(&list);
-        Ok(())
+    /// If one is assigned already, or the consumer has no `group.id` or has joined a group with the eager protocol.
+    fn incremental_assign(&self, assignment: &TopicPartitionList) -> KafkaResult<()> {
+        self.base().inner().incremental_assign(assignment)
     }
 
-    /// Like [`Consumer::seek`], for every partition in the list.
+    /// Removes partitions from the assignment.
+    ///
+    /// # Errors
+    /// If one is not assigned, or the consumer has no `group.id` or has joined a group with the eager protocol.
+    fn incremental_unassign(&self, assignment: &TopicPartitionList) -> KafkaResult<()> {
+        self.base().inner().incremental_unassign(assignment)
+    }
+
+    /// Moves a partition's position to `offset`. A logical offset is looked up in the background.
+    ///
+    /// # Errors
+    /// If the partition is not assigned or is still waiting for its committed offset, which a zero `timeout` hides, or
+    /// if the offset is [`Offset::Stored`] or out of range for [`Offset::to_raw`].
+    fn seek<T: Into<Timeout>>(&self, topic: &str, partition: i32, offset: Offset, timeout: T) -> KafkaResult<()> {
+        self.base().inner().seek_and_report(Partition::new(topic, partition), offset, timeout.into().duration())
+    }
+
+    /// Like [`Consumer::seek`], for every partition in the list. The returned list has each partition's error.
     ///
     /// # Errors
     /// Never fails in a simulation.
     fn seek_partitions<T: Into<Timeout>>(&self, list: TopicPartitionList, _: T) -> KafkaResult<TopicPartitionList> {
-        self.base().inner().seek(&list);
+        list.apply(|partition, offset| self.base().inner().seek(partition, offset));
         Ok(list)
     }
 
-    /// Commits these offsets. Each is the offset of the next record to consume.
+    /// Commits these offsets, after all earlier commits. Each is the offset of the next record to consume.
     ///
     /// # Errors
-    /// If the list has no absolute offset, or a [`CommitMode::Sync`] commit fails.
+    /// If the consumer has no `group.id`, or a [`CommitMode::Sync`] commit fails or has no absolute offset.
+    #[track_caller]
     fn commit(&self, offsets: &TopicPartitionList, mode: CommitMode) -> KafkaResult<()> {
-        self.base().inner().commit(offsets.commit_offsets(), mode)
+        self.base().inner().commit(Some(offsets.commit_offsets()), mode)
     }
 
-    /// Commits the stored offsets.
+    /// Commits the stored offsets that are after the committed ones.
     ///
     /// # Errors
-    /// If no offset is stored, or a [`CommitMode::Sync`] commit fails.
+    /// As for [`Consumer::commit`]. The code is `NoOffset` if there is no such offset.
+    #[track_caller]
     fn commit_consumer_state(&self, mode: CommitMode) -> KafkaResult<()> {
-        let stored = self.base().inner().stored();
-        self.base().inner().commit(stored, mode)
+        self.base().inner().commit(None, mode)
     }
 
     /// Commits the offset after this record, which also covers all earlier records of its partition.
     ///
     /// # Errors
-    /// If a [`CommitMode::Sync`] commit fails.
+    /// As for [`Consumer::commit`].
+    #[track_caller]
     fn commit_message(&self, message: &BorrowedMessage<'_>, mode: CommitMode) -> KafkaResult<()> {
-        let next = self.base().inner().mark_processed(message);
-        self.base().inner().commit(next, mode)
+        let inner = self.base().inner();
+        message.polled.iter().for_each(|record| inner.mark_processed(record));
+        inner.commit(Some(message.polled.iter().map(|record| record.next()).collect()), mode)
     }
 
     /// Stores `offset + 1` for a later commit, marking the records up to `offset` as processed.
     ///
     /// # Errors
-    /// If `offset` is below -1.
+    /// If the partition is not assigned. The code is `State` after a revocation.
     fn store_offset(&self, topic: &str, partition: i32, offset: i64) -> KafkaResult<()> {
-        let mut list = TopicPartitionList::new();
-        list.add_partition_offset(topic, partition, Offset::Offset(offset + 1))?;
-        self.store_offsets(&list)
+        let next = CommitOffset { offset: offset + 1, leader_epoch: -1 };
+        self.base().inner().store(Partition::new(topic, partition), next).map_err(KafkaError::StoreOffset)
     }
 
     /// Stores the offset after this record for a later commit. Use it with `enable.auto.offset.store=false`.
     ///
     /// # Errors
-    /// Never fails in a simulation.
+    /// As for [`Consumer::store_offset`].
     fn store_offset_from_message(&self, message: &BorrowedMessage<'_>) -> KafkaResult<()> {
-        let next = self.base().inner().mark_processed(message);
-        self.base().inner().store(next);
-        Ok(())
+        message.polled.iter().for_each(|record| self.base().inner().mark_processed(record));
+        self.store_offset(message.topic(), message.partition(), message.offset())
     }
 
     /// Stores these offsets for a later commit. Each is the offset of the next record to consume.
     ///
     /// # Errors
-    /// Never fails in a simulation.
+    /// If `enable.auto.offset.store` is on, or none of the partitions is assigned.
     fn store_offsets(&self, offsets: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().inner().store(offsets.commit_offsets());
-        Ok(())
+        self.base().inner().store_list(offsets)
     }
 
     /// Returns the subscribed topics.
@@ -224,19 +265,20 @@ where
     /// # Errors
     /// Never fails in a simulation.
     fn assignment(&self) -> KafkaResult<TopicPartitionList> {
-        let partitions = self.base().inner().kafka.assignment();
-        Ok(TopicPartitionList::from_offsets(partitions.into_iter().map(|partition| (partition, Offset::Invalid))))
+        Ok(inner::to_list(&self.base().inner().offsets.borrow().partitions()))
     }
 
-    /// Whether the consumer lost its assignment involuntarily. Always false in a simulation.
+    /// Whether the consumer has lost its partitions, so that other members may own them. True until they are
+    /// unassigned, which is after [`ConsumerContext::pre_rebalance`].
     fn assignment_lost(&self) -> bool {
-        false
+        self.base().inner().is_assignment_lost()
     }
 
     /// Fetches the group's committed offsets for the assigned partitions. Blocks.
     ///
     /// # Errors
     /// If the coordinator does not respond in time.
+    #[track_caller]
     fn committed<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<TopicPartitionList>
     where
         Self: Sized,
@@ -248,6 +290,7 @@ where
     ///
     /// # Errors
     /// If the coordinator does not respond in time.
+    #[track_caller]
     fn committed_offsets<T: Into<Timeout>>(
         &self,
         partitions: TopicPartitionList,
@@ -260,6 +303,7 @@ where
     ///
     /// # Errors
     /// If a leader does not respond in time.
+    #[track_caller]
     fn offsets_for_timestamp<T: Into<Timeout>>(&self, timestamp: i64, timeout: T) -> KafkaResult<TopicPartitionList>
     where
         Self: Sized,
@@ -274,6 +318,7 @@ where
     ///
     /// # Errors
     /// If a leader does not respond in time.
+    #[track_caller]
     fn offsets_for_times<T: Into<Timeout>>(
         &self,
         partitions: TopicPartitionList,
@@ -285,7 +330,8 @@ where
         self.base().inner().offsets_for_times(&partitions, timeout.into().duration())
     }
 
-    /// Returns the offset of the next record to consume, for each assigned partition.
+    /// Returns the offset after the last delivered record of each assigned partition, or [`Offset::Invalid`] if there
+    /// was none since its assignment or last seek.
     ///
     /// # Errors
     /// Never fails in a simulation.
@@ -297,6 +343,7 @@ where
     ///
     /// # Errors
     /// If no broker responds in time.
+    #[track_caller]
     fn fetch_metadata<T: Into<Timeout>>(&self, topic: Option<&str>, timeout: T) -> KafkaResult<Metadata>
     where
         Self: Sized,
@@ -308,6 +355,7 @@ where
     ///
     /// # Errors
     /// If the partition's leader does not respond in time.
+    #[track_caller]
     fn fetch_watermarks<T: Into<Timeout>>(&self, topic: &str, partition: i32, timeout: T) -> KafkaResult<(i64, i64)>
     where
         Self: Sized,
@@ -315,12 +363,24 @@ where
         self.client().fetch_watermarks(topic, partition, timeout)
     }
 
+    /// Fetches the description of `group`, or of all groups for `None`. Blocks.
+    ///
+    /// # Errors
+    /// If the brokers do not respond in time.
+    #[track_caller]
+    fn fetch_group_list<T: Into<Timeout>>(&self, group: Option<&str>, timeout: T) -> KafkaResult<GroupList>
+    where
+        Self: Sized,
+    {
+        self.client().fetch_group_list(group, timeout)
+    }
+
     /// Pauses consumption of these partitions until [`Consumer::resume`].
     ///
     /// # Errors
     /// Never fails in a simulation.
     fn pause(&self, partitions: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().inner().kafka.pause(&partitions.partitions());
+        self.base().inner().set_paused(partitions, true);
         Ok(())
     }
 
@@ -329,11 +389,11 @@ where
     /// # Errors
     /// Never fails in a simulation.
     fn resume(&self, partitions: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().inner().kafka.resume(&partitions.partitions());
+        self.base().inner().set_paused(partitions, false);
         Ok(())
     }
 
-    /// Returns the group's rebalance protocol. In a simulation, a group member always reports `Eager`.
+    /// Returns the group's rebalance protocol.
     fn rebalance_protocol(&self) -> RebalanceProtocol {
         self.base().inner().protocol()
     }

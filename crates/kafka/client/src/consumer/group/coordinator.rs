@@ -21,7 +21,7 @@ use super::pattern::Pattern;
 use super::protocol::{heartbeat_request, leave_request, str_bytes};
 use super::rebalance::{PreJoinCommit, Revocation};
 use crate::backoff::Backoff;
-use crate::config::GroupConfig;
+use crate::config::{GroupConfig, Library};
 use crate::error::{CommitError, GroupError};
 use crate::network::{Failure, FailureReason, Reply, ResponseTimeout};
 use crate::race::race;
@@ -35,7 +35,13 @@ pub(in crate::consumer) struct Group {
     pub(super) config: GroupConfig,
     pub(super) membership: RefCell<Membership>,
     pub(super) pattern: RefCell<Option<Pattern>>,
+    /// The metadata version at the last call of `Consumer::unmatched_entries`.
+    pub(super) matched_version: Cell<u64>,
     pub(super) revocation: RefCell<Revocation>,
+    /// See `Consumer::suspend_rebalance`.
+    pub(super) is_rebalance_suspended: Cell<bool>,
+    /// See `Consumer::take_poll_interval_exceeded`.
+    pub(super) poll_interval_exceeded: Cell<bool>,
     pub(super) pre_join_commit: RefCell<PreJoinCommit>,
     pub(super) next_auto_commit: Cell<Time>,
     /// The metadata version at which the leader began to wait for unknown topics.
@@ -101,7 +107,10 @@ impl Group {
             membership: RefCell::new(Membership::new(config.clone(), backoff)),
             config,
             pattern: RefCell::default(),
+            matched_version: Cell::new(0),
             revocation: RefCell::default(),
+            is_rebalance_suspended: Cell::new(false),
+            poll_interval_exceeded: Cell::new(false),
             pre_join_commit: RefCell::default(),
             next_auto_commit: Cell::new(Time::ZERO),
             metadata_wait_version: Cell::new(None),
@@ -248,12 +257,18 @@ impl Shared {
             }
             HeartbeatAction::SessionTimeout => {
                 membership.on_session_timeout(now);
+                // librdkafka assumes that the coordinator has expelled it. Java's consumer waits to be told.
+                if self.config.client.library == Library::Librdkafka && membership.is_steady() {
+                    membership.leave(group.latest_cause());
+                    self.poll_wakeup.notify_waiters();
+                }
                 // Disconnect, or commits in flight would wait for their own timeouts.
                 if let Some(node) = group.coordinator.take() {
                     self.network.disconnect(node);
                 }
             }
             HeartbeatAction::Leave => {
+                group.poll_interval_exceeded.set(true);
                 let cause = group.latest_cause();
                 if let Some(member) = membership.leave(cause) {
                     group.send_leave_group(member, cause, "consumer poll timeout has expired.", None);

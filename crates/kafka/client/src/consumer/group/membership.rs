@@ -195,6 +195,11 @@ impl Membership {
         self.state != MemberState::Unjoined || self.generation >= 0 || !self.owned.is_empty()
     }
 
+    /// Whether the member has its assignment and knows of no rebalance.
+    pub(crate) fn is_steady(&self) -> bool {
+        self.state == MemberState::Stable && !self.rejoin_needed
+    }
+
     /// The group's members, if this member is the leader and has yet to compute the assignment.
     pub(crate) fn members_to_assign(&self) -> Option<&[Member]> {
         match &self.state {
@@ -219,6 +224,10 @@ impl Membership {
     /// Records the start or end of a poll. Only the time between polls counts toward `max.poll.interval.ms`.
     pub(crate) fn set_polling(&mut self, now: Time, is_polling: bool) {
         (self.is_polling, self.last_poll) = (is_polling, now);
+    }
+
+    pub(crate) fn restart_poll_interval(&mut self, now: Time) {
+        self.last_poll = now;
     }
 
     /// Makes the leader rejoin if a partition count has changed since it computed the assignment.

@@ -5,6 +5,7 @@
 //! computes assignments with the crate [`assignor`].
 
 mod commits;
+mod control;
 mod coordinator;
 mod membership;
 mod offsets;

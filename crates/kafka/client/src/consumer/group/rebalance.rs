@@ -14,6 +14,7 @@ use super::super::{PolledRecord, Shared};
 use super::coordinator::{CommitFailure, Group, RequestContext};
 use super::membership::{JoinError, RebalanceStep};
 use super::protocol::{join_request, parse_assignment, parse_join_response, sync_request};
+use crate::config::Library;
 use crate::error::GroupError;
 use crate::network::Reply;
 use crate::race::race;
@@ -24,7 +25,8 @@ use assignor::{Assignment, assign};
 pub enum Polled {
     /// Fetched records; empty if the poll timed out.
     Records(Vec<PolledRecord>),
-    /// These partitions were added to the assignment, as in `onPartitionsAssigned`.
+    /// These partitions were added to the assignment, as in `onPartitionsAssigned`. Only with librdkafka can the
+    /// list be empty.
     Assigned(Vec<Partition>),
     /// The next poll will revoke these partitions, as in `onPartitionsRevoked`. Until then the member owns them and can
     /// finish and commit its work. No more of their records are returned.
@@ -116,14 +118,19 @@ impl Shared {
             other => other,
         });
         self.maybe_auto_commit(group);
+        let paced_limit = self.pace.as_ref().map_or(usize::MAX, |pace| pace.borrow_mut().begin_poll(self.host.now()));
+        let limit = paced_limit.min(self.config.max_poll_records);
         loop {
             let poll_wakeup = self.poll_wakeup.notified();
             let wake_at = match self.advance_rebalance(group)? {
                 RebalanceProgress::Return(polled) => return Ok(polled),
                 RebalanceProgress::Wait(at) => at,
             };
-            let records = self.collect_records(|it| it.to_record());
+            let records = self.collect_records(limit, |it| it.to_record());
             if !records.is_empty() || self.host.now() >= deadline {
+                if let Some(pace) = &self.pace {
+                    pace.borrow_mut().on_returned(self.host.now(), records.len());
+                }
                 return Ok(Polled::Records(records));
             }
             race(poll_wakeup, self.host.sleep_until(wake_at.min(deadline))).await;
@@ -131,6 +138,9 @@ impl Shared {
     }
 
     fn advance_rebalance(&self, group: &Group) -> Result<RebalanceProgress, GroupError> {
+        if group.is_rebalance_suspended.get() {
+            return Ok(RebalanceProgress::Wait(Time::NEVER));
+        }
         loop {
             let now = self.host.now();
             self.handle_rebalance_responses(group);
@@ -150,7 +160,7 @@ impl Shared {
                 }
                 RebalanceStep::Assign(added) => {
                     self.apply_assignment(group, &added);
-                    if !added.is_empty() {
+                    if !added.is_empty() || self.config.client.library == Library::Librdkafka {
                         return Ok(RebalanceProgress::Return(Polled::Assigned(added.into_iter().collect())));
                     }
                 }
