@@ -66,6 +66,31 @@ impl DataDirectory {
     }
 }
 
+/// The number of threads that remove a temporary directory.
+const REMOVAL_THREADS: usize = 8;
+/// The depth of a partition's folder: `NODE/LOG_DIR/PARTITION`.
+const PARTITION_DEPTH: usize = 3;
+
+impl Drop for DataDirectory {
+    /// Removing a synced file can wait for the disk, and `__consumer_offsets` alone has hundreds. So several threads
+    /// remove the partitions' folders, and [`TempDir`] then removes whatever is left.
+    fn drop(&mut self) {
+        let DataDirectory::Temporary(temporary) = self else { return };
+        let mut folders = vec![temporary.path().to_owned()];
+        for _ in 0..PARTITION_DEPTH {
+            let entries = folders.iter().flat_map(fs::read_dir).flatten().flatten();
+            // `file_type` does not follow links, so no folder outside the directory is listed.
+            folders = entries.filter(|it| it.file_type().is_ok_and(|it| it.is_dir())).map(|it| it.path()).collect();
+        }
+        std::thread::scope(|scope| {
+            for share in folders.chunks(folders.len().div_ceil(REMOVAL_THREADS).max(1)) {
+                let remove = move || share.iter().try_for_each(fs::remove_dir_all);
+                let _ = std::thread::Builder::new().spawn_scoped(scope, remove);
+            }
+        });
+    }
+}
+
 pub(crate) const LOCK: &str = ".lock";
 pub(crate) const INCARNATION: &str = "incarnation";
 
