@@ -45,8 +45,6 @@ pub(crate) struct Metadata {
     controller: Option<i32>,
     topics: Map<Name, Topic>,
     tracked_topics: Set<Name>,
-    /// The topics that the last Metadata response to name them did not know.
-    unknown_topics: Set<Name>,
     /// Whether Metadata requests cover all topics.
     all_topics: bool,
     /// Coordinator addresses by [`coordinator_node`] id.
@@ -69,7 +67,6 @@ impl Metadata {
             controller: None,
             topics: Map::new(),
             tracked_topics: Set::new(),
-            unknown_topics: Set::new(),
             all_topics: false,
             coordinators: Map::new(),
             ignores_topic_ids: false,
@@ -156,11 +153,6 @@ impl Metadata {
     /// Whether a topic was known earlier but not in the last Metadata response.
     pub(crate) fn is_missing(&self, topic: Name) -> bool {
         self.topics.get(&topic).is_some_and(|topic| topic.missing)
-    }
-
-    /// Like [`Metadata::is_missing`], but also for a topic that was never known.
-    pub(crate) fn is_unknown(&self, topic: Name) -> bool {
-        self.unknown_topics.contains(&topic)
     }
 
     /// Returns the nil id if the id is unknown or `ignores_topic_ids` is set.
@@ -267,11 +259,6 @@ impl Metadata {
     /// Returns whether all of the topic's partitions now have a leader.
     fn update_topic(&mut self, name: Name, response: &MetadataResponseTopic) -> bool {
         let error = ErrorCode::from_code(response.error_code);
-        if error == ErrorCode::UnknownTopicOrPartition {
-            self.unknown_topics.insert(name);
-        } else {
-            self.unknown_topics.remove(&name);
-        }
         if !error.is_none() {
             // Drop the leaders but keep the epochs and the partition count: a broker that has just started may not know
             // a topic that exists.

@@ -18,7 +18,7 @@ use wire::kafka::{
 
 use super::events::Disconnect;
 use super::{Failure, FailureReason, Reply, Signal};
-use crate::config::ClientConfig;
+use crate::config::{ClientConfig, Library};
 use crate::framing::{interned_api_name, kafka_framing};
 use crate::race::{Either, race};
 
@@ -104,6 +104,16 @@ struct UnsentFrame {
     cause: EventId,
     correlation: i32,
     sent: SentEvent,
+}
+
+/// Limits the versions for which brokers would treat librdkafka 2.16 differently: it gets `INVALID_TXN_STATE` instead
+/// of `TRANSACTION_ABORTABLE` (KIP-890).
+fn highest_version(library: Library, api: Api) -> i16 {
+    match (library, api) {
+        (Library::Librdkafka, Api::Produce) => 10,
+        (Library::Librdkafka, Api::TxnOffsetCommit) => 3,
+        _ => i16::MAX,
+    }
 }
 
 impl InFlightRequest {
@@ -196,7 +206,8 @@ impl NodeConnection {
     fn version(&self, api: Api) -> Option<i16> {
         let peer = &self.state.borrow().peer;
         let v2_version = versions::transactions_v2(api).filter(|_| peer.has_transactions_v2);
-        v2_version.or_else(|| versions::highest_common(api, &peer.versions))
+        let version = v2_version.or_else(|| versions::highest_common(api, &peer.versions))?;
+        Some(version.min(highest_version(self.config.library, api)))
     }
 
     /// Whether the broker reported transactions version 2.

@@ -161,7 +161,10 @@ impl EventFilter {
         if self.all_down_at.is_some_and(|at| now <= at + interval) {
             return None;
         }
-        self.all_down_at = Some(now);
+        if self.all_down_at.replace(now).is_none() {
+            // librdkafka bootstraps again with new connections, whose failures are not repetitions.
+            self.last_failures.clear();
+        }
         let reason = format!("{0}/{0} brokers are down", brokers.len());
         Some(ClientEvent { kind: ClientEventKind::AllBrokersDown, reason })
     }

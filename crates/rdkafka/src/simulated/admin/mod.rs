@@ -125,11 +125,7 @@ impl<C: ClientContext> AdminClient<C> {
                     Some(None) => Err(RDKafkaErrorCode::LeaderNotAvailable),
                     None => Err(RDKafkaErrorCode::UnknownPartition),
                 };
-                let _ = results.add_partition_offset(
-                    partition.topic.as_str(),
-                    partition.index,
-                    Offset::Offset(low_watermark?),
-                );
+                results.push_result(partition, low_watermark.map(Offset::Offset));
             }
             Ok(results)
         })

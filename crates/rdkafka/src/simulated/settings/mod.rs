@@ -181,7 +181,7 @@ impl Settings {
 }
 
 /// librdkafka's default for a setting, if it has one.
-pub(super) fn default_value(name: &str) -> Option<&'static str> {
+fn default_value(name: &str) -> Option<&'static str> {
     Property::find(name)?.default
 }
 
