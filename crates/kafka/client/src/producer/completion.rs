@@ -173,7 +173,8 @@ impl ProducerCore {
             return self.fail_batch(id, Name::new(failure.error.name()), failure.cause, effects);
         }
         let in_time = now < batch.created + self.config.delivery_timeout;
-        if in_time && batch.retries < self.config.retries && self.can_retry(id, failure) {
+        let has_retries = batch.retries < self.config.retries && self.fatal_error.is_none();
+        if in_time && has_retries && self.can_retry(id, failure) {
             self.retry(now, id, failure.cause, random);
         } else if !in_time && failure.error.retriable() && self.config.is_librdkafka() {
             self.fail_batch(id, Name::new("DELIVERY_TIMEOUT"), failure.cause, effects);

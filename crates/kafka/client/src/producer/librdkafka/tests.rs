@@ -38,7 +38,7 @@ fn a_leader_that_lost_acknowledged_records_causes_a_fatal_error() {
     model.run_to_completion();
     let error = Name::new("OUT_OF_ORDER_SEQUENCE_NUMBER");
     assert_eq!((model.core.fatal_error, model.outcome(3)), (Some(error), Outcome::Failed { error }));
-    assert_eq!(model.log(0), [0]);
+    assert_eq!((model.outcome(4), model.log(0)), (Outcome::Failed { error }, &[0][..]));
 }
 
 #[test]
