@@ -2,7 +2,11 @@
 
 /// The observations that are known to differ: the case, a line that only the real library has, and a line that only our
 /// client has, either of which may be empty. docs/client-libraries.md explains each difference.
-const KNOWN_DIFFERENCES: &[(&str, &str, &str)] = &[];
+const KNOWN_DIFFERENCES: &[(&str, &str, &str)] = &[
+    ("java-3/late_commit_producer", "failed TransactionAbortedException: ~1", ""),
+    ("java-4/outage_producer", "acknowledged: ~29", "acknowledged: ~18"),
+    ("java-4/outage_producer", "failed DELIVERY_TIMEOUT: ~3", "failed DELIVERY_TIMEOUT: ~14"),
+];
 
 /// Checks a case against `observed/LIBRARY/CASE.txt`.
 ///

@@ -1,6 +1,7 @@
 //! Cases for the records and errors that a consumer receives.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rdkafka::Offset;
 use rdkafka::consumer::{BaseConsumer, Consumer, DefaultConsumerContext, StreamConsumer};
@@ -65,5 +66,38 @@ pub async fn end_of_partition() {
     let consumer = member("orders", &[("enable.partition.eof", "true")], DefaultConsumerContext);
     observe(format!("{:?}", receive_for(&consumer, 3000).await));
     fill("orders", 2..3);
+    observe(format!("{:?}", receive_for(&consumer, 2000).await));
+}
+
+pub async fn partition_queue() {
+    fill("orders", 0..2);
+    let consumer: Arc<StreamConsumer> = Arc::new(member_config(&[]).create().unwrap());
+    consumer.assign(&offsets("orders", Offset::Beginning)).unwrap();
+    let queue = consumer.split_partition_queue("orders", 0).unwrap();
+    observe(format!("main: {:?}", receive_for(&consumer, 2000).await));
+    for _ in 0..2 {
+        observe_result("queue", queue.recv().await.map(|message| text(&message)));
+    }
+}
+
+pub async fn refused_assignments() {
+    let alone: BaseConsumer = config(&[]).create().unwrap();
+    observe(format!("without a group: {}", alone.assign(&offsets("orders", Offset::Beginning)).is_ok()));
+    let consumer = member("orders", &[], DefaultConsumerContext);
+    observe(format!("seek before joining: {}", consumer.seek("orders", 0, Offset::Beginning, TIMEOUT).is_ok()));
+    receive_for(&consumer, 2000).await;
+    observe_result("position", consumer.position().map(|list| list.elements()[0].offset()));
+    observe(format!("incremental: {}", consumer.incremental_assign(&offsets("wide", Offset::End)).is_ok()));
+}
+
+pub async fn pause_across_assignments() {
+    fill("orders", 0..2);
+    let consumer: StreamConsumer = member_config(&[]).create().unwrap();
+    let partitions = offsets("orders", Offset::Beginning);
+    consumer.assign(&partitions).unwrap();
+    receive_for(&consumer, 1000).await;
+    consumer.pause(&partitions).unwrap();
+    consumer.unassign().unwrap();
+    consumer.assign(&partitions).unwrap();
     observe(format!("{:?}", receive_for(&consumer, 2000).await));
 }

@@ -31,10 +31,12 @@ macro_rules! cases {
 
 cases! {
     producing: dropped_producer dropped_future_producer purge lost_sequence start_during_outage timeout_during_outage
-        keyless_records idle_poll automatic_topic full_queue large_record timestamp only_errors partitioners;
+        keyless_records idle_poll automatic_topic full_queue large_record timestamp only_errors partitioners
+        unknown_destinations;
     transactions: abort_with_queued_records abort_without_polling late_end_of_transaction commit_during_outage
-        fenced_producer default_isolation;
-    consuming: broker_crash missing_topic cancelled_seek pattern pause end_of_partition;
+        fenced_producer default_isolation transaction_with_timed_out_record commit_after_purge;
+    consuming: broker_crash missing_topic cancelled_seek pattern pause end_of_partition partition_queue
+        refused_assignments pause_across_assignments;
     rebalances: slow_records exceeded_poll_interval dropped_consumer cancelled_revocation assign_while_subscribed
         cooperative_protocol;
     commits: store_offsets commit_order commit_without_news;

@@ -162,3 +162,14 @@ pub async fn partitioners() {
         observe(format!("{partitioner}: {partitions:?}"));
     }
 }
+
+pub async fn unknown_destinations() {
+    let producer: FutureProducer =
+        config(&[("allow.auto.create.topics", "false"), ("topic.metadata.propagation.max.ms", "2000")])
+            .create()
+            .unwrap();
+    for _ in 0..2 {
+        observe(format!("{:?}", deliver(&producer, future_record("absent", "a")).await));
+        observe(format!("{:?}", deliver(&producer, future_record("orders", "a").partition(9)).await));
+    }
+}

@@ -1,6 +1,6 @@
 //! Cases for transactions.
 
-use rdkafka::producer::{BaseProducer, Producer, ThreadedProducer};
+use rdkafka::producer::{BaseProducer, Producer, PurgeConfig, ThreadedProducer};
 use tokio::time::Instant;
 
 use super::support::*;
@@ -77,4 +77,22 @@ pub async fn default_isolation() {
     observe_result("abort", producer.abort_transaction(TIMEOUT));
     fill("orders", 0..1);
     observe_topic(&[]).await;
+}
+
+pub async fn transaction_with_timed_out_record() {
+    let producer = begin(&[("message.timeout.ms", "2000")]);
+    send(&producer, "a");
+    observe_result("flush", producer.flush(TIMEOUT));
+    fire_fault().await;
+    send(&producer, "late");
+    observe_result("commit", producer.commit_transaction(ms(6000)));
+}
+
+pub async fn commit_after_purge() {
+    let producer = begin(&[("linger.ms", "1000")]);
+    send(&producer, "purged");
+    producer.purge(PurgeConfig::default().queue());
+    observe_result("commit", producer.commit_transaction(TIMEOUT));
+    observe_result("abort", producer.abort_transaction(TIMEOUT));
+    observe_result("begin without an id", observed_producer(&[]).begin_transaction());
 }
