@@ -51,10 +51,8 @@ pub(super) fn transaction_error(error: TransactionError) -> KafkaError {
         TransactionError::Failed(reason) => match reason.as_str() {
             // An abort has begun and timed out.
             "TRANSACTION_ABORTED" => with_code(RDKafkaErrorCode::State),
-            "DELIVERY_TIMEOUT" | "TRANSACTION_TIMED_OUT" => {
-                with_code(RDKafkaErrorCode::OperationTimedOut).needs_abort()
-            }
-            "PURGE_QUEUE" | "PURGE_INFLIGHT" | "NO_SUCH_PARTITION" => {
+            "TRANSACTION_TIMED_OUT" => with_code(RDKafkaErrorCode::OperationTimedOut).needs_abort(),
+            "DELIVERY_TIMEOUT" | "PURGE_QUEUE" | "PURGE_INFLIGHT" | "NO_SUCH_PARTITION" => {
                 with_code(RDKafkaErrorCode::Inconsistent).needs_abort()
             }
             _ => with_code(delivery_error_code(reason)).needs_abort(),
