@@ -120,5 +120,17 @@ fn explain_violation(outcome: &Outcome) -> Option<String> {
     let signature = outcome.record.signature()?;
     let matches_signature = |event: &&trace::Event| matches!(&event.kind, EventKind::Violation { signature: found, .. } if found.as_str() == signature);
     let violation = outcome.events.iter().find(matches_signature)?;
-    Some(format!("Why:\n{}", state::explain_event(&outcome.events, violation.id)?))
+    Some(format!("Why:\n{}", shorten(&state::explain_event(&outcome.events, violation.id)?)))
+}
+
+/// Leaves out the middle of a long chain. A service that sends one record after another has all of them in its chain.
+fn shorten(chain: &str) -> String {
+    const HEAD: usize = 16;
+    const TAIL: usize = 6;
+    let lines: Vec<&str> = chain.lines().collect();
+    if lines.len() <= HEAD + TAIL + 1 {
+        return chain.to_owned();
+    }
+    let (head, tail) = (lines[..HEAD].join("\n"), lines[lines.len() - TAIL..].join("\n"));
+    format!("{head}\n{:>8} {} more lines, which `odradek report` shows\n{tail}\n", "...", lines.len() - HEAD - TAIL)
 }
