@@ -11,7 +11,8 @@ use crate::compare::assert_conforms;
 macro_rules! profiles {
     ($($module:ident: $library:literal;)*) => {
         $(mod $module {
-            profiles!($library => aborts_consumer slow_consumer late_commit_producer lost_sequence_producer outage_producer);
+            profiles!($library => aborts_consumer slow_consumer);
+            profiles!($library => late_commit_producer lost_sequence_producer outage_producer);
         })*
     };
     ($library:literal => $($case:ident)*) => {
@@ -30,6 +31,7 @@ profiles! {
 
 fn assert_profile_conforms(library: &str, case: &str) {
     let file = format!("{}/profiles/{case}.toml", env!("CARGO_MANIFEST_DIR"));
+    // A case's name ends with the role of its service.
     let role = if case.ends_with("consumer") { "consumer" } else { "producer" };
     let outcome = Cluster::from_file(file).set(format!("{role}.app.client={library}")).run(1);
     // The programs are not started again after they have given up.
