@@ -41,7 +41,7 @@ fn billing_that_leaves_commits_to_librdkafka_forgets_orders() {
     let failure = std::panic::catch_unwind(test).expect_err("a seed fails").downcast::<String>().unwrap();
     assert!(failure.contains("and never invoiced"), "{failure}");
     // Check that the output quoted in the guide is up to date.
-    let failure = failure.replace(" --release", "").replace("cargo test -p billing", "cargo sim");
+    let failure = failure.replace(" --release", "").replace(" -p billing", "").replace("cargo test", "cargo sim");
     let sample = include_str!("../../../docs/rust-services.md").split("```text\n").nth(1).unwrap();
     for part in sample.split("```").next().unwrap().split("...").flat_map(str::lines) {
         assert!(failure.contains(part), "docs/rust-services.md has `{part}`, which is not in:\n{failure}");
