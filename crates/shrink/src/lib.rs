@@ -291,6 +291,7 @@ mod tests {
         let topics: Vec<_> = small.topics.iter().map(|topic| (topic.name.as_str(), topic.partitions)).collect();
         assert_eq!(small.clients().collect::<Vec<_>>(), [("mine", 1)]);
         assert_eq!(topics, [("in", 1), ("out", 1)]);
+        assert!(small.phases.chaos.millis() > 1_000, "the fault begins during chaos");
         assert_eq!((small.cluster, small.phases.settle), (plan.cluster, plan.phases.settle));
     }
 

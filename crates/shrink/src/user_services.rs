@@ -1,6 +1,6 @@
 //! Restricts the candidates of a plan in which functions of the user replace producers or consumers.
 
-use scenario::Plan;
+use scenario::{Plan, Trigger};
 
 /// Whether `candidate` still has everything of `plan` that the code of `services` may rely on.
 ///
@@ -13,5 +13,11 @@ pub fn is_preserved(services: &[String], plan: &Plan, candidate: &Plan) -> bool 
         || (services.iter().all(has_service)
             && topics(candidate) == topics(plan)
             && candidate.cluster == plan.cluster
-            && candidate.phases.settle == plan.phases.settle)
+            && candidate.phases.settle == plan.phases.settle
+            && count_late_faults(candidate) <= count_late_faults(plan))
+}
+
+/// Counts the faults that begin after the chaos phase. Settle does not heal them, so they take from the time to catch up.
+fn count_late_faults(plan: &Plan) -> usize {
+    plan.faults.iter().filter(|fault| matches!(fault.trigger, Trigger::At(at) if at >= plan.phases.chaos)).count()
 }
