@@ -7,6 +7,7 @@ mod consuming;
 mod producing;
 mod rebalances;
 mod settings;
+mod silent_brokers;
 mod support;
 mod transactions;
 
@@ -39,6 +40,7 @@ cases! {
         refused_assignments pause_across_assignments;
     rebalances: slow_records exceeded_poll_interval dropped_consumer cancelled_revocation assign_while_subscribed
         cooperative_protocol;
+    silent_brokers: silent_leader silent_leader_and_rebalance;
     commits: store_offsets commit_order commit_without_news;
     settings: accepted_settings;
     clients: admin_topics admin_groups_and_records client_callbacks;
