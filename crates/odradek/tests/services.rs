@@ -85,7 +85,11 @@ fn the_message_of_a_failing_test_has_no_control_characters_or_ci_commands() {
 fn a_service_that_returns_an_error_is_restarted_and_the_story_shows_the_error() {
     thread_local!(static STARTS: Cell<u32> = const { Cell::new(0) });
     let fails_once = || async {
-        if STARTS.replace(STARTS.get() + 1) == 0 { Err("the database is down") } else { Ok(pending::<()>().await) }
+        if STARTS.replace(STARTS.get() + 1) == 0 {
+            Err("the database is down")
+        } else {
+            pending::<Result<(), _>>().await
+        }
     };
     let story = Cluster::from_toml(CLUSTER).service("billing", fails_once).run(0).digest.render(true);
     assert!(
