@@ -63,6 +63,7 @@ def test_only_a_failed_test_leaves_its_trace(pytester: pytest.Pytester, temporar
     assert "test_fails" in trace.name and f"odradek view {shlex.quote(str(trace))}" in result.outlines
     assert not list(temporary.iterdir())
     shown = subprocess.run([find_program(), "show", trace], capture_output=True, text=True, check=True)
+    assert "truncated" not in shown.stdout + shown.stderr
     assert "crash" in shown.stdout
 
 

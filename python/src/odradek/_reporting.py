@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import re
 import shlex
-import shutil
 import tempfile
 import zlib
 from collections.abc import Generator
@@ -19,7 +18,8 @@ import pytest
 from ._cluster import Cluster
 from ._errors import OdradekError
 
-_TRACE_SUFFIX = ".jsonl.zst"
+# A trace is copied while its cluster runs, and a compressed one is incomplete until the cluster stops.
+_TRACE_SUFFIX = ".jsonl"
 # The number of characters of a test's id in a file name, which file systems limit to 255 bytes.
 _MAX_NAME_LENGTH = 150
 
@@ -113,7 +113,9 @@ class Reporter:
             kept = self._traces / _trace_name(test.nodeid, index)
             try:
                 kept.parent.mkdir(parents=True, exist_ok=True)
-                trace = shutil.copyfile(trace, kept)
+                with trace.open("rb") as lines, kept.open("wb") as copy:
+                    copy.writelines(line for line in lines if line.endswith(b"\n"))
+                trace = kept
             except OSError as error:
                 return f"the trace could not be kept: {error}"
         path = shlex.quote(os.fspath(trace))
