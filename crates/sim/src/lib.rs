@@ -35,6 +35,7 @@ mod system;
 mod tables;
 mod terms;
 mod triggers;
+#[cfg(madsim)]
 mod user_process;
 mod user_services;
 mod vacuity;
@@ -63,5 +64,6 @@ pub use story::{initial_state, story};
 pub use system::ExternalNodeFn;
 pub use tables::tables;
 pub use terms::Terms;
+#[cfg(madsim)]
 pub use user_process::{report_service_error, service_bootstrap, wait_for_sigterm};
 pub use user_services::{Broken, Check, CheckFn, Fact, ObserverFn, ServiceFn, UserServices};

@@ -54,6 +54,7 @@ impl RunContext {
     /// exist, as built-in services do.
     pub fn add_user_service(&self, service: &str, node: &str) -> bool {
         let Some(entry) = self.user_services.entry_point(service) else { return false };
+        #[cfg(madsim)]
         crate::user_process::enter(self);
         let (state, shutdowns) = (self.state.clone(), self.shutdowns.clone());
         self.world.add_node(node, move |host| {

@@ -26,6 +26,7 @@ impl ShutdownRequests {
     }
 
     /// Whether the node's registered process has got a request.
+    #[cfg(madsim)]
     pub fn is_requested(&self, node: Name) -> bool {
         self.0.borrow().get(&node).is_some_and(Option::is_none)
     }

@@ -24,6 +24,7 @@ use trace::{EventId, Name, QuorumRole, ZabRole, broker_id};
 
 pub(crate) use self::metrics::awaits_replica;
 use self::services::Audit;
+#[cfg(madsim)]
 pub(crate) use self::services::bootstrap;
 pub use self::services::settings;
 use crate::judge::Judge;
