@@ -26,7 +26,7 @@ impl AbortReason {
                 format!("the offset commit of {client} was rejected with {error}")
             }
             AbortReason::TimedOut(ms) => format!("transaction.timeout.ms={ms} had passed"),
-            AbortReason::Fenced(client) => format!("{client} started anew with the same transactional.id"),
+            AbortReason::Fenced(client) => format!("{client} restarted with the same transactional.id"),
             AbortReason::Unknown => "the trace does not show why".into(),
         }
     }

@@ -194,7 +194,7 @@ fn paint_node(scene: &Scene, painter: &egui::Painter, node: &RingNode, at: Pos2)
     }
 }
 
-/// Paints each name below its node, and then the notes for which there is room: trouble, leadership and office.
+/// Paints each name below its node, and then the notes for which there is room: trouble, leadership and role.
 fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos2)], time: u64) {
     let (model, state, tokens) = (scene.model, &*scene.state, scene.tokens);
     let shape = |(node, at): &(&RingNode, Pos2)| Rect::from_center_size(*at, Vec2::splat(node.radius * 2.0));
@@ -224,7 +224,7 @@ fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos
         let notes = [
             (described.trouble.filter(|_| !has_chips || !node.badges.is_empty()), tokens.fault, true),
             (leads.filter(|_| !has_chips), tokens.text, true),
-            (described.office.filter(|_| !model.is_activemq()), tokens.muted, !has_chips),
+            (described.role.filter(|_| !model.is_activemq()), tokens.muted, !has_chips),
         ];
         for (text, colour, may_be_below) in notes.into_iter().filter(|_| node.named) {
             let reach = Vec2::X * (node.radius * 1.5 + 3.0);

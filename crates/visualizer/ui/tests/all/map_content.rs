@@ -79,7 +79,7 @@ fn an_activemq_failover_moves_the_lock_the_primary_and_the_subscription() {
         assert_eq!(roles(&before, "stock-0:orders"), ["primary", "standby"]);
         assert_eq!(roles(&during, "stock-0:orders"), ["was primary", "standby"]);
         assert_eq!(roles(&after, "stock-0:orders"), ["standby", "primary"]);
-        let locks = [&before, &during, &after].map(|content| content.metadata[0].office.as_deref().unwrap());
+        let locks = [&before, &during, &after].map(|content| content.metadata[0].role.as_deref().unwrap());
         assert_eq!(locks, ["lock: broker-1", "lock: free", "lock: broker-2"]);
         assert_flow(&before, "shop-0 -> orders passes");
         assert_flow(&during, "shop-0 -> orders stalled");

@@ -59,7 +59,7 @@ impl Builder<'_> {
         if let Some((text, tone)) = trouble(node) {
             line.phrase(text, SMALL, Align::Right, tone);
         }
-        line.whole(node.office.as_deref().unwrap_or(""), SMALL, Align::Left, Tone::Text);
+        line.whole(node.role.as_deref().unwrap_or(""), SMALL, Align::Left, Tone::Text);
         let icon = Some(point(rect.left + CHIP_INSET + 12.0, header.centre().y));
         let (subject, description) = (Subject::Broker(node.name), describe(node));
         self.map.cards.push(Card { status: node.status, icon, ..Card::new(rect, subject, description) });

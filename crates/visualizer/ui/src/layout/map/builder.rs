@@ -104,10 +104,10 @@ pub(super) fn trouble(node: &Node) -> Option<(&str, Tone)> {
     Some((node.trouble.as_deref().or(default)?, tone))
 }
 
-/// The name, the office and the trouble of a node, such as `broker-1: controller, up`.
+/// The name, the role and the trouble of a node, such as `broker-1: controller, up`.
 pub(super) fn describe(node: &Node) -> String {
-    let office = node.office.as_ref().map_or(String::new(), |office| format!("{office}, "));
-    format!("{}: {office}{}", node.name, trouble(node).map_or("up", |(text, _)| text))
+    let role = node.role.as_ref().map_or(String::new(), |role| format!("{role}, "));
+    format!("{}: {role}{}", node.name, trouble(node).map_or("up", |(text, _)| text))
 }
 
 /// The colour of a node's name.

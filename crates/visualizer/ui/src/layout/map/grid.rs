@@ -54,8 +54,8 @@ impl Builder<'_> {
     fn add_tile(&mut self, broker: &Broker, rect: Rect) {
         let (node, text) = (&broker.node, rect.inset(2.0, 2.0));
         let leads = if broker.leads == 0 { "leads none".to_owned() } else { format!("leads {}", broker.leads) };
-        let office = node.office.as_deref().map(|office| (office, Tone::Text));
-        let second = trouble(node).or(office).unwrap_or((&leads, Tone::Muted));
+        let role = node.role.as_deref().map(|role| (role, Tone::Text));
+        let second = trouble(node).or(role).unwrap_or((&leads, Tone::Muted));
         let has_name = text_width("broker-00", BODY) <= text.width();
         let has_two_lines = has_name && rect.height() >= 32.0;
         let first = if has_two_lines { text.band(rect.height() / 2.0 - 15.5, 16.0) } else { text };

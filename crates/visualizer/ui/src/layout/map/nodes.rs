@@ -17,7 +17,7 @@ impl Builder<'_> {
         let brokers_top = self.map.cards.first().map_or(rows.body.top, |card| card.rect.top);
         let row = rows.metadata.band(brokers_top - rows.body.top, rows.metadata.height());
         let count = nodes.len() as f32;
-        // The office of a store, which is always alone, names a broker.
+        // The role of a store, which is always alone, names a broker.
         let usual = if nodes.len() == 1 { 190.0 } else { METADATA_WIDTH };
         let pitch = (usual + METADATA_GAP).min((row.width() + METADATA_GAP) / count);
         let width = pitch * count - METADATA_GAP;
@@ -33,10 +33,10 @@ impl Builder<'_> {
 
     fn add_metadata_node(&mut self, node: &Node, rect: Rect) {
         let (name, status) = (node.name, node.status);
-        let office = node.office.as_deref().map(|office| (office, Tone::Muted));
+        let role = node.role.as_deref().map(|role| (role, Tone::Muted));
         let mut line = self.line(rect.inset(23.0, 7.0));
         line.elided(name.as_str(), BODY, Align::Left, name_tone(status, Tone::Text));
-        if let Some((text, tone)) = trouble(node).or(office) {
+        if let Some((text, tone)) = trouble(node).or(role) {
             line.phrase(text, SMALL, Align::Right, tone);
         }
         let icon = Some(point(rect.left + 12.0, rect.centre().y));

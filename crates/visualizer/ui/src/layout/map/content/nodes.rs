@@ -1,4 +1,4 @@
-//! Sorts the nodes into the map's columns, and describes each node's status, office and trouble.
+//! Sorts the nodes into the map's columns, and describes each node's status, role and trouble.
 
 use scenario::FaultType;
 use state::{ClusterState, NodeState};
@@ -85,8 +85,8 @@ pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faul
         _ if faults.isolated.contains(&name) => (Status::Isolated, Some("cut off".to_owned())),
         _ => (Status::Up, queue::trouble(state, name).or_else(|| own_faults().find_map(describe_fault))),
     };
-    let office = if model.has_queues() { queue::office(state, name) } else { kafka::office(state, name) };
-    Node { name, status, office: office.filter(|_| !matches!(status, Status::Down | Status::Absent)), trouble }
+    let role = if model.has_queues() { queue::node_role(state, name) } else { kafka::node_role(state, name) };
+    Node { name, status, role: role.filter(|_| !matches!(status, Status::Down | Status::Absent)), trouble }
 }
 
 /// Describes the end of a process, unless it ended normally.

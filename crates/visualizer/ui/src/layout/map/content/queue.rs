@@ -1,4 +1,4 @@
-//! Describes the queues, exchanges and offices of RabbitMQ and ActiveMQ for the map.
+//! Describes the queues, exchanges and roles of nodes of RabbitMQ and ActiveMQ for the map.
 
 use state::{ClusterState, limit_name};
 use trace::{Name, QueueType, QuorumRole, broker_id};
@@ -8,7 +8,7 @@ use super::{ChipRole, Context, Exchange};
 use crate::layout::{grouped, lock_label};
 use crate::model::Model;
 
-pub(super) fn office(state: &ClusterState, node: Name) -> Option<String> {
+pub(super) fn node_role(state: &ClusterState, node: Name) -> Option<String> {
     if state.queueing.store.node == Some(node) {
         return Some(lock_label(state));
     }

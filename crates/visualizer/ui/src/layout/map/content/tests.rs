@@ -144,7 +144,7 @@ fn clients_on_real_sockets_appear_by_their_address_and_their_group() {
     let content = content_at(&model, model.len() - 1, None, 6);
     let [producer, consumer] = ["producer 127.0.0.1", "group billing"].map(Name::new);
     assert_eq!((content.producers[0].node.name, content.consumers[0].node.name), (producer, consumer));
-    assert_eq!(content.consumers[0].node.office.as_deref(), Some("1 member"));
+    assert_eq!(content.consumers[0].node.role.as_deref(), Some("1 member"));
     assert_eq!(
         content.flows.iter().map(|flow| (flow.from, flow.to, flow.rate)).collect::<Vec<_>>(),
         [(End::Node(producer), chip("broker-1"), 2.0), (chip("broker-1"), End::Node(consumer), 2.0)]

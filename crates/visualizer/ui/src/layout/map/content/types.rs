@@ -58,11 +58,11 @@ pub enum Status {
 pub struct Node {
     /// The node's name, such as `broker-1`.
     pub name: Name,
-    /// The state of its process.
+    /// The state of the node's process.
     pub status: Status,
-    /// Its office in the cluster, such as `controller`, `primary`, `standby` or `lock: broker-1`.
-    pub office: Option<String>,
-    /// Its trouble in a few plain words, such as `crashed 4 s ago`, `cut off` or `disk full`.
+    /// The node's role in the cluster, such as `controller`, `primary`, `standby` or `lock: broker-1`.
+    pub role: Option<String>,
+    /// The node's fault or alarm in a few words, such as `crashed 4 s ago`, `cut off` or `disk full`.
     pub trouble: Option<String>,
 }
 
@@ -177,7 +177,7 @@ pub enum FlowKind {
 pub struct Flow {
     /// The source of the records.
     pub from: End,
-    /// Their destination.
+    /// The destination of the records.
     pub to: End,
     /// The meaning.
     pub kind: FlowKind,
