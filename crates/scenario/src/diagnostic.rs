@@ -108,7 +108,8 @@ pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
     if name.len() > 100 {
         return None;
     }
-    if let Some(same) = known.iter().find(|candidate| candidate.eq_ignore_ascii_case(name)) {
+    let letters = |text: &str| text.to_lowercase().replace(['-', '_', '.', ' '], "");
+    if let Some(same) = known.iter().find(|candidate| letters(candidate) == letters(name)) {
         return Some(same);
     }
     let score = |candidate: &str| strsim::damerau_levenshtein(name, candidate);

@@ -1,6 +1,7 @@
 //! Suggests the right table for a key or setting that was written in the wrong one.
 
 use crate::document::Entry;
+use crate::kafka::java_name;
 use crate::overrides::flatten;
 use crate::settings::{BROKER_DEFAULT_OF, Scope};
 use crate::{QUEUE_ARGUMENTS, System};
@@ -9,6 +10,9 @@ use crate::{QUEUE_ARGUMENTS, System};
 pub(crate) fn setting_help(system: System, scope: Scope, name: &str) -> Option<String> {
     if let Some(help) = argument_help(system, name) {
         return Some(help);
+    }
+    if let Some(java) = java_name(scope, name).filter(|_| system == System::Kafka) {
+        return Some(format!("that is librdkafka's name; scenarios use Java's for every library: `{java}`"));
     }
     let is_equivalent = |(topic, broker): &&(&'static str, &'static str)| match scope {
         Scope::Topic => *broker == name,

@@ -28,6 +28,7 @@ pub use self::flaws::{FLAWS, flaw};
 pub use self::functions::FUNCTIONS;
 pub use self::library::ClientLibrary;
 pub use self::marks::MARKS;
+pub(crate) use self::properties::java_name;
 pub use self::properties::{Destination, Properties, Topology};
 pub use self::selectors::SELECTORS;
 pub use self::template::template;

@@ -72,6 +72,18 @@ fn librdkafkas_transactions_imply_idempotence_and_limit_the_timeouts() {
 }
 
 #[test]
+fn a_name_of_librdkafka_or_a_misspelled_library_gets_the_right_hint() {
+    for (keys, hint) in [
+        ("config.message.timeout.ms = 5", "`delivery.timeout.ms`"),
+        ("config.queue.buffering.max.ms = 5", "`linger.ms`"),
+        ("client = 'java4'", "did you mean `java-4`?"),
+    ] {
+        let error = try_plan(&[PRODUCER], keys).expect_err("an unknown name").to_string();
+        assert!(error.contains(hint), "{error}");
+    }
+}
+
+#[test]
 fn javas_versions_differ_in_linger_and_recovery() {
     let config = |library: &str| plan(&[PRODUCER], &format!("client = '{library}'")).producers[0].config.clone();
     assert_settings(&config("java-3"), "linger.ms=0 metadata.recovery.strategy=none");

@@ -45,7 +45,7 @@ pub(super) fn is_librdkafka_file(properties: &[Property]) -> bool {
 }
 
 /// Java's name for a setting of librdkafka's producer or consumer, if it differs.
-pub(super) fn java_name(scope: Scope, name: &str) -> Option<&'static str> {
+pub(crate) fn java_name(scope: Scope, name: &str) -> Option<&'static str> {
     let (_, java) = NAMES.into_iter().find(|(librdkafka_name, _)| *librdkafka_name == name)?;
     (matches!(scope, Scope::Producer | Scope::Consumer) && find(scope, java).is_some()).then_some(java)
 }

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 use self::format::Property;
 pub(crate) use self::harmless::is_harmless;
+pub(crate) use self::librdkafka::java_name;
 use self::spring::Translation;
 pub use self::topology::Topology;
 use crate::secrets::{continuations, hide_secrets};

@@ -359,6 +359,10 @@ impl Shared {
             let trust_stale_claims = self.config.flaws.sticky_double_ownership;
             assignment = assign(membership.strategy(), members, &known_counts, trust_stale_claims);
             snapshot = Some(counts);
+            // librdkafka's group leader requests metadata for every assignment, and so learns of new partition leaders.
+            if self.config.client.library == Library::Librdkafka {
+                self.network.request_refresh(group.latest_cause());
+            }
         }
         let request = sync_request(&group.config, &membership, &assignment);
         membership.on_sync_sent(snapshot);
