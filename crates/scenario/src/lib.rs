@@ -74,8 +74,9 @@ pub use functions::{Argument, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};
 pub use kafka::{
-    APIS, BUGGIFY, ClientLibrary, DescribedCluster, Destination, FLAWS, FUNCTIONS, MARKS, Properties, SELECTORS,
-    Topology, WRITE_ERRORS, WriteError, flaw, scenario_of, template,
+    APIS, BUGGIFY, ClientLibrary, DescribedCluster, DescribedTopic, Destination, FLAWS, FUNCTIONS, MARKS, Properties,
+    Property, SELECTORS, Topology, WRITE_ERRORS, WriteError, flaw, is_harmless, parse_properties, scenario_of,
+    template,
 };
 pub use model::{
     BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,

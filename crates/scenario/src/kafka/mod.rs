@@ -23,13 +23,13 @@ mod write_errors;
 
 pub use self::apis::APIS;
 pub use self::buggify::BUGGIFY;
-pub use self::described::{DescribedCluster, scenario_of};
+pub use self::described::{DescribedCluster, DescribedTopic, scenario_of};
 pub use self::flaws::{FLAWS, flaw};
 pub use self::functions::FUNCTIONS;
 pub use self::library::ClientLibrary;
 pub use self::marks::MARKS;
 pub(crate) use self::properties::java_name;
-pub use self::properties::{Destination, Properties, Topology};
+pub use self::properties::{Destination, Properties, Property, Topology, is_harmless, parse_properties};
 pub use self::selectors::SELECTORS;
 pub use self::template::template;
 pub use self::write_errors::{WRITE_ERRORS, WriteError};

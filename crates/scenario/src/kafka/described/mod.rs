@@ -6,7 +6,8 @@ mod topics;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use self::topics::{Topic, no_topics, read};
+pub use self::topics::DescribedTopic;
+use self::topics::{no_topics, read};
 use crate::model::is_internal;
 use crate::settings::Scope;
 use crate::write::{settings, text};
@@ -34,8 +35,28 @@ impl DescribedCluster {
     /// cluster exceeds the limits of a scenario.
     pub fn read(name: &str, described: &str) -> Result<DescribedCluster, Problem> {
         let mut warnings = Vec::new();
-        let topics = read(described, &mut warnings)?;
-        let scenario = write(name, &topics, &warnings)?;
+        let topics = DescribedCluster::topics(described, &mut warnings)?;
+        DescribedCluster::from_topics(name, &topics, warnings)
+    }
+
+    /// Parses a description, and returns its topics by name. Adds warnings about its missing or ignored parts.
+    ///
+    /// # Errors
+    /// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject.
+    pub fn topics(described: &str, warnings: &mut Vec<String>) -> Result<BTreeMap<String, DescribedTopic>, Problem> {
+        read(described, warnings)
+    }
+
+    /// Generates a scenario called `name` with these topics.
+    ///
+    /// # Errors
+    /// If all topics are internal, or the cluster exceeds the limits of a scenario.
+    pub fn from_topics(
+        name: &str,
+        topics: &BTreeMap<String, DescribedTopic>,
+        warnings: Vec<String>,
+    ) -> Result<DescribedCluster, Problem> {
+        let scenario = write(name, topics, &warnings)?;
         if let Err(error) = Scenario::parse(name, &scenario) {
             let first = &error.diagnostics[0];
             let message = format!("the generated scenario is invalid: {}", first.message);
@@ -58,7 +79,7 @@ pub fn scenario_of(name: &str, described: &str) -> Result<String, Problem> {
 
 /// The replicas of each partition, mapped through `scenario_ids`; `None` if no partition is listed. Unlisted partitions
 /// are assigned round-robin.
-fn assignment(topic: &Topic, scenario_ids: &BTreeMap<u32, usize>) -> Option<Vec<Vec<usize>>> {
+fn assignment(topic: &DescribedTopic, scenario_ids: &BTreeMap<u32, usize>) -> Option<Vec<Vec<usize>>> {
     let replicas = |partition: u32| match topic.replicas.get(&partition) {
         Some(ids) => ids.iter().map(|id| scenario_ids[id]).collect(),
         None => (0..topic.replication).map(|replica| (partition as usize + replica) % scenario_ids.len() + 1).collect(),
@@ -66,7 +87,7 @@ fn assignment(topic: &Topic, scenario_ids: &BTreeMap<u32, usize>) -> Option<Vec<
     (!topic.replicas.is_empty()).then(|| (0..topic.partitions).map(replicas).collect())
 }
 
-fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> Result<String, Problem> {
+fn write(name: &str, topics: &BTreeMap<String, DescribedTopic>, warnings: &[String]) -> Result<String, Problem> {
     let brokers: BTreeSet<u32> = topics.values().flat_map(|topic| topic.replicas.values().flatten().copied()).collect();
     let scenario_ids: BTreeMap<u32, usize> = brokers.iter().copied().zip(1..).collect();
     let max_replicas = topics.values().map(|topic| topic.replication).max().unwrap_or(1);

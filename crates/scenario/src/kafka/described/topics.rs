@@ -10,13 +10,18 @@ use crate::settings::{Scope, find};
 use crate::{Config, Problem, Value, limits};
 
 /// A topic as it was described.
-pub(super) struct Topic {
-    pub(super) partitions: u32,
+#[derive(Clone, PartialEq, Debug)]
+pub struct DescribedTopic {
+    /// The first line that names the topic, from 1.
+    pub line: usize,
+    /// The number of partitions.
+    pub partitions: u32,
     /// The replication factor of the summary line, or the largest replica count if partitions are listed.
-    pub(super) replication: usize,
+    pub replication: usize,
     /// The brokers of the partitions that are listed.
-    pub(super) replicas: BTreeMap<u32, Vec<u32>>,
-    pub(super) config: Config,
+    pub replicas: BTreeMap<u32, Vec<u32>>,
+    /// The simulated settings.
+    pub config: Config,
     has_summary: bool,
     /// Whether `cleanup.policy` is empty: then Kafka neither deletes nor compacts.
     keeps_everything: bool,
@@ -34,7 +39,7 @@ pub(super) fn no_topics() -> Problem {
 ///
 /// # Errors
 /// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject.
-pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeMap<String, Topic>, Problem> {
+pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeMap<String, DescribedTopic>, Problem> {
     let (records, skipped) = records(described);
     if let Some(first) = skipped.first() {
         warnings.push(match skipped.len() - 1 {
@@ -42,17 +47,10 @@ pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeM
             more => format!("line {first} and {more} more are not understood, and are left out"),
         });
     }
-    let mut topics: BTreeMap<String, Topic> = BTreeMap::new();
+    let mut topics: BTreeMap<String, DescribedTopic> = BTreeMap::new();
     for record in &records {
         let name = &record.fields["topic"];
-        let topic = topics.entry(name.clone()).or_insert_with(|| Topic {
-            partitions: 0,
-            replication: 0,
-            replicas: BTreeMap::new(),
-            config: Config::new(Scope::Topic),
-            has_summary: false,
-            keeps_everything: false,
-        });
+        let topic = topics.entry(name.clone()).or_insert_with(|| DescribedTopic::new(record.line, 0, 0));
         let at_line =
             |problem: Problem| Problem { message: format!("line {}: {}", record.line, problem.message), ..problem };
         topic.add(name, record, warnings).map_err(at_line)?;
@@ -64,7 +62,13 @@ pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeM
     if topics.is_empty() { Err(no_topics()) } else { Ok(topics) }
 }
 
-impl Topic {
+impl DescribedTopic {
+    /// A topic without settings, whose replicas the controller assigns.
+    pub fn new(line: usize, partitions: u32, replication: usize) -> DescribedTopic {
+        let (replicas, config) = (BTreeMap::new(), Config::new(Scope::Topic));
+        DescribedTopic { line, partitions, replication, replicas, config, has_summary: false, keeps_everything: false }
+    }
+
     fn add(&mut self, name: &str, record: &Record, warnings: &mut Vec<String>) -> Result<(), Problem> {
         if let Some(count) = number(record, "partitioncount")? {
             self.partitions = self.partitions.max(count);

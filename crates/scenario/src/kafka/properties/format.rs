@@ -8,6 +8,7 @@ use std::str::Chars;
 pub struct Property {
     /// The line on which the property begins, from 1.
     pub line: usize,
+    /// The name, with its escapes resolved.
     pub name: String,
     /// The untrimmed value. Kafka trims it later.
     pub value: String,

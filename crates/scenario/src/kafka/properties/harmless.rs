@@ -57,7 +57,7 @@ const CONSUMER_SETTINGS: &str = "
     exclude.internal.topics=true enable.auto.offset.store=true";
 
 /// Whether leaving this setting out of a simulation is known to change no result.
-pub(crate) fn is_harmless(scope: Scope, name: &str, value: &str) -> bool {
+pub fn is_harmless(scope: Scope, name: &str, value: &str) -> bool {
     // For an unsupported setting, the simulation behaves as Kafka does with the default.
     if find(scope, name).is_some_and(|setting| setting.default.value().to_string().eq_ignore_ascii_case(value)) {
         return true;

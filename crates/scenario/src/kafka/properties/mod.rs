@@ -11,8 +11,8 @@ mod unknown;
 
 use std::collections::BTreeMap;
 
-use self::format::Property;
-pub(crate) use self::harmless::is_harmless;
+pub use self::format::{Property, parse as parse_properties};
+pub use self::harmless::is_harmless;
 pub(crate) use self::librdkafka::java_name;
 use self::spring::Translation;
 pub use self::topology::Topology;
@@ -83,14 +83,50 @@ impl Properties {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let lines: Vec<&str> = text.split('\n').collect();
         let properties = effective_lines(&text, &lines)?;
+        let continues_secret = continuations(lines.into_iter());
+        Properties::classify(properties, scope, |line| continues_secret[line - 1])
+    }
+
+    /// The lines of a properties file that take effect, in any scope.
+    ///
+    /// # Errors
+    /// If the file has another format, an invalid escape or too many settings. Includes the line number, from 1.
+    pub fn lines(text: &str) -> Result<Vec<Property>, (usize, Problem)> {
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        effective_lines(&text, &text.split('\n').collect::<Vec<_>>())
+    }
+
+    /// As [`Properties::parse`], for settings that were read from another format. The caller chooses the meaning of
+    /// [`Property::line`].
+    ///
+    /// # Errors
+    /// If Kafka would reject a setting, or the settings are not for `scope`. Includes the setting's line.
+    pub fn from_list(properties: Vec<Property>, scope: Scope) -> Result<Properties, (usize, Problem)> {
+        Properties::classify(properties, scope, |_| false)
+    }
+
+    /// The settings that are simulated or that correspond to a key of a scenario, under Java's names.
+    pub fn recognised(&self) -> &[Property] {
+        &self.recognised
+    }
+
+    /// The lines that are not applied and may change a result, each with a warning that quotes no value.
+    pub fn unapplied(&self) -> impl Iterator<Item = (usize, &Problem)> {
+        self.unapplied.iter().map(|(property, problem)| (property.line, problem))
+    }
+
+    fn classify(
+        properties: Vec<Property>,
+        scope: Scope,
+        continues_secret: impl Fn(usize) -> bool,
+    ) -> Result<Properties, (usize, Problem)> {
         let mut parsed = Properties {
             given: properties.iter().map(|it| (it.name.clone(), it.value.clone())).collect(),
             ..Properties::default()
         };
-        let continues_secret = continuations(lines.into_iter());
         for property in parsed.translate(scope, properties)? {
             // Java reads each line of a PEM block that lacks its backslashes as a setting.
-            let is_stray = continues_secret[property.line - 1] && !unknown::looks_like_setting(&property);
+            let is_stray = continues_secret(property.line) && !unknown::looks_like_setting(&property);
             if is_stray && !unknown::is_known_setting(scope, &property) {
                 parsed.add_stray_line(property);
             } else {

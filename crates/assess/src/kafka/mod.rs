@@ -1,0 +1,5 @@
+//! Assesses a Kafka cluster.
+
+mod describe;
+mod remedies;
+mod trials;

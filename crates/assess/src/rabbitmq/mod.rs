@@ -1,0 +1,5 @@
+//! Assesses a RabbitMQ cluster.
+
+mod describe;
+mod remedies;
+mod trials;

@@ -1,0 +1,56 @@
+//! The formats of files. Each is recognised by a file's content, never by its name.
+
+mod compose;
+mod helm;
+mod properties;
+mod rabbitmq;
+mod spring;
+mod strimzi;
+mod terraform;
+mod tool_output;
+
+use std::cell::OnceCell;
+
+use crate::reader::Reader;
+use crate::syntax::yaml::{self, Node};
+use crate::{Input, Message};
+
+/// A format of files.
+pub(crate) struct Format {
+    /// The name in [`FileSummary::format`](crate::FileSummary::format).
+    pub name: &'static str,
+    /// Whether a file has this format, even if it has errors.
+    pub recognises: fn(&File<'_>) -> bool,
+    /// Reads all inputs of this format, in the order in which the user gave them.
+    pub read: fn(&[File<'_>], &mut Reader<'_>) -> Result<(), Message>,
+}
+
+/// The first format that recognises a file reads it. Properties come last, because their grammar accepts any text.
+pub(crate) const FORMATS: [Format; 9] = [
+    terraform::FORMAT,
+    strimzi::FORMAT,
+    compose::FORMAT,
+    rabbitmq::DEFINITIONS,
+    spring::FORMAT,
+    helm::FORMAT,
+    tool_output::FORMAT,
+    rabbitmq::CONFIGURATION,
+    properties::FORMAT,
+];
+
+/// An input, which is parsed as YAML at most once.
+pub(crate) struct File<'a> {
+    pub input: &'a Input,
+    yaml: OnceCell<Result<Vec<Node>, Message>>,
+}
+
+impl<'a> File<'a> {
+    pub fn new(input: &'a Input) -> File<'a> {
+        File { input, yaml: OnceCell::new() }
+    }
+
+    /// The file's documents, as YAML or JSON.
+    pub fn yaml(&self) -> Result<&[Node], Message> {
+        self.yaml.get_or_init(|| yaml::parse(self.input)).as_deref().map_err(Clone::clone)
+    }
+}

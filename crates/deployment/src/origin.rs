@@ -1,0 +1,162 @@
+//! Records where a value came from, and how to change it in the syntax of its file.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::Serialize;
+
+/// A line of a file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+pub struct Location {
+    /// The path, as the user gave it.
+    pub file: Arc<str>,
+    /// The line, from 1.
+    pub line: usize,
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}:{}", self.file, self.line)
+    }
+}
+
+/// The origin of a value.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Origin {
+    /// A line gives the value.
+    Line(Location),
+    /// The real system has this default. The text names its owner: "Kafka", "the image bitnami/kafka".
+    Default(String),
+    /// The files do not decide the value, so it is a guess. The text gives the reason: "no file names a broker".
+    Assumed(String),
+}
+
+impl Origin {
+    /// The line that gives the value, if there is one.
+    pub fn location(&self) -> Option<&Location> {
+        match self {
+            Origin::Line(location) => Some(location),
+            Origin::Default(_) | Origin::Assumed(_) => None,
+        }
+    }
+}
+
+impl fmt::Display for Origin {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Origin::Line(location) => location.fmt(formatter),
+            Origin::Default(owner) => write!(formatter, "default of {owner}"),
+            Origin::Assumed(reason) => write!(formatter, "assumed: {reason}"),
+        }
+    }
+}
+
+/// A value with its origin.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Sourced<T> {
+    /// The value.
+    pub value: T,
+    /// The line or the default that gives the value.
+    pub origin: Origin,
+    /// The place to write another value; `None` if no file has one.
+    pub site: Option<EditSite>,
+}
+
+impl<T> Sourced<T> {
+    /// A value from a line that `template` replaces (see [`EditSite::template`]).
+    pub fn at(value: T, location: Location, template: impl Into<String>) -> Sourced<T> {
+        let site = EditSite { location: location.clone(), kind: EditKind::Replace, template: template.into() };
+        Sourced { value, origin: Origin::Line(location), site: Some(site) }
+    }
+
+    /// The default of `owner`.
+    pub fn default_of(value: T, owner: impl Into<String>) -> Sourced<T> {
+        Sourced { value, origin: Origin::Default(owner.into()), site: None }
+    }
+
+    /// A guess, with the reason why it is needed.
+    pub fn assumed(value: T, reason: impl Into<String>) -> Sourced<T> {
+        Sourced { value, origin: Origin::Assumed(reason.into()), site: None }
+    }
+
+    /// Replaces the place to write another value.
+    pub fn with_site(self, site: Option<EditSite>) -> Sourced<T> {
+        Sourced { site, ..self }
+    }
+
+    /// Converts the value, and keeps its origin.
+    pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> Sourced<U> {
+        Sourced { value: convert(self.value), origin: self.origin, site: self.site }
+    }
+}
+
+/// The way in which an edit is applied.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum EditKind {
+    /// The text replaces the entry in the line.
+    Replace,
+    /// The text is added to the block that begins in the line.
+    Add,
+    /// The text is a command, because the file is the output of a tool.
+    Command,
+    /// The text is an instruction, because the change takes more than one entry.
+    Instruction,
+}
+
+/// The place to write a value, with the syntax of that place.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct EditSite {
+    /// The line to change.
+    pub location: Location,
+    /// The way in which the text is applied.
+    pub kind: EditKind,
+    /// The text without indentation. `{value}` stands for the value, `{name}` for the setting's name, and `{NAME}` for
+    /// that name in upper case with `_` for `.`. A template never contains another value of the file.
+    pub template: String,
+}
+
+impl EditSite {
+    /// The edit that gives the setting `name` this value.
+    pub fn edit(&self, name: &str, value: &str) -> Edit {
+        let variable = name.to_ascii_uppercase().replace('.', "_");
+        let text = self.template.replace("{name}", name).replace("{NAME}", &variable).replace("{value}", value);
+        Edit { location: self.location.clone(), kind: self.kind, text }
+    }
+}
+
+/// A change of a file, in the syntax of that file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+pub struct Edit {
+    /// The line to change.
+    pub location: Location,
+    /// The way in which the text is applied.
+    pub kind: EditKind,
+    /// The text, such as `KAFKA_MIN_INSYNC_REPLICAS: 2`.
+    pub text: String,
+}
+
+/// An error or a remark about a line. It quotes no value that could be a secret.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, thiserror::Error)]
+#[error("{location}: {text}{}", help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default())]
+pub struct Message {
+    /// The line concerned.
+    pub location: Location,
+    /// The statement, without a full stop.
+    pub text: String,
+    /// The action that the user can take.
+    pub help: Option<String>,
+}
+
+impl Message {
+    /// A message without help.
+    pub fn new(location: Location, text: impl Into<String>) -> Message {
+        Message { location, text: text.into(), help: None }
+    }
+
+    /// Adds the action that the user can take.
+    pub fn help(self, help: impl Into<String>) -> Message {
+        Message { help: Some(help.into()), ..self }
+    }
+}

@@ -1,0 +1,3 @@
+//! Parses the syntaxes that several formats share.
+
+pub(crate) mod yaml;

@@ -1,0 +1,11 @@
+//! Tests of reading deployments.
+
+mod bad_input;
+mod compose;
+mod helm;
+mod properties;
+mod rabbitmq;
+mod spring;
+mod strimzi;
+mod support;
+mod terraform;

@@ -1,0 +1,25 @@
+//! Reads files that a test holds in memory.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use odradek_deployment::{Cluster, Deployment, Input, Message, Options, kafka};
+
+/// Reads `inputs`, which may refer to `others`. Each file is a path and a text.
+pub fn try_read(inputs: &[(&str, &str)], others: &[(&str, &str)], options: &Options) -> Result<Deployment, Message> {
+    let input = |(path, text): &(&str, &str)| Input { path: path.into(), text: (*text).into(), is_from_folder: false };
+    let files: BTreeMap<PathBuf, String> =
+        inputs.iter().chain(others).map(input).map(|it| (it.path, it.text)).collect();
+    odradek_deployment::read(&inputs.iter().map(input).collect::<Vec<_>>(), &files, options)
+}
+
+/// Reads valid files with the default options.
+pub fn read(inputs: &[(&str, &str)]) -> Deployment {
+    try_read(inputs, &[], &Options::default()).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// The Kafka cluster of a deployment.
+pub fn kafka(deployment: &Deployment) -> &kafka::Cluster {
+    let Cluster::Kafka(cluster) = &deployment.cluster else { panic!("expected a Kafka cluster") };
+    cluster
+}
