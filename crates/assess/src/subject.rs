@@ -33,7 +33,7 @@ pub(crate) trait Improve: Sized {
 }
 
 /// Topics or queues of the same shape, with their clients.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct RowSpec {
     /// The names; the first one is simulated for all.
     pub topics: Vec<String>,
