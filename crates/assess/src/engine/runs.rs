@@ -1,0 +1,81 @@
+//! Names scenarios, and remembers their results so that none runs twice with one seed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::{Error, Run, RunResult, Runner, ScenarioFile};
+
+/// The scenarios and runs of one assessment.
+pub(super) struct Runs<'a> {
+    runner: &'a mut dyn Runner,
+    /// The scenarios by their text without the name.
+    scenarios: BTreeMap<String, Arc<ScenarioFile>>,
+    names: BTreeSet<String>,
+    /// The results by scenario name and seed.
+    results: BTreeMap<(String, u64), RunResult>,
+    events: u64,
+}
+
+impl<'a> Runs<'a> {
+    pub fn new(runner: &'a mut dyn Runner) -> Self {
+        Runs { runner, scenarios: BTreeMap::new(), names: BTreeSet::new(), results: BTreeMap::new(), events: 0 }
+    }
+
+    /// The number of runs so far.
+    pub fn count(&self) -> u64 {
+        self.results.len() as u64
+    }
+
+    /// The number of events in all runs so far. Unlike CPU time, this measure of cost is the same on every machine.
+    pub fn events(&self) -> u64 {
+        self.events
+    }
+
+    /// Returns the scenario with this text. A new one is named after `name`.
+    pub fn scenario(&mut self, name: &str, text: &str) -> Arc<ScenarioFile> {
+        if let Some(known) = self.scenarios.get(text) {
+            return known.clone();
+        }
+        let stem = file_stem(name);
+        let mut name = stem.clone();
+        let mut number = 1;
+        while !self.names.insert(name.clone()) {
+            number += 1;
+            name = format!("{stem}-v{number}");
+        }
+        let scenario = Arc::new(ScenarioFile { text: format!("name = \"{name}\"\n{text}"), name });
+        self.scenarios.insert(text.to_owned(), scenario.clone());
+        scenario
+    }
+
+    /// Runs, as one batch, those of `runs` that have no result yet.
+    pub fn run(&mut self, stage: &str, mut runs: Vec<Run>) -> Result<(), Error> {
+        let mut seen = BTreeSet::new();
+        runs.retain(|run| self.result(&run.scenario, run.seed).is_none() && seen.insert(key(&run.scenario, run.seed)));
+        if runs.is_empty() {
+            return Ok(());
+        }
+        for (run, result) in runs.iter().zip(self.runner.run(stage, &runs)?) {
+            self.events += result.record.events;
+            self.results.insert(key(&run.scenario, run.seed), result);
+        }
+        Ok(())
+    }
+
+    pub fn result(&self, scenario: &ScenarioFile, seed: u64) -> Option<&RunResult> {
+        self.results.get(&key(scenario, seed))
+    }
+}
+
+fn key(scenario: &ScenarioFile, seed: u64) -> (String, u64) {
+    (scenario.name.clone(), seed)
+}
+
+/// Reduces a name to lower-case letters, digits and single hyphens, and to a length that any file system accepts.
+fn file_stem(name: &str) -> String {
+    const MAX_LENGTH: usize = 100;
+    let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let mut stem = words.join("-").to_ascii_lowercase();
+    stem.truncate(MAX_LENGTH);
+    stem.trim_end_matches('-').to_owned()
+}
