@@ -18,9 +18,11 @@ macro_rules! errln {
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod arguments;
+mod assess;
 mod bench;
 mod builtin;
 mod commands;
+mod deployment_files;
 mod directory;
 mod encoding;
 mod error;
@@ -42,6 +44,7 @@ mod story;
 mod sweep;
 mod table;
 mod worker;
+mod worker_pool;
 
 use std::process::ExitCode;
 
@@ -116,6 +119,7 @@ fn settings_files(command: &Command) -> &[SettingsFile] {
 fn dispatch(command: Command) -> Result<Status, CliError> {
     settings_files(&command).iter().for_each(SettingsFile::warn_of_unapplied);
     match command {
+        Command::Assess(assess) => commands::assess::assess(&assess),
         Command::Run(run) => commands::run::run(&run),
         Command::Plan(plan) => commands::plan::plan(&plan),
         Command::Replay(replay) => commands::replay::replay(&replay),

@@ -83,6 +83,42 @@ impl SweepProgress {
     }
 }
 
+/// Shows how many runs of the current batch have finished. The number of batches is not known in advance.
+pub struct BatchProgress {
+    bar: Option<ProgressBar>,
+    throttle: LineThrottle,
+    label: String,
+    done: u64,
+    total: u64,
+}
+
+impl BatchProgress {
+    pub fn new() -> BatchProgress {
+        BatchProgress { bar: None, throttle: LineThrottle::new(), label: String::new(), done: 0, total: 0 }
+    }
+
+    /// Starts the display for a batch of `total` runs.
+    pub fn start(&mut self, label: &str, total: u64) {
+        self.bar = bar(total, "[{bar:30}] {pos} of {len} runs: {msg}");
+        self.bar.iter().for_each(|bar| bar.set_message(state::one_line(label).into_owned()));
+        (self.label, self.done, self.total) = (label.to_owned(), 0, total);
+    }
+
+    /// Counts one finished run.
+    pub fn step(&mut self) {
+        self.done += 1;
+        match &self.bar {
+            Some(bar) => bar.inc(1),
+            None => self.throttle.print(|| format!("{}: {} of {} runs", self.label, self.done, self.total)),
+        }
+    }
+
+    /// Clears the progress bar.
+    pub fn finish(&self) {
+        self.bar.iter().for_each(ProgressBar::finish_and_clear);
+    }
+}
+
 /// Shows the progress of one run on its own clock, simulated or real.
 pub struct RunProgress {
     bar: Option<ProgressBar>,

@@ -6,7 +6,8 @@ use clap::{CommandFactory, FromArgMatches};
 
 use super::Arguments;
 
-const GROUPS: [(&str, &[&str]); 6] = [
+const GROUPS: [(&str, &[&str]); 7] = [
+    ("Check your configuration", &["assess"]),
     ("Write and run a scenario", &["new", "run", "plan", "scenarios"]),
     ("Search for failures", &["sweep", "merge", "check"]),
     ("Understand a failure", &["shrink", "show", "view", "likelihood", "diff", "replay", "confirm"]),

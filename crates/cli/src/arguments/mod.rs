@@ -1,5 +1,6 @@
 //! Defines the commands and their arguments. The doc comments are the `--help` text.
 
+mod assess;
 mod help;
 mod real;
 mod values;
@@ -10,6 +11,7 @@ use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
 
+pub use self::assess::{Assess, FailOn};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
 use values::{duration, seed, seeds, shard, time};
@@ -28,6 +30,8 @@ pub struct Arguments {
 /// The commands.
 #[derive(Subcommand)]
 pub enum Command {
+    /// Show what failures do to the cluster that your configuration files describe.
+    Assess(Assess),
     /// Run a scenario with one seed and print the result.
     Run(Run),
     /// Validate a scenario and print its timeline without running it.

@@ -1,5 +1,6 @@
 //! Implements the subcommands, and builds the command lines that they suggest.
 
+pub mod assess;
 pub mod bench;
 pub mod check;
 pub mod completions;

@@ -53,6 +53,23 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
     Ok(worst)
 }
 
+/// Runs a plan that has no file, like one from standard input.
+pub fn run_generated(plan: Plan, verbose: bool, json: bool) -> Result<Status, CliError> {
+    let arguments = Run {
+        scenarios: vec!["-".into()],
+        seed: None,
+        variants: Variants { variant: None, all_variants: false },
+        out: None,
+        trace: TraceMode::Full,
+        schedule_seed: None,
+        changes: Changes::default(),
+        verbose,
+        json,
+    };
+    let case = Case { plan, variant: None, is_measured: false, sweep: String::new() };
+    run_single(&arguments, &arguments.scenarios[0], &case)
+}
+
 /// A plan to run, and the variant that it comes from.
 struct Case {
     plan: Plan,

@@ -9,14 +9,19 @@ use textwrap::{Options, WordSplitter};
 
 use super::IgnoreBrokenPipe;
 
-/// Lines with a style each. Their text is escaped, so the styles are the only control sequences in the output.
+/// Lines of styled spans. Their text is escaped, so the styles are the only control sequences in the output.
 #[derive(Default)]
-pub struct Screen(Vec<(Style, String)>);
+pub struct Screen(Vec<Vec<(Style, String)>>);
 
 impl Screen {
     /// Adds a line that is not wrapped, such as a command.
     pub fn line(&mut self, style: Style, text: &str) {
-        self.0.push((style, one_line(text).into_owned()));
+        self.spans([(style, text.to_owned())]);
+    }
+
+    /// Adds a line whose parts have a style each. Each part is escaped alone, so separate the parts with spaces.
+    pub fn spans(&mut self, spans: impl IntoIterator<Item = (Style, String)>) {
+        self.0.push(spans.into_iter().map(|(style, text)| (style, one_line(&text).into_owned())).collect());
     }
 
     /// Adds an empty line.
@@ -42,11 +47,11 @@ impl Screen {
 
     /// Returns the text, with ANSI styles if `colour` is set.
     pub fn render(&self, colour: bool) -> String {
-        let line = |(style, text): &(Style, String)| match colour {
-            true => format!("{style}{text}{style:#}\n"),
-            false => format!("{text}\n"),
+        let span = |(style, text): &(Style, String)| match colour {
+            true => format!("{style}{text}{style:#}"),
+            false => text.clone(),
         };
-        self.0.iter().map(line).collect()
+        self.0.iter().map(|line| line.iter().map(span).collect::<String>() + "\n").collect()
     }
 
     /// Writes to standard output; in colour on a terminal, unless `NO_COLOR` is set.

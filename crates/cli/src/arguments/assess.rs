@@ -1,0 +1,81 @@
+//! Defines the arguments of `odradek assess`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::values::seed;
+
+/// `odradek assess`
+#[derive(Args)]
+#[command(
+    after_help = "Exit status: 1 if a finding loses acknowledged records or lets a single failure stop a service."
+)]
+pub struct Assess {
+    /// The files that describe the cluster and its clients, or folders of them: server.properties, compose files,
+    /// Strimzi, Helm values, Terraform, Spring Boot, RabbitMQ's definitions.json.
+    #[arg(required = true, value_name = "FILE|FOLDER")]
+    pub paths: Vec<PathBuf>,
+    /// An active profile of Spring Boot or compose; repeat the option, or separate names with commas.
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    pub profile: Vec<String>,
+    /// The value of a variable of compose or Terraform, or of a placeholder of Spring (repeatable).
+    #[arg(long, value_name = "NAME=VALUE", value_parser = variable)]
+    pub var: Vec<(String, String)>,
+    /// The cluster to assess if the files describe several.
+    #[arg(long, value_name = "NAME")]
+    pub cluster: Option<String>,
+    /// Print what was understood of the files, and run nothing.
+    #[arg(long, conflicts_with_all = ["run", "html", "sarif", "scenarios"])]
+    pub understood: bool,
+    /// Print everything in full, and each cell with the command that repeats it.
+    #[arg(long, short)]
+    pub verbose: bool,
+    /// The number of worker processes; default: one per core.
+    #[arg(long, value_name = "N")]
+    pub jobs: Option<usize>,
+    /// The least severe finding that gives status 1.
+    #[arg(long, value_enum, value_name = "SEVERITY", default_value_t = FailOn::Stops, help_heading = "Pipelines")]
+    pub fail_on: FailOn,
+    /// Apply --fail-on to the limits too, such as the loss of records when all nodes lose power.
+    #[arg(long, help_heading = "Pipelines")]
+    pub fail_on_limits: bool,
+    /// A file with the ids of findings that do not change the exit status, one a line.
+    #[arg(long, value_name = "FILE", help_heading = "Pipelines")]
+    pub accept: Option<PathBuf>,
+    /// Print one JSON object instead of text.
+    #[arg(long, help_heading = "Pipelines")]
+    pub json: bool,
+    /// Write a report as one HTML file.
+    #[arg(long, value_name = "FILE", help_heading = "Pipelines")]
+    pub html: Option<PathBuf>,
+    /// Write the findings as SARIF, for annotations in pull requests.
+    #[arg(long, value_name = "FILE", help_heading = "Pipelines")]
+    pub sarif: Option<PathBuf>,
+    /// Write the scenarios of the cells and findings to this folder.
+    #[arg(long, value_name = "DIR", help_heading = "Repeat a cell")]
+    pub scenarios: Option<PathBuf>,
+    /// Run this scenario of the assessment alone, as `odradek run` does.
+    #[arg(long, value_name = "SCENARIO", conflicts_with_all = ["html", "sarif", "scenarios"], help_heading = "Repeat a cell")]
+    pub run: Option<String>,
+    /// The seed of --run; default: 1.
+    #[arg(long, value_parser = seed, requires = "run", help_heading = "Repeat a cell")]
+    pub seed: Option<u64>,
+}
+
+/// The least severe finding that fails an assessment.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FailOn {
+    Lost,
+    Stops,
+    Twice,
+    Waits,
+    NoEffect,
+    Never,
+}
+
+fn variable(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or("expected NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
+}

@@ -1,0 +1,76 @@
+//! Decides which findings fail an assessment.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use assess::{Assessment, Effect, Evidence, Finding, Severity};
+use deployment::Location;
+
+use crate::arguments::{Assess, FailOn};
+use crate::error::CliError;
+use crate::{encoding, input};
+
+/// The options `--fail-on`, `--fail-on-limits` and `--accept`.
+pub struct Gate {
+    pub fail_on: FailOn,
+    pub includes_limits: bool,
+    /// The accepted ids, each with its line.
+    accepted: BTreeMap<String, Location>,
+}
+
+impl Gate {
+    /// Takes the options, and reads the file of accepted findings.
+    pub fn read(arguments: &Assess) -> Result<Gate, CliError> {
+        let accepted = arguments.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
+        Ok(Gate { fail_on: arguments.fail_on, includes_limits: arguments.fail_on_limits, accepted })
+    }
+
+    pub fn is_accepted(&self, finding: &Finding) -> bool {
+        self.accepted.contains_key(&finding.id)
+    }
+
+    /// The ids of the findings and limits that give status 1.
+    pub fn failing<'a>(&self, assessment: &'a Assessment) -> Vec<&'a str> {
+        let limits = assessment.limits.iter().filter(|_| self.includes_limits);
+        let fails = |finding: &&Finding| self.reaches_threshold(finding) && !self.is_accepted(finding);
+        assessment.findings.iter().chain(limits).filter(fails).map(|finding| finding.id.as_str()).collect()
+    }
+
+    fn reaches_threshold(&self, finding: &Finding) -> bool {
+        let is_single_stop = |it: &Evidence| it.before.effect == Effect::Stops && it.before.failure.is_single();
+        match self.fail_on {
+            FailOn::Lost => finding.severity == Severity::Lost,
+            FailOn::Stops => finding.severity == Severity::Lost || finding.evidence.iter().any(is_single_stop),
+            FailOn::Twice => finding.severity >= Severity::Twice,
+            FailOn::Waits => finding.severity >= Severity::Waits,
+            FailOn::NoEffect => true,
+            FailOn::Never => false,
+        }
+    }
+
+    /// The lines of accepted ids that no finding or limit has, in order.
+    pub fn unmatched(&self, assessment: &Assessment) -> BTreeSet<&Location> {
+        let ids: BTreeSet<&String> = assessment.findings.iter().chain(&assessment.limits).map(|it| &it.id).collect();
+        self.accepted.iter().filter(|(id, _)| !ids.contains(id)).map(|(_, location)| location).collect()
+    }
+}
+
+/// Reads one id a line. A comment begins with `#`, at the start of a line or after the id.
+fn read_accepted(path: &Path) -> Result<BTreeMap<String, Location>, CliError> {
+    let bytes = input::file::bytes(path, input::file::TEXT_LIMIT)?;
+    let text = encoding::decode_properties(&bytes)
+        .map_err(|reason| CliError::input(format!("error: {}: {reason}", path.display())))?;
+    let mut accepted = BTreeMap::new();
+    for (line, content) in (1..).zip(text.lines()) {
+        let location = Location { file: path.display().to_string().into(), line };
+        let mut words = content.split_whitespace().take_while(|word| !word.starts_with('#'));
+        let Some(id) = words.next() else { continue };
+        if words.next().is_some() {
+            return Err(CliError::input(format!(
+                "error: {location}: expected the id of one finding\nhelp: write one id a line, and `#` before a comment"
+            )));
+        }
+        accepted.insert(id.to_owned(), location);
+    }
+    Ok(accepted)
+}

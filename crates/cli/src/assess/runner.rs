@@ -1,0 +1,59 @@
+//! Runs the scenarios of an assessment in worker processes.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use assess::{Error, Run, RunResult, Runner, ScenarioFile};
+use scenario::{Plan, Scenario};
+
+use crate::commands::run::RUN_TIMEOUT;
+use crate::progress::BatchProgress;
+use crate::worker::{Job, Worker, WorkerError};
+use crate::worker_pool::WorkerPool;
+
+/// Runs each batch on a pool of workers, and keeps the scenarios.
+pub struct PoolRunner<'a> {
+    pool: WorkerPool,
+    progress: BatchProgress,
+    /// The name of the scenario at which the assessment is stopped.
+    stop_at: Option<&'a str>,
+    /// The scenarios so far, by name.
+    pub scenarios: BTreeMap<String, Arc<ScenarioFile>>,
+}
+
+impl<'a> PoolRunner<'a> {
+    /// The runner returns [`Error::Stopped`] as soon as a batch has the scenario `stop_at`.
+    pub fn new(pool: WorkerPool, stop_at: Option<&'a str>) -> PoolRunner<'a> {
+        PoolRunner { pool, progress: BatchProgress::new(), stop_at, scenarios: BTreeMap::new() }
+    }
+}
+
+impl Runner for PoolRunner<'_> {
+    fn run(&mut self, stage: &str, runs: &[Run]) -> Result<Vec<RunResult>, Error> {
+        self.scenarios.extend(runs.iter().map(|run| (run.scenario.name.clone(), run.scenario.clone())));
+        if self.stop_at.is_some_and(|name| self.scenarios.contains_key(name)) {
+            return Err(Error::Stopped);
+        }
+        self.progress.start(stage, runs.len() as u64);
+        let results = self.pool.map(runs, run_one, || self.progress.step());
+        self.progress.finish();
+        results
+    }
+}
+
+/// Resolves a scenario of an assessment.
+pub fn plan(file: &ScenarioFile, seed: u64) -> Result<Plan, scenario::ScenarioError> {
+    Scenario::parse(&file.name, &file.text)?.resolve(seed, None)
+}
+
+fn run_one(worker: &mut Worker, Run { scenario, seed }: &Run) -> Result<RunResult, Error> {
+    let broken = |reason: String| Error::Broken { scenario: scenario.name.clone(), seed: *seed, reason };
+    let plan = plan(scenario, *seed).map_err(|error| broken(error.to_string()))?.to_toml();
+    let (trace, again) = (trace::Mode::None, String::new());
+    let job = Job { plan, trace, trace_file: None, variant: None, is_measured: false, again };
+    match worker.try_run(&job, RUN_TIMEOUT) {
+        Ok(report) => Ok(RunResult { record: report.record, services: report.services }),
+        Err(WorkerError::TooLarge(reason)) => Err(Error::Unsupported(format!("{reason}; raise `ulimit -v`"))),
+        Err(error) => Err(broken(error.to_string())),
+    }
+}

@@ -1,0 +1,185 @@
+//! Renders the table with a line for each failure and a column for topics with equal results.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use anstyle::Style;
+use assess::{Assessment, Cell, Effect};
+use state::{SCREEN_WIDTH, one_line};
+use textwrap::core::display_width;
+
+use super::{BOLD, PLAIN, effect_style, first_items};
+use crate::assess::text;
+use crate::output::Screen;
+
+/// The space between columns.
+const GAP: usize = 2;
+/// The maximum width of a line of a column's heading.
+const HEADING_WIDTH: usize = 24;
+/// The maximum number of lines that name a column's topics, and its clients.
+const HEADING_LINES: usize = 3;
+/// The number of columns that are shown without `--verbose`.
+const MAX_COLUMNS: usize = 8;
+
+/// The results of each of these topics with each of these clients.
+#[derive(Clone)]
+struct Column<'a> {
+    topics: Vec<&'a str>,
+    clients: Vec<&'a str>,
+    cells: Vec<&'a Cell>,
+}
+
+/// Adds the table, in several blocks if it is wider than the screen, and its legend.
+pub fn add(screen: &mut Screen, assessment: &Assessment, verbose: bool) {
+    let Some(first) = assessment.table.first() else { return };
+    let subject = if assessment.cluster.system == "kafka" { "topics" } else { "queues" };
+    let labels: Vec<&str> = first.cells.iter().map(|cell| cell.failure.label()).collect();
+    let label_width = labels.iter().map(|label| label.len()).max().unwrap_or(0).max("clients".len());
+    let rows = assessment.table.iter().map(|row| Column {
+        topics: row.topics.iter().map(String::as_str).collect(),
+        clients: vec![&row.clients],
+        cells: row.cells.iter().collect(),
+    });
+    let mut columns = merge(rows.collect(), Cell::to_string);
+    let exact_count = columns.len();
+    if !verbose && blocks(&columns, label_width).len() > 1 {
+        columns = merge(columns, |cell| cell.effect);
+    }
+    let is_approximate = columns.len() < exact_count;
+    if columns.len() > MAX_COLUMNS {
+        columns.sort_by_cached_key(|column| Reverse(column.effects_from_worst()));
+    }
+    let (shown, more) = first_items(&columns, MAX_COLUMNS, verbose);
+    for block in blocks(shown, label_width) {
+        add_heading(screen, block, label_width, subject, |column| &column.topics);
+        add_heading(screen, block, label_width, "clients", |column| &column.clients);
+        for (index, label) in labels.iter().enumerate() {
+            let cell =
+                |column: &Column<'_>| (effect_style(column.cells[index].effect), column.cells[index].to_string());
+            add_line(screen, block, (PLAIN, format!("{label:<label_width$}")), cell);
+        }
+        screen.blank();
+    }
+    more.iter().for_each(|more| screen.paragraph(PLAIN, "", &format!("These are the worst columns, {more}.")));
+    if is_approximate {
+        screen.paragraph(PLAIN, "", "A column of several topics or clients shows the worst figure among them.");
+    }
+    screen.paragraph(PLAIN, "", text::LEGEND);
+    screen.blank();
+}
+
+/// Merges the columns whose cells have equal keys: first those of the same topics, and then those of the same clients.
+/// So a column never claims a pair of topic and client that has another result.
+fn merge<'a, K: Ord>(columns: Vec<Column<'a>>, key: impl Fn(&Cell) -> K) -> Vec<Column<'a>> {
+    let keys = |column: &Column<'a>| column.cells.iter().map(|cell| key(cell)).collect::<Vec<_>>();
+    let columns = merge_by(columns, |it| (it.topics.clone(), keys(it)), |into, it| into.clients.extend(&it.clients));
+    merge_by(columns, |it| (it.clients.clone(), keys(it)), |into, it| into.topics.extend(&it.topics))
+}
+
+fn merge_by<'a, K: Ord>(
+    columns: Vec<Column<'a>>,
+    key: impl Fn(&Column<'a>) -> K,
+    add_names: impl Fn(&mut Column<'a>, &Column<'a>),
+) -> Vec<Column<'a>> {
+    let (mut merged, mut indices) = (Vec::<Column<'a>>::new(), BTreeMap::new());
+    for column in columns {
+        let index = *indices.entry(key(&column)).or_insert(merged.len());
+        let Some(into) = merged.get_mut(index) else {
+            merged.push(column);
+            continue;
+        };
+        add_names(into, &column);
+        for (worst, cell) in into.cells.iter_mut().zip(column.cells) {
+            let is_worse = match cell.effect {
+                Effect::Waits => cell.wait_seconds > worst.wait_seconds,
+                _ => cell.occurrences * worst.runs > worst.occurrences * cell.runs,
+            };
+            if is_worse {
+                *worst = cell;
+            }
+        }
+    }
+    merged
+}
+
+impl Column<'_> {
+    fn width(&self) -> usize {
+        let cells = self.cells.iter().map(|cell| cell.to_string());
+        let texts = heading(&self.topics).into_iter().chain(heading(&self.clients)).chain(cells);
+        texts.map(|text| display_width(&text)).max().unwrap_or(0)
+    }
+
+    fn effects_from_worst(&self) -> Vec<Effect> {
+        let mut effects: Vec<Effect> = self.cells.iter().map(|cell| cell.effect).collect();
+        effects.sort_by_key(|effect| Reverse(*effect));
+        effects
+    }
+}
+
+/// Splits the columns into blocks that fit the screen.
+fn blocks<'a, 'b>(columns: &'b [Column<'a>], label_width: usize) -> Vec<&'b [Column<'a>]> {
+    let (mut blocks, mut start, mut width) = (Vec::new(), 0, label_width);
+    for (index, column) in columns.iter().enumerate() {
+        if width + GAP + column.width() > SCREEN_WIDTH.into() {
+            blocks.push(&columns[start..index]);
+            (start, width) = (index, label_width);
+        }
+        width += GAP + column.width();
+    }
+    blocks.push(&columns[start..]);
+    blocks
+}
+
+/// Lists names one a line, and counts those for which there is no line.
+fn heading(names: &[&str]) -> Vec<String> {
+    let shown = if names.len() > HEADING_LINES { HEADING_LINES - 1 } else { names.len() };
+    let more = (shown < names.len()).then(|| format!("and {} more", names.len() - shown));
+    names[..shown].iter().map(|name| shorten(&one_line(name))).chain(more).collect()
+}
+
+/// Replaces the middle of a long name, because the names of one cluster often share their beginning.
+fn shorten(name: &str) -> String {
+    if display_width(name) <= HEADING_WIDTH {
+        return name.to_owned();
+    }
+    let characters: Vec<char> = name.chars().collect();
+    let keep = |count: usize| {
+        let (start, end) = (&characters[..count], &characters[characters.len() - count..]);
+        format!("{}..{}", String::from_iter(start), String::from_iter(end))
+    };
+    let candidates = (0..=(HEADING_WIDTH / 2).min(characters.len() / 2)).rev().map(keep);
+    candidates.into_iter().find(|text| display_width(text) <= HEADING_WIDTH).unwrap_or_default()
+}
+
+fn add_heading<'a>(
+    screen: &mut Screen,
+    block: &[Column<'a>],
+    label_width: usize,
+    label: &str,
+    names: impl for<'b> Fn(&'b Column<'a>) -> &'b Vec<&'a str>,
+) {
+    for index in 0..block.iter().map(|column| heading(names(column)).len()).max().unwrap_or(0) {
+        let label = format!("{:<label_width$}", if index == 0 { label } else { "" });
+        let name = |column: &Column<'a>| (BOLD, heading(names(column)).into_iter().nth(index).unwrap_or_default());
+        add_line(screen, block, (BOLD, label), name);
+    }
+}
+
+fn add_line<'a>(
+    screen: &mut Screen,
+    block: &[Column<'a>],
+    label: (Style, String),
+    content: impl Fn(&Column<'a>) -> (Style, String),
+) {
+    // Padding is written before the next text, so that no line ends in spaces.
+    let (mut spans, mut padding) = (vec![label], GAP);
+    for column in block {
+        let (style, text) = content(column);
+        let width = display_width(&text);
+        if width > 0 {
+            spans.push((style, " ".repeat(std::mem::take(&mut padding)) + &text));
+        }
+        padding += column.width() - width + GAP;
+    }
+    screen.spans(spans);
+}

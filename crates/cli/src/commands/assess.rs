@@ -1,0 +1,105 @@
+//! `odradek assess`: simulates the standard failures on the cluster that the user's files describe.
+
+use std::io::Write;
+
+use assess::{Error, RunReference};
+use deployment::{Deployment, Options};
+
+use crate::arguments::Assess;
+use crate::assess::gate::Gate;
+use crate::assess::repeat::Repeat;
+use crate::assess::runner::{self, PoolRunner};
+use crate::assess::terminal::{self, understood};
+use crate::assess::{Report, json, scenario_folder};
+use crate::error::CliError;
+use crate::worker_pool::WorkerPool;
+use crate::{Status, deployment_files, output};
+
+/// Reads the files, and assesses them unless the arguments ask for less.
+pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
+    let options = options(arguments);
+    let deployment = deployment_files::read(&arguments.paths, &options)?;
+    let gate = Gate::read(arguments)?;
+    if arguments.understood {
+        return print_understood(arguments, &deployment);
+    }
+    let from_files = Repeat::from_files(&arguments.paths, &options, &deployment);
+    if let Some(name) = &arguments.run {
+        return run_scenario(arguments, &deployment, name, &from_files);
+    }
+    check_outputs(arguments)?;
+    if !arguments.json {
+        understood::screen(&deployment, arguments.verbose).print()?;
+    }
+    let mut runner = PoolRunner::new(WorkerPool::start(arguments.jobs)?, None);
+    let assessment = assess::assess(&deployment, &mut runner).map_err(|error| to_cli_error(error, &from_files))?;
+    for location in gate.unmatched(&assessment) {
+        errln!("warning: {location}: no finding has this id; remove the line if the finding is fixed");
+    }
+    let report = Report { assessment, gate, repeat: arguments.scenarios.clone().map_or(from_files, Repeat::Folder) };
+    match arguments.json {
+        true => writeln!(output::stdout(), "{}", json::assessment(&report))?,
+        false => terminal::results(&report, arguments.verbose).print()?,
+    }
+    if let Some(folder) = &arguments.scenarios {
+        scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
+    }
+    Ok(if report.gate.failing(&report.assessment).is_empty() { Status::Good } else { Status::Failed })
+}
+
+fn options(arguments: &Assess) -> Options {
+    let as_text =
+        |(name, value): (std::ffi::OsString, std::ffi::OsString)| name.into_string().ok().zip(value.into_string().ok());
+    Options {
+        profiles: arguments.profile.clone(),
+        variables: arguments.var.iter().cloned().collect(),
+        environment: std::env::vars_os().filter_map(as_text).collect(),
+        cluster: arguments.cluster.clone(),
+    }
+}
+
+fn check_outputs(arguments: &Assess) -> Result<(), CliError> {
+    arguments.html.iter().chain(&arguments.sarif).try_for_each(|path| output::check(path))?;
+    arguments.scenarios.iter().try_for_each(|folder| scenario_folder::check(folder))
+}
+
+/// Implements `--understood`.
+fn print_understood(arguments: &Assess, deployment: &Deployment) -> Result<Status, CliError> {
+    if arguments.json {
+        writeln!(output::stdout(), "{}", json::understood(deployment))?;
+    } else {
+        let mut screen = understood::screen(deployment, arguments.verbose);
+        understood::add_messages(&mut screen, "no effect: ", &deployment.ineffective, arguments.verbose);
+        screen.print()?;
+    }
+    Ok(Status::Good)
+}
+
+/// Implements `--run`. The scenario of a fix depends on earlier results, so the assessment runs until it reaches it.
+fn run_scenario(arguments: &Assess, deployment: &Deployment, name: &str, repeat: &Repeat) -> Result<Status, CliError> {
+    let mut runner = PoolRunner::new(WorkerPool::start(arguments.jobs)?, Some(name));
+    match assess::assess(deployment, &mut runner) {
+        Ok(_) | Err(Error::Stopped) => {}
+        Err(error) => return Err(to_cli_error(error, repeat)),
+    }
+    let Some(scenario) = runner.scenarios.remove(name) else {
+        return Err(CliError::input(format!(
+            "error: the assessment of these files has no scenario `{name}`\n\
+             help: without --run, --verbose lists the command of each cell"
+        )));
+    };
+    drop(runner);
+    let plan = runner::plan(&scenario, arguments.seed.unwrap_or(1)).map_err(CliError::broken)?;
+    super::run::run_generated(plan, arguments.verbose, arguments.json)
+}
+
+fn to_cli_error(error: Error, repeat: &Repeat) -> CliError {
+    match &error {
+        Error::Unsupported(_) => CliError::input(format!("error: {error}")),
+        Error::Broken { scenario, seed, .. } => {
+            let again = repeat.command(&RunReference { scenario: scenario.clone(), seed: *seed });
+            CliError::broken(format!("error: {error}\nagain: {again}"))
+        }
+        Error::Stopped => CliError::broken(format!("error: {error}")),
+    }
+}
