@@ -37,11 +37,13 @@ pub enum Failure {
     SlowConsumer,
     /// The consumers are down from Friday evening to Monday morning.
     Weekend,
+    /// The processing of one message fails every time.
+    PoisonMessage,
 }
 
 impl Failure {
     /// All failures, in the order of the table.
-    pub const ALL: [Failure; 16] = [
+    pub const ALL: [Failure; 17] = [
         Failure::None,
         Failure::Crash,
         Failure::Pause,
@@ -58,6 +60,7 @@ impl Failure {
         Failure::ConsumerRestart,
         Failure::SlowConsumer,
         Failure::Weekend,
+        Failure::PoisonMessage,
     ];
 
     /// The name in options, in JSON and in the names of scenarios.
@@ -121,6 +124,9 @@ impl Failure {
                 "slow consumer",
                 "Each record takes the consumers longer, as when their database is slow.",
             ),
+            Failure::PoisonMessage => {
+                ("poison-message", "poison message", "The processing of one message fails every time.")
+            }
             Failure::Weekend => {
                 ("weekend", "away for a weekend", "The consumers are down from Friday evening to Monday morning.")
             }
