@@ -1,17 +1,105 @@
 //! Describes a RabbitMQ cluster with its queues.
 
-use crate::Message;
-use crate::reader::Reader;
+mod combine;
+mod dead_letters;
+mod part;
+mod pattern;
+mod policies;
+mod settings;
+
+pub(crate) use self::combine::combine;
+pub(crate) use self::part::{Binding, Definitions, Exchange, Part, PartQueue, Policy};
+pub(crate) use self::pattern::Pattern;
+use crate::{EditSite, Origin, Settings, Sourced};
 
 /// A RabbitMQ cluster.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Cluster {}
+pub struct Cluster {
+    /// The version of RabbitMQ, which begins with the major version.
+    pub version: Sourced<String>,
+    /// The number of nodes, at least one.
+    pub nodes: Sourced<u32>,
+    /// The simulated settings of `rabbitmq.conf`.
+    pub settings: Settings,
+    /// At least one queue.
+    pub queues: Vec<Queue>,
+    /// The place to declare another queue. The value is a JSON object.
+    pub queues_site: Option<EditSite>,
+}
 
-/// The part of a cluster that one file describes.
+impl Cluster {
+    /// Whether the version is older than 4.0, and so has mirrored queues and no default delivery limit.
+    pub fn is_before_4(&self) -> bool {
+        self.version.value.split('.').next().and_then(|major| major.parse::<u32>().ok()).is_some_and(|major| major < 4)
+    }
+
+    /// The number of nodes that store a queue's messages.
+    pub fn copies(&self, queue: &Queue) -> u32 {
+        let nodes = self.nodes.value;
+        match queue.kind.value {
+            QueueType::Classic => 1,
+            QueueType::Mirrored => nodes,
+            QueueType::Quorum => {
+                let size = queue.arguments.value("x-quorum-initial-group-size");
+                let size = size.or(self.settings.value("quorum_queue.initial_cluster_size"));
+                size.and_then(|size| size.parse().ok()).unwrap_or(3).clamp(1, nodes)
+            }
+        }
+    }
+}
+
+/// The way in which a queue is stored.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum QueueType {
+    /// On one node.
+    Classic,
+    /// A classic queue with mirrors, before version 4.0.
+    Mirrored,
+    /// Replicated with Raft.
+    Quorum,
+}
+
+impl QueueType {
+    /// The name in scenarios and messages.
+    pub fn name(self) -> &'static str {
+        match self {
+            QueueType::Classic => "classic",
+            QueueType::Mirrored => "mirrored",
+            QueueType::Quorum => "quorum",
+        }
+    }
+}
+
+/// A queue with its policies applied. The sites of its values take JSON.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Part {}
+pub struct Queue {
+    /// The name, followed by `@VHOST` if several virtual hosts have it.
+    pub label: String,
+    /// The name in its virtual host.
+    pub name: String,
+    /// The virtual host.
+    pub vhost: String,
+    /// The line that declares the queue, or the reason why it is assumed.
+    pub origin: Origin,
+    /// The type. The site is that of `x-queue-type`.
+    pub kind: Sourced<QueueType>,
+    /// Whether the queue survives a restart of its node.
+    pub durable: Sourced<bool>,
+    /// Whether the queue is deleted when its last consumer is gone.
+    pub auto_delete: Sourced<bool>,
+    /// The effective arguments, such as `x-max-length`, whether the declaration or a policy gives them.
+    pub arguments: Settings,
+    /// The name of the policy that applies.
+    pub policy: Option<Sourced<String>>,
+    /// The index in [`Cluster::queues`] of a queue that gets the dead letters; `None` if they are dropped.
+    pub dead_letter_queue: Option<usize>,
+    /// Whether the queue gets dead letters, has no other binding, and passes none on.
+    pub holds_dead_letters: bool,
+}
 
-/// Combines at least one part.
-pub(crate) fn combine(_parts: Vec<Part>, _reader: &mut Reader<'_>) -> Result<Cluster, Message> {
-    todo!()
+impl Queue {
+    /// The value of an argument that is a number.
+    pub fn number(&self, argument: &str) -> Option<i64> {
+        self.arguments.value(argument)?.parse().ok()
+    }
 }

@@ -1,7 +1,51 @@
-//! Reads RabbitMQ's files.
+//! Reads RabbitMQ's definitions and `rabbitmq.conf`.
+
+mod configuration;
+mod definitions;
+mod json;
+
+use std::path::Path;
 
 use super::Format;
+use crate::reader::Reader;
+use crate::{FileSummary, Input, Message};
 
-pub(super) const DEFINITIONS: Format =
-    Format { name: "RabbitMQ definitions", recognises: |_| false, read: |_, _| Ok(()) };
-pub(super) const CONFIGURATION: Format = Format { name: "rabbitmq.conf", recognises: |_| false, read: |_, _| Ok(()) };
+pub(super) const DEFINITIONS: Format = Format {
+    name: "RabbitMQ definitions",
+    recognises: |file| definitions::recognises(&file.input.text),
+    read: |files, reader| files.iter().try_for_each(|file| definitions::read(file.input, reader)),
+};
+pub(super) const CONFIGURATION: Format = Format {
+    name: "rabbitmq.conf",
+    recognises: |file| configuration::recognises(&file.input.text),
+    read: |files, reader| files.iter().try_for_each(|file| configuration::read(file.input, reader)),
+};
+
+/// Reads a file that another one refers to, unless it has been read. Returns whether it is one of RabbitMQ's files.
+pub(super) fn read_referenced(path: &Path, reader: &mut Reader<'_>) -> Result<bool, Message> {
+    let shown = path.display().to_string();
+    if reader.summaries.iter().any(|summary| summary.path == shown) {
+        return Ok(true);
+    }
+    let Ok(Some(text)) = reader.files.read(path) else { return Ok(false) };
+    let input = Input { path: path.into(), text, is_from_folder: false };
+    if definitions::recognises(&input.text) {
+        reader.summaries.push(FileSummary { path: shown, format: DEFINITIONS.name });
+        definitions::read(&input, reader)?;
+    } else if configuration::recognises(&input.text) {
+        reader.summaries.push(FileSummary { path: shown, format: CONFIGURATION.name });
+        configuration::read(&input, reader)?;
+    } else {
+        return Ok(false);
+    }
+    Ok(true)
+}
+
+/// Whether a text has the syntax of a template or of a variable.
+fn is_template(text: &str) -> bool {
+    ["{{", "{%", "${", "$(", "<%"].iter().any(|marker| text.contains(marker))
+}
+
+fn template_error(location: crate::Location) -> Message {
+    Message::new(location, "this line is a template").help("render the template, and pass the result")
+}

@@ -1,0 +1,89 @@
+//! The part of a RabbitMQ cluster that one file describes.
+
+use std::collections::BTreeMap;
+
+use super::Pattern;
+use crate::{EditSite, Location, Origin, Settings, Sourced};
+
+/// The part of a cluster that one file describes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Part {
+    /// The version that runs, such as that of an image.
+    pub version: Option<Sourced<String>>,
+    pub nodes: Option<Sourced<u32>>,
+    /// The settings of `rabbitmq.conf`, unchecked. [`combine`](super::combine) checks and filters them.
+    pub settings: Settings,
+    pub definitions: Definitions,
+}
+
+/// The content of definitions files, without users and permissions.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Definitions {
+    /// The version that exported the file.
+    pub version: Option<Sourced<String>>,
+    /// The default queue type of each virtual host that has one.
+    pub default_types: BTreeMap<String, Sourced<String>>,
+    pub queues: Vec<PartQueue>,
+    pub queues_site: Option<EditSite>,
+    pub exchanges: Vec<Exchange>,
+    pub bindings: Vec<Binding>,
+    pub policies: Vec<Policy>,
+}
+
+impl Definitions {
+    /// Adds the definitions of a later file.
+    pub fn append(&mut self, other: Definitions) {
+        self.version = self.version.take().or(other.version);
+        self.queues_site = self.queues_site.take().or(other.queues_site);
+        self.default_types.extend(other.default_types);
+        self.queues.extend(other.queues);
+        self.exchanges.extend(other.exchanges);
+        self.bindings.extend(other.bindings);
+        self.policies.extend(other.policies);
+    }
+}
+
+/// A queue as it is declared.
+#[derive(Clone, Debug)]
+pub(crate) struct PartQueue {
+    pub vhost: String,
+    pub name: String,
+    pub origin: Origin,
+    /// `x-queue-type`, or the `type` of an export.
+    pub kind: Option<Sourced<String>>,
+    pub durable: Sourced<bool>,
+    pub auto_delete: Sourced<bool>,
+    pub arguments: Settings,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Exchange {
+    pub vhost: String,
+    pub name: String,
+    /// The type, such as `topic`.
+    pub kind: String,
+    pub alternate: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Binding {
+    pub vhost: String,
+    pub source: String,
+    pub destination: String,
+    /// Whether the destination is a queue, and not an exchange.
+    pub is_to_queue: bool,
+    pub routing_key: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Policy {
+    pub vhost: String,
+    pub name: String,
+    pub location: Location,
+    pub pattern: Pattern,
+    pub apply_to: String,
+    pub priority: i64,
+    pub is_operator: bool,
+    /// The keys of the definition. A key that is not simulated has an empty value.
+    pub definition: Settings,
+}
