@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use assess::{Assessment, Evidence, Finding, Severity};
+use assess::{Assessment, Evidence, Finding, Fix, Severity};
 use deployment::{Edit, EditKind};
 use figures::text::counted;
 
@@ -58,6 +58,11 @@ pub fn edit_heading(Edit { location, kind, .. }: &Edit) -> String {
         EditKind::Command => format!("{location}, run:"),
         EditKind::Instruction => format!("{location}:"),
     }
+}
+
+/// Names the findings whose changes a fix needs too.
+pub fn needs(fix: &Fix) -> Option<String> {
+    (!fix.together_with.is_empty()).then(|| format!("the change of {} too", names(&fix.together_with, 4)))
 }
 
 /// The verdict with the number of findings of each severity.

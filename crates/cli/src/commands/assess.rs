@@ -10,7 +10,7 @@ use crate::assess::gate::Gate;
 use crate::assess::repeat::Repeat;
 use crate::assess::runner::{self, PoolRunner};
 use crate::assess::terminal::{self, understood};
-use crate::assess::{Report, json, scenario_folder};
+use crate::assess::{Report, html, json, sarif, scenario_folder};
 use crate::error::CliError;
 use crate::worker_pool::WorkerPool;
 use crate::{Status, deployment_files, output};
@@ -41,6 +41,12 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
         true => writeln!(output::stdout(), "{}", json::assessment(&report))?,
         false => terminal::results(&report, arguments.verbose).print()?,
     }
+    if let Some(path) = &arguments.html {
+        output::write(path, &html::render(&report))?;
+    }
+    if let Some(path) = &arguments.sarif {
+        output::write(path, &sarif::render(&report))?;
+    }
     if let Some(folder) = &arguments.scenarios {
         scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
     }
@@ -60,6 +66,11 @@ fn options(arguments: &Assess) -> Options {
 
 fn check_outputs(arguments: &Assess) -> Result<(), CliError> {
     arguments.html.iter().chain(&arguments.sarif).try_for_each(|path| output::check(path))?;
+    if let Some((html, sarif)) = arguments.html.as_ref().zip(arguments.sarif.as_ref())
+        && output::is_same_file(html, sarif)
+    {
+        return Err(CliError::input(format!("error: --html and --sarif both name {}", html.display())));
+    }
     arguments.scenarios.iter().try_for_each(|folder| scenario_folder::check(folder))
 }
 

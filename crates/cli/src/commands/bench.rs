@@ -31,7 +31,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
     };
     let out = arguments.out.clone().unwrap_or_else(|| PathBuf::from("runs/flaw-bench"));
     arguments.markdown.as_deref().map(output::check).transpose()?;
-    let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
+    let jobs = crate::worker_pool::size(arguments.jobs);
     let options = BenchOptions {
         ranges: &ranges,
         jobs,

@@ -2,9 +2,7 @@
 
 use std::io::Write;
 use std::path::Path;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use scenario::Plan;
 use sim::RunRecord;
@@ -17,8 +15,9 @@ use crate::arguments::{Changes, Likelihood as Arguments};
 use crate::directory::{self, PLAN, TRACE};
 use crate::error::CliError;
 use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tail};
-use crate::progress::interval;
+use crate::progress::LineThrottle;
 use crate::worker::{Job, Worker};
+use crate::worker_pool::{self, WorkerPool};
 use crate::{input, programs};
 
 /// Samples the failure's probability over time and prints the curves.
@@ -29,10 +28,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let plan = input::plan(&path, &Changes::default(), None, None)?;
     programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_record).transpose()?.flatten();
-    let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
-    let mut workers = (0..jobs.max(1)).map(|_| Worker::start()).collect::<Result<Vec<_>, _>>()?;
-
-    let (record, events) = run_traced(&plan, &mut workers[0], arguments)?;
+    let (record, events) = run_traced(&plan, arguments)?;
     if !plan.programs.is_empty() && programs::fails_at_start(&record) {
         let reason = state::one_line(&record.reason);
         return Err(CliError::input(format!(
@@ -53,7 +49,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
     if !plan.programs.is_empty() {
         let runs = (arguments.points + arguments.points / 2) * arguments.tails * 2;
-        let minutes = (runs as f64 * record.wall_seconds / workers.len() as f64 / 60.0).ceil();
+        let minutes = (runs as f64 * record.wall_seconds / worker_pool::size(arguments.jobs) as f64 / 60.0).ceil();
         errln!("note: up to {runs} runs take about {minutes} min; fewer --points and --tails take less");
     }
 
@@ -62,7 +58,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
         signature: &signature,
         tails: arguments.tails,
         timeout: arguments.timeout,
-        workers: &mut workers,
+        workers: WorkerPool::start(arguments.jobs)?,
     };
     let mut points = sampler.points(&instants(end, arguments.points))?;
     if let Some(jump) = jumps(&points).first() {
@@ -111,7 +107,7 @@ fn violation_time(events: &[Event], wanted_signature: &str) -> Option<u64> {
 }
 
 /// Runs the unchanged plan with a full trace.
-fn run_traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result<(RunRecord, Vec<Event>), CliError> {
+fn run_traced(plan: &Plan, arguments: &Arguments) -> Result<(RunRecord, Vec<Event>), CliError> {
     let folder = temp_folder()?;
     let path = folder.path().join(TRACE);
     let job = Job {
@@ -122,7 +118,7 @@ fn run_traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result
         is_measured: false,
         again: format!("odradek replay {}", shell_quote(&arguments.what.display().to_string())),
     };
-    let report = worker.run(&job, arguments.timeout)?;
+    let report = Worker::start()?.run(&job, arguments.timeout)?;
     let (_, events) = input::trace(Path::new(&path))?;
     Ok((report.record, events))
 }
@@ -133,7 +129,7 @@ struct TailSampler<'a> {
     signature: &'a str,
     tails: u64,
     timeout: Duration,
-    workers: &'a mut [Worker],
+    workers: WorkerPool,
 }
 
 impl TailSampler<'_> {
@@ -159,33 +155,13 @@ impl TailSampler<'_> {
 
     /// Runs the plans in parallel and returns whether each one fails with the signature.
     fn run(&mut self, plans: &[Plan]) -> Result<Vec<bool>, CliError> {
-        let next = AtomicUsize::new(0);
-        let failed = Mutex::new(vec![false; plans.len()]);
-        let (last_printed, interval) = (Mutex::new(Instant::now()), interval());
-        let (timeout, wanted_signature) = (self.timeout, self.signature);
-        std::thread::scope(|scope| {
-            let mut threads = Vec::new();
-            for worker in self.workers.iter_mut() {
-                let (next, failed, last_printed) = (&next, &failed, &last_printed);
-                threads.push(scope.spawn(move || {
-                    loop {
-                        let index = next.fetch_add(1, Ordering::Relaxed);
-                        let Some(plan) = plans.get(index) else { return Ok(()) };
-                        let found = fails(plan, wanted_signature, worker, timeout)?;
-                        failed.lock().expect("the lock is not poisoned")[index] = found;
-                        let mut last_printed = last_printed.lock().expect("the lock is not poisoned");
-                        if last_printed.elapsed() >= interval {
-                            *last_printed = Instant::now();
-                            errln!("{index} of {} tails", plans.len());
-                        }
-                    }
-                }));
-            }
-            threads.into_iter().try_for_each(|thread| -> Result<(), CliError> {
-                thread.join().expect("the thread only waits for a process")
-            })
-        })?;
-        Ok(failed.into_inner().expect("the lock is not poisoned"))
+        let (timeout, signature) = (self.timeout, self.signature);
+        let (mut throttle, mut done) = (LineThrottle::new(), 0);
+        let on_finished = || {
+            done += 1;
+            throttle.print(|| format!("{done} of {} tails", plans.len()));
+        };
+        self.workers.map(plans, |worker, plan| fails(plan, signature, worker, timeout), on_finished)
     }
 }
 

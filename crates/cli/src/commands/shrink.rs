@@ -41,7 +41,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let run_directory = &location.directory;
     // The search may take hours, so check first that its result can be written.
     drop(Draft::begin(run_directory)?);
-    let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
+    let jobs = crate::worker_pool::size(arguments.jobs);
     let wanted = match (&arguments.signature, recorded.as_ref().and_then(sim::RunRecord::signature)) {
         (Some(signature), _) => signature.clone(),
         (None, Some(signature)) => signature,

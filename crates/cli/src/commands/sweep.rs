@@ -56,7 +56,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let finished_keys = aggregate.seen().clone();
     let mut progress = SweepProgress::new(items.len());
     let options = PoolOptions {
-        jobs: arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)),
+        jobs: crate::worker_pool::size(arguments.jobs),
         timeout: arguments.timeout,
         deadline: arguments.budget.map(|budget| Instant::now() + budget),
         fail_fast: arguments.fail_fast,

@@ -125,6 +125,15 @@ pub fn is_stream(path: &Path) -> bool {
     matches!(regular_file(path), Ok(None))
 }
 
+/// Whether two outputs would replace each other. Their folders must exist.
+pub fn is_same_file(left: &Path, right: &Path) -> bool {
+    let identity = |path: &Path| {
+        let file = regular_file(path).ok()??;
+        Some(folder_of(&file).canonicalize().ok()?.join(file.file_name()?))
+    };
+    identity(left).is_some_and(|left| Some(left) == identity(right))
+}
+
 /// Follows symbolic links from `path` to a regular file, which need not exist. `None` for a stream.
 fn regular_file(path: &Path) -> io::Result<Option<PathBuf>> {
     let mut path = path.to_owned();

@@ -5,7 +5,9 @@ mod screen;
 
 use std::io::{self, StdoutLock, Write};
 
-pub use file::{OutputFile, TEMP_PREFIX, append, check, folder_of, is_stream, refuse_input, update, write};
+pub use file::{
+    OutputFile, TEMP_PREFIX, append, check, folder_of, is_same_file, is_stream, refuse_input, update, write,
+};
 pub use screen::Screen;
 
 /// Returns standard output for a command whose exit status reports a result. After the pipe is closed (`odradek sweep

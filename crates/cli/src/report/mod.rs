@@ -97,7 +97,11 @@ pub fn html(report: &Report<'_>) -> String {
         }
         (PreEscaped("</html>\n"))
     };
-    // HTML forbids control characters, which maud does not escape.
+    without_control_characters(page)
+}
+
+/// Returns the text of a page. HTML forbids control characters, which maud does not escape.
+pub fn without_control_characters(page: Markup) -> String {
     page.0.replace(|character| state::is_unprintable(character) && !matches!(character, '\t' | '\n'), "\u{fffd}")
 }
 
@@ -109,7 +113,8 @@ fn broker_style() -> String {
     format!("{}\n@media(prefers-color-scheme:dark){{{}}}\n", rules(&BROKERS_ON_LIGHT), rules(&BROKERS_ON_DARK))
 }
 
-fn section(title: &str, content: Markup) -> Markup {
+/// Renders a part of a page with its heading.
+pub fn section(title: &str, content: Markup) -> Markup {
     html! { "\n" section { h2 { (title) } (content) } }
 }
 
@@ -277,7 +282,7 @@ fn reproduction_section(report: &Report<'_>) -> Markup {
     }
 }
 
-const STYLE: &str = include_str!("report.css");
+pub const STYLE: &str = include_str!("report.css");
 
 #[cfg(test)]
 mod tests {

@@ -115,9 +115,7 @@ fn add_fix(screen: &mut Screen, fix: &Fix, verbose: bool) {
         }
         more.iter().for_each(|more| add_field(screen, "", more));
     }
-    if !fix.together_with.is_empty() {
-        add_field(screen, "needs", &format!("the change of {} too", text::names(&fix.together_with, MAX_NAMES)));
-    }
+    text::needs(fix).iter().for_each(|needs| add_field(screen, "needs", needs));
 }
 
 fn prefix(label: &str) -> String {

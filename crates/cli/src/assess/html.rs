@@ -1,0 +1,166 @@
+//! Renders an assessment as one self-contained HTML file. It has no scripts, and all text is escaped.
+
+use assess::{Assessment, Cell, Effect, Finding, Row};
+use deployment::Message;
+use maud::{Markup, PreEscaped, html};
+
+use super::{Report, text};
+use crate::report::{HTML_PREFIX, STYLE, section, without_control_characters};
+
+/// The number of topics that a heading names.
+const MAX_NAMES: usize = 3;
+
+/// Renders the document.
+pub fn render(report: &Report) -> String {
+    let Report { assessment, gate, .. } = report;
+    let paths: Vec<&str> = assessment.files.iter().map(|file| file.path.as_str()).collect();
+    let title = format!("Assessment of {}", text::names(&paths, MAX_NAMES));
+    let class = match (gate.failing(assessment).is_empty(), assessment.findings.is_empty()) {
+        (false, _) => "fail",
+        (true, false) => "warn",
+        (true, true) => "pass",
+    };
+    let findings = |findings: &[Finding]| html! { @for it in findings { (finding(report, it)) } };
+    without_control_characters(html! {
+        (PreEscaped(HTML_PREFIX)) (title) (PreEscaped("</title>"))
+        style { (PreEscaped(STYLE)) (PreEscaped(include_str!("html.css"))) }
+        (PreEscaped("</head>"))
+        body {
+            header {
+                h1 { (title) }
+                p.intent { "Simulated by odradek " (env!("CARGO_PKG_VERSION")) }
+                div class={ "verdict " (class) } { p.headline { (text::verdict(report)) } }
+            }
+            @if !assessment.warnings.is_empty() { (section("Warnings", messages(&assessment.warnings))) }
+            (section("What each failure does", table(assessment)))
+            @if !assessment.findings.is_empty() { (section("Findings", findings(&assessment.findings))) }
+            @if !assessment.limits.is_empty() {
+                (section("Limits", html! { p.quiet { (text::LIMITS) } (findings(&assessment.limits)) }))
+            }
+            (section("What was understood", understood(assessment)))
+            @if !assessment.simplifications.is_empty() {
+                (section("Simplified in the runs", html! { ul { @for it in &assessment.simplifications { li { (it) } } } }))
+            }
+            (section("All cells", html! { @for (index, row) in assessment.table.iter().enumerate() { (cells(report, index, row)) } }))
+        }
+        (PreEscaped("</html>\n"))
+    })
+}
+
+fn anchor(row_index: usize, cell: &Cell) -> String {
+    format!("row-{row_index}-{}", cell.failure.id())
+}
+
+fn row_name(row: &Row) -> String {
+    format!("{} with {}", text::names(&row.topics, MAX_NAMES), row.clients)
+}
+
+fn table(assessment: &Assessment) -> Markup {
+    let failures = assessment.table.iter().take(1).flat_map(|row| &row.cells).map(|cell| cell.failure);
+    let class = |effect| match effect {
+        Effect::Fine => "fine",
+        Effect::Waits => "waits",
+        Effect::Twice => "twice",
+        Effect::Stops => "stops",
+        Effect::Lost => "lost",
+    };
+    html! {
+        div.wide { table.matrix {
+            thead { tr { td {} @for failure in failures { th title=(failure.description()) { (failure.label()) } } } }
+            tbody { @for (index, row) in assessment.table.iter().enumerate() {
+                tr {
+                    th { (text::names(&row.topics, MAX_NAMES)) div.quiet { (row.clients) } }
+                    @for cell in &row.cells {
+                        td class=(class(cell.effect)) title=(cell.detail) { a href={ "#" (anchor(index, cell)) } { (cell) } }
+                    }
+                }
+            } }
+        } }
+        p.quiet { (text::LEGEND) " Each cell links to its events and to the command that repeats it." }
+    }
+}
+
+fn finding(report: &Report, finding: &Finding) -> Markup {
+    let is_accepted = report.gate.is_accepted(finding);
+    let severity = text::severity(finding.severity);
+    let evidence = text::worst_by_failure(finding);
+    let command = |cell: &Cell| html! { code { (report.repeat.command(&cell.run)) } };
+    html! {
+        div class={ "finding " @if !is_accepted { (severity.replace(' ', "-")) } } {
+            h3 { (severity) @if is_accepted { " (accepted)" } ": " (finding.title) }
+            dl {
+                @if let Some(worst) = evidence.first() {
+                    dt { "seen" } dd { (worst.before.failure.label()) ": " (worst.before.detail) }
+                    dt { "affects" } dd { (text::names(&text::topics(&report.assessment, finding), 10)) }
+                }
+                @if let Some(location) = &finding.location { dt { "where" } dd { (location) } }
+                @if let Some(fix) = &finding.fix {
+                    @for change in &fix.changes {
+                        dt { "change" }
+                        dd {
+                            (change.summary)
+                            @for edit in &change.edits { div.quiet { (text::edit_heading(edit)) } pre { (edit.text) } }
+                        }
+                    }
+                    @if let Some(needs) = text::needs(fix) { dt { "needs" } dd { (needs) } }
+                    @if let Some(caveat) = &fix.caveat { dt { "note" } dd { (caveat) } }
+                }
+                @if !evidence.is_empty() {
+                    dt { "result" }
+                    dd { table.list {
+                        tr { th { "failure" } th { "as it is" } @if finding.fix.is_some() { th { "after the change" } } }
+                        @for it in &evidence {
+                            tr {
+                                td { (it.before.failure.label()) }
+                                td { a href={ "#" (anchor(it.row, &it.before)) } { (it.before) } }
+                                @if let Some(after) = &it.after { td title=(after.detail) { (after) } }
+                            }
+                        }
+                    } }
+                }
+                @if let Some(help) = &finding.help { dt { "help" } dd { (help) } }
+                @if let Some(metric) = &finding.metric { dt { "metric" } dd { (metric) } }
+                @if let Some(worst) = evidence.first() {
+                    dt { "again" } dd { (command(&worst.before)) }
+                    @if let Some(after) = &worst.after { dt { "fixed" } dd { (command(after)) } }
+                }
+                dt { "id" } dd { code { (finding.id) } }
+            }
+        }
+    }
+}
+
+fn understood(assessment: &Assessment) -> Markup {
+    html! {
+        div.wide { table.list {
+            @for file in &assessment.files { tr { td { "file" } td { (file.path) } td.quiet { (file.format) } } }
+            @for it in &assessment.understood { tr { td { (it.section) } td { (it.text) } td.quiet { (it.origin) } } }
+            @for it in &assessment.skipped { tr { td { "skipped" } td { (it.text) } td.quiet { (it.location) } } }
+        } }
+    }
+}
+
+fn messages(messages: &[Message]) -> Markup {
+    html! {
+        ul { @for Message { location, text, help } in messages {
+            li { (location) ": " (text) @if let Some(help) = help { div.quiet { (help) } } }
+        } }
+    }
+}
+
+/// Lists a row's cells with their events and commands. A browser opens the list when a link leads into it.
+fn cells(report: &Report, index: usize, row: &Row) -> Markup {
+    html! {
+        details {
+            summary { (row_name(row)) }
+            @if row.topics.len() > MAX_NAMES { p.quiet { (row.topics.join(", ")) } }
+            table.list { @for cell in &row.cells {
+                tr id=(anchor(index, cell)) {
+                    td title=(cell.failure.description()) { (cell.failure.label()) }
+                    td.result { (cell) }
+                    td { (cell.detail) div { code { (report.repeat.command(&cell.run)) } } }
+                }
+            } }
+        }
+    }
+}
