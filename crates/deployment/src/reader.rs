@@ -19,6 +19,13 @@ pub(crate) struct Reader<'a> {
     pub skipped: Vec<Message>,
 }
 
+impl Reader<'_> {
+    /// The location of a message that concerns the files as a whole.
+    pub fn first_location(&self) -> Location {
+        Location { file: self.summaries.first().map_or("", |file| &file.path).into(), line: 1 }
+    }
+}
+
 /// Reads the cluster that the inputs describe together.
 ///
 /// # Errors

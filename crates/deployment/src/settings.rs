@@ -29,6 +29,12 @@ impl Settings {
         self.entries.insert(name.into(), value);
     }
 
+    /// Adds the entries of `later`, which replace those of the same name. The first site is kept.
+    pub fn extend(&mut self, later: Settings) {
+        self.entries.extend(later.entries);
+        self.site = self.site.take().or(later.site);
+    }
+
     /// The edit that gives a setting this value: in its line if it has one, and else as a new line.
     pub fn edit(&self, name: &str, value: &str) -> Option<Edit> {
         let own_site = self.get(name).and_then(|entry| entry.site.as_ref());

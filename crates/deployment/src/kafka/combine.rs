@@ -1,10 +1,55 @@
 //! Combines the parts of a Kafka cluster, and fills in what they leave open.
 
-use super::{Cluster, Part};
-use crate::Message;
-use crate::reader::Reader;
+use std::collections::BTreeMap;
 
-/// Combines at least one part.
-pub(crate) fn combine(_parts: Vec<Part>, _reader: &mut Reader<'_>) -> Result<Cluster, Message> {
-    todo!()
+use super::validation::Validator;
+use super::{Cluster, Part, nodes, selection, topics, version};
+use crate::reader::Reader;
+use crate::{Message, Settings};
+
+/// Combines at least one part. Where parts disagree, the later one wins.
+pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Cluster, Message> {
+    let mut whole = merge(selection::select(parts, reader)?);
+    whole.topics = topics::merge(std::mem::take(&mut whole.topics), &mut reader.warnings)?;
+    nodes::complete(&mut whole, reader)?;
+    let version = version::resolve(&mut whole)?;
+
+    let mut validator = Validator::new(reader.first_location());
+    for node in &mut whole.nodes {
+        validator.validate_node(node)?;
+    }
+    for topic in &mut whole.topics {
+        validator.validate_topic(topic)?;
+    }
+    for producer in &mut whole.producers {
+        validator.validate_client(producer, scenario::Scope::Producer)?;
+    }
+    for consumer in &mut whole.consumers {
+        validator.validate_client(consumer, scenario::Scope::Consumer)?;
+    }
+    validator.report(reader);
+
+    let topics = topics::complete(&whole);
+    Ok(Cluster { version, nodes: whole.nodes, topics, producers: whole.producers, consumers: whole.consumers })
+}
+
+fn merge(parts: Vec<Part>) -> Part {
+    let mut whole = Part::default();
+    for part in parts {
+        whole.version = part.version.or(whole.version);
+        whole.nodes.extend(part.nodes);
+        whole.may_have_more_brokers |= part.may_have_more_brokers;
+        whole.dynamic_settings.extend(part.dynamic_settings);
+        merge_by_id(&mut whole.broker_settings, part.broker_settings);
+        whole.topics.extend(part.topics);
+        whole.producers.extend(part.producers);
+        whole.consumers.extend(part.consumers);
+    }
+    whole
+}
+
+fn merge_by_id(earlier: &mut BTreeMap<u32, Settings>, later: BTreeMap<u32, Settings>) {
+    for (id, settings) in later {
+        earlier.entry(id).or_default().extend(settings);
+    }
 }

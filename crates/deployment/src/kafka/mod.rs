@@ -1,7 +1,13 @@
 //! Describes a Kafka cluster with its topics and clients.
 
 mod combine;
+mod nodes;
 mod part;
+pub(crate) mod quorum;
+mod selection;
+mod topics;
+mod validation;
+mod version;
 
 pub(crate) use self::combine::combine;
 pub(crate) use self::part::{Part, PartTopic};

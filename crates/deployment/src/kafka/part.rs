@@ -1,5 +1,7 @@
 //! The part of a Kafka cluster that one format describes.
 
+use std::collections::BTreeMap;
+
 use super::{Client, Node};
 use crate::{Location, Settings, Sourced};
 
@@ -12,8 +14,12 @@ pub(crate) struct Part {
     /// The version of Apache Kafka.
     pub version: Option<Sourced<String>>,
     pub nodes: Vec<Node>,
+    /// Whether the files leave the number of brokers open. Copies of the first are then added as the replicas need them.
+    pub may_have_more_brokers: bool,
     /// Dynamic settings of all brokers, which override those of the nodes.
     pub dynamic_settings: Settings,
+    /// The settings of single brokers by id, which override all others.
+    pub broker_settings: BTreeMap<u32, Settings>,
     pub topics: Vec<PartTopic>,
     pub producers: Vec<Client>,
     pub consumers: Vec<Client>,

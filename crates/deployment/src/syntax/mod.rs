@@ -1,3 +1,4 @@
 //! Parses the syntaxes that several formats share.
 
+pub(crate) mod template;
 pub(crate) mod yaml;

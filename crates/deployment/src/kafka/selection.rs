@@ -1,0 +1,46 @@
+//! Chooses one cluster if the files describe several.
+
+use std::collections::BTreeMap;
+
+use super::Part;
+use crate::reader::Reader;
+use crate::{Location, Message};
+
+/// The value of `--cluster` that chooses Kafka over RabbitMQ.
+const ANY_KAFKA: &str = "kafka";
+
+/// Returns the parts of the chosen cluster, and those that belong to no particular one.
+pub(super) fn select(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Vec<Part>, Message> {
+    let has_rivals = parts.iter().filter(|part| first_broker(part).is_some()).count() > 1;
+    let first_location = reader.first_location();
+    // Brokers without a cluster's name are known by their file.
+    let label = |part: &Part| match &part.cluster {
+        Some(name) => Some((name.value.clone(), name.origin.location().unwrap_or(&first_location).clone())),
+        None => first_broker(part).filter(|_| has_rivals).map(|at| (at.file.to_string(), at.clone())),
+    };
+    let clusters: BTreeMap<String, Location> = parts.iter().rev().filter_map(label).collect();
+    let names = clusters.keys().map(|name| format!("`{}`", name.escape_debug())).collect::<Vec<_>>().join(", ");
+    let chosen = match reader.options.cluster.as_deref() {
+        Some(name) if clusters.contains_key(name) => name,
+        Some(name) if !name.eq_ignore_ascii_case(ANY_KAFKA) => {
+            let help = if names.is_empty() { "leave out --cluster".to_owned() } else { format!("they have {names}") };
+            return Err(Message::new(first_location, format!("the files have no cluster `{name}`")).help(help));
+        }
+        _ => match clusters.values().nth(1) {
+            Some(second) => {
+                let text = format!("the files describe {} clusters: {names}", clusters.len());
+                return Err(Message::new(second.clone(), text).help("choose one with --cluster NAME"));
+            }
+            None => return Ok(parts),
+        },
+    };
+    for (name, location) in clusters.iter().filter(|(name, _)| *name != chosen) {
+        let text = format!("the cluster `{}` is left out, because --cluster names another", name.escape_debug());
+        reader.skipped.push(Message::new(location.clone(), text));
+    }
+    Ok(parts.into_iter().filter(|part| label(part).is_none_or(|(name, _)| name == chosen)).collect())
+}
+
+fn first_broker(part: &Part) -> Option<&Location> {
+    part.nodes.iter().filter(|node| node.role.is_broker()).find_map(|node| node.origin.location())
+}
