@@ -178,9 +178,9 @@ pub struct Finding {
 pub struct Evidence {
     /// The index in [`Assessment::table`].
     pub row: usize,
-    /// The cell as the files are.
+    /// The cell as the files are. For harm that other causes hide, the cell after the fixes of those causes.
     pub before: Cell,
-    /// The cell after [`Finding::fix`], and after the fixes of [`Fix::together_with`].
+    /// The cell after [`Finding::fix`], and after the fixes of [`Fix::together_with`]; `None` if that was not run.
     pub after: Option<Cell>,
 }
 

@@ -28,7 +28,7 @@ pub(crate) trait Simulate {
 /// Proposes changes. Only runs decide whether they help.
 pub(crate) trait Improve: Sized {
     /// The changes that may lessen the effect of a failure on a row, most likely first. A remedy that is applied is not
-    /// proposed again.
+    /// proposed again. A remedy that is only safe after another is only proposed after it.
     fn remedies(&self, row: &RowSpec, failure: Failure, observation: &Observation) -> Vec<Remedy<Self>>;
 }
 

@@ -37,6 +37,8 @@ pub(super) struct Series {
 pub(super) struct Outcome {
     pub cell: Cell,
     pub observation: Observation,
+    /// The [`Trial::suffix`] of the run.
+    pub suffix: String,
 }
 
 impl Experiment {
@@ -98,7 +100,7 @@ impl Series {
             detail: worst.detail.clone(),
             run: RunReference { scenario: self.scenario.name.clone(), seed: *seed },
         };
-        Some(Outcome { cell, observation: worst.clone() })
+        Some(Outcome { cell, observation: worst.clone(), suffix: self.trial.suffix.clone() })
     }
 
     /// Judges the runs that have ended since the last call, up to the seed `last`.

@@ -1,7 +1,13 @@
 //! Fills the table and searches for fixes, for any kind of broker.
 
+mod attempt;
+mod diagnosis;
 mod experiment;
+mod findings;
+mod ineffective;
 mod runs;
+mod search;
+mod side_effects;
 mod table;
 
 use deployment::Deployment;
@@ -9,10 +15,12 @@ use deployment::Deployment;
 use self::experiment::Outcome;
 use self::runs::Runs;
 use crate::subject::{Describe, Improve, RowSpec, Simulate};
-use crate::{Assessment, Error, Row, Runner};
+use crate::{Assessment, Error, Failure, Row, Runner};
 
-/// The number of events after which the table gets no further seeds.
-const TABLE_BUDGET: u64 = 20_000_000;
+/// The number of events in all runs after which a scenario gets only the seeds that it must have.
+const BUDGET: u64 = 40_000_000;
+/// The part of [`BUDGET`] that the table may use.
+const TABLE_BUDGET: u64 = BUDGET / 2;
 
 pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
     deployment: &Deployment,
@@ -21,12 +29,12 @@ pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
 ) -> Result<Assessment, Error> {
     let mut runs = Runs::new(runner);
     let rows = cluster.rows();
-    let outcomes = table::fill(&mut runs, cluster, &rows, TABLE_BUDGET)?;
-    let row = |(RowSpec { topics, clients, .. }, outcomes): (RowSpec, Vec<Outcome>)| Row {
-        topics,
-        clients,
-        cells: outcomes.into_iter().map(|outcome| outcome.cell).collect(),
-    };
+    let outcomes = table::fill(&mut runs, cluster, &rows, Failure::ALL, "", TABLE_BUDGET)?;
+    let table: Vec<Row> = rows.iter().zip(&outcomes).map(|(row, outcomes)| table_row(row, outcomes)).collect();
+    let mut causes = diagnosis::diagnose(&mut runs, cluster, &rows, outcomes)?;
+    side_effects::check(&mut runs, cluster, &rows, &table, &mut causes)?;
+    let (mut findings, limits) = causes.into_findings();
+    findings.extend(ineffective::findings(&deployment.ineffective));
     Ok(Assessment {
         files: deployment.files.clone(),
         cluster: cluster.summary(),
@@ -34,9 +42,14 @@ pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
         warnings: deployment.warnings.clone(),
         skipped: deployment.skipped.clone(),
         simplifications: cluster.simplifications(),
-        table: rows.into_iter().zip(outcomes).map(row).collect(),
-        findings: Vec::new(),
-        limits: Vec::new(),
+        table,
+        findings,
+        limits,
         runs: runs.count(),
     })
+}
+
+fn table_row(row: &RowSpec, outcomes: &[Outcome]) -> Row {
+    let cells = outcomes.iter().map(|outcome| outcome.cell.clone()).collect();
+    Row { topics: row.topics.clone(), clients: row.clients.clone(), cells }
 }

@@ -5,21 +5,22 @@ use super::runs::Runs;
 use crate::subject::{RowSpec, Simulate};
 use crate::{Error, Failure};
 
-/// Returns the outcomes of each row, in the order of [`Failure::ALL`]. Further seeds run only within `budget` events.
+/// Returns the outcomes of each row, in the order of `failures`. `label` ends the names of the scenarios. Further
+/// seeds run only within `budget` events.
 pub(super) fn fill(
     runs: &mut Runs<'_>,
     cluster: &impl Simulate,
     rows: &[RowSpec],
+    failures: impl IntoIterator<Item = Failure>,
+    label: &str,
     budget: u64,
 ) -> Result<Vec<Vec<Outcome>>, Error> {
-    let experiments = Failure::ALL.into_iter().map(|failure| Experiment::new(runs, cluster, failure, rows, ""));
+    let experiments = failures.into_iter().map(|failure| Experiment::new(runs, cluster, failure, rows, label));
     let mut experiments = experiments.collect::<Result<Vec<_>, _>>()?;
-    let rounds: [(&str, fn(&Series) -> u32); 3] = [
-        ("failures", |_| 1),
-        ("failures, second seed", |_| FEW_SEEDS),
-        ("failures that depend on chance", |series| if series.is_uncertain() { MANY_SEEDS } else { 0 }),
-    ];
-    for (stage, seeds) in rounds {
+    let stage = if label.is_empty() { "failures" } else { "failures after the fixes" };
+    let rounds: [fn(&Series) -> u32; 3] =
+        [|_| 1, |_| FEW_SEEDS, |series| if series.is_uncertain() { MANY_SEEDS } else { 0 }];
+    for seeds in rounds {
         let all = experiments.iter_mut().flat_map(|experiment| &mut experiment.series);
         let wanted = all.map(|series| {
             let seeds = seeds(series);

@@ -1,0 +1,110 @@
+//! Assigns each harmful cell to its causes.
+//!
+//! One cause can hide another: no record is lost while none is written. The failures that did harm are therefore run
+//! again after all fixes, and the harm that remains is searched in a further pass.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use super::attempt::{Baseline, Case};
+use super::experiment::Outcome;
+use super::findings::Causes;
+use super::runs::Runs;
+use super::search::search;
+use super::{BUDGET, table};
+use crate::subject::{Improve, Remedy, RowSpec, Simulate};
+use crate::{Cell, Effect, Error, Failure};
+
+const MAX_PASSES: usize = 3;
+
+/// Finds the causes of the harm in `table`, which has the outcomes of each row.
+pub(super) fn diagnose<C: Simulate + Improve + Clone>(
+    runs: &mut Runs<'_>,
+    cluster: &C,
+    rows: &[RowSpec],
+    mut table: Vec<Vec<Outcome>>,
+) -> Result<Causes<C>, Error> {
+    let mut baseline = Baseline { original: cluster, rows, fixes: Vec::new() };
+    let mut causes = Causes::new();
+    let mut settled = BTreeSet::new();
+    for pass in 1..=MAX_PASSES {
+        let Pass { fixes, to_repeat } = explain(runs, &baseline, table, &mut causes, &mut settled)?;
+        if fixes.is_empty() || pass == MAX_PASSES {
+            break;
+        }
+        baseline.fixes.extend(fixes);
+        let (fixed, label) = (baseline.cluster_after(&[]), baseline.label(&[]));
+        table = table::fill(runs, &fixed, rows, to_repeat, &label, BUDGET)?;
+    }
+    Ok(causes)
+}
+
+/// The result of one pass.
+struct Pass<C> {
+    /// The fixes to apply before the next pass.
+    fixes: Vec<Rc<Remedy<C>>>,
+    /// The failures whose harm may have hidden other harm.
+    to_repeat: BTreeSet<Failure>,
+}
+
+/// Adds the harmful cells of a table to `causes`. `settled` has the harm that needs no further search, because it is a
+/// limit or has no known fix.
+fn explain<C: Simulate + Improve + Clone>(
+    runs: &mut Runs<'_>,
+    baseline: &Baseline<'_, C>,
+    table: Vec<Vec<Outcome>>,
+    causes: &mut Causes<C>,
+    settled: &mut BTreeSet<(usize, Failure, Effect)>,
+) -> Result<Pass<C>, Error> {
+    let mut cases = Vec::new();
+    // For each row that is harmed without a failure, the cells that show no more than that harm.
+    let mut hidden: Vec<Vec<Cell>> = vec![Vec::new(); table.len()];
+    let mut to_repeat = BTreeSet::new();
+    for (row, outcomes) in table.into_iter().enumerate() {
+        let without_failure = outcomes.iter().find(|it| it.cell.failure == Failure::None).map(|it| it.cell.effect);
+        for before in outcomes.into_iter().filter(|outcome| outcome.cell.effect > Effect::Waits) {
+            let Cell { failure, effect, .. } = before.cell;
+            if settled.contains(&(row, failure, effect)) {
+                continue;
+            }
+            if failure != Failure::None && Some(effect) <= without_failure {
+                to_repeat.insert(failure);
+                hidden[row].push(before.cell);
+            } else if effect == Effect::Stops && !failure.is_single() {
+                to_repeat.insert(failure);
+                settled.insert((row, failure, effect));
+                causes.add_unfixed(row, &before, &[]);
+            } else {
+                cases.push(Case { row, before });
+            }
+        }
+    }
+    let proofs = search(runs, baseline, &cases)?;
+    let mut fixes: Vec<Rc<Remedy<C>>> = Vec::new();
+    for (Case { row, before }, proof) in cases.iter().zip(proofs) {
+        let Cell { failure, effect, .. } = before.cell;
+        let hidden = if failure == Failure::None { hidden[*row].as_slice() } else { &[] };
+        let Some(proof) = proof else {
+            settled.insert((*row, failure, effect));
+            causes.add_unfixed(*row, before, hidden);
+            continue;
+        };
+        causes.add_fixed(*row, &before.cell, &proof, &baseline.fixes, hidden);
+        // An optional remedy is applied only if nothing works without it.
+        let lasting: Vec<_> = proof.remedies.iter().filter(|it| !it.is_optional || failure == Failure::None).collect();
+        if lasting.len() < proof.remedies.len() {
+            settled.insert((*row, failure, effect));
+        } else if proof.after.cell.effect > Effect::Twice {
+            to_repeat.insert(failure);
+        }
+        if failure == Failure::None {
+            to_repeat.insert(failure);
+        }
+        for remedy in lasting {
+            if fixes.iter().all(|known| known.id != remedy.id) {
+                fixes.push(remedy.clone());
+            }
+        }
+    }
+    Ok(Pass { fixes, to_repeat })
+}

@@ -1,0 +1,171 @@
+//! Groups harmful cells by their cause, and writes the findings and the limits.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use super::experiment::{Outcome, percentage};
+use super::search::Proof;
+use crate::subject::{Remedy, Side};
+use crate::{Cell, Effect, Evidence, Failure, Finding, Fix, Severity};
+
+/// The causes by their ids.
+pub(super) struct Causes<C>(BTreeMap<String, Cause<C>>);
+
+/// A cause with its cells.
+pub(super) struct Cause<C> {
+    kind: Kind<C>,
+    cells: Vec<ExplainedCell<C>>,
+    /// The harm of a crash that only occurs after the fix.
+    pub side_effect: Option<Cell>,
+}
+
+enum Kind<C> {
+    Fixed(Rc<Remedy<C>>),
+    Unfixed { rule: &'static str, title: String, is_limit: bool },
+}
+
+struct ExplainedCell<C> {
+    evidence: Evidence,
+    /// All remedies that were applied for [`Evidence::after`].
+    applied: Vec<Rc<Remedy<C>>>,
+}
+
+impl<C> Causes<C> {
+    pub fn new() -> Self {
+        Causes(BTreeMap::new())
+    }
+
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut Cause<C>> {
+        self.0.values_mut()
+    }
+
+    /// Adds a cell to each cause of its proof, which rests on the fixes `earlier` too. `hidden` are further cells of the
+    /// row that show the same harm.
+    pub fn add_fixed(&mut self, row: usize, before: &Cell, proof: &Proof<C>, earlier: &[Rc<Remedy<C>>], hidden: &[Cell]) {
+        for remedy in &proof.remedies {
+            let cause = self.entry(remedy.id.clone(), Kind::Fixed(remedy.clone()));
+            let evidence = Evidence { row, before: before.clone(), after: Some(proof.after.cell.clone()) };
+            cause.cells.push(ExplainedCell { evidence, applied: [earlier, &proof.remedies].concat() });
+            cause.add_unproved(row, hidden);
+        }
+    }
+
+    /// Adds a cell for which no remedy helps.
+    pub fn add_unfixed(&mut self, row: usize, Outcome { cell, observation, .. }: &Outcome, hidden: &[Cell]) {
+        let limit = match (cell.effect, observation.side) {
+            (Effect::Twice, Side::Read) => Some(("at-least-once", "Consumers process some records twice")),
+            (Effect::Twice, Side::Write) => Some(("resent-records", "A record that is sent again is stored twice")),
+            (Effect::Stops, _) if !cell.failure.is_single() => {
+                Some(("several-failures", "Several failures at once stop the service"))
+            }
+            (Effect::Lost, _) if cell.failure == Failure::PowerLossOfAll => {
+                Some(("unsynced-records", "A power loss of all nodes loses the records that were not synced"))
+            }
+            _ => None,
+        };
+        let (id, kind) = match limit {
+            Some((rule, title)) => (rule.to_owned(), Kind::Unfixed { rule, title: title.to_owned(), is_limit: true }),
+            None => {
+                let (effect, harm) = match cell.effect {
+                    Effect::Lost => ("lost", "Records are lost"),
+                    _ => ("stops", "The service stops"),
+                };
+                let (rule, failure) = ("no-known-fix", cell.failure);
+                let title = format!("{harm} ({}), and no known change prevents it", failure.label());
+                (format!("{rule}/{}-{effect}", failure.id()), Kind::Unfixed { rule, title, is_limit: false })
+            }
+        };
+        let cause = self.entry(id, kind);
+        cause.add_unproved(row, std::slice::from_ref(cell));
+        cause.add_unproved(row, hidden);
+    }
+
+    fn entry(&mut self, id: String, kind: Kind<C>) -> &mut Cause<C> {
+        self.0.entry(id).or_insert(Cause { kind, cells: Vec::new(), side_effect: None })
+    }
+
+    /// Returns the findings and the limits, each worst first.
+    pub fn into_findings(self) -> (Vec<Finding>, Vec<Finding>) {
+        let mut causes: Vec<_> = self.0.into_iter().collect();
+        causes.iter_mut().for_each(|(_, cause)| cause.cells.sort_by_key(ExplainedCell::rank));
+        causes.sort_by_key(|(_, cause)| cause.cells.first().map(ExplainedCell::rank));
+        let (mut findings, mut limits) = (Vec::new(), Vec::new());
+        for (id, cause) in causes {
+            let is_limit = match &cause.kind {
+                Kind::Fixed(remedy) => remedy.is_optional,
+                Kind::Unfixed { is_limit, .. } => *is_limit,
+            };
+            if is_limit { &mut limits } else { &mut findings }.push(cause.into_finding(id));
+        }
+        (findings, limits)
+    }
+}
+
+impl<C> ExplainedCell<C> {
+    /// Orders cells from the worst, and among equals from the simplest proof.
+    fn rank(&self) -> impl Ord + use<C> {
+        let Evidence { row, before, after } = &self.evidence;
+        let proof = (after.is_none(), self.applied.len(), after.as_ref().map(|cell| cell.effect));
+        (Reverse(before.effect), proof, !before.failure.is_single(), Reverse(percentage(before)), before.failure, *row)
+    }
+}
+
+impl<C> Cause<C> {
+    fn add_unproved(&mut self, row: usize, cells: &[Cell]) {
+        let evidence = cells.iter().map(|cell| Evidence { row, before: cell.clone(), after: None });
+        self.cells.extend(evidence.map(|evidence| ExplainedCell { evidence, applied: Vec::new() }));
+    }
+
+    /// The row and the remedies of the proof that the finding reports.
+    pub fn best_proof(&self) -> Option<(usize, &[Rc<Remedy<C>>])> {
+        let best = self.cells.iter().filter(|cell| cell.evidence.after.is_some()).min_by_key(|cell| cell.rank())?;
+        Some((best.evidence.row, &best.applied))
+    }
+
+    fn into_finding(self, id: String) -> Finding {
+        let applied = self.best_proof().map(|(_, applied)| applied.to_vec()).unwrap_or_default();
+        // A proof that needs a further remedy would not be a proof of the fix as it is reported.
+        let evidence = |ExplainedCell { evidence, applied: needed }: ExplainedCell<C>| {
+            let is_covered = needed.iter().all(|remedy| applied.iter().any(|it| it.id == remedy.id));
+            Evidence { after: evidence.after.filter(|_| is_covered), ..evidence }
+        };
+        let evidence: Vec<Evidence> = self.cells.into_iter().map(evidence).collect();
+        let severity = severity(evidence.first().map_or(Effect::Waits, |worst| worst.before.effect));
+        let remedy = match self.kind {
+            Kind::Fixed(remedy) => remedy,
+            Kind::Unfixed { rule, title, .. } => {
+                let (location, fix, help, metric) = (None, None, None, None);
+                return Finding { id, rule, severity, title, location, evidence, fix, help, metric };
+            }
+        };
+        let side_effect = self.side_effect.map(|cell| {
+            format!("After this change, the crash of one broker has the effect \"{cell}\" ({}).", cell.run.scenario)
+        });
+        let fix = Fix {
+            changes: remedy.changes.clone(),
+            together_with: applied.iter().map(|it| it.id.clone()).filter(|other| *other != id).collect(),
+            caveat: remedy.caveat.clone().into_iter().chain(side_effect).reduce(|a, b| format!("{a} {b}")),
+        };
+        Finding {
+            id,
+            rule: remedy.rule,
+            severity,
+            title: remedy.title.clone(),
+            location: remedy.location.clone(),
+            evidence,
+            fix: Some(fix),
+            help: None,
+            metric: Some(remedy.metric.clone()),
+        }
+    }
+}
+
+fn severity(effect: Effect) -> Severity {
+    match effect {
+        Effect::Fine | Effect::Waits => Severity::Waits,
+        Effect::Twice => Severity::Twice,
+        Effect::Stops => Severity::Stops,
+        Effect::Lost => Severity::Lost,
+    }
+}

@@ -1,0 +1,50 @@
+//! Reports the lines that have no effect where they stand.
+
+use std::collections::BTreeMap;
+
+use deployment::Message;
+
+use crate::{Finding, Severity};
+
+const RULE: &str = "no-effect";
+
+/// Returns one finding for the lines of each key, in the order of their first lines.
+pub(super) fn findings(messages: &[Message]) -> Vec<Finding> {
+    let mut groups: BTreeMap<String, Vec<&Message>> = BTreeMap::new();
+    for message in messages {
+        groups.entry(format!("{RULE}/{}", subject(&message.text))).or_default().push(message);
+    }
+    let mut findings: Vec<Finding> = groups.into_iter().filter_map(|(id, lines)| finding(id, lines)).collect();
+    findings.sort_by(|a, b| a.location.cmp(&b.location));
+    findings
+}
+
+/// The first name that a text quotes, or else its words. A name outlasts a change of the wording.
+fn subject(text: &str) -> String {
+    match text.split('`').nth(1) {
+        Some(name) => name.split_whitespace().collect::<Vec<_>>().join("-"),
+        None => {
+            let words = text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty());
+            words.collect::<Vec<_>>().join("-").to_lowercase()
+        }
+    }
+}
+
+fn finding(id: String, mut lines: Vec<&Message>) -> Option<Finding> {
+    lines.sort();
+    lines.dedup_by_key(|message| message.location.clone());
+    let (first, others) = lines.split_first()?;
+    let others: Vec<String> = others.iter().map(|message| message.location.to_string()).collect();
+    let also = (!others.is_empty()).then(|| format!("see also {}", others.join(", ")));
+    Some(Finding {
+        id,
+        rule: RULE,
+        severity: Severity::NoEffect,
+        title: first.text.clone(),
+        location: Some(first.location.clone()),
+        evidence: Vec::new(),
+        fix: None,
+        help: first.help.clone().into_iter().chain(also).reduce(|help, also| format!("{help}; {also}")),
+        metric: None,
+    })
+}
