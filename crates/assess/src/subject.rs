@@ -30,6 +30,24 @@ pub(crate) trait Improve: Sized {
     /// The changes that may lessen the effect of a failure on a row, most likely first. A remedy that is applied is not
     /// proposed again. A remedy that is only safe after another is only proposed after it.
     fn remedies(&self, row: &RowSpec, failure: Failure, observation: &Observation) -> Vec<Remedy<Self>>;
+
+    /// The limit of this kind of broker that explains harm for which no remedy helps. The engine knows the limits of all
+    /// brokers: duplicates, several failures at once, and a power loss of all nodes.
+    fn limit(&self, _failure: Failure, _observation: &Observation) -> Option<Limit> {
+        None
+    }
+}
+
+/// Harm that every cluster suffers, and that no change prevents.
+pub(crate) struct Limit {
+    /// See [`Finding::rule`](crate::Finding::rule). The rule is also the id.
+    pub rule: &'static str,
+    /// See [`Finding::title`](crate::Finding::title).
+    pub title: &'static str,
+    /// See [`Finding::help`](crate::Finding::help).
+    pub help: Option<&'static str>,
+    /// See [`Finding::metric`](crate::Finding::metric).
+    pub metric: Option<&'static str>,
 }
 
 /// Topics or queues of the same shape, with their clients.

@@ -56,6 +56,7 @@ fn explain<C: Simulate + Improve + Clone>(
     causes: &mut Causes<C>,
     settled: &mut BTreeSet<(usize, Failure, Effect)>,
 ) -> Result<Pass<C>, Error> {
+    let limit = |outcome: &Outcome| baseline.original.limit(outcome.cell.failure, &outcome.observation);
     let mut cases = Vec::new();
     // For each row that is harmed without a failure, the cells that show no more than that harm.
     let mut hidden: Vec<Vec<Cell>> = vec![Vec::new(); table.len()];
@@ -73,7 +74,7 @@ fn explain<C: Simulate + Improve + Clone>(
             } else if effect == Effect::Stops && !failure.is_single() {
                 to_repeat.insert(failure);
                 settled.insert((row, failure, effect));
-                causes.add_unfixed(row, &before, &[]);
+                causes.add_unfixed(row, &before, limit(&before), &[]);
             } else {
                 cases.push(Case { row, before });
             }
@@ -86,7 +87,7 @@ fn explain<C: Simulate + Improve + Clone>(
         let hidden = if failure == Failure::None { hidden[*row].as_slice() } else { &[] };
         let Some(proof) = proof else {
             settled.insert((*row, failure, effect));
-            causes.add_unfixed(*row, before, hidden);
+            causes.add_unfixed(*row, before, limit(before), hidden);
             continue;
         };
         causes.add_fixed(*row, &before.cell, &proof, &baseline.fixes, hidden);

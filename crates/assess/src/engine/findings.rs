@@ -6,8 +6,11 @@ use std::rc::Rc;
 
 use super::experiment::{Outcome, percentage};
 use super::search::Proof;
-use crate::subject::{Remedy, Side};
+use crate::subject::{Limit, Remedy, Side};
 use crate::{Cell, Effect, Evidence, Failure, Finding, Fix, Severity};
+
+/// The rule of harm for which no remedy helps, and that is no limit.
+const NO_KNOWN_FIX: &str = "no-known-fix";
 
 /// The causes by their ids.
 pub(super) struct Causes<C>(BTreeMap<String, Cause<C>>);
@@ -22,7 +25,8 @@ pub(super) struct Cause<C> {
 
 enum Kind<C> {
     Fixed(Rc<Remedy<C>>),
-    Unfixed { rule: &'static str, title: String, is_limit: bool },
+    Limit(Limit),
+    Unexplained { title: String },
 }
 
 struct ExplainedCell<C> {
@@ -42,7 +46,14 @@ impl<C> Causes<C> {
 
     /// Adds a cell to each cause of its proof, which rests on the fixes `earlier` too. `hidden` are further cells of the
     /// row that show the same harm.
-    pub fn add_fixed(&mut self, row: usize, before: &Cell, proof: &Proof<C>, earlier: &[Rc<Remedy<C>>], hidden: &[Cell]) {
+    pub fn add_fixed(
+        &mut self,
+        row: usize,
+        before: &Cell,
+        proof: &Proof<C>,
+        earlier: &[Rc<Remedy<C>>],
+        hidden: &[Cell],
+    ) {
         for remedy in &proof.remedies {
             let cause = self.entry(remedy.id.clone(), Kind::Fixed(remedy.clone()));
             let evidence = Evidence { row, before: before.clone(), after: Some(proof.after.cell.clone()) };
@@ -51,29 +62,18 @@ impl<C> Causes<C> {
         }
     }
 
-    /// Adds a cell for which no remedy helps.
-    pub fn add_unfixed(&mut self, row: usize, Outcome { cell, observation, .. }: &Outcome, hidden: &[Cell]) {
-        let limit = match (cell.effect, observation.side) {
-            (Effect::Twice, Side::Read) => Some(("at-least-once", "Consumers process some records twice")),
-            (Effect::Twice, Side::Write) => Some(("resent-records", "A record that is sent again is stored twice")),
-            (Effect::Stops, _) if !cell.failure.is_single() => {
-                Some(("several-failures", "Several failures at once stop the service"))
-            }
-            (Effect::Lost, _) if cell.failure == Failure::PowerLossOfAll => {
-                Some(("unsynced-records", "A power loss of all nodes loses the records that were not synced"))
-            }
-            _ => None,
-        };
-        let (id, kind) = match limit {
-            Some((rule, title)) => (rule.to_owned(), Kind::Unfixed { rule, title: title.to_owned(), is_limit: true }),
+    /// Adds a cell for which no remedy helps. `limit` explains it, if the kind of broker has such a limit.
+    pub fn add_unfixed(&mut self, row: usize, outcome: &Outcome, limit: Option<Limit>, hidden: &[Cell]) {
+        let cell = &outcome.cell;
+        let (id, kind) = match limit.or_else(|| common_limit(outcome)) {
+            Some(limit) => (limit.rule.to_owned(), Kind::Limit(limit)),
             None => {
                 let (effect, harm) = match cell.effect {
                     Effect::Lost => ("lost", "Records are lost"),
                     _ => ("stops", "The service stops"),
                 };
-                let (rule, failure) = ("no-known-fix", cell.failure);
-                let title = format!("{harm} ({}), and no known change prevents it", failure.label());
-                (format!("{rule}/{}-{effect}", failure.id()), Kind::Unfixed { rule, title, is_limit: false })
+                let title = format!("{harm} ({}), and no change that was tried prevents it", cell.failure.label());
+                (format!("{NO_KNOWN_FIX}/{}-{effect}", cell.failure.id()), Kind::Unexplained { title })
             }
         };
         let cause = self.entry(id, kind);
@@ -94,7 +94,8 @@ impl<C> Causes<C> {
         for (id, cause) in causes {
             let is_limit = match &cause.kind {
                 Kind::Fixed(remedy) => remedy.is_optional,
-                Kind::Unfixed { is_limit, .. } => *is_limit,
+                Kind::Limit(_) => true,
+                Kind::Unexplained { .. } => false,
             };
             if is_limit { &mut limits } else { &mut findings }.push(cause.into_finding(id));
         }
@@ -132,33 +133,64 @@ impl<C> Cause<C> {
         };
         let evidence: Vec<Evidence> = self.cells.into_iter().map(evidence).collect();
         let severity = severity(evidence.first().map_or(Effect::Waits, |worst| worst.before.effect));
-        let remedy = match self.kind {
-            Kind::Fixed(remedy) => remedy,
-            Kind::Unfixed { rule, title, .. } => {
-                let (location, fix, help, metric) = (None, None, None, None);
-                return Finding { id, rule, severity, title, location, evidence, fix, help, metric };
+        let (title, location, fix, help, metric) = (String::new(), None, None, None, None);
+        let plain = Finding { id, rule: NO_KNOWN_FIX, severity, title, location, evidence, fix, help, metric };
+        match self.kind {
+            Kind::Unexplained { title } => Finding { title, ..plain },
+            Kind::Limit(Limit { rule, title, help, metric }) => Finding {
+                rule,
+                title: title.into(),
+                help: help.map(Into::into),
+                metric: metric.map(Into::into),
+                ..plain
+            },
+            Kind::Fixed(remedy) => {
+                let side_effect = self.side_effect.map(|cell| {
+                    format!(
+                        "After this change, a crash of one broker has the effect \"{cell}\" ({}).",
+                        cell.run.scenario
+                    )
+                });
+                let fix = Fix {
+                    changes: remedy.changes.clone(),
+                    together_with: applied.iter().map(|it| it.id.clone()).filter(|id| *id != plain.id).collect(),
+                    caveat: remedy.caveat.clone().into_iter().chain(side_effect).reduce(|a, b| format!("{a} {b}")),
+                };
+                Finding {
+                    rule: remedy.rule,
+                    title: remedy.title.clone(),
+                    location: remedy.location.clone(),
+                    fix: Some(fix),
+                    metric: Some(remedy.metric.clone()),
+                    ..plain
+                }
             }
-        };
-        let side_effect = self.side_effect.map(|cell| {
-            format!("After this change, the crash of one broker has the effect \"{cell}\" ({}).", cell.run.scenario)
-        });
-        let fix = Fix {
-            changes: remedy.changes.clone(),
-            together_with: applied.iter().map(|it| it.id.clone()).filter(|other| *other != id).collect(),
-            caveat: remedy.caveat.clone().into_iter().chain(side_effect).reduce(|a, b| format!("{a} {b}")),
-        };
-        Finding {
-            id,
-            rule: remedy.rule,
-            severity,
-            title: remedy.title.clone(),
-            location: remedy.location.clone(),
-            evidence,
-            fix: Some(fix),
-            help: None,
-            metric: Some(remedy.metric.clone()),
         }
     }
+}
+
+/// The limit of every kind of broker that explains an outcome.
+fn common_limit(Outcome { cell, observation, .. }: &Outcome) -> Option<Limit> {
+    let (rule, title, help) = match (cell.effect, observation.side) {
+        (Effect::Twice, Side::Read) => (
+            "at-least-once",
+            "Consumers process some records twice",
+            Some("make processing idempotent, for example with a unique key in each record"),
+        ),
+        (Effect::Twice, Side::Write) => (
+            "resent-records",
+            "A record that is sent again is stored twice",
+            Some("give each record a unique key, by which consumers skip a duplicate"),
+        ),
+        (Effect::Stops, _) if !cell.failure.is_single() => {
+            ("several-failures", "Several failures at once stop the service", None)
+        }
+        (Effect::Lost, _) if cell.failure == Failure::PowerLossOfAll => {
+            ("unsynced-records", "A power loss of all nodes loses the records that were not synced", None)
+        }
+        _ => return None,
+    };
+    Some(Limit { rule, title, help, metric: None })
 }
 
 fn severity(effect: Effect) -> Severity {

@@ -1,10 +1,10 @@
 //! Checks that a fix does not make the crash of one broker worse, as `min.insync.replicas=2` does with two replicas.
 
+use super::BUDGET;
 use super::attempt::Baseline;
 use super::experiment::{Experiment, sample};
 use super::findings::Causes;
 use super::runs::Runs;
-use super::BUDGET;
 use crate::subject::{RowSpec, Simulate};
 use crate::{Effect, Error, Failure, Row};
 
