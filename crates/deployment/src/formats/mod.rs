@@ -8,10 +8,12 @@ mod spring;
 mod strimzi;
 mod terraform;
 mod tool_output;
+pub(crate) mod unknown;
 
 use std::cell::OnceCell;
 
 use crate::reader::Reader;
+use crate::syntax::template;
 use crate::syntax::yaml::{self, Node};
 use crate::{Input, Message};
 
@@ -51,6 +53,7 @@ impl<'a> File<'a> {
 
     /// The file's documents, as YAML or JSON.
     pub fn yaml(&self) -> Result<&[Node], Message> {
-        self.yaml.get_or_init(|| yaml::parse(self.input)).as_deref().map_err(Clone::clone)
+        let parse = || yaml::parse(self.input).map_err(|error| template::find(self.input).unwrap_or(error));
+        self.yaml.get_or_init(parse).as_deref().map_err(Clone::clone)
     }
 }

@@ -10,6 +10,7 @@ mod validation;
 mod version;
 
 pub(crate) use self::combine::combine;
+pub(crate) use self::nodes::undescribed_node;
 pub(crate) use self::part::{Part, PartTopic};
 use crate::{EditSite, Origin, Settings, Sourced};
 

@@ -25,13 +25,13 @@ pub(super) fn complete(whole: &mut Part, reader: &mut Reader<'_>) -> Result<(), 
     }
     check_count(&whole.nodes, &fallback)?;
     add_named_brokers(whole, &fallback)?;
-    if whole.may_have_more_brokers {
-        add_implied_brokers(whole);
-    }
     for node in whole.nodes.iter_mut().filter(|node| node.role.is_broker()) {
         if let Some(settings) = node.id.and_then(|id| whole.broker_settings.get(&id)) {
             node.settings.entries.extend(settings.entries.clone());
         }
+    }
+    if whole.may_have_more_brokers {
+        add_implied_brokers(whole);
     }
     quorum::complete(whole, &fallback)?;
     check_count(&whole.nodes, &fallback)?;
@@ -41,7 +41,7 @@ pub(super) fn complete(whole: &mut Part, reader: &mut Reader<'_>) -> Result<(), 
 }
 
 /// A node that no file describes.
-pub(super) fn undescribed_node(name: String, origin: Origin, role: Role) -> Node {
+pub(crate) fn undescribed_node(name: String, origin: Origin, role: Role) -> Node {
     let storage = Sourced::assumed(Storage::Persistent, "no file describes the node's disk");
     Node { name, origin, id: None, role, rack: None, storage, settings: Settings::default(), count_site: None }
 }
@@ -58,16 +58,24 @@ fn assumed_broker(whole: &Part) -> Node {
     broker
 }
 
-/// Adds a copy of the first broker. Copies are spread over racks if the original has one.
-fn add_copy(nodes: &mut Vec<Node>, id: Option<u32>, reason: &str) {
-    let mut brokers = nodes.iter().filter(|node| node.role.is_broker());
-    let mut copy = brokers.next().expect("a cluster has a broker").clone();
-    let index = 1 + brokers.count() as u32;
-    if !index.is_multiple_of(USUAL_COUNT) && (copy.settings.entries.remove(RACK).is_some() || copy.rack.is_some()) {
-        copy.rack = Some(Sourced::assumed(format!("other-rack-{}", index % USUAL_COUNT), "no file gives its rack"));
+impl Node {
+    /// A copy of this node as the one with this index among its kind. Copies are spread over racks if it has one.
+    pub(crate) fn copy(&self, index: usize) -> Node {
+        let (mut copy, rack) = (self.clone(), index % USUAL_COUNT as usize);
+        if rack > 0 && (copy.settings.entries.remove(RACK).is_some() || copy.rack.is_some()) {
+            copy.rack = Some(Sourced::assumed(format!("other-rack-{rack}"), "no file gives its rack"));
+        }
+        copy
     }
+}
+
+/// Adds a copy of the first broker.
+fn add_copy(nodes: &mut Vec<Node>, id: Option<u32>, reason: &str) {
+    let brokers: Vec<&Node> = nodes.iter().filter(|node| node.role.is_broker()).collect();
+    let copy = brokers[0].copy(brokers.len());
+    let first_number = id.or(brokers[0].id).unwrap_or(brokers.len() as u32 + 1);
     let is_free = |name: &String| nodes.iter().all(|node| node.name != *name);
-    let name = (id.unwrap_or(index + 1).into()..u64::MAX).map(|number| format!("broker-{number}")).find(is_free);
+    let name = (first_number.into()..u64::MAX).map(|number| format!("broker-{number}")).find(is_free);
     let origin = if copy.origin.location().is_some() { Origin::Assumed(reason.into()) } else { copy.origin };
     nodes.push(Node { name: name.unwrap_or_default(), origin, id, role: Role::Broker, ..copy });
 }
@@ -148,7 +156,10 @@ fn check_ids(nodes: &[Node], fallback: &Location) -> Result<(), Message> {
 fn resolve_racks(nodes: &mut [Node], warnings: &mut Vec<Message>) {
     for node in nodes.iter_mut() {
         let setting = node.settings.entries.remove(RACK).map(|rack| rack.map(|name| name.trim().to_owned()));
-        node.rack = node.rack.take().or(setting.filter(|rack| !rack.value.is_empty()));
+        node.rack = match (node.rack.take(), setting.filter(|rack| !rack.value.is_empty())) {
+            (None | Some(Sourced { origin: Origin::Assumed(_), .. }), Some(given)) => Some(given),
+            (rack, _) => rack,
+        };
     }
     let Some(without) = nodes.iter().find(|node| node.role.is_broker() && node.rack.is_none()) else { return };
     let text = format!("racks are not simulated, because `{}` has none", without.name.escape_debug());

@@ -16,6 +16,15 @@ pub(crate) fn items(list: &str) -> impl Iterator<Item = &str> {
     list.split(',').map(str::trim).filter(|item| !item.is_empty())
 }
 
+/// The number of addresses in a list; `None` if a placeholder may stand for several.
+pub(crate) fn count(list: &str) -> Option<usize> {
+    let is_one_address = |item: &str| {
+        let has_port = item.rsplit('}').next().is_some_and(|end| end.contains(':'));
+        !has_placeholder(item) || (has_port && item.matches('{').count() == item.matches('}').count())
+    };
+    (!list.contains("{%") && items(list).all(is_one_address)).then(|| items(list).count())
+}
+
 /// The list of metadata nodes in the brokers' settings, with their role. A broker that is being migrated to KRaft
 /// names voters, but has no roles yet.
 fn reference(nodes: &[Node]) -> Option<(Role, &Sourced<String>)> {
@@ -56,7 +65,7 @@ fn undescribed_nodes(whole: &Part) -> Vec<Node> {
     let assumed = |reason: &str| (3, Origin::Assumed(reason.into()));
     let reference = reference(&whole.nodes);
     let (count, origin) = match reference {
-        Some((_, list)) if has_placeholder(&list.value) => assumed("the list of their addresses is a placeholder"),
+        Some((_, list)) if count(&list.value).is_none() => assumed("the list of their addresses is a placeholder"),
         Some((_, list)) => (items(&list.value).take(scenario::limits::NODES as usize + 1).count(), list.origin.clone()),
         None => assumed("no file describes the metadata nodes"),
     };

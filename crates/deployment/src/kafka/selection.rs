@@ -38,6 +38,15 @@ pub(super) fn select(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Vec<Pa
         let text = format!("the cluster `{}` is left out, because --cluster names another", name.escape_debug());
         reader.skipped.push(Message::new(location.clone(), text));
     }
+    // A remark belongs to the cluster that was last named above it.
+    let owners: BTreeMap<Location, String> = parts.iter().filter_map(label).map(|(name, at)| (at, name)).collect();
+    let is_of_chosen = |remark: &Message| {
+        let in_file = |(at, _): &(&Location, &String)| at.file == remark.location.file;
+        let above = owners.range(..=&remark.location).next_back().filter(in_file);
+        above.or(owners.range(&remark.location..).next().filter(in_file)).is_none_or(|(_, name)| name == chosen)
+    };
+    reader.ineffective.retain(is_of_chosen);
+    reader.warnings.retain(is_of_chosen);
     Ok(parts.into_iter().filter(|part| label(part).is_none_or(|(name, _)| name == chosen)).collect())
 }
 

@@ -10,7 +10,7 @@ use crate::{Input, Location, Message};
 /// The maximum nesting of a document, with its aliases expanded.
 const MAX_DEPTH: usize = 64;
 /// The maximum size of a file with its aliases expanded, in nodes plus bytes of scalars.
-const MAX_EXPANDED_SIZE: usize = 20_000_000;
+const MAX_EXPANDED_SIZE: usize = 2_000_000;
 
 /// A value. Cloning it is cheap.
 #[derive(Clone, PartialEq, Debug)]
@@ -53,7 +53,10 @@ impl Node {
             Value::Null => (1, 1),
             Value::Text(text) => (1 + text.len(), 1),
             Value::List(items) => measure(&mut items.iter()),
-            Value::Map(entries) => measure(&mut entries.iter().map(|entry| &entry.node)),
+            Value::Map(entries) => {
+                let (size, depth) = measure(&mut entries.iter().map(|entry| &entry.node));
+                (entries.iter().fold(size, |size: usize, entry| size.saturating_add(entry.key.len())), depth)
+            }
         };
         Node { location, value, tag: None, is_block: false, size, depth }
     }
@@ -107,8 +110,10 @@ pub(crate) fn parse(input: &Input) -> Result<Vec<Node>, Message> {
     let (mut documents, mut open, mut anchors) = (Vec::new(), Vec::<OpenCollection>::new(), BTreeMap::new());
     let mut expanded_size = 0;
     for event in Parser::new_from_str(&input.text) {
-        let (event, span) =
-            event.map_err(|it| Message::new(at(it.marker().line()), format!("invalid YAML: {}", it.info())))?;
+        let (event, span) = event.map_err(|it| {
+            let help = "correct the indentation, quotes or brackets in this line or just before it";
+            Message::new(at(it.marker().line()), format!("invalid YAML: {}", it.info())).help(help)
+        })?;
         let location = at(span.start.line());
         let is_map = matches!(event, Event::MappingStart(..));
         let (node, anchor): (Node, usize) = match event {

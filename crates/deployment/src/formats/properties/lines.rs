@@ -1,0 +1,67 @@
+//! Turns the lines of a properties file into settings, and refuses the parts of a template that matter.
+
+use scenario::{Properties, Scope, parse_properties};
+
+use crate::kafka::quorum::{BOOTSTRAP_SERVERS, ROLES, VOTERS, ZOOKEEPER_CONNECT};
+use crate::syntax::template::{has_placeholder, unrendered};
+use crate::{EditKind, EditSite, Input, Message, Settings, Sourced};
+
+/// The settings that take effect.
+pub(super) fn settings(input: &Input) -> Result<Settings, Message> {
+    let text = without_statements(&input.text);
+    let properties = Properties::lines(&text).map_err(|(line, problem)| Message {
+        location: input.at(line),
+        text: problem.message,
+        help: problem.help,
+    })?;
+    check_statements(input, &text)?;
+    let site = EditSite { location: input.at(1), kind: EditKind::Add, template: "{name}={value}".into() };
+    let mut settings = Settings { site: Some(site), ..Settings::default() };
+    for property in properties {
+        let template = format!("{}={{value}}", property.name);
+        settings.insert(property.name, Sourced::at(property.value, input.at(property.line), template));
+    }
+    Ok(settings)
+}
+
+/// Whether a line is a statement or a comment of a template, or is generated as a whole.
+fn is_statement(line: &str) -> bool {
+    ["{%", "{#", "{{", "<%"].iter().any(|opening| line.trim_start().starts_with(opening))
+}
+
+/// Empties the lines that are statements of a template.
+pub(super) fn without_statements(text: &str) -> String {
+    text.split('\n').map(|line| if is_statement(line) { "" } else { line }).collect::<Vec<_>>().join("\n")
+}
+
+/// Checks that no statement generates settings, or decides whether one that matters is there.
+fn check_statements(input: &Input, stripped: &str) -> Result<(), Message> {
+    let mut properties = parse_properties(stripped).unwrap_or_default().into_iter().peekable();
+    let mut open_blocks = Vec::new();
+    for (number, line) in (1..).zip(input.text.split('\n')) {
+        if let Some(property) = properties.next_if(|property| property.line == number) {
+            let line = open_blocks.last().filter(|_| matters(&property.name));
+            if let Some(line) = line.copied().or(has_placeholder(&property.name).then_some(number)) {
+                return Err(unrendered(input.at(line)));
+            }
+        } else if is_statement(line) && !line.contains("ansible_managed") && !line.trim_start().starts_with("{#") {
+            let words = || line.split(|c: char| !c.is_ascii_alphabetic()).filter(|word| !word.is_empty());
+            match words().next().unwrap_or_default() {
+                "if" | "for" | "range" | "with" if !words().any(|word| word.starts_with("end")) => {
+                    open_blocks.push(number)
+                }
+                "end" | "endif" | "endfor" => drop(open_blocks.pop()),
+                "else" | "elif" | "set" => {}
+                _ => return Err(unrendered(input.at(number))),
+            }
+        }
+    }
+    Ok(())
+}
+
+fn matters(name: &str) -> bool {
+    let scopes = [Scope::Cluster, Scope::Topic, Scope::Producer, Scope::Consumer];
+    scopes.into_iter().any(|scope| scenario::setting(scope, name).is_some())
+        || [ROLES, VOTERS, BOOTSTRAP_SERVERS, ZOOKEEPER_CONNECT].contains(&name)
+        || name.starts_with("server.")
+}

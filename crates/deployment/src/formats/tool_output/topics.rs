@@ -1,0 +1,66 @@
+//! Reads the output of `kafka-topics --describe`.
+
+use scenario::{DescribedCluster, DescribedTopic};
+
+use super::{alter_command, topic_selector};
+use crate::kafka::PartTopic;
+use crate::{EditKind, EditSite, Input, Message, Origin, Settings, Sourced};
+
+/// Whether a text has the summary of a topic, one of its partitions, or a table of them.
+pub(super) fn is_description(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    let has_all = |labels: &[&str]| lower.lines().any(|line| labels.iter().all(|label| line.contains(label)));
+    has_all(&["topic:", "partitioncount:"])
+        || has_all(&["topic:", "partition:", "replicas:"])
+        || (lower.contains("topic:") && has_all(&["partition", "|", "replicas"]))
+}
+
+/// Reads `text`, whose lines are those of `input`.
+pub(super) fn read(input: &Input, text: &str, warnings: &mut Vec<Message>) -> Result<Vec<PartTopic>, Message> {
+    let mut remarks = Vec::new();
+    let described = DescribedCluster::topics(text, &mut remarks).map_err(|problem| {
+        let (line, text) = split_line(&problem.message);
+        Message { location: input.at(line.unwrap_or(1)), text: text.to_owned(), help: problem.help.clone() }
+    })?;
+    for remark in remarks {
+        let topic = remark.split('`').skip(1).step_by(2).find_map(|name| described.get(name));
+        let line = topic.map(|topic| topic.line).or(split_line(&remark).0);
+        warnings.push(Message::new(input.at(line.unwrap_or(1)), remark));
+    }
+    let mut topics: Vec<PartTopic> = described.into_iter().map(|(name, it)| topic(input, name, &it)).collect();
+    topics.sort_by_key(|topic| topic.location.line);
+    Ok(topics)
+}
+
+/// The number in a message that begins with `line N`, and the message without `line N: `.
+fn split_line(message: &str) -> (Option<usize>, &str) {
+    let Some((number, rest)) = message.strip_prefix("line ").and_then(|rest| rest.split_once(' ')) else {
+        return (None, message);
+    };
+    (number.trim_end_matches(':').parse().ok(), if number.ends_with(':') { rest } else { message })
+}
+
+fn topic(input: &Input, name: String, described: &DescribedTopic) -> PartTopic {
+    let location = input.at(described.line);
+    let origin = Origin::Line(location.clone());
+    let count = |value, kind, template| {
+        Some(Sourced {
+            value,
+            origin: origin.clone(),
+            site: Some(EditSite { location: location.clone(), kind, template }),
+        })
+    };
+    let alter = format!("kafka-topics --bootstrap-server HOST:9092 --alter --topic {name} --partitions {{value}}");
+    let reassign = format!("give each partition of {name} {{value}} replicas with kafka-reassign-partitions");
+    let partitions = count(described.partitions, EditKind::Command, alter);
+    let replication = count(u32::try_from(described.replication).unwrap_or(u32::MAX), EditKind::Instruction, reassign);
+
+    let entry = |(name, value): (&str, &scenario::Value)| {
+        (name.to_owned(), Sourced { value: value.to_string(), origin: origin.clone(), site: None })
+    };
+    let site = Some(alter_command(location.clone(), &topic_selector(&name)));
+    let settings = Settings { entries: described.config.given().map(entry).collect(), site };
+    let is_complete = described.replicas.len() == described.partitions as usize;
+    let assignment = described.replicas.values().filter(|_| is_complete).cloned().collect();
+    PartTopic { name, location, partitions, replication, assignment, settings }
+}

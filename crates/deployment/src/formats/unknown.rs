@@ -1,0 +1,67 @@
+//! Explains why a file was not recognised, or describes no cluster.
+
+use super::File;
+use crate::reader::Reader;
+use crate::syntax::template;
+use crate::{Input, Message};
+
+pub(crate) const FORMATS_HELP: &str = "name a compose file, Strimzi manifests, Helm values, Terraform, Spring Boot's \
+    configuration, Kafka's properties, the output of `kafka-topics --describe`, or RabbitMQ's definitions";
+
+/// The start of a line, and a word anywhere in the file, that together show a known format even in invalid YAML.
+const SIGNS: [(&str, &str); 5] = [
+    ("apiVersion:", "kafka.strimzi.io/"),
+    ("services:", "KAFKA_"),
+    ("spring:", "kafka:"),
+    ("{", "\"rabbit_version\""),
+    ("{", "\"vhosts\""),
+];
+
+/// Returns the remark about a file of a folder that no format recognised.
+///
+/// # Errors
+/// If the user named the file, or it seems to be a known format with an error.
+pub(crate) fn skip(file: &File<'_>) -> Result<Message, Message> {
+    let input = file.input;
+    let has_sign = |(start, word): &(&str, &str)| {
+        input.text.contains(word) && input.text.lines().any(|line| line.starts_with(start))
+    };
+    if SIGNS.iter().any(has_sign) && !is_document_or_script(&input.text) {
+        file.yaml()?;
+    }
+    if input.is_from_folder {
+        return Ok(Message::new(input.at(1), "this file has no known format"));
+    }
+    let mut content = input.text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let Some(first) = content.next() else {
+        return Err(Message::new(input.at(1), "this file is empty, or has only comments").help(FORMATS_HELP));
+    };
+    if let Some(error) = template::find(input) {
+        return Err(error);
+    }
+    let key = first.split_once(':').filter(|(key, _)| !key.contains([' ', '=']));
+    if key.is_some() || first.starts_with(['{', '-']) {
+        file.yaml()?;
+    }
+    Err(Message::new(input.at(1), "this file describes no cluster, topic or client").help(FORMATS_HELP))
+}
+
+/// Whether a text is Markdown or a script, which may quote any format.
+pub(super) fn is_document_or_script(text: &str) -> bool {
+    text.starts_with("#!") || text.lines().any(|line| line.starts_with("```"))
+}
+
+/// The error if no file gave a part of a cluster. It repeats a reason that a format gave.
+pub(crate) fn no_cluster(first: &Input, reader: &Reader<'_>) -> Message {
+    let Some(recognised) = reader.summaries.first() else {
+        return Message::new(first.at(1), "no file in this folder describes a cluster").help(FORMATS_HELP);
+    };
+    let mut remarks = reader.ineffective.iter().chain(&reader.warnings).chain(&reader.skipped);
+    match remarks.find(|remark| *remark.location.file == recognised.path) {
+        Some(remark) => {
+            Message::new(remark.location.clone(), format!("the files describe no cluster: {}", remark.text))
+                .help(remark.help.as_deref().unwrap_or(FORMATS_HELP))
+        }
+        None => Message::new(reader.first_location(), "the files describe no cluster").help(FORMATS_HELP),
+    }
+}
