@@ -3,3 +3,32 @@
 mod describe;
 mod remedies;
 mod trials;
+
+use std::collections::BTreeSet;
+
+use deployment::rabbitmq::{Cluster, Queue};
+
+/// The queue with a label of a row. Remedies remove no queue.
+fn queue<'a>(cluster: &'a Cluster, label: &str) -> &'a Queue {
+    cluster.queues.iter().find(|queue| queue.label == label).expect("a row names queues of its cluster")
+}
+
+/// The queues with these labels.
+fn queues<'a>(cluster: &'a Cluster, labels: &[String]) -> Vec<&'a Queue> {
+    let labels: BTreeSet<&String> = labels.iter().collect();
+    cluster.queues.iter().filter(|queue| labels.contains(&queue.label)).collect()
+}
+
+/// For example "jobs" or "jobs (and 3 more)".
+fn subject(labels: &[String]) -> String {
+    match labels.len() {
+        1 => labels[0].clone(),
+        count => format!("{} (and {} more)", labels[0], count - 1),
+    }
+}
+
+/// For example "1 node" or "3 nodes".
+fn counted(count: impl Into<u64>, noun: &str) -> String {
+    let count = count.into();
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

@@ -1,18 +1,120 @@
-//! TODO
+//! Writes the scenarios of a RabbitMQ cluster. One scenario has a queue, a publisher and a consumer for each row.
 
+mod faults;
+mod judge;
+mod scenario;
+mod shape;
+
+use std::collections::BTreeMap;
+
+use ::scenario::ClientLibrary;
 use deployment::rabbitmq::Cluster;
 
+use self::shape::Shape;
+use super::queue;
 use crate::subject::{RowSpec, Simulate, Trial};
 use crate::{Error, Failure};
 
+/// The messages that each publisher sends in a second.
+const RATE: u64 = 2;
+/// The size of a message's body.
+const MESSAGE_BYTES: u64 = 100;
+/// From Friday 18:00 to Monday 09:00.
+pub(super) const WEEKEND_SECONDS: u64 = 63 * 3600;
+/// The number of rows in one scenario, which keeps it below the limit of queues.
+const ROWS_PER_SCENARIO: usize = 100;
+
+/// The duration of a failure that does not heal by itself. A silent node is given up after 1.25 times `net_ticktime`.
+fn outage_seconds(cluster: &Cluster) -> u64 {
+    let tick = cluster.settings.value("net_ticktime").and_then(|value| value.parse().ok());
+    2 * tick.unwrap_or(60).max(60)
+}
+
 impl Simulate for Cluster {
     fn rows(&self) -> Vec<RowSpec> {
-        todo!()
+        let (mut rows, mut indices) = (Vec::new(), BTreeMap::new());
+        for queue in &self.queues {
+            let index = *indices.entry(Shape::new(self, queue)).or_insert_with(|| {
+                rows.push(RowSpec {
+                    topics: Vec::new(),
+                    clients: "AMQP 0-9-1".into(),
+                    producer: None,
+                    consumer: None,
+                    // RabbitMQ's scenarios have one kind of client, so this value is not used.
+                    assumed_library: ClientLibrary::Java,
+                });
+                rows.len() - 1
+            });
+            rows[index].topics.push(queue.label.clone());
+        }
+        rows
     }
+
     fn simplifications(&self) -> Vec<String> {
-        todo!()
+        let mut sentences = vec![
+            format!("The nodes behave like RabbitMQ {}, start at once and keep their disks.", scenario::version(self)),
+            format!("Each queue gets {RATE} messages of {MESSAGE_BYTES} bytes a second, through the default exchange."),
+            "Node 1 leads every queue, and clients prefer other nodes; those of a frozen or cut-off node may wait longer."
+                .into(),
+        ];
+        let shapes: Vec<Shape> = self.queues.iter().map(|queue| Shape::new(self, queue)).collect();
+        if shapes.iter().any(|shape| !shape.limits.is_empty()) {
+            sentences.push(format!(
+                "The weekend of {} hours takes {} s, and the limits of time and length that it reaches are scaled down.",
+                WEEKEND_SECONDS / 3600,
+                faults::SIMULATED_WEEKEND_SECONDS
+            ));
+        }
+        if shapes.iter().any(|shape| shape.dead_letter_queue.is_some()) {
+            sentences.push(
+                "A message in a dead-letter queue does not count as lost; the limits of that queue show in its own row."
+                    .into(),
+            );
+        }
+        sentences
     }
-    fn trials(&self, _failure: Failure, _rows: &[RowSpec]) -> Result<Vec<Trial>, Error> {
-        todo!()
+
+    fn trials(&self, failure: Failure, rows: &[RowSpec]) -> Result<Vec<Trial>, Error> {
+        let mut trials = Vec::new();
+        for (number, chunk) in rows.chunks(ROWS_PER_SCENARIO).enumerate() {
+            let subject = |(index, row): (usize, &RowSpec)| Subject {
+                row: number * ROWS_PER_SCENARIO + index,
+                name: format!("q{index}-{}", scenario::identifier(&row.topics[0])),
+                label: row.topics[0].clone(),
+                shape: Shape::new(self, queue(self, &row.topics[0])),
+            };
+            let subjects: Vec<Subject> = chunk.iter().enumerate().map(subject).collect();
+            for script in faults::scripts(self, failure, &subjects) {
+                let subjects = subjects.clone();
+                trials.push(Trial {
+                    suffix: script.suffix.clone(),
+                    text: scenario::write(self, failure, &script, &subjects),
+                    depends_on_chance: false,
+                    judge: Box::new(move |result| {
+                        let observe = |it: &Subject| Ok((it.row, judge::observe(failure, &script, it, result)?));
+                        subjects.iter().map(observe).collect()
+                    }),
+                });
+            }
+        }
+        Ok(trials)
+    }
+}
+
+/// The queue that is simulated for a row.
+#[derive(Clone)]
+struct Subject {
+    /// The index of the row.
+    row: usize,
+    /// The name in the scenario.
+    name: String,
+    /// The name in the user's files.
+    label: String,
+    shape: Shape,
+}
+
+impl Subject {
+    fn consumer(&self) -> String {
+        format!("{}-consumer", self.name)
     }
 }

@@ -1,0 +1,106 @@
+//! Translates each failure into faults.
+
+use deployment::rabbitmq::Cluster;
+use toml::{Table, toml};
+
+use super::{Subject, outage_seconds};
+use crate::Failure;
+
+pub(super) const SIMULATED_WEEKEND_SECONDS: u64 = 60;
+/// The time for which a node is away in a rolling update or after a power loss. Real nodes took 13 to 28 s to start.
+const RESTART_SECONDS: u64 = 20;
+/// Node 1 leads every queue, and the clients are on node 2. Further nodes are like node 3.
+const DISTINCT_NODES: u32 = 3;
+
+/// The faults of one trial.
+#[derive(Default)]
+pub(super) struct Script {
+    pub suffix: String,
+    /// The event as the beginning of a sentence.
+    pub event: String,
+    pub faults: Vec<Table>,
+    /// The time from the start of the first fault to the end of the last.
+    pub seconds: u64,
+    /// The duration of a failure that would not end by itself.
+    pub outage: Option<u64>,
+    /// The time for which the consumers are away on purpose, which is no wait.
+    pub absence: u64,
+    /// Whether the publishers prefer node 1.
+    pub publishers_on_leader: bool,
+}
+
+/// A fault at `at` seconds. `length` is the key of its duration.
+fn fault(at: u64, kind: &str, target: Table, length: &str, seconds: u64) -> Table {
+    let mut table = toml! { at = (format!("{at}s")) kind = kind };
+    table.extend(target);
+    table.insert(length.into(), format!("{seconds}s").into());
+    table
+}
+
+/// The trials of a failure; none if the cluster cannot have it.
+pub(super) fn scripts(cluster: &Cluster, failure: Failure, subjects: &[Subject]) -> Vec<Script> {
+    let (nodes, outage) = (cluster.nodes.value, outage_seconds(cluster));
+    let brokers = |numbers: std::ops::RangeInclusive<u32>| {
+        toml! { node = (numbers.map(|number| format!("broker-{number}")).collect::<Vec<_>>()) }
+    };
+    let consumers = || toml! { node = (subjects.iter().map(Subject::consumer).collect::<Vec<_>>()) };
+    let passing = |event: &str, faults, seconds| Script { event: event.into(), faults, seconds, ..Script::default() };
+    let lasting = |event: &str, fault| Script { outage: Some(outage), ..passing(event, vec![fault], outage) };
+    // The consumers pause first, so that the latest messages exist only on the nodes.
+    let power_loss = |event: &str, target| {
+        let pause = fault(1, "kill-client", consumers(), "down", 3);
+        passing(event, vec![pause, fault(3, "power-loss", target, "down", RESTART_SECONDS)], RESTART_SECONDS + 2)
+    };
+    let script = match failure {
+        Failure::None => passing("Nothing fails", Vec::new(), 5),
+        Failure::Crash => {
+            let crash = |node: u32| Script {
+                suffix: node.to_string(),
+                ..lasting(&format!("Node {node} is killed"), fault(1, "crash", brokers(node..=node), "down", outage))
+            };
+            return (1..=nodes.min(DISTINCT_NODES)).map(crash).collect();
+        }
+        Failure::Pause => passing("Node 1 freezes for 30 s", vec![fault(1, "pause", brokers(1..=1), "for", 30)], 30),
+        Failure::RollingUpdate => {
+            let update = fault(1, "rolling-restart", toml! { nodes = "brokers" gap = "10s" }, "down", RESTART_SECONDS);
+            passing("Each node restarts in turn", vec![update], u64::from(nodes) * (RESTART_SECONDS + 10))
+        }
+        Failure::Quorum if nodes > 2 => {
+            let majority = nodes / 2 + 1;
+            let event = format!("{majority} of {nodes} nodes are killed");
+            lasting(&event, fault(1, "crash", brokers(1..=majority), "down", outage))
+        }
+        Failure::Partition if nodes > 1 => {
+            let cut = fault(1, "partition", toml! { from = "broker-1" to = "other(brokers)" }, "for", outage);
+            let mut script = lasting("Node 1 is cut off from the other nodes", cut);
+            // With Mnesia both sides go on, until an operator restarts one of them.
+            if cluster.is_before_4() {
+                script.faults.push(fault(outage + 6, "shutdown", brokers(1..=1), "down", 5));
+                script.seconds += 10;
+                script.publishers_on_leader = true;
+            }
+            script
+        }
+        Failure::PowerLoss => power_loss("Node 1 loses power", brokers(1..=1)),
+        Failure::PowerLossOfAll if nodes > 1 => power_loss("All nodes lose power", brokers(1..=nodes)),
+        Failure::FullDisk => lasting("The disk of node 1 is full", fault(1, "full-disk", brokers(1..=1), "for", outage)),
+        Failure::ConsumerRestart => {
+            let restart = fault(1, "kill-client", consumers(), "down", 10);
+            Script { absence: 10, ..passing("The consumer is away for 10 s", vec![restart], 10) }
+        }
+        Failure::SlowConsumer => {
+            let slow = |it: &Subject| fault(1, "slow-consumer", toml! { consumer = (it.consumer()) process = "1s" }, "for", 30);
+            passing("Each message takes 1 s for 30 s", subjects.iter().map(slow).collect(), 30)
+        }
+        Failure::Weekend => {
+            let seconds = SIMULATED_WEEKEND_SECONDS;
+            let away = fault(1, "kill-client", consumers(), "down", seconds);
+            let script = passing("The consumer is away for a weekend", vec![away], seconds);
+            // A scaled limit is reached after a third of the time.
+            Script { outage: Some(seconds / 2), absence: seconds, ..script }
+        }
+        Failure::PoisonMessage => passing("One message fails every time", Vec::new(), 10),
+        _ => return Vec::new(),
+    };
+    vec![script]
+}
