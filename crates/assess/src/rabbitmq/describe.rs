@@ -68,7 +68,8 @@ fn describe_queue(cluster: &Cluster, queue: &Queue, subject: &str) -> Vec<Statem
         text += ", auto-delete";
     }
     let mut statements = vec![statement("queues", text, &queue.origin)];
-    let mut add = |text: String, origin| statements.push(statement("queues", format!("{}: {text}", queue.label), origin));
+    let mut add =
+        |text: String, origin| statements.push(statement("queues", format!("{}: {text}", queue.label), origin));
     if let Some(policy) = &queue.policy {
         add(format!("the policy {} applies", policy.value), &policy.origin);
     }

@@ -21,7 +21,7 @@ pub(super) fn three_nodes(cluster: &Cluster) -> Option<Remedy<Cluster>> {
         caveat: Some("Existing quorum queues need `rabbitmq-queues grow NODE all` for each new node.".into()),
         metric: "count(rabbitmq_identity_info) < 3".into(),
         is_optional: false,
-        apply: Box::new(|cluster| cluster.nodes.value = 3),
+        apply: Box::new(|cluster: &mut Cluster| cluster.nodes.value = 3),
     })
 }
 
@@ -39,6 +39,6 @@ pub(super) fn pause_minority(cluster: &Cluster) -> Option<Remedy<Cluster>> {
         caveat: Some("A node in a minority then closes its connections, so clients need the other addresses.".into()),
         metric: "rabbitmq_unreachable_cluster_peers_count > 0".into(),
         is_optional: false,
-        apply: Box::new(|cluster| set(&mut cluster.settings, SETTING, VALUE)),
+        apply: Box::new(|cluster: &mut Cluster| set(&mut cluster.settings, SETTING, VALUE)),
     })
 }

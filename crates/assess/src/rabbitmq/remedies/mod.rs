@@ -7,10 +7,10 @@ mod replication;
 use std::collections::BTreeSet;
 
 use deployment::rabbitmq::{Cluster, Queue};
-use deployment::{Edit, Location};
+use deployment::{Edit, Location, Settings, Sourced};
 
 use super::{queues, subject};
-use crate::subject::{Improve, Observation, Remedy, RowSpec};
+use crate::subject::{Improve, Limit, Observation, Remedy, RowSpec};
 use crate::{Change, Effect, Failure};
 
 impl Improve for Cluster {
@@ -39,6 +39,15 @@ impl Improve for Cluster {
             remedies.extend(queue_limits::against_rejection(&target));
         }
         remedies
+    }
+
+    fn limit(&self, failure: Failure, observation: &Observation) -> Option<Limit> {
+        (failure == Failure::FullDisk && observation.effect == Effect::Stops).then_some(Limit {
+            rule: "disk-alarm",
+            title: "A full disk on one node blocks the publishers of all nodes",
+            help: Some("alert long before the free space reaches disk_free_limit"),
+            metric: Some("rabbitmq_disk_space_available_bytes < 10 * rabbitmq_disk_space_available_limit_bytes"),
+        })
     }
 }
 
@@ -85,7 +94,7 @@ impl Target<'_> {
             caveat: Some(caveat),
             metric: metric.into(),
             is_optional: false,
-            apply: Box::new(move |cluster| {
+            apply: Box::new(move |cluster: &mut Cluster| {
                 for index in 0..cluster.queues.len() {
                     if labels.contains(&cluster.queues[index].label) {
                         apply(cluster, index);
@@ -102,7 +111,7 @@ fn argument_location(queue: &Queue, argument: &str) -> Option<Location> {
 }
 
 /// Sets a value, and keeps the place where it is written.
-fn set(settings: &mut deployment::Settings, name: &str, value: &str) {
-    let added = || deployment::Sourced::assumed(String::new(), "a fix sets it");
+fn set(settings: &mut Settings, name: &str, value: &str) {
+    let added = || Sourced::assumed(String::new(), "a fix sets it");
     settings.entries.entry(name.into()).or_insert_with(added).value = value.into();
 }

@@ -50,7 +50,8 @@ pub(super) fn dead_letters(target: &Target<'_>) -> Option<Remedy<Cluster>> {
     }
     let dead = |name: &str| format!("{name}.dead");
     let route = |queue: &Queue| {
-        let values = [("x-dead-letter-exchange", quoted("")), ("x-dead-letter-routing-key", quoted(&dead(&queue.name)))];
+        let values =
+            [("x-dead-letter-exchange", quoted("")), ("x-dead-letter-routing-key", quoted(&dead(&queue.name)))];
         let edit = |(name, value): (&str, String)| {
             // The line of a policy is shared with other queues, and its key has no `x-`.
             let own = queue.arguments.edit(name, &value).filter(|edit| edit.text.contains(name));
@@ -69,9 +70,10 @@ pub(super) fn dead_letters(target: &Target<'_>) -> Option<Remedy<Cluster>> {
         predicate: "has no dead-letter queue, so it drops the messages that exceed a limit".into(),
         location: argument_location(first, "x-dead-letter-exchange"),
         changes: vec![target.change("a dead-letter exchange", route), target.change("a dead-letter queue", declare)],
-        caveat: "The arguments of an existing queue cannot be changed; the policy that applies to it takes the same keys \
+        caveat:
+            "The arguments of an existing queue cannot be changed; the policy that applies to it takes the same keys \
                  without `x-`. No policy with a limit may match the new queue, and someone has to read it."
-            .into(),
+                .into(),
         metric: "rate(rabbitmq_global_messages_dead_lettered_{maxlen,expired,delivery_limit}_total[5m]) > 0 with \
                  dead_letter_strategy=\"disabled\"",
     };
@@ -102,7 +104,8 @@ fn reject_publish(target: &Target<'_>, length: &'static str) -> Option<Remedy<Cl
         caveat: "Publishers get a nack while the queue is full, and have to keep their messages.".into(),
         metric: "rate(rabbitmq_global_messages_dead_lettered_maxlen_total[5m]) > 0",
     };
-    let apply = |cluster: &mut Cluster, index: usize| set(&mut cluster.queues[index].arguments, "x-overflow", "reject-publish");
+    let apply =
+        |cluster: &mut Cluster, index: usize| set(&mut cluster.queues[index].arguments, "x-overflow", "reject-publish");
     (!rejects(target.first())).then(|| target.remedy(proposal, apply))
 }
 

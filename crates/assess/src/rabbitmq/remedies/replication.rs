@@ -26,7 +26,8 @@ pub(super) fn quorum_queue(target: &Target<'_>) -> Option<Remedy<Cluster>> {
         changes.push(target.change("durable=true", |it| it.durable.site.as_ref().map(|it| it.edit("", "true"))));
     }
     if is_auto_delete {
-        changes.push(target.change("auto_delete=false", |it| it.auto_delete.site.as_ref().map(|it| it.edit("", "false"))));
+        changes
+            .push(target.change("auto_delete=false", |it| it.auto_delete.site.as_ref().map(|it| it.edit("", "false"))));
     }
     let mut caveat = "A queue's type cannot be changed: drain it, delete it and declare it again.".to_owned();
     if is_transient || is_auto_delete {

@@ -81,15 +81,21 @@ pub(super) fn scripts(cluster: &Cluster, failure: Failure, subjects: &[Subject])
             }
             script
         }
-        Failure::PowerLoss => power_loss("Node 1 loses power", brokers(1..=1)),
-        Failure::PowerLossOfAll if nodes > 1 => power_loss("All nodes lose power", brokers(1..=nodes)),
-        Failure::FullDisk => lasting("The disk of node 1 is full", fault(1, "full-disk", brokers(1..=1), "for", outage)),
+        Failure::PowerLoss => power_loss("Node 1 loses power during a restart of the consumer", brokers(1..=1)),
+        Failure::PowerLossOfAll if nodes > 1 => {
+            power_loss("All nodes lose power during a restart of the consumer", brokers(1..=nodes))
+        }
+        Failure::FullDisk => {
+            lasting("The disk of node 1 is full", fault(1, "full-disk", brokers(1..=1), "for", outage))
+        }
         Failure::ConsumerRestart => {
             let restart = fault(1, "kill-client", consumers(), "down", 10);
             Script { absence: 10, ..passing("The consumer is away for 10 s", vec![restart], 10) }
         }
         Failure::SlowConsumer => {
-            let slow = |it: &Subject| fault(1, "slow-consumer", toml! { consumer = (it.consumer()) process = "1s" }, "for", 30);
+            let slow = |it: &Subject| {
+                fault(1, "slow-consumer", toml! { consumer = (it.consumer()) process = "1s" }, "for", 30)
+            };
             passing("Each message takes 1 s for 30 s", subjects.iter().map(slow).collect(), 30)
         }
         Failure::Weekend => {

@@ -29,7 +29,9 @@ pub(super) fn write(cluster: &Cluster, failure: Failure, script: &Script, subjec
         // A queue is created on the node of the client that declares it.
         let is_on_leader = queue.contains_key("owner");
         queues.push(queue);
-        queues.extend(shape.dead_letter_queue.map(|kind| toml! { name = (dead_letter_queue(subject)) type = (kind.name()) }));
+        queues.extend(
+            shape.dead_letter_queue.map(|kind| toml! { name = (dead_letter_queue(subject)) type = (kind.name()) }),
+        );
         producers.push(toml! {
             name = (format!("{name}-publisher"))
             queue = (name.clone())
