@@ -1,18 +1,115 @@
-//! TODO
+//! Writes the scenarios of a Kafka cluster, and judges their runs.
+//!
+//! Topics of one [`shape`] form [`rows`]. For a failure, the rows become [`workload`]s on a reduced [`layout`] of nodes.
+//! Each [`script`] of faults gives one scenario, whose [`expectations`] the [`judge`] reads back.
+
+mod clients;
+mod cluster_table;
+mod consumer_faults;
+mod expectations;
+mod judge;
+mod layout;
+mod missing_topic;
+mod node_faults;
+mod rows;
+mod script;
+mod settings;
+mod shape;
+mod simplifications;
+mod text;
+mod timing;
+mod workload;
 
 use deployment::kafka::Cluster;
+use scenario::Config;
 
+use self::layout::Layout;
+use self::script::Script;
+use self::shape::Brokers;
+use self::timing::Timing;
+use self::workload::Workload;
 use crate::subject::{RowSpec, Simulate, Trial};
 use crate::{Error, Failure};
 
 impl Simulate for Cluster {
     fn rows(&self) -> Vec<RowSpec> {
-        todo!()
+        rows::rows(self)
     }
+
     fn simplifications(&self) -> Vec<String> {
-        todo!()
+        simplifications::simplifications(self)
     }
-    fn trials(&self, _failure: Failure, _rows: &[RowSpec]) -> Result<Vec<Trial>, Error> {
-        todo!()
+
+    fn trials(&self, failure: Failure, rows: &[RowSpec]) -> Result<Vec<Trial>, Error> {
+        let brokers = Brokers::new(self);
+        let can_exist = |workload: &Workload| workload.replication() <= brokers.kinds.len();
+        let (workloads, missing): (Vec<_>, Vec<_>) =
+            workload::workloads(&brokers, failure, rows)?.into_iter().partition(can_exist);
+        let setup = Setup::new(&brokers, &workloads, failure)?;
+        let scripts = setup.scripts();
+        if scripts.is_empty() {
+            return Ok(Vec::new());
+        }
+        let has_one = scripts.len() == 1;
+        let trial = |script: Script| {
+            let workloads = workloads.clone();
+            Trial {
+                suffix: if has_one { String::new() } else { script.suffix.clone() },
+                text: setup.text(&script),
+                depends_on_chance: script.depends_on_chance,
+                judge: Box::new(move |result| judge::judge(&script, &workloads, result)),
+            }
+        };
+        let mut trials: Vec<Trial> = scripts.into_iter().filter(|_| !workloads.is_empty()).map(trial).collect();
+        if !missing.is_empty() {
+            trials.push(missing_topic::trial(missing, brokers.kinds.len()));
+        }
+        Ok(trials)
+    }
+}
+
+/// The parts that all scenarios of one failure share.
+struct Setup<'a> {
+    failure: Failure,
+    layout: Layout<'a>,
+    workloads: &'a [Workload],
+    /// The settings of `[cluster]` that come from the user's files.
+    shared: Config,
+    timing: Timing,
+}
+
+impl<'a> Setup<'a> {
+    fn new(brokers: &'a Brokers<'a>, workloads: &'a [Workload], failure: Failure) -> Result<Setup<'a>, Error> {
+        let mut layout = Layout::new(brokers, workloads);
+        if layout.brokers.is_empty() || layout.metadata.is_empty() {
+            return Err(Error::Unsupported("a cluster needs a broker, and a controller or ZooKeeper".into()));
+        }
+        // A cut between two brokers must leave the metadata quorum connected.
+        layout.is_combined &= failure != Failure::SecondFailure;
+        let shared = cluster_table::shared_config(&layout)?;
+        let timing = Timing::new(&layout, workloads, &shared);
+        Ok(Setup { failure, layout, workloads, shared, timing })
+    }
+
+    fn scripts(&self) -> Vec<Script> {
+        match self.failure {
+            Failure::None => vec![self.script("without a failure")],
+            Failure::Crash => self.crash(),
+            Failure::Pause => self.pause(),
+            Failure::RollingUpdate => self.rolling_update(),
+            Failure::Recreate => self.recreate(),
+            Failure::Rack => self.rack(),
+            Failure::Controller => self.controller(),
+            Failure::Quorum => self.quorum(),
+            Failure::Partition => self.partition(),
+            Failure::PowerLoss => self.power_loss(),
+            Failure::SecondFailure => self.second_failure(),
+            Failure::PowerLossOfAll => self.power_loss_of_all(),
+            Failure::FullDisk => self.full_disk(),
+            Failure::ConsumerRestart => self.consumer_restart(),
+            Failure::SlowConsumer => self.slow_consumer(),
+            Failure::Weekend => self.weekend(),
+            Failure::PoisonMessage => Vec::new(),
+        }
     }
 }
