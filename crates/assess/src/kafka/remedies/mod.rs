@@ -1,12 +1,123 @@
-//! TODO
+//! Proposes changes of a Kafka cluster, by the failure and its effect.
 
-use deployment::kafka::Cluster;
+mod clients;
+mod draft;
+mod durability;
+mod nodes;
+mod replication;
 
-use crate::Failure;
-use crate::subject::{Improve, Observation, Remedy, RowSpec};
+use deployment::kafka::{Cluster, Topic};
+
+use crate::subject::{Improve, Observation, Remedy, RowSpec, Side};
+use crate::{Effect, Failure};
+
+/// The number of replicas, brokers, controllers and racks of a well-configured cluster.
+const REPLICAS: u32 = 3;
+
+/// A row of a cluster, for which remedies are proposed.
+struct Context<'a> {
+    cluster: &'a Cluster,
+    row: &'a RowSpec,
+    /// The topic that is simulated for the row.
+    topic: &'a Topic,
+}
+
+/// Proposes a remedy if the cluster has its cause.
+type Rule = fn(&Context<'_>) -> Option<Remedy<Cluster>>;
 
 impl Improve for Cluster {
-    fn remedies(&self, _row: &RowSpec, _failure: Failure, _observation: &Observation) -> Vec<Remedy<Self>> {
-        Vec::new()
+    fn remedies(&self, row: &RowSpec, failure: Failure, observation: &Observation) -> Vec<Remedy<Self>> {
+        let Some(topic) = self.topics.iter().find(|topic| row.topics.first() == Some(&topic.name)) else {
+            return Vec::new();
+        };
+        let context = Context { cluster: self, row, topic };
+        let rules = match observation.effect {
+            Effect::Fine | Effect::Waits => Vec::new(),
+            Effect::Twice => against_duplicates(failure, observation.side),
+            Effect::Stops => against_stops(failure, observation.side),
+            Effect::Lost if failure == Failure::PowerLossOfAll && !durability::syncs_each_record(&context) => {
+                vec![nodes::volatile_storage as Rule, durability::flush]
+            }
+            Effect::Lost => against_loss(failure, observation.side),
+        };
+        rules.into_iter().filter_map(|rule| rule(&context)).collect()
+    }
+}
+
+/// The rule for storage that the failure may erase.
+fn storage(failure: Failure) -> Rule {
+    match failure {
+        Failure::RollingUpdate | Failure::Recreate => nodes::storage,
+        Failure::None | Failure::Pause | Failure::Partition | Failure::FullDisk => |_| None,
+        _ => nodes::volatile_storage,
+    }
+}
+
+fn against_duplicates(failure: Failure, side: Side) -> Vec<Rule> {
+    match (side, failure) {
+        (Side::Write, _) => vec![clients::idempotence],
+        (Side::Read, Failure::SlowConsumer) => vec![clients::poll_interval],
+        (Side::Read, Failure::Weekend) => vec![durability::offsets_retention],
+        (Side::Read, Failure::Recreate) => vec![nodes::storage],
+        (Side::Read, _) => Vec::new(),
+    }
+}
+
+fn against_stops(failure: Failure, side: Side) -> Vec<Rule> {
+    let of_topic: [Rule; 2] = [replication::min_isr_not_below_replicas, replication::few_replicas];
+    let of_internal_topics: [Rule; 2] = [replication::few_offsets_replicas, replication::few_transaction_replicas];
+    let replicas = match side {
+        Side::Write => [of_topic, of_internal_topics].concat(),
+        Side::Read => [of_internal_topics, of_topic].concat(),
+    };
+    match failure {
+        Failure::None => vec![
+            replication::replicas_above_brokers,
+            replication::offsets_replicas_above_brokers,
+            replication::transaction_replicas_above_brokers,
+            replication::min_isr_not_below_replicas,
+            clients::poll_interval,
+        ],
+        Failure::SlowConsumer | Failure::ConsumerRestart | Failure::Weekend => vec![clients::poll_interval],
+        Failure::Controller | Failure::Quorum => {
+            [&[nodes::few_controllers as Rule, nodes::one_broker], &*replicas, &[replication::few_brokers]].concat()
+        }
+        _ => {
+            let first = [storage(failure), nodes::one_broker];
+            let last: [Rule; 3] = [replication::few_brokers, nodes::few_controllers, clients::retries];
+            let racks: &[Rule] = if failure == Failure::Rack { &[nodes::racks] } else { &[] };
+            [&first, &*replicas, racks, &last].concat()
+        }
+    }
+}
+
+fn against_loss(failure: Failure, side: Side) -> Vec<Rule> {
+    match (failure, side) {
+        (Failure::None | Failure::Weekend, _) => vec![
+            durability::retention,
+            durability::retention_size,
+            durability::offsets_retention,
+            clients::offset_reset,
+        ],
+        (Failure::SlowConsumer | Failure::ConsumerRestart, _) => {
+            vec![clients::commit_mode, clients::offset_reset, clients::poll_interval, durability::retention]
+        }
+        (_, Side::Read) => vec![
+            storage(failure),
+            nodes::one_broker,
+            replication::few_offsets_replicas,
+            clients::offset_reset,
+            durability::unclean_election,
+            clients::commit_mode,
+        ],
+        (_, Side::Write) => vec![
+            storage(failure),
+            clients::acks,
+            nodes::one_broker,
+            durability::unclean_election,
+            replication::few_replicas,
+            replication::few_brokers,
+            durability::low_min_isr,
+        ],
     }
 }

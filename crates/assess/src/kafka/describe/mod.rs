@@ -1,0 +1,70 @@
+//! Lists what was understood of a cluster.
+
+mod clients;
+mod nodes;
+mod settings;
+mod topics;
+
+use std::collections::BTreeMap;
+
+use deployment::Origin;
+use deployment::kafka::{Cluster, Role};
+use scenario::Scope;
+
+use super::effective::is_internal;
+use crate::subject::Describe;
+use crate::{ClusterSummary, Statement};
+
+/// A statement without its heading.
+type Line = (String, Origin);
+
+impl Describe for Cluster {
+    fn summary(&self) -> ClusterSummary {
+        let nodes = |roles: &[Role]| self.nodes.iter().filter(|node| roles.contains(&node.role)).count() as u32;
+        ClusterSummary {
+            system: "kafka",
+            version: self.version.value.clone(),
+            brokers: nodes(&[Role::Broker, Role::Combined]),
+            controllers: nodes(&[Role::Controller, Role::Combined]),
+            zookeepers: nodes(&[Role::ZooKeeper]),
+            topics: self.topics.iter().filter(|topic| !is_internal(topic)).count() as u32,
+        }
+    }
+
+    fn statements(&self) -> Vec<Statement> {
+        let sections = [
+            ("nodes", nodes::describe(self)),
+            ("version", vec![version(self)]),
+            ("settings", settings::describe(self)),
+            ("topics", topics::describe(self)),
+            ("clients", clients::describe(self)),
+        ];
+        let statements = |(section, lines): (&'static str, Vec<Line>)| {
+            lines.into_iter().map(move |(text, origin)| Statement { section, text, origin })
+        };
+        sections.into_iter().flat_map(statements).collect()
+    }
+}
+
+fn version(cluster: &Cluster) -> Line {
+    let version = &cluster.version.value;
+    let setting = scenario::setting(Scope::Broker, "inter.broker.protocol.version");
+    let modelled = setting.and_then(|setting| setting.read(version).ok().flatten()).map(|value| value.to_string());
+    let text = match modelled.filter(|modelled| !format!("{version}.").starts_with(&format!("{modelled}."))) {
+        Some(modelled) => format!("Kafka {version}, simulated as {modelled}"),
+        None => format!("Kafka {version}"),
+    };
+    (text, cluster.version.origin.clone())
+}
+
+/// Groups items by a key, in the order of each key's first item.
+fn group_by<T, K: Ord>(items: impl IntoIterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<Vec<T>> {
+    let mut indexes = BTreeMap::new();
+    let mut groups: Vec<Vec<T>> = Vec::new();
+    for item in items {
+        let index = *indexes.entry(key(&item)).or_insert(groups.len());
+        groups.resize_with(groups.len().max(index + 1), Vec::new);
+        groups[index].push(item);
+    }
+    groups
+}
