@@ -108,11 +108,11 @@ fn finding(report: &Report, finding: &Finding) -> Markup {
                 @if !evidence.is_empty() {
                     dt { "result" }
                     dd { table.list {
-                        tr { th { "failure" } th { "as it is" } @if finding.fix.is_some() { th { "after the change" } } }
+                        tr { th { "failure" } th { "before" } @if finding.fix.is_some() { th { "after the change" } } }
                         @for it in &evidence {
                             tr {
                                 td { (it.before.failure.label()) }
-                                td { a href={ "#" (anchor(it.row, &it.before)) } { (it.before) } }
+                                td title=(it.before.detail) { (it.before) }
                                 @if let Some(after) = &it.after { td title=(after.detail) { (after) } }
                             }
                         }
