@@ -162,7 +162,7 @@ fn springs_keys_are_applied_with_its_precedence_and_units() {
 #[test]
 fn a_file_of_another_format_or_for_another_component_is_refused() {
     let cases = Cases::new("formats");
-    cases.with("two-topics.strimzi.yaml").assert_refused("two-topics.strimzi.yaml:2: this looks like YAML");
+    cases.with_text("", "house:\n  colour: red\n").assert_refused("YAML");
     cases.with_text("", "{\n\"min.insync.replicas\": 2\n}").assert_refused("JSON");
     cases.with("base.toml").assert_refused("TOML");
     cases.with("producer-without-path.properties").assert_refused("--properties producer.NAME=FILE");
@@ -170,6 +170,45 @@ fn a_file_of_another_format_or_for_another_component_is_refused() {
     cases.with_text("", "retention.ms=5\nmin.insync.replicas=2").assert_refused("topic.NAME=FILE");
     cases.with_text("", "broker.id=1\nacks=all").assert_warnings(&["it is a setting of a producer"]);
     cases.with_text("", "log.dir:\nmin.insync.replicas: 2\n   num.partitions : 2").assert_warnings(&[]);
+}
+
+/// A Strimzi cluster with two topics.
+const MANIFESTS: &str = include_str!("cases/input/cluster-with-topics.strimzi.yaml");
+
+#[test]
+fn properties_takes_the_settings_of_brokers_topics_and_clients_from_other_formats() {
+    let cases = Cases::new("other-formats");
+    let compose = file("tests/cases/assess/compose-apache-anchors.yml").display().to_string();
+    let result = cases.with(&compose);
+    assert!(result.messages.contains("`cedar` has another `min.insync.replicas`"), "{}", result.messages);
+    assert_settings(&result.plan.unwrap().cluster.config, "min.insync.replicas=2 offsets.topic.replication.factor=1");
+
+    let plan = cases.with_text("topic.orders=", MANIFESTS).assert_warnings(&[]);
+    assert_settings(&plan.topics[0].config, "retention.ms=60000");
+    cases.with_text("producer.w=", MANIFESTS).assert_refused("describes no producer");
+
+    let spring = "spring:\n  kafka:\n    producer:\n      batch-size: 32KB\n";
+    assert_settings(&cases.with_text("producer.w=", spring).plan.unwrap().producers[0].config, "batch.size=32768");
+    cases.with_text("", spring).assert_refused("describes no broker");
+}
+
+#[test]
+fn new_takes_the_topics_of_a_folder_and_skips_its_other_files() {
+    let cases = Cases::new("folder");
+    for (name, text) in [
+        ("k8s/kafka/all.yaml", MANIFESTS),
+        ("k8s/README.md", "# Example\n```\nbroker.id=1\nmin.insync.replicas=many\n```\n"),
+        ("k8s/logo.png", "\0\0\0"),
+        ("k8s/.old/server.properties", "broker.id=1\nmin.insync.replicas=many"),
+        ("k8s/target/server.properties", "broker.id=1\nmin.insync.replicas=many"),
+    ] {
+        fs::create_dir_all(cases.0.0.join(name).parent().unwrap()).unwrap();
+        cases.write(name, text);
+    }
+    std::os::unix::fs::symlink("..", cases.0.0.join("k8s/kafka/loop")).unwrap();
+    let plan = cases.plan_from_topics("k8s").assert_warnings(&[]);
+    let topics: Vec<_> = plan.topics.iter().map(|it| (it.name.as_str(), it.partitions, it.replication)).collect();
+    assert_eq!(topics[..2], [("audit", 1, 3), ("orders", 4, 2)]);
 }
 
 #[test]

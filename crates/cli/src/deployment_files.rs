@@ -1,6 +1,7 @@
 //! Reads the files and folders that describe a cluster, such as a compose file.
 
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -35,12 +36,15 @@ pub fn read(paths: &[PathBuf], options: &Options) -> Result<Deployment, CliError
     Ok(deployment)
 }
 
-/// Reads the cluster that a file describes whose text was already read.
-///
-/// # Errors
-/// As [`read`].
-pub fn read_text(path: &Path, text: String, options: &Options) -> Result<Deployment, CliError> {
-    read_inputs(&[Input { path: shown_path(path), text, is_from_folder: false }], options)
+/// The options without any choice of the user: only the environment of this process.
+pub fn default_options() -> Options {
+    let as_text = |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
+    Options { environment: std::env::vars_os().filter_map(as_text).collect(), ..Options::default() }
+}
+
+/// A file that the user named.
+pub fn input(path: &Path, text: String) -> Input {
+    Input { path: shown_path(path), text, is_from_folder: false }
 }
 
 /// Reads and decodes a file, or standard input for `-`.
@@ -56,7 +60,11 @@ pub fn text(path: &Path) -> Result<String, CliError> {
         .map_err(|reason| CliError::input(format!("error: {}: {reason}", shown_path(path).display())))
 }
 
-fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
+/// As [`read`], for files that were already read.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
     let deployment = deployment::read(inputs, &Disk, options);
     let deployment = deployment.map_err(|message| CliError::input(format!("error: {message}")))?;
     // The other files of a folder stay unprotected, so that a report can replace an earlier one.
@@ -99,7 +107,7 @@ impl Collector {
             return Ok(());
         }
         if !path.is_dir() {
-            self.inputs.push(Input { path: shown_path(path), text: text(path)?, is_from_folder: false });
+            self.inputs.push(input(path, text(path)?));
             return Ok(());
         }
         self.add_folder(path, path)?;

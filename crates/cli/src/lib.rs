@@ -27,6 +27,7 @@ mod directory;
 mod encoding;
 mod error;
 mod export;
+mod import;
 mod input;
 mod kafka;
 mod likelihood;

@@ -1,21 +1,27 @@
-//! Reads the Kafka properties files that `--properties` names.
+//! Reads the files that `--properties` names.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use deployment::{Deployment, Message, Syntax};
 use scenario::{Destination, Properties, Scenario, ScenarioError, Scope};
 use serve::ClusterSettings;
 
 use crate::arguments::Serve;
 use crate::error::CliError;
-use crate::{encoding, input};
+use crate::import::{self, Imported};
+use crate::{deployment_files, encoding, input};
 
-/// A parsed properties file.
+/// The settings from a properties file, or from a file or folder that `assess` reads.
 #[derive(Clone, Debug)]
 pub struct SettingsFile {
     /// The command-line argument: `[PATH=]FILE`.
     pub argument: String,
+    /// The file to which the lines of `properties` refer.
+    file: String,
     properties: Properties,
+    /// The warnings of the reader of another format.
+    warnings: Vec<Message>,
 }
 
 impl SettingsFile {
@@ -25,27 +31,40 @@ impl SettingsFile {
     /// If the file cannot be read, or Kafka would reject one of its lines.
     pub fn read(argument: &str) -> Result<SettingsFile, String> {
         let (destination, file) = Destination::split(argument);
+        // clap adds its own "error: " prefix.
+        let without_prefix = |error: CliError| error.to_string().trim_start_matches("error: ").to_owned();
         let read_error = |error: CliError| {
-            // clap adds its own "error: " prefix.
-            let why = error.to_string().trim_start_matches("error: ").to_owned();
+            let why = without_prefix(error);
             match destination == Destination::CLUSTER && file.contains('=') {
                 true => format!("{why}\nhelp: topic.NAME, producer.NAME or consumer.NAME can come before `=`"),
                 false => why,
             }
         };
-        let bytes = input::file::bytes(Path::new(file), input::file::TEXT_LIMIT).map_err(read_error)?;
+        let (path, options) = (Path::new(file), deployment_files::default_options());
+        let imported = |deployment: Result<Deployment, CliError>| {
+            let imported = deployment.and_then(|deployment| import::settings(&deployment, destination));
+            let Imported { properties, file, warnings } = imported.map_err(without_prefix)?;
+            Ok(SettingsFile { argument: argument.to_owned(), file, properties, warnings })
+        };
+        if path.is_dir() {
+            return imported(deployment_files::read(&[path.to_owned()], &options));
+        }
+        let bytes = input::file::bytes(path, input::file::TEXT_LIMIT).map_err(read_error)?;
         let text = encoding::decode_properties(&bytes).map_err(|reason| format!("{file}: {reason}"))?;
-        let properties = Properties::parse(&text, destination.scope).map_err(|(line, problem)| {
+        let input = deployment_files::input(path, text);
+        if deployment::syntax_of(&input) != Syntax::Properties {
+            return imported(deployment_files::read_inputs(&[input], &options));
+        }
+        let properties = Properties::parse(&input.text, destination.scope).map_err(|(line, problem)| {
             let help = problem.help.map(|help| format!("\nhelp: {help}")).unwrap_or_default();
             format!("{file}:{line}: {}{help}", problem.message)
         })?;
-        Ok(SettingsFile { argument: argument.to_owned(), properties })
+        Ok(SettingsFile { argument: argument.to_owned(), file: file.to_owned(), properties, warnings: Vec::new() })
     }
 
     /// Returns the scenario path that the settings apply to, and the file name.
     fn path_and_file(&self) -> (&str, &str) {
-        let (destination, file) = Destination::split(&self.argument);
-        (destination.path, file)
+        (Destination::split(&self.argument).0.path, &self.file)
     }
 
     /// Returns the settings as `PATH=VALUE`, the form that `--set` takes.
@@ -125,5 +144,6 @@ impl SettingsFile {
         if !harmless.is_empty() {
             errln!("{}: not simulated: {}", self.argument, harmless.join(", "));
         }
+        self.warnings.iter().for_each(|warning| errln!("warning: {warning}"));
     }
 }

@@ -80,11 +80,6 @@ pub fn on_disk(path: &Path) -> Option<PathBuf> {
     [PathBuf::from(&file), Path::new("scenarios").join(&file)].into_iter().find(|file| file.is_file())
 }
 
-/// Reads a text file, or standard input for `-`.
-pub fn text(path: &Path) -> Result<String, CliError> {
-    if is_standard_input(path) { standard_input().map(|source| source.text) } else { input::text(path) }
-}
-
 fn standard_input() -> Result<Source, CliError> {
     let name = "standard input";
     let bytes = input::file::standard_input()

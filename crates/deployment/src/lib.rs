@@ -12,6 +12,7 @@ mod reader;
 mod settings;
 mod syntax;
 
+pub use formats::{Syntax, syntax_of};
 pub use input::{Files, Input, Options};
 pub use origin::{Edit, EditKind, EditSite, Location, Message, Origin, Sourced};
 pub use reader::read;

@@ -54,13 +54,11 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
 }
 
 fn options(arguments: &Assess) -> Options {
-    let as_text =
-        |(name, value): (std::ffi::OsString, std::ffi::OsString)| name.into_string().ok().zip(value.into_string().ok());
     Options {
         profiles: arguments.profile.clone(),
         variables: arguments.var.iter().cloned().collect(),
-        environment: std::env::vars_os().filter_map(as_text).collect(),
         cluster: arguments.cluster.clone(),
+        ..deployment_files::default_options()
     }
 }
 

@@ -4,13 +4,13 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::Path;
 
-use scenario::{DescribedCluster, ProgramTemplate, Scenario, System};
+use scenario::{ProgramTemplate, Scenario, System};
 
 use super::program;
 use crate::Status;
 use crate::arguments::New;
 use crate::error::CliError;
-use crate::source;
+use crate::import;
 
 /// Writes `scenarios/NAME.toml`. Fails if the file exists.
 pub fn new(arguments: &New) -> Result<Status, CliError> {
@@ -28,14 +28,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
                 "error: --topics describes a Kafka cluster, and cannot be used with --system {system}"
             )));
         }
-        Some(file) => {
-            let cluster = DescribedCluster::read(&arguments.name, &source::text(file)?);
-            let cluster = cluster.map_err(|problem| CliError::problem(file, &problem))?;
-            for warning in &cluster.warnings {
-                errln!("warning: {}: {warning}", file.display());
-            }
-            cluster.scenario
-        }
+        Some(path) => import::topics(&arguments.name, path)?,
         None => match &arguments.command {
             Some(command) => program_scenario(arguments, command)?,
             None => arguments.system.template(&arguments.name),

@@ -40,6 +40,28 @@ pub(crate) const FORMATS: [Format; 9] = [
     properties::FORMAT,
 ];
 
+/// The kind of a file's syntax.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Syntax {
+    /// YAML, JSON, HCL, or another syntax with nesting.
+    Structured,
+    /// The output of `kafka-topics` or `kafka-configs`.
+    ToolOutput,
+    /// Java's properties, whose grammar accepts any other text.
+    Properties,
+}
+
+/// Recognises a file's syntax, for commands that read some syntaxes themselves.
+pub fn syntax_of(input: &Input) -> Syntax {
+    let file = File::new(input);
+    let is_declarative = [terraform::FORMAT, strimzi::FORMAT, compose::FORMAT].iter().any(|it| (it.recognises)(&file));
+    match is_declarative {
+        false if (tool_output::FORMAT.recognises)(&file) => Syntax::ToolOutput,
+        false if unknown::other_syntax(input).is_none() => Syntax::Properties,
+        _ => Syntax::Structured,
+    }
+}
+
 /// An input, which is parsed as YAML at most once.
 pub(crate) struct File<'a> {
     pub input: &'a Input,

@@ -43,7 +43,14 @@ pub(crate) fn skip(file: &File<'_>) -> Result<Message, Message> {
     if key.is_some() || first.starts_with(['{', '-']) {
         file.yaml()?;
     }
-    Err(Message::new(input.at(1), "this file describes no cluster, topic or client").help(FORMATS_HELP))
+    let subject = other_syntax(input).map_or("this file".to_owned(), |syntax| format!("this looks like {syntax}, but"));
+    Err(Message::new(input.at(1), format!("{subject} describes no cluster, topic or client")).help(FORMATS_HELP))
+}
+
+/// The name of a file's syntax, if that is evidently not the one of properties.
+pub(super) fn other_syntax(input: &Input) -> Option<String> {
+    let (_, problem) = scenario::Properties::lines(&input.text).err()?;
+    Some(problem.message.strip_prefix("this looks like ")?.split(',').next()?.to_owned())
 }
 
 /// Whether a text is Markdown or a script, which may quote any format.

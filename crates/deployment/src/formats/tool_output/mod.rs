@@ -14,7 +14,16 @@ pub(super) const FORMAT: Format = Format { name: "output of Kafka's tools", reco
 fn recognises(file: &File<'_>) -> bool {
     let text = &file.input.text;
     let has_header = text.lines().any(|line| configs::Entity::of_header(line).is_some());
-    (has_header || topics::is_description(text)) && !(file.input.is_from_folder && is_document_or_script(text))
+    (has_header || topics::is_description(text)) && (!file.input.is_from_folder || is_mostly_output(text))
+}
+
+/// Whether a text is more than a document or a program that quotes some output.
+fn is_mostly_output(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    let signs = ["topic:", "configs for ", "sensitive=", "|", "--"];
+    let lines = || lower.lines().filter(|line| !line.trim().is_empty());
+    let output_lines = lines().filter(|line| signs.iter().any(|sign| line.contains(sign))).count();
+    2 * output_lines >= lines().count() && !is_document_or_script(text)
 }
 
 fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
