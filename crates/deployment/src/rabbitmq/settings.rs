@@ -6,9 +6,9 @@ use crate::reader::Reader;
 use crate::{Message, Settings};
 
 /// The simulated settings that are numbers, with the ranges that can be simulated.
-const NUMBERS: [(&str, RangeInclusive<u64>); 5] = [
+const NUMBERS: [(&str, RangeInclusive<i64>); 5] = [
     ("heartbeat", 0..=65_535),
-    ("consumer_timeout", 1..=u64::MAX),
+    ("consumer_timeout", 1..=i64::MAX),
     ("net_ticktime", 1..=600),
     ("quorum_queue.initial_cluster_size", 1..=99),
     ("raft.adaptive_failure_detector.poll_interval", 100..=60_000),

@@ -3,6 +3,7 @@
 use deployment::rabbitmq::{Cluster, Queue, QueueType};
 
 use super::{Proposal, Target, argument_location, set};
+use crate::Change;
 use crate::rabbitmq::counted;
 use crate::subject::Remedy;
 
@@ -22,6 +23,13 @@ pub(super) fn quorum_queue(target: &Target<'_>) -> Option<Remedy<Cluster>> {
     };
     let edits = |queue: &Queue| queue.kind.site.as_ref().map(|site| site.edit("x-queue-type", "\"quorum\""));
     let mut changes = vec![target.change("x-queue-type=quorum", edits)];
+    if first.origin.location().is_none() {
+        // An assumed queue has the default type.
+        let summary = "default_queue_type = quorum in rabbitmq.conf, or for the virtual host".into();
+        let edit = target.cluster.settings.edit("default_queue_type", "quorum");
+        changes =
+            vec![Change { summary, edits: Vec::from_iter(edit.filter(|_| first.kind.origin.location().is_none())) }];
+    }
     if is_transient {
         changes.push(target.change("durable=true", |it| it.durable.site.as_ref().map(|it| it.edit("", "true"))));
     }

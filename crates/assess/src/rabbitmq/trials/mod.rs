@@ -27,7 +27,7 @@ const ROWS_PER_SCENARIO: usize = 100;
 /// The duration of a failure that does not heal by itself. A silent node is given up after 1.25 times `net_ticktime`.
 fn outage_seconds(cluster: &Cluster) -> u64 {
     let tick = cluster.settings.value("net_ticktime").and_then(|value| value.parse().ok());
-    2 * tick.unwrap_or(60).max(60)
+    tick.unwrap_or(60).max(60) * 3 / 2
 }
 
 impl Simulate for Cluster {

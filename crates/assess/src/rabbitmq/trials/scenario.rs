@@ -43,7 +43,7 @@ pub(super) fn write(cluster: &Cluster, failure: Failure, script: &Script, subjec
         let mut consumer = toml! {
             name = (subject.consumer())
             queues = [(name.clone())]
-            process = "100ms"
+            process = (if failure == Failure::PoisonMessage { "100ms" } else { "20ms" })
             brokers = (order(is_on_leader))
         };
         if failure == Failure::PoisonMessage && !shape.holds_dead_letters {
@@ -51,7 +51,7 @@ pub(super) fn write(cluster: &Cluster, failure: Failure, script: &Script, subjec
         }
         consumers.push(consumer);
     }
-    let setting = |text: &str| text.parse::<i64>().map_or_else(|_| text.into(), Value::from);
+    let setting = |text: &str| text.parse().map_or_else(|_| text.into(), timeout);
     let config: Table = cluster.settings.entries.iter().map(|(name, it)| (name.clone(), setting(&it.value))).collect();
     let mut scenario = toml! {
         schema = 1
@@ -70,12 +70,17 @@ pub(super) fn write(cluster: &Cluster, failure: Failure, script: &Script, subjec
         warmup = "5s"
         chaos = (format!("{}s", script.seconds + 5))
         // Publishers stop halfway, and the consumers then need the rest for the backlog of an outage.
-        settle = (format!("{}s", 20 + script.outage.unwrap_or(0) / 3))
+        settle = (format!("{}s", 20 + script.outage.unwrap_or(0) / 10))
     };
     if !script.faults.is_empty() {
         scenario.insert("fault".into(), script.faults.clone().into());
     }
     scenario.to_string()
+}
+
+/// A timeout of a year is a common way to turn it off, and exceeds the range of a scenario.
+fn timeout(value: i64) -> Value {
+    value.min(u32::MAX.into()).into()
 }
 
 fn dead_letter_queue(subject: &Subject) -> String {
@@ -93,7 +98,7 @@ fn queue(subject: &Subject, failure: Failure) -> Table {
     }
     set("x-overflow", shape.overflow.clone().map(Value::from));
     set("x-delivery-limit", shape.delivery_limit.map(Value::from));
-    set("x-consumer-timeout", shape.consumer_timeout.map(Value::from));
+    set("x-consumer-timeout", shape.consumer_timeout.map(timeout));
     set("x-quorum-initial-group-size", (shape.kind == QueueType::Quorum).then(|| shape.copies.into()));
     set("x-dead-letter-exchange", shape.dead_letter_queue.map(|_| "".into()));
     set("x-dead-letter-routing-key", shape.dead_letter_queue.map(|_| dead_letter_queue(subject).into()));
