@@ -71,9 +71,10 @@ fn key(scenario: &ScenarioFile, seed: u64) -> (String, u64) {
     (scenario.name.clone(), seed)
 }
 
-/// Reduces a name to lower-case letters, digits and single hyphens, and to a length that any file system accepts.
+/// Reduces a name to lower-case letters, digits and single hyphens, and shortens it.
 fn file_stem(name: &str) -> String {
-    const MAX_LENGTH: usize = 100;
+    // The name of a scenario has at most 100 characters, including a number that makes it unique.
+    const MAX_LENGTH: usize = 90;
     let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
     let mut stem = words.join("-").to_ascii_lowercase();
     stem.truncate(MAX_LENGTH);
