@@ -7,7 +7,7 @@ use crate::syntax::template::{has_placeholder, unrendered};
 use crate::{EditKind, EditSite, Input, Message, Settings, Sourced};
 
 /// The settings that take effect.
-pub(super) fn settings(input: &Input) -> Result<Settings, Message> {
+pub(crate) fn settings(input: &Input) -> Result<Settings, Message> {
     let text = without_statements(&input.text);
     let properties = Properties::lines(&text).map_err(|(line, problem)| Message {
         location: input.at(line),

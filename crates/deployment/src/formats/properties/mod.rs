@@ -1,7 +1,7 @@
 //! Reads properties files: those of brokers, controllers, ZooKeeper, clients and topics.
 
 mod kind;
-mod lines;
+pub(super) mod lines;
 mod servers;
 
 use scenario::{ClientLibrary, Scope};

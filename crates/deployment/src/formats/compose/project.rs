@@ -1,0 +1,238 @@
+//! Resolves `-f`, `include`, `extends` and `profiles` into the list of services that compose would start.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use super::service::Service;
+use super::source::{self, folder, join};
+use super::variables::{Text, Variables};
+use super::{FORMAT, services_of};
+use crate::reader::Reader;
+use crate::syntax::yaml::{self, Node};
+use crate::{Input, Location, Message};
+
+const MAX_SERVICES: usize = 1000;
+const MAX_INCLUDES: usize = 100;
+/// The maximum length of a chain of `extends`.
+const MAX_EXTENDS: usize = 20;
+
+/// A parsed compose file.
+pub(super) struct Document {
+    pub input: Rc<Input>,
+    roots: Vec<Node>,
+    /// The key under which each entry is written, by the entry's line and key. The items of a list have no key.
+    parents: BTreeMap<(usize, Rc<str>), Location>,
+}
+
+impl Document {
+    pub fn new(input: Rc<Input>, roots: Vec<Node>) -> Document {
+        let mut document = Document { input, roots: Vec::new(), parents: BTreeMap::new() };
+        roots.iter().for_each(|root| document.add_parents(root, &root.location));
+        Document { roots, ..document }
+    }
+
+    /// An anchor precedes its aliases, so the first visit of an entry is where it is written.
+    fn add_parents(&mut self, node: &Node, parent: &Location) {
+        if !node.items().is_empty() {
+            self.parents.entry((node.location.line, "".into())).or_insert_with(|| parent.clone());
+        }
+        for entry in node.entries() {
+            self.parents.entry((entry.location.line, entry.key.clone())).or_insert_with(|| parent.clone());
+            self.add_parents(&entry.node, &entry.location);
+        }
+    }
+
+    /// The first line of the block that contains an entry. For an entry that an alias brings, that of the anchor.
+    pub fn parent(&self, location: &Location, key: &str) -> Location {
+        self.parents.get(&(location.line, key.into())).unwrap_or(location).clone()
+    }
+}
+
+/// A file, with the folder and the variables against which its values are resolved.
+#[derive(Clone)]
+pub(super) struct Context {
+    pub document: Rc<Document>,
+    pub folder: PathBuf,
+    pub variables: Rc<Variables>,
+}
+
+impl Context {
+    /// Interpolates a scalar.
+    pub fn text(&self, node: &Node) -> Option<Text> {
+        node.text().map(|raw| self.variables.interpolate(raw, &node.location))
+    }
+
+    /// The file of a config that the top level declares.
+    pub fn config_file(&self, name: &str) -> Option<Text> {
+        self.text(self.document.roots.iter().find_map(|root| root.path(&["configs", name, "file"]))?)
+    }
+
+    /// Resolves a scalar that is a path.
+    fn path(&self, node: &Node) -> Result<PathBuf, Message> {
+        let text = self.text(node).ok_or_else(|| Message::new(node.location.clone(), "expected the path of a file"))?;
+        Ok(join(&self.folder, text.resolved()?))
+    }
+}
+
+/// The items of a list, or else the value itself.
+pub(super) fn one_or_many(node: &Node) -> &[Node] {
+    if node.text().is_some() { std::slice::from_ref(node) } else { node.items() }
+}
+
+/// The merged files.
+#[derive(Default)]
+pub(super) struct Project {
+    /// The services that start, in the order of their first declaration.
+    pub services: Vec<Service>,
+    /// The named volumes that a `tmpfs` backs.
+    pub memory_volumes: BTreeSet<String>,
+    documents: BTreeMap<PathBuf, Rc<Document>>,
+    includes: usize,
+}
+
+impl Project {
+    /// Merges at least one file, as `docker compose -f` does.
+    pub fn load(documents: Vec<Rc<Document>>, reader: &mut Reader<'_>) -> Result<Project, Message> {
+        let mut project = Project::default();
+        let (start, folder) = (documents[0].input.at(1), folder(&documents[0].input.path));
+        let variables = with_dot_env(Variables::of_process(reader.options, &start), &folder, &start, reader)?;
+        let mut profiles = reader.options.profiles.clone();
+        if profiles.is_empty() {
+            let listed = variables.interpolate("${COMPOSE_PROFILES:-}", &start).value;
+            profiles.extend(listed.split(',').map(|profile| profile.trim().to_owned()));
+        }
+        for document in documents {
+            project.merge(&Context { document, folder: folder.clone(), variables: variables.clone() }, reader)?;
+        }
+        project.services.retain(|service| {
+            let is_active = |profile| profiles.iter().any(|active| active == profile || active == "*");
+            let Some(first) = service.profiles.first().filter(|_| !service.profiles.iter().any(is_active)) else {
+                return true;
+            };
+            let text = format!("the service `{}` is in no active profile", service.name);
+            reader.skipped.push(Message::new(service.location.clone(), text).help(format!("pass --profile {first}")));
+            false
+        });
+        Ok(project)
+    }
+
+    fn merge(&mut self, context: &Context, reader: &mut Reader<'_>) -> Result<(), Message> {
+        for root in &context.document.roots {
+            for include in root.get("include").map_or(&[][..], Node::items) {
+                self.include(include, context, reader)?;
+            }
+            for volume in root.get("volumes").map_or(&[][..], Node::entries) {
+                if volume.node.path(&["driver_opts", "type"]).and_then(Node::text) == Some("tmpfs") {
+                    self.memory_volumes.insert(volume.key.to_string());
+                }
+            }
+            for entry in
+                services_of(root).into_iter().flat_map(Node::entries).filter(|entry| !entry.key.starts_with("x-"))
+            {
+                if entry.node.tag.is_some() {
+                    self.services.retain(|service| service.name != *entry.key);
+                }
+                if entry.node.tag.as_deref() == Some("reset") {
+                    continue;
+                }
+                let index = self.declare(&entry.key, &entry.location)?;
+                for (node, context) in self.layers(&entry.node, context, reader)?.iter().rev() {
+                    self.services[index].merge(node, context);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the index of a service, which is added if it is new.
+    fn declare(&mut self, name: &str, location: &Location) -> Result<usize, Message> {
+        if let Some(index) = self.services.iter().position(|service| service.name == name) {
+            return Ok(index);
+        }
+        if self.services.len() == MAX_SERVICES {
+            return Err(Message::new(location.clone(), format!("the services exceed the limit of {MAX_SERVICES}")));
+        }
+        self.services.push(Service::new(name, location.clone()));
+        Ok(self.services.len() - 1)
+    }
+
+    /// An included file is a project of its own, with its own folder and `.env`.
+    fn include(&mut self, include: &Node, parent: &Context, reader: &mut Reader<'_>) -> Result<(), Message> {
+        let location = &include.location;
+        self.includes += 1;
+        if self.includes > MAX_INCLUDES {
+            let text = format!("`include` forms a cycle, or exceeds the limit of {MAX_INCLUDES} files");
+            return Err(Message::new(location.clone(), text));
+        }
+        let paths = one_or_many(include.get("path").unwrap_or(include)).iter().map(|path| parent.path(path));
+        let paths: Vec<PathBuf> = paths.collect::<Result<_, _>>()?;
+        let Some(first) = paths.first() else { return Ok(()) };
+        let folder = include.get("project_directory").map_or_else(|| Ok(folder(first)), |node| parent.path(node))?;
+        let mut variables = Variables::clone(&parent.variables);
+        let variables = match include.get("env_file") {
+            None => with_dot_env(variables, &folder, location, reader)?,
+            Some(files) => {
+                for file in one_or_many(files).iter().rev() {
+                    let file = source::require(&parent.path(file)?, "environment file", location, reader)?;
+                    variables = variables.with_file(&file);
+                }
+                Rc::new(variables)
+            }
+        };
+        for path in &paths {
+            let document = self.document(path, location, reader)?;
+            self.merge(&Context { document, folder: folder.clone(), variables: variables.clone() }, reader)?;
+        }
+        Ok(())
+    }
+
+    /// A service's declaration, followed by those that it extends.
+    fn layers(
+        &mut self,
+        service: &Node,
+        context: &Context,
+        reader: &mut Reader<'_>,
+    ) -> Result<Vec<(Node, Context)>, Message> {
+        let mut layers = vec![(service.clone(), context.clone())];
+        while let Some((extends, mut context)) =
+            layers.last().and_then(|(node, context)| Some((node.get("extends")?.clone(), context.clone())))
+        {
+            let error = |text: String| Message::new(extends.location.clone(), text);
+            if layers.len() > MAX_EXTENDS {
+                return Err(error(format!("`extends` forms a cycle, or exceeds the limit of {MAX_EXTENDS} services")));
+            }
+            let name = context.text(extends.get("service").unwrap_or(&extends));
+            let name = name.ok_or_else(|| error("`extends` names no service".to_owned()))?;
+            let name = name.resolved()?;
+            if let Some(file) = extends.get("file") {
+                let path = context.path(file)?;
+                context.document = self.document(&path, &file.location, reader)?;
+                context.folder = folder(&path);
+            }
+            let base = context.document.roots.iter().find_map(|root| services_of(root)?.get(name)).cloned();
+            let missing = || error(format!("{} has no service `{name}`", context.document.input.path.display()));
+            layers.push((base.ok_or_else(missing)?, context));
+        }
+        Ok(layers)
+    }
+
+    fn document(&mut self, path: &Path, at: &Location, reader: &mut Reader<'_>) -> Result<Rc<Document>, Message> {
+        if !self.documents.contains_key(path) {
+            let input = source::require(path, FORMAT.name, at, reader)?;
+            let roots = yaml::parse(&input)?;
+            self.documents.insert(path.to_owned(), Rc::new(Document::new(input, roots)));
+        }
+        Ok(self.documents[path].clone())
+    }
+}
+
+fn with_dot_env(
+    variables: Variables,
+    folder: &Path,
+    reference: &Location,
+    reader: &mut Reader<'_>,
+) -> Result<Rc<Variables>, Message> {
+    let file = source::load(&join(folder, ".env"), "environment file", reference, reader)?;
+    Ok(Rc::new(file.map(|file| variables.with_file(&file)).unwrap_or(variables)))
+}
