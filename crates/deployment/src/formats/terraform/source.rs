@@ -1,0 +1,71 @@
+//! Parses a file, and finds the lines of its parts.
+
+use std::path::{Component, Path, PathBuf};
+
+use hcl::edit::Span;
+use hcl::edit::parser::{self, Error};
+use hcl::edit::structure::Body;
+use hcl::edit::template::Template;
+
+use super::nesting;
+use crate::reader::Reader;
+use crate::{FileSummary, Input, Location, Message};
+
+/// A parsed file.
+pub(super) struct Source {
+    pub body: Body,
+    start: Location,
+    /// The offset of each line break.
+    line_ends: Vec<usize>,
+}
+
+impl Source {
+    pub fn parse(input: &Input) -> Result<Source, Message> {
+        nesting::check(input, false)?;
+        let body = parser::parse_body(&input.text).map_err(|error| invalid(input, &error))?;
+        Ok(Source::new(input, body))
+    }
+
+    /// Parses the file of a call of `templatefile`.
+    pub fn parse_template(input: &Input) -> Result<(Source, Template), Message> {
+        nesting::check(input, true)?;
+        let template = parser::parse_template(&input.text).map_err(|error| invalid(input, &error))?;
+        Ok((Source::new(input, Body::new()), template))
+    }
+
+    /// Parses a file that is not among the inputs, if it exists.
+    pub fn load(path: PathBuf, cause: &Input, reader: &mut Reader<'_>) -> Result<Option<Source>, Message> {
+        let unreadable = |reason| Message::new(cause.at(1), format!("cannot read {}: {reason}", path.display()));
+        let Some(text) = reader.files.read(&path).map_err(unreadable)? else { return Ok(None) };
+        reader.summaries.push(FileSummary { path: path.display().to_string(), format: super::FORMAT.name });
+        Source::parse(&Input { path, text, is_from_folder: true }).map(Some)
+    }
+
+    fn new(input: &Input, body: Body) -> Source {
+        Source { body, start: input.at(1), line_ends: input.text.match_indices('\n').map(|(at, _)| at).collect() }
+    }
+
+    /// The line on which a part of the file begins.
+    pub fn location(&self, part: &impl Span) -> Location {
+        let offset = part.span().map_or(0, |span| span.start);
+        Location { line: self.line_ends.partition_point(|end| *end < offset) + 1, ..self.start.clone() }
+    }
+}
+
+/// Uses only the error's message, because its `Display` quotes the line.
+fn invalid(input: &Input, error: &Error) -> Message {
+    Message::new(input.at(error.location().line()), format!("invalid HCL: {}", error.message()))
+}
+
+/// Removes `.` and `..` from a path, so that a folder has one name.
+pub(super) fn normalise(path: &Path) -> PathBuf {
+    let mut normal = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir if normal.file_name().is_some() => _ = normal.pop(),
+            other => normal.push(other),
+        }
+    }
+    normal
+}
