@@ -105,13 +105,14 @@ impl<'a> Environment<'a> {
         Ok(expanded + text)
     }
 
-    /// The place to add a key below `prefix`: the innermost YAML map that is there, or the document of `beside`.
+    /// The place to add a key below `prefix` to the file of `beside`: its innermost YAML map, or else that line.
     pub fn site_below(&self, prefix: &str, beside: &Entry) -> EditSite {
         let site = |location, template| EditSite { location, kind: EditKind::Add, template };
         let parts: Vec<&str> = prefix.split('.').collect();
         for length in (0..=parts.len()).rev() {
             let key = relaxed(&parts[..length].join("."));
-            if let Some(location) = self.documents.iter().rev().find_map(|it| it.maps.as_ref()?.get(&key)) {
+            let mut maps = self.documents.iter().rev().filter_map(|document| document.maps.as_ref()?.get(&key));
+            if let Some(location) = maps.find(|location| location.file == beside.location.file) {
                 let rest: String = parts[length..].iter().map(|part| format!("{part}.")).collect();
                 return site(location.clone(), format!("{rest}{{name}}: {{value}}"));
             }
