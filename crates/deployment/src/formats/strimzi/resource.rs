@@ -1,0 +1,184 @@
+//! Finds Strimzi's resources among the documents of a set of files.
+
+use std::collections::BTreeMap;
+
+use crate::formats::File;
+use crate::syntax::kubernetes::{self, Syntax, find, is_template, quote, unrendered};
+use crate::syntax::yaml::{Entry, Node};
+use crate::{Location, Message, Sourced};
+
+pub(super) const CLUSTER_LABEL: &str = "strimzi.io/cluster";
+const API_GROUP: &str = "kafka.strimzi.io/";
+
+/// The kinds of resources that are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Kafka,
+    Pool,
+    Topic,
+}
+
+impl Kind {
+    const ALL: [Kind; 3] = [Kind::Kafka, Kind::Pool, Kind::Topic];
+
+    fn name(self) -> &'static str {
+        match self {
+            Kind::Kafka => "Kafka",
+            Kind::Pool => "KafkaNodePool",
+            Kind::Topic => "KafkaTopic",
+        }
+    }
+
+    fn named(name: &str) -> Option<Kind> {
+        Kind::ALL.into_iter().find(|kind| kind.name() == name)
+    }
+}
+
+/// A resource with its metadata.
+pub(super) struct Resource {
+    pub kind: Kind,
+    pub name: String,
+    /// The line of the name.
+    pub location: Location,
+    /// `None` if the namespace is chosen when the file is applied.
+    pub namespace: Option<String>,
+    /// The value of [`CLUSTER_LABEL`].
+    pub cluster: Option<Sourced<String>>,
+    pub syntax: Syntax,
+    pub document: Node,
+}
+
+impl Resource {
+    fn new(kind: Kind, document: &Node, syntax: Syntax) -> Result<Resource, Message> {
+        let unnamed =
+            || Message::new(document.location.clone(), format!("this {} has no `metadata.name`", kind.name()));
+        let name = find(document, &["metadata", "name"]).ok_or_else(unnamed)?;
+        let label = find(document, &["metadata", "labels", CLUSTER_LABEL]).filter(|_| kind != Kind::Kafka);
+        let cluster = label.map(|it| kubernetes::text(it).map(|name| syntax.sourced(name.to_owned(), it, false)));
+        let namespace = document.path(&["metadata", "namespace"]).and_then(Node::text);
+        Ok(Resource {
+            kind,
+            name: kubernetes::text(name)?.to_owned(),
+            location: name.location.clone(),
+            namespace: namespace.filter(|it| !is_template(it)).map(str::to_owned),
+            cluster: cluster.transpose()?,
+            syntax,
+            document: document.clone(),
+        })
+    }
+
+    /// The kind and the name, for a message.
+    pub fn title(&self) -> String {
+        format!("the {} {}", self.kind.name(), quote(&self.name))
+    }
+
+    pub fn find(&self, path: &[&str]) -> Option<&Entry> {
+        find(&self.document, path)
+    }
+
+    /// An entry without which the API server rejects the resource.
+    pub fn require(&self, path: &[&str]) -> Result<&Entry, Message> {
+        self.find(path).ok_or_else(|| {
+            let text = format!("{} has no `{}`", self.title(), path.join("."));
+            Message::new(self.location.clone(), text)
+                .help("add it; for a patch, assess the output of `kubectl kustomize`")
+        })
+    }
+
+    /// A text that is no template.
+    pub fn text(&self, path: &[&str]) -> Option<&str> {
+        self.find(path)?.node.text().filter(|text| !is_template(text))
+    }
+
+    pub fn annotation(&self, name: &str) -> Result<Option<&str>, Message> {
+        self.find(&["metadata", "annotations", name]).map(kubernetes::text).transpose()
+    }
+
+    /// Reports the duplicate keys of the maps on a path.
+    pub fn report_duplicates(&self, path: &[&str], ineffective: &mut Vec<Message>) {
+        for map in (0..=path.len()).filter_map(|length| self.document.path(&path[..length])) {
+            kubernetes::report_duplicates(map, ineffective);
+        }
+    }
+}
+
+/// Whether a file has a resource of Strimzi, or is a template of one that is read.
+pub(super) fn recognises(file: &File<'_>) -> bool {
+    if let Ok(documents) = file.yaml() {
+        return objects(documents).any(is_of_strimzi);
+    }
+    let values_of = |key: &'static str| {
+        let entries = content_lines(file).filter_map(|(_, line)| line.split_once(':'));
+        let own = entries.filter(move |(name, _)| name.trim_matches(['-', ' ', '"', '{']) == key);
+        own.filter_map(|(_, value)| value.split([' ', '"', '\'', ',']).find(|word| !word.is_empty()))
+    };
+    // Manuals and scripts quote manifests, but begin with other text.
+    let starts = ["---", "{", "${", "%{", "apiVersion", "kind", "metadata", "items"];
+    content_lines(file).next().is_some_and(|(_, line)| starts.iter().any(|start| line.starts_with(start)))
+        && !file.input.text.contains("\n```")
+        && content_lines(file).any(|(_, line)| line.contains(API_GROUP))
+        && values_of("kind").any(|kind| Kind::named(kind).is_some())
+}
+
+/// The trimmed lines that are neither empty nor comments, with their numbers.
+fn content_lines<'a>(file: &File<'a>) -> impl Iterator<Item = (usize, &'a str)> + use<'a> {
+    (1..).zip(file.input.text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'))
+}
+
+/// The documents, with the items of `kubectl get`'s lists in place of those lists.
+fn objects(documents: &[Node]) -> impl Iterator<Item = &Node> {
+    documents.iter().flat_map(|document| match document.get("items") {
+        Some(items) if kind_of(document).is_some_and(|kind| kind.ends_with("List")) => items.items(),
+        _ => std::slice::from_ref(document),
+    })
+}
+
+fn kind_of(object: &Node) -> Option<&str> {
+    object.get("kind")?.text()
+}
+
+/// Confluent's operator also has the kinds `Kafka` and `KafkaTopic`.
+fn is_of_strimzi(object: &Node) -> bool {
+    object.get("apiVersion").and_then(Node::text).is_some_and(|version| version.starts_with(API_GROUP))
+}
+
+/// Returns the resources that are read, and reports the others as skipped.
+pub(super) fn collect(files: &[File<'_>], skipped: &mut Vec<Message>) -> Result<Vec<Resource>, Message> {
+    let mut resources = Vec::new();
+    for file in files {
+        let documents = file.yaml().map_err(|error| match content_lines(file).find(|(_, line)| is_template(line)) {
+            Some((number, line)) if number <= error.location.line => unrendered(file.input.at(number), line),
+            _ => error,
+        })?;
+        let syntax = if file.input.text.trim_start().starts_with('{') { Syntax::Json } else { Syntax::Yaml };
+        for object in objects(documents) {
+            let location = object.location.clone();
+            match (kind_of(object), object.text()) {
+                (Some(name), _) => match Kind::named(name).filter(|_| is_of_strimzi(object)) {
+                    Some(kind) => resources.push(Resource::new(kind, object, syntax)?),
+                    None => skipped.push(Message::new(location, format!("the kind {} is not simulated", quote(name)))),
+                },
+                (None, Some(text)) if is_template(text) => return Err(unrendered(location, text)),
+                (None, _) => skipped.push(Message::new(location, "this document has no `kind`")),
+            }
+        }
+    }
+    Ok(resources)
+}
+
+/// Refuses two definitions of one resource, since the order in which they are applied is unknown.
+pub(super) fn check_unique(resources: &[&Resource]) -> Result<(), Message> {
+    let mut seen: BTreeMap<&str, Vec<&Resource>> = BTreeMap::new();
+    for resource in resources {
+        let namesakes = seen.entry(&resource.name).or_default();
+        let is_same =
+            |other: &&&Resource| other.namespace.as_ref().zip(resource.namespace.as_ref()).is_none_or(|(a, b)| a == b);
+        if let Some(first) = namesakes.iter().find(is_same) {
+            let text = format!("{} is also defined at {}", resource.title(), first.location);
+            let help = "name only one of the two; for overlays, assess the output of `kubectl kustomize`";
+            return Err(Message::new(resource.location.clone(), text).help(help));
+        }
+        namesakes.push(resource);
+    }
+    Ok(())
+}

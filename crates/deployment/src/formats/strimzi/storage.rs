@@ -1,0 +1,49 @@
+//! Decides whether the data of a node outlives its pod.
+
+use crate::kafka::{Role, Storage};
+use crate::syntax::kubernetes::{self, find, instruction};
+use crate::syntax::yaml::{Entry, Node};
+use crate::{Location, Message, Origin, Sourced};
+
+const FIX: &str =
+    "write `type: persistent-claim` and a `size` (a running cluster must move to a new node pool for this)";
+
+/// Reads a `storage` entry. A node with one ephemeral volume in use is simulated as if all were ephemeral.
+pub(super) fn read(storage: &Entry, role: Role, warnings: &mut Vec<Message>) -> Result<Sourced<Storage>, Message> {
+    let mut volumes = Vec::new();
+    for volume in volumes_in_use(storage, role)? {
+        let (name, location) = type_of(volume)?;
+        let value = match name {
+            "persistent-claim" => Storage::Persistent,
+            "ephemeral" => Storage::Pod,
+            _ => return Err(Message::new(location.clone(), "`type` must be `persistent-claim` or `ephemeral`")),
+        };
+        volumes.push((value, location));
+    }
+    let no_volume = || Message::new(storage.location.clone(), "storage of the type `jbod` needs `volumes`");
+    let ephemeral = volumes.iter().find(|(value, _)| *value == Storage::Pod);
+    let &(value, location) = ephemeral.or(volumes.first()).ok_or_else(no_volume)?;
+    if volumes.iter().any(|(other, _)| *other != value) {
+        let text = "only some volumes are ephemeral, but the simulation loses all data of a replaced pod";
+        warnings.push(Message::new(location.clone(), text).help("a real pod loses the partitions on this volume only"));
+    }
+    Ok(Sourced { value, origin: Origin::Line(location.clone()), site: Some(instruction(location, FIX)) })
+}
+
+/// A broker puts partitions on every volume. A controller uses the one with `kraftMetadata`, else that of the lowest id.
+fn volumes_in_use(storage: &Entry, role: Role) -> Result<&[Node], Message> {
+    storage.node.text().map(|_| kubernetes::text(storage)).transpose()?;
+    if type_of(&storage.node)?.0 != "jbod" {
+        return Ok(std::slice::from_ref(&storage.node));
+    }
+    let volumes = storage.node.get("volumes").map_or(&[][..], Node::items);
+    let id = |volume: &Node| volume.get("id")?.text()?.parse::<u32>().ok();
+    let metadata = volumes.iter().min_by_key(|volume| (find(volume, &["kraftMetadata"]).is_none(), id(volume)));
+    Ok(metadata.filter(|_| role == Role::Controller).map_or(volumes, std::slice::from_ref))
+}
+
+fn type_of(volume: &Node) -> Result<(&str, &Location), Message> {
+    let entry =
+        find(volume, &["type"]).ok_or_else(|| Message::new(volume.location.clone(), "this storage has no `type`"))?;
+    Ok((kubernetes::text(entry)?, &entry.location))
+}

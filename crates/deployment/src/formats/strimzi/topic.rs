@@ -1,0 +1,85 @@
+//! Reads `KafkaTopic` resources.
+
+use std::collections::BTreeMap;
+
+use scenario::Scope;
+
+use super::resource::Resource;
+use crate::kafka::PartTopic;
+use crate::reader::Reader;
+use crate::syntax::kubernetes::{self, instruction, quote};
+use crate::{Location, Message, Settings};
+
+/// Reads the topics of one cluster.
+pub(super) fn read_all(
+    resources: &[&Resource],
+    kafka: Option<&Resource>,
+    reader: &mut Reader<'_>,
+) -> Result<Vec<PartTopic>, Message> {
+    let lacks_operator = |kafka: &&Resource| kafka.find(&["spec", "entityOperator", "topicOperator"]).is_none();
+    if let Some(kafka) = kafka.filter(lacks_operator).filter(|_| !resources.is_empty()) {
+        let text =
+            format!("{} has no Topic Operator, so a standalone one is assumed to apply its topics", kafka.title());
+        let help = "if there is none, add `topicOperator: {}` below `spec.entityOperator`";
+        reader.warnings.push(Message::new(kafka.location.clone(), text).help(help));
+    }
+    let (mut topics, mut owners) = (Vec::new(), BTreeMap::<String, Location>::new());
+    for resource in resources {
+        let topic = read(resource, reader)?;
+        // The operator obeys the oldest resource of a topic, which is taken to be the first.
+        if let Some(owner) = owners.get(&topic.name) {
+            let text = format!("{} has no effect, because {owner} manages the same topic", resource.title());
+            reader.ineffective.push(Message::new(topic.location, text).help("remove one of the two resources"));
+        } else {
+            owners.insert(topic.name.clone(), topic.location.clone());
+            topics.push(topic);
+        }
+    }
+    Ok(topics)
+}
+
+fn read(topic: &Resource, reader: &mut Reader<'_>) -> Result<PartTopic, Message> {
+    topic.report_duplicates(&["spec", "config"], &mut reader.ineffective);
+    report_unknown_keys(topic, &mut reader.ineffective)?;
+    for (annotation, value) in [("strimzi.io/managed", "false"), ("strimzi.io/pause-reconciliation", "true")] {
+        if topic.annotation(annotation)? == Some(value) {
+            let text = format!("the operator does not apply {}, because of `{annotation}`", topic.title());
+            let help =
+                "the topic is simulated as written; add the output of `kafka-topics --describe` for its real state";
+            reader.warnings.push(Message::new(topic.location.clone(), text).help(help));
+        }
+    }
+    let count = |key| topic.find(&["spec", key]).map(|entry| topic.syntax.count(entry)).transpose();
+    let name = topic.find(&["spec", "topicName"]).map(kubernetes::text).transpose()?;
+    let settings = match topic.find(&["spec", "config"]) {
+        Some(config) => topic.syntax.settings(config, Scope::Topic)?,
+        None => {
+            let site = instruction(&topic.location, "add `{name}: {value}` to `spec.config`");
+            Settings { site: Some(site), ..Settings::default() }
+        }
+    };
+    Ok(PartTopic {
+        name: name.unwrap_or(&topic.name).to_owned(),
+        location: topic.location.clone(),
+        partitions: count("partitions")?,
+        replication: count("replicas")?,
+        assignment: Vec::new(),
+        settings,
+    })
+}
+
+/// The API server drops or rejects the keys that the resource's schema lacks.
+fn report_unknown_keys(topic: &Resource, ineffective: &mut Vec<Message>) -> Result<(), Message> {
+    let Some(spec) = topic.find(&["spec"]) else { return Ok(()) };
+    spec.node.text().map(|_| kubernetes::text(spec)).transpose()?;
+    for entry in spec.node.entries() {
+        let help = match &*entry.key {
+            "topicName" | "partitions" | "replicas" | "config" => continue,
+            key if key.starts_with("replica") => "write `replicas`",
+            _ => "`spec` takes `topicName`, `partitions`, `replicas`, and the topic's settings in `config`",
+        };
+        let text = format!("{} has no effect in a KafkaTopic", quote(&entry.key));
+        ineffective.push(Message::new(entry.location.clone(), text).help(help));
+    }
+    Ok(())
+}

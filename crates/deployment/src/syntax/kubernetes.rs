@@ -1,0 +1,203 @@
+//! Reads the values that Strimzi's manifests and Helm's values have in common: counts, maps of settings, and pods.
+
+use std::collections::BTreeMap;
+
+use scenario::Scope;
+
+use crate::kafka::{Node, Role, Storage};
+use crate::syntax::yaml::{self, Entry, Value};
+use crate::{EditKind, EditSite, Location, Message, Origin, Settings, Sourced};
+
+/// The number of zones of a usual cloud region.
+const ASSUMED_ZONES: usize = 3;
+
+/// Whether a text has an expression of Helm, Jinja, Terraform or `envsubst`.
+pub(crate) fn is_template(text: &str) -> bool {
+    ["{{", "{%", "${", "%{"].iter().any(|opening| text.contains(opening))
+}
+
+/// The error for a template in `text`, with the command that renders it.
+pub(crate) fn unrendered(location: Location, text: &str) -> Message {
+    let help = if text.contains("{{") || text.contains("{%") {
+        "render it first, for example with `helm template CHART > rendered.yaml`, and assess the result"
+    } else {
+        "render it first, for example with `envsubst < FILE > rendered.yaml` or Terraform's `templatefile`, and assess the result"
+    };
+    Message::new(location, "this line has a template that is not rendered").help(help)
+}
+
+/// The text of an entry whose value decides a result.
+pub(crate) fn text(entry: &Entry) -> Result<&str, Message> {
+    let not_scalar = || Message::new(entry.location.clone(), format!("{} must be a single value", quote(&entry.key)));
+    let text = entry.node.text().ok_or_else(not_scalar)?;
+    if is_template(text) { Err(unrendered(entry.node.location.clone(), text)) } else { Ok(text.trim()) }
+}
+
+/// The entry below a sequence of keys. Kubernetes and Helm both remove an entry whose value is null.
+pub(crate) fn find<'a>(node: &'a yaml::Node, path: &[&str]) -> Option<&'a Entry> {
+    let (key, parents) = path.split_last()?;
+    node.path(parents)?.entry(key).filter(|entry| entry.node.value != Value::Null)
+}
+
+/// A name for a message.
+pub(crate) fn quote(name: &str) -> String {
+    format!("`{}`", name.escape_debug())
+}
+
+/// A site whose change is described in words.
+pub(crate) fn instruction(location: &Location, template: impl Into<String>) -> EditSite {
+    EditSite { location: location.clone(), kind: EditKind::Instruction, template: template.into() }
+}
+
+/// The syntax in which edits are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Syntax {
+    Yaml,
+    Json,
+}
+
+impl Syntax {
+    /// The template of an entry.
+    fn template(self, key: &str, is_number: bool) -> String {
+        match self {
+            Syntax::Yaml => format!("{key}: {{value}}"),
+            Syntax::Json if is_number => format!("\"{key}\": {{value}}"),
+            Syntax::Json => format!("\"{key}\": \"{{value}}\""),
+        }
+    }
+
+    /// The value of an entry, with its line. The line of an alias is that of its anchor.
+    pub fn sourced<T>(self, value: T, entry: &Entry, is_number: bool) -> Sourced<T> {
+        let anchor = &entry.node.location;
+        if anchor.line < entry.location.line {
+            let site = instruction(anchor, "change the value of this anchor to {value}");
+            return Sourced { value, origin: Origin::Line(anchor.clone()), site: Some(site) };
+        }
+        Sourced::at(value, entry.location.clone(), self.template(&entry.key, is_number))
+    }
+
+    /// The whole number of an entry.
+    pub fn count(self, entry: &Entry) -> Result<Sourced<u32>, Message> {
+        let invalid = |_| Message::new(entry.location.clone(), format!("{} must be a whole number", quote(&entry.key)));
+        Ok(self.sourced(text(entry)?.parse().map_err(invalid)?, entry, true))
+    }
+
+    /// The place to add a setting to a map.
+    pub fn addition(self, map: &Entry) -> EditSite {
+        if map.node.entries().is_empty() {
+            return instruction(&map.location, format!("add `{}` to `{}`", self.template("{name}", false), map.key));
+        }
+        EditSite { location: map.location.clone(), kind: EditKind::Add, template: self.template("{name}", false) }
+    }
+
+    /// The settings of a map. The items of a list are joined with commas.
+    pub fn settings(self, map: &Entry, scope: Scope) -> Result<Settings, Message> {
+        if matches!(map.node.value, Value::Text(_) | Value::List(_)) {
+            map.node.text().map(|_| text(map)).transpose()?;
+            let help = "write each setting in its own line, as `name: value`";
+            return Err(Message::new(map.location.clone(), format!("{} must be a map", quote(&map.key))).help(help));
+        }
+        let mut settings = Settings { site: Some(self.addition(map)), ..Settings::default() };
+        for entry in map.node.entries() {
+            let value = match &entry.node.value {
+                Value::Null => continue,
+                Value::Text(text) => text.to_string(),
+                Value::List(items) => items.iter().filter_map(yaml::Node::text).collect::<Vec<_>>().join(","),
+                Value::Map(_) => {
+                    let text = format!("the setting {} has a map as its value", quote(&entry.key));
+                    let help = "write the whole name with dots, as in `min.insync.replicas: 2`";
+                    return Err(Message::new(entry.location.clone(), text).help(help));
+                }
+            };
+            insert(&mut settings, scope, &entry.key, self.sourced(value, entry, false))?;
+        }
+        Ok(settings)
+    }
+}
+
+/// Sets a value from a line. A template is an error only if the setting is simulated.
+pub(crate) fn insert(settings: &mut Settings, scope: Scope, name: &str, value: Sourced<String>) -> Result<(), Message> {
+    let is_simulated = scenario::setting(scope, name).is_some();
+    let template = [name, if is_simulated { &value.value } else { "" }].into_iter().find(|text| is_template(text));
+    if let (Some(text), Some(location)) = (template, value.origin.location()) {
+        return Err(unrendered(location.clone(), text));
+    }
+    settings.insert(name, value);
+    Ok(())
+}
+
+/// Reports the entries of a map that a later one with the same key and another value replaces.
+pub(crate) fn report_duplicates(map: &yaml::Node, ineffective: &mut Vec<Message>) {
+    let last: BTreeMap<&str, &Entry> = map.entries().iter().map(|entry| (&*entry.key, entry)).collect();
+    for entry in map.entries() {
+        let last = last[&*entry.key];
+        if !std::ptr::eq(entry, last) && (entry.node.text().is_none() || entry.node.text() != last.node.text()) {
+            let text =
+                format!("{} has no effect here, because line {} replaces it", quote(&entry.key), last.location.line);
+            ineffective.push(Message::new(entry.location.clone(), text).help("merge the two entries into one"));
+        }
+    }
+}
+
+/// Pods with the same role, storage and settings.
+pub(crate) struct Pods {
+    /// The name of each pod, without its number.
+    pub name: String,
+    pub role: Role,
+    pub count: Sourced<u32>,
+    /// The node ids, as far as they are known.
+    pub ids: Vec<u32>,
+    pub storage: Sourced<Storage>,
+    pub settings: Settings,
+}
+
+/// The consecutive ids of the pods of a StatefulSet.
+pub(crate) fn ids_from(first: u32) -> Vec<u32> {
+    (first..=first.saturating_add(scenario::limits::NODES)).collect()
+}
+
+/// Returns a node for each pod, up to one more than the limit that [`combine`](crate::kafka::combine) enforces.
+pub(crate) fn nodes(groups: &[Pods]) -> Vec<Node> {
+    let groups_with =
+        |has_role: fn(Role) -> bool| groups.iter().filter(|it| it.count.value > 0 && has_role(it.role)).count();
+    let (broker_groups, metadata_groups) = (groups_with(Role::is_broker), groups_with(Role::stores_metadata));
+    let pods = groups.iter().flat_map(|pods| (0..pods.count.value as usize).map(move |index| (pods, index)));
+    let node = |(pods, index): (&Pods, usize)| {
+        let id = pods.ids.get(index).copied();
+        let count_site = pods.count.site.clone().map(|site| {
+            let (is_shared, noun) = match pods.role {
+                Role::Broker => (broker_groups > 1, "brokers"),
+                _ => (metadata_groups > 1, "controllers"),
+            };
+            let total = format!("change this number so that the cluster has {{value}} {noun} in all");
+            if is_shared { instruction(&site.location, total) } else { site }
+        });
+        Node {
+            name: format!("{}-{index}", pods.name),
+            origin: pods.count.origin.clone(),
+            id,
+            role: pods.role,
+            rack: None,
+            storage: pods.storage.clone(),
+            settings: pods.settings.clone(),
+            count_site,
+        }
+    };
+    pods.take(2 * scenario::limits::NODES as usize + 1).map(node).collect()
+}
+
+/// Spreads the brokers, and then the other nodes, evenly over zones. `line` switches rack awareness on.
+pub(crate) fn assume_zones(nodes: &mut [Node], line: &Location) {
+    let reason = format!("{line} does not say how many zones there are, so the nodes are spread over {ASSUMED_ZONES}");
+    let (brokers, others): (Vec<_>, Vec<_>) = nodes.iter_mut().partition(|node| node.role.is_broker());
+    for (index, node) in brokers.into_iter().enumerate().chain(others.into_iter().enumerate()) {
+        node.rack = Some(Sourced::assumed(format!("zone-{}", index % ASSUMED_ZONES + 1), &reason));
+    }
+}
+
+/// The version at the start of an image's tag, such as `3.7.0` for `3.7.0-debian-12-r4`.
+pub(crate) fn version_of_tag(tag: &str) -> Option<&str> {
+    let version = tag.split(|it: char| !it.is_ascii_digit() && it != '.').next()?;
+    let is_version = version.contains('.') && version.split('.').all(|number| number.parse::<u32>().is_ok());
+    is_version.then_some(version)
+}
