@@ -1,5 +1,74 @@
-//! Reads the values of Bitnami's Helm chart.
+//! Reads the values of Bitnami's Helm chart for Kafka, as the chart's templates do.
 
-use super::Format;
+mod chart;
+mod environment;
+mod pods;
+mod recognition;
+mod settings;
+mod stale;
+mod topics;
+mod values;
 
-pub(super) const FORMAT: Format = Format { name: "Helm values", recognises: |_| false, read: |_, _| Ok(()) };
+use std::collections::BTreeSet;
+
+use self::chart::{Chart, Declaration};
+use self::values::Values;
+use super::{File, Format};
+use crate::Message;
+use crate::kafka::Part;
+use crate::reader::Reader;
+use crate::syntax::kubernetes;
+
+pub(super) const FORMAT: Format = Format { name: "Helm values", recognises: recognition::recognises, read };
+
+fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
+    let values = Values::merge(files)?;
+    let declaration = Declaration::next_to(files, values.is_nested, reader)?;
+    if let Some(reason) = reason_to_skip(&values, &declaration)? {
+        if files.iter().any(|file| !file.input.is_from_folder) && reader.kafka.is_empty() {
+            return Err(reason);
+        }
+        reader.skipped.push(reason);
+        return Ok(());
+    }
+    if let Some(second) = files.iter().filter(|file| file.input.is_from_folder).nth(1) {
+        let message =
+            Message::new(second.input.at(1), "the folder has several files of Helm values, and their order is unknown");
+        return Err(message.help("name those of one release, in the order in which Helm gets them with -f"));
+    }
+    let chart = Chart::choose(&values, declaration, reader)?;
+    stale::report(&values, &chart, &mut reader.ineffective)?;
+    let mut nodes = kubernetes::nodes(&pods::read(&values, &chart, reader)?);
+    if let Some(line) = pods::rack_awareness(&values, &chart)? {
+        kubernetes::assume_zones(&mut nodes, line);
+    }
+    let topics = topics::read(&values, &mut reader.ineffective)?;
+    reader.kafka.push(Part { version: Some(chart.kafka_version(&values)), nodes, topics, ..Part::default() });
+    // Both roles read the common entries, and so report them twice.
+    for messages in [&mut reader.ineffective, &mut reader.warnings] {
+        let mut seen = BTreeSet::new();
+        messages.retain(|message| seen.insert(message.clone()));
+    }
+    Ok(())
+}
+
+/// The reason why the values install no cluster with Bitnami's chart, if there is one.
+fn reason_to_skip(values: &Values, declaration: &Declaration) -> Result<Option<Message>, Message> {
+    let help = "for other charts, assess the output of `helm template` if it has Strimzi's resources, or else the brokers' server.properties";
+    Ok(match declaration {
+        Declaration::OtherChart(location) => {
+            let text = format!("these are not values of Bitnami's Kafka chart: {location} describes another chart");
+            Some(Message::new(values.location.clone(), text).help(help))
+        }
+        Declaration::Unknown if !recognition::has_signature(&values.root, values.is_nested) => {
+            let text = "this file describes no cluster: no key shows that it has values of Bitnami's Kafka chart";
+            let help = format!("if it has, give the chart's version with --var {}=VERSION", chart::VERSION_VARIABLE);
+            Some(Message::new(values.location.clone(), text).help(help))
+        }
+        _ => values.switch(&["enabled"])?.filter(|(is_on, _)| values.is_nested && !is_on).map(|(_, entry)| {
+            let message =
+                Message::new(entry.location.clone(), "Kafka is not installed, because `kafka.enabled` is false");
+            message.help("also name the file of values that enables it")
+        }),
+    })
+}

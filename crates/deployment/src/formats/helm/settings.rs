@@ -1,0 +1,114 @@
+//! Builds the `server.properties` of one group of pods, in the order of the chart's templates.
+
+use scenario::Scope;
+
+use super::chart::{Chart, Generation};
+use super::environment;
+use super::values::Values;
+use crate::reader::Reader;
+use crate::syntax::kubernetes::{self, Syntax, instruction};
+use crate::syntax::yaml::Entry;
+use crate::{EditKind, EditSite, Location, Message, Settings, Sourced};
+
+/// The settings of the pods below the key `role`. Before version 24 there is no such key.
+pub(super) fn read(
+    values: &Values,
+    chart: &Chart,
+    role: Option<&str>,
+    reader: &mut Reader<'_>,
+) -> Result<Settings, Message> {
+    // The common entry, and then the role's.
+    let entries = |key| [values.find(&[key]), role.and_then(|role| values.find(&[role, key]))].into_iter().flatten();
+    let generation = chart.generation();
+    let (additions, unreadable): (&[&str], &[&str]) = match generation {
+        Generation::Environment => (&[], &["existingConfigmap", "extraEnvVarsCM", "extraEnvVarsSecret"]),
+        Generation::ExtraConfig if chart.major < 29 => {
+            (&["extraConfig"], &["existingConfigmap", "existingSecretConfig"])
+        }
+        Generation::ExtraConfig => {
+            (&["extraConfig", "extraConfigYaml"], &["existingConfigmap", "existingSecretConfig"])
+        }
+        Generation::Overrides => (&["overrideConfiguration"], &["existingConfigmap", "existingSecretConfig"]),
+    };
+    for entry in unreadable.iter().flat_map(|key| entries(key)) {
+        let text = format!("`{}` names a resource that cannot be read, so its settings are not simulated", entry.key);
+        let help = "put its settings below `config` in a copy of the file, or add the output of `kafka-configs --describe --all`";
+        reader.warnings.push(Message::new(entry.location.clone(), text).help(help));
+    }
+    let config_map = entries("existingConfigmap").last();
+    let config = entries("config").last().filter(|_| config_map.is_none());
+    let replacement = config_map.or(config.filter(|_| generation != Generation::Overrides));
+    let mut settings = match (config_map, config) {
+        (Some(entry), _) => with_site(instruction(&entry.location, "add `{name}={value}` to this ConfigMap")),
+        (None, Some(entry)) => parse(entry, generation)?,
+        (None, None) if generation == Generation::Environment => environment::read(values, &mut reader.ineffective)?,
+        (None, None) => Settings::default(),
+    };
+    let mut layers: Vec<&Entry> = additions.iter().flat_map(|key| entries(key)).collect();
+    if let Some(replacement) = replacement {
+        if generation == Generation::Environment {
+            layers.extend(environment::CHART_SETTINGS.iter().filter_map(|setting| values.find(&[setting.key])));
+            layers.extend(entries("extraEnvVars").flat_map(environment::variables).map(|variable| variable.entry));
+        }
+        for entry in layers.drain(..) {
+            let text = format!(
+                "this has no effect, because `{}` ({}) replaces the whole configuration",
+                replacement.key, replacement.location
+            );
+            reader.ineffective.push(Message::new(entry.location.clone(), text).help("move the settings there"));
+        }
+    }
+    if generation != Generation::Environment {
+        layers.extend(entries("secretConfig"));
+    }
+    for entry in layers {
+        let layer = parse(entry, generation)?;
+        settings.entries.extend(layer.entries);
+        settings.site = settings.site.or(layer.site.filter(|_| &*entry.key != "secretConfig"));
+    }
+    if let (None, Some(key)) = (&settings.site, additions.first()) {
+        let separator = if generation == Generation::Overrides { ": " } else { "=" };
+        let template = format!("add `{{name}}{separator}{{value}}` to `{}`", values.name(&[key]));
+        settings.site = Some(instruction(values.nearest_line(&[key]), template));
+    }
+    Ok(settings)
+}
+
+fn with_site(site: EditSite) -> Settings {
+    Settings { site: Some(site), ..Settings::default() }
+}
+
+/// Reads a map, or a text of properties. The chart renders a map as `name: value`, which is a valid property too.
+fn parse(entry: &Entry, generation: Generation) -> Result<Settings, Message> {
+    let Some(text) = entry.node.text() else { return Syntax::Yaml.settings(entry, Scope::Cluster) };
+    let start = &entry.node.location;
+    let at =
+        |line: usize| Location { line: start.line + if entry.node.is_block { line - 1 } else { 0 }, ..start.clone() };
+    // Version 32 parses these texts as YAML, and so drops or refuses properties.
+    let is_yaml = generation == Generation::Overrides && &*entry.key != "secretConfig";
+    let template = if is_yaml { "{name}: {value}" } else { "{name}={value}" };
+    let mut settings =
+        with_site(EditSite { location: entry.location.clone(), kind: EditKind::Add, template: template.into() });
+    let lines: Vec<&str> = text.lines().collect();
+    for property in
+        scenario::parse_properties(text).map_err(|line| Message::new(at(line), "invalid escape sequence"))?
+    {
+        let is_property =
+            lines.get(property.line - 1).is_some_and(|line| line.split(':').next().is_some_and(|it| it.contains('=')));
+        if is_yaml && is_property {
+            let text = format!(
+                "from version 32 of the chart, `{}` must be a map, and Kafka does not get this line",
+                entry.key
+            );
+            return Err(Message::new(at(property.line), text).help("write each setting as `name: value`"));
+        }
+        let value = if is_yaml { property.value.trim().trim_matches(['"', '\'']).to_owned() } else { property.value };
+        kubernetes::insert(
+            &mut settings,
+            Scope::Cluster,
+            &property.name,
+            Sourced::at(value, at(property.line), template),
+        )?;
+    }
+    Ok(settings)
+}
