@@ -5,16 +5,12 @@ use std::collections::BTreeMap;
 use scenario::Scope;
 
 use crate::kafka::{Node, Role, Storage};
+use crate::syntax::template::has_placeholder;
 use crate::syntax::yaml::{self, Entry, Value};
 use crate::{EditKind, EditSite, Location, Message, Origin, Settings, Sourced};
 
 /// The number of zones of a usual cloud region.
 const ASSUMED_ZONES: usize = 3;
-
-/// Whether a text has an expression of Helm, Jinja, Terraform or `envsubst`.
-pub(crate) fn is_template(text: &str) -> bool {
-    ["{{", "{%", "${", "%{"].iter().any(|opening| text.contains(opening))
-}
 
 /// The error for a template in `text`, with the command that renders it.
 pub(crate) fn unrendered(location: Location, text: &str) -> Message {
@@ -30,7 +26,7 @@ pub(crate) fn unrendered(location: Location, text: &str) -> Message {
 pub(crate) fn text(entry: &Entry) -> Result<&str, Message> {
     let not_scalar = || Message::new(entry.location.clone(), format!("{} must be a single value", quote(&entry.key)));
     let text = entry.node.text().ok_or_else(not_scalar)?;
-    if is_template(text) { Err(unrendered(entry.node.location.clone(), text)) } else { Ok(text.trim()) }
+    if has_placeholder(text) { Err(unrendered(entry.node.location.clone(), text)) } else { Ok(text.trim()) }
 }
 
 /// The entry below a sequence of keys. Kubernetes and Helm both remove an entry whose value is null.
@@ -118,7 +114,7 @@ impl Syntax {
 /// Sets a value from a line. A template is an error only if the setting is simulated.
 pub(crate) fn insert(settings: &mut Settings, scope: Scope, name: &str, value: Sourced<String>) -> Result<(), Message> {
     let is_simulated = scenario::setting(scope, name).is_some();
-    let template = [name, if is_simulated { &value.value } else { "" }].into_iter().find(|text| is_template(text));
+    let template = [name, if is_simulated { &value.value } else { "" }].into_iter().find(|text| has_placeholder(text));
     if let (Some(text), Some(location)) = (template, value.origin.location()) {
         return Err(unrendered(location.clone(), text));
     }

@@ -1,5 +1,5 @@
 //! Parses the syntaxes that several formats share.
 
-pub(crate) mod template;
 pub(crate) mod kubernetes;
+pub(crate) mod template;
 pub(crate) mod yaml;

@@ -5,6 +5,7 @@ use super::{config, storage};
 use crate::kafka::{Node, Part, Role};
 use crate::reader::Reader;
 use crate::syntax::kubernetes::{self, Pods, quote};
+use crate::syntax::template::has_placeholder;
 use crate::{Message, Settings, Sourced};
 
 const POOLS_ANNOTATION: &str = "strimzi.io/node-pools";
@@ -114,7 +115,7 @@ fn role(pool: &Resource) -> Result<Role, Message> {
         ["broker"] => Ok(Role::Broker),
         ["controller"] => Ok(Role::Controller),
         ["broker", "controller"] => Ok(Role::Combined),
-        _ => Err(match roles.into_iter().chain(entry.node.text()).find(|text| kubernetes::is_template(text)) {
+        _ => Err(match roles.into_iter().chain(entry.node.text()).find(|text| has_placeholder(text)) {
             Some(text) => kubernetes::unrendered(entry.location.clone(), text),
             None => Message::new(entry.location.clone(), "`roles` must be a list of `broker`, `controller` or both"),
         }),

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::formats::File;
-use crate::syntax::kubernetes::{self, Syntax, find, is_template, quote, unrendered};
+use crate::syntax::kubernetes::{self, Syntax, find, quote, unrendered};
+use crate::syntax::template::has_placeholder;
 use crate::syntax::yaml::{Entry, Node};
 use crate::{Location, Message, Sourced};
 
@@ -60,7 +61,7 @@ impl Resource {
             kind,
             name: kubernetes::text(name)?.to_owned(),
             location: name.location.clone(),
-            namespace: namespace.filter(|it| !is_template(it)).map(str::to_owned),
+            namespace: namespace.filter(|it| !has_placeholder(it)).map(str::to_owned),
             cluster: cluster.transpose()?,
             syntax,
             document: document.clone(),
@@ -87,7 +88,7 @@ impl Resource {
 
     /// A text that is no template.
     pub fn text(&self, path: &[&str]) -> Option<&str> {
-        self.find(path)?.node.text().filter(|text| !is_template(text))
+        self.find(path)?.node.text().filter(|text| !has_placeholder(text))
     }
 
     pub fn annotation(&self, name: &str) -> Result<Option<&str>, Message> {
@@ -146,9 +147,11 @@ fn is_of_strimzi(object: &Node) -> bool {
 pub(super) fn collect(files: &[File<'_>], skipped: &mut Vec<Message>) -> Result<Vec<Resource>, Message> {
     let mut resources = Vec::new();
     for file in files {
-        let documents = file.yaml().map_err(|error| match content_lines(file).find(|(_, line)| is_template(line)) {
-            Some((number, line)) if number <= error.location.line => unrendered(file.input.at(number), line),
-            _ => error,
+        let documents = file.yaml().map_err(|error| {
+            match content_lines(file).find(|(_, line)| has_placeholder(line) || line.starts_with("%{")) {
+                Some((number, line)) if number <= error.location.line => unrendered(file.input.at(number), line),
+                _ => error,
+            }
         })?;
         let syntax = if file.input.text.trim_start().starts_with('{') { Syntax::Json } else { Syntax::Yaml };
         for object in objects(documents) {
@@ -158,7 +161,7 @@ pub(super) fn collect(files: &[File<'_>], skipped: &mut Vec<Message>) -> Result<
                     Some(kind) => resources.push(Resource::new(kind, object, syntax)?),
                     None => skipped.push(Message::new(location, format!("the kind {} is not simulated", quote(name)))),
                 },
-                (None, Some(text)) if is_template(text) => return Err(unrendered(location, text)),
+                (None, Some(text)) if has_placeholder(text) => return Err(unrendered(location, text)),
                 (None, _) => skipped.push(Message::new(location, "this document has no `kind`")),
             }
         }
