@@ -9,8 +9,6 @@ mod stale;
 mod topics;
 mod values;
 
-use std::collections::BTreeSet;
-
 use self::chart::{Chart, Declaration};
 use self::values::Values;
 use super::{File, Format};
@@ -44,11 +42,6 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     }
     let topics = topics::read(&values, &mut reader.ineffective)?;
     reader.kafka.push(Part { version: Some(chart.kafka_version(&values)), nodes, topics, ..Part::default() });
-    // Both roles read the common entries, and so report them twice.
-    for messages in [&mut reader.ineffective, &mut reader.warnings] {
-        let mut seen = BTreeSet::new();
-        messages.retain(|message| seen.insert(message.clone()));
-    }
     Ok(())
 }
 

@@ -81,9 +81,9 @@ fn with_site(site: EditSite) -> Settings {
 /// Reads a map, or a text of properties. The chart renders a map as `name: value`, which is a valid property too.
 fn parse(entry: &Entry, generation: Generation) -> Result<Settings, Message> {
     let Some(text) = entry.node.text() else { return Syntax::Yaml.settings(entry, Scope::Cluster) };
+    // The text of a block begins below the line of its `|`.
     let start = &entry.node.location;
-    let at =
-        |line: usize| Location { line: start.line + if entry.node.is_block { line - 1 } else { 0 }, ..start.clone() };
+    let at = |line: usize| Location { line: start.line + if entry.node.is_block { line } else { 0 }, ..start.clone() };
     // Version 32 parses these texts as YAML, and so drops or refuses properties.
     let is_yaml = generation == Generation::Overrides && &*entry.key != "secretConfig";
     let template = if is_yaml { "{name}: {value}" } else { "{name}={value}" };

@@ -74,7 +74,6 @@ pub(super) fn report(values: &Values, chart: &Chart, ineffective: &mut Vec<Messa
             stale.push((vec![&entry.key], advice(values, chart, &setting)));
         }
     }
-    let start = ineffective.len();
     for (path, help) in stale {
         if let Some(entry) = values.find(&path) {
             let text = format!("{} has no effect in {}", name(&path), chart.title());
@@ -82,7 +81,6 @@ pub(super) fn report(values: &Values, chart: &Chart, ineffective: &mut Vec<Messa
         }
     }
     ineffective.extend(values.duplicates.iter().cloned());
-    ineffective[start..].sort();
     Ok(())
 }
 
