@@ -74,8 +74,8 @@ struct Counts<'a> {
 impl<'a> Counts<'a> {
     fn new(workload: &Workload, RunResult { record, services }: &'a RunResult) -> Result<Counts<'a>, String> {
         let topic = &workload.name;
-        let mut counts = Counts::default();
-        counts.write_wait = record.blocked_seconds.get(topic).copied().unwrap_or_default();
+        let write_wait = record.blocked_seconds.get(topic).copied().unwrap_or_default();
+        let mut counts = Counts { write_wait, ..Counts::default() };
         for service in services.iter().filter(|service| service.topic == *topic) {
             let wait = service.longest_wait_ns as f64 / 1e9;
             match service.activity {
@@ -113,7 +113,11 @@ impl<'a> Counts<'a> {
         self.conditions.iter().any(|violation| violation.signature.starts_with(prefix))
     }
 
-    fn observe(&self, script: &Script) -> Observation {
+    fn observe(mut self, script: &Script) -> Observation {
+        if matches!(script.progress, Progress::Backlog(_)) {
+            // The trial ends the producer, and with it the requests in flight.
+            self.failed = 0;
+        }
         // The wait of a consumer that is down or slow on purpose says nothing about the cluster.
         let counts_reads = matches!(script.progress, Progress::All | Progress::WritesAndCommits);
         let wait = if counts_reads { self.write_wait.max(self.read_wait) } else { self.write_wait };
