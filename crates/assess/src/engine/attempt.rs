@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::BUDGET;
 use super::experiment::{Experiment, Outcome, Series, sample};
 use super::runs::Runs;
 use crate::subject::{Remedy, RowSpec, Simulate};
@@ -107,7 +106,7 @@ impl<C: Simulate + Clone> Baseline<'_, C> {
                     wanted.extend(seeds.map(|seeds| (series, seeds)));
                 }
             }
-            let budget = if matches!(step, Step::RequiredSeeds) { u64::MAX } else { BUDGET };
+            let budget = if matches!(step, Step::RequiredSeeds) { u64::MAX } else { runs.budget };
             sample(runs, "fixes", wanted, budget)?;
         }
         let mut outcomes = vec![None; attempts.len()];

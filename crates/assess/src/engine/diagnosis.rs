@@ -11,7 +11,7 @@ use super::experiment::Outcome;
 use super::findings::Causes;
 use super::runs::Runs;
 use super::search::search;
-use super::{BUDGET, table};
+use super::table;
 use crate::subject::{Improve, Remedy, RowSpec, Simulate};
 use crate::{Cell, Effect, Error, Failure};
 
@@ -34,7 +34,7 @@ pub(super) fn diagnose<C: Simulate + Improve + Clone>(
         }
         baseline.fixes.extend(fixes);
         let (fixed, label) = (baseline.cluster_after(&[]), baseline.label(&[]));
-        table = table::fill(runs, &fixed, rows, to_repeat, &label, BUDGET)?;
+        table = table::fill(runs, &fixed, rows, to_repeat, &label, runs.budget)?;
     }
     Ok(causes)
 }

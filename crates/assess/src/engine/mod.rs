@@ -17,19 +17,22 @@ use self::runs::Runs;
 use crate::subject::{Describe, Improve, RowSpec, Simulate};
 use crate::{Assessment, Error, Failure, Row, Runner};
 
-/// The number of events in all runs after which a scenario gets only the seeds that it must have.
-const BUDGET: u64 = 40_000_000;
-/// The part of [`BUDGET`] that the table may use.
-const TABLE_BUDGET: u64 = BUDGET / 2;
+/// The number of events in all runs after which a scenario gets only the seeds that it must have. A million events take
+/// about five seconds of CPU time.
+const BUDGET: u64 = 5_500_000;
+/// The budget of a table with more than [`FEW_ROWS`] rows, whose runs have more events.
+const LARGE_BUDGET: u64 = 11_000_000;
+const FEW_ROWS: usize = 12;
 
 pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
     deployment: &Deployment,
     cluster: &C,
     runner: &mut dyn Runner,
 ) -> Result<Assessment, Error> {
-    let mut runs = Runs::new(runner);
     let rows = cluster.rows();
-    let outcomes = table::fill(&mut runs, cluster, &rows, Failure::ALL, "", TABLE_BUDGET)?;
+    let budget = if rows.len() > FEW_ROWS { LARGE_BUDGET } else { BUDGET };
+    let mut runs = Runs::new(runner, budget);
+    let outcomes = table::fill(&mut runs, cluster, &rows, Failure::ALL, "", budget / 2)?;
     let table: Vec<Row> = rows.iter().zip(&outcomes).map(|(row, outcomes)| table_row(row, outcomes)).collect();
     let mut causes = diagnosis::diagnose(&mut runs, cluster, &rows, outcomes)?;
     side_effects::check(&mut runs, cluster, &rows, &table, &mut causes)?;

@@ -14,11 +14,13 @@ pub(super) struct Runs<'a> {
     /// The results by scenario name and seed.
     results: BTreeMap<(String, u64), RunResult>,
     events: u64,
+    /// The number of events after which a scenario gets only the seeds that it must have.
+    pub budget: u64,
 }
 
 impl<'a> Runs<'a> {
-    pub fn new(runner: &'a mut dyn Runner) -> Self {
-        Runs { runner, scenarios: BTreeMap::new(), names: BTreeSet::new(), results: BTreeMap::new(), events: 0 }
+    pub fn new(runner: &'a mut dyn Runner, budget: u64) -> Self {
+        Runs { runner, scenarios: BTreeMap::new(), names: BTreeSet::new(), results: BTreeMap::new(), events: 0, budget }
     }
 
     /// The number of runs so far.

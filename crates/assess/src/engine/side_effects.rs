@@ -1,6 +1,5 @@
 //! Checks that a fix does not make the crash of one broker worse, as `min.insync.replicas=2` does with two replicas.
 
-use super::BUDGET;
 use super::attempt::Baseline;
 use super::experiment::{Experiment, sample};
 use super::findings::Causes;
@@ -16,7 +15,7 @@ pub(super) fn check<C: Simulate + Clone>(
     table: &[Row],
     causes: &mut Causes<C>,
 ) -> Result<(), Error> {
-    if runs.events() >= BUDGET {
+    if runs.events() >= runs.budget {
         return Ok(());
     }
     let baseline = Baseline { original: cluster, rows, fixes: Vec::new() };
@@ -35,7 +34,7 @@ pub(super) fn check<C: Simulate + Clone>(
         }
     }
     let all = experiments.iter_mut().flat_map(|experiment| &mut experiment.series);
-    sample(runs, "side effects of fixes", all.map(|series| (series, 1)), BUDGET)?;
+    sample(runs, "side effects of fixes", all.map(|series| (series, 1)), runs.budget)?;
     for (cause, experiment) in checked.into_iter().zip(experiments) {
         cause.side_effect = experiment.outcome(0).map(|it| it.cell).filter(|cell| cell.effect >= Effect::Stops);
     }
