@@ -40,6 +40,15 @@ pub(super) fn read(input: &Input, reader: &mut Reader<'_>) -> Result<(), Message
         }
     }
     definitions.queues = list(&root, "queues")?.iter().map(queue).collect::<Result<_, _>>()?;
+    for entry in list(&root, "queues")? {
+        if let Some(kind) = get(entry, "type").filter(|kind| kind.text() == Some("quorum"))
+            && entry.path(&["arguments", "x-queue-type"]).is_none()
+        {
+            let text = "this queue is simulated as a quorum queue, but an import takes the type from its arguments";
+            let message = Message::new(kind.location.clone(), text);
+            reader.warnings.push(message.help("add \"x-queue-type\": \"quorum\" to the arguments"));
+        }
+    }
     definitions.queues_site = get(&root, "queues").map(|queues| addition(queues, "{value}"));
     definitions.exchanges = list(&root, "exchanges")?.iter().map(exchange).collect::<Result<_, _>>()?;
     definitions.bindings = list(&root, "bindings")?.iter().map(binding).collect::<Result<_, _>>()?;
@@ -113,7 +122,9 @@ fn queue(entry: &Node) -> Result<PartQueue, Message> {
     let flag = |key: &str, default: bool| {
         let site = addition(entry, &format!("\"{key}\": {{value}}"));
         let given = scalar(entry, key, "true or false", |text| text.parse().ok())?;
-        Ok::<_, Message>(given.unwrap_or_else(|| Sourced::default_of(default, "RabbitMQ").with_site(Some(site))))
+        Ok::<_, Message>(
+            given.unwrap_or_else(|| Sourced::assumed(default, "the queue does not say").with_site(Some(site))),
+        )
     };
     let mut kind = text(entry, "type")?.map(|kind| kind.with_site(None));
     let site = addition(entry, "\"arguments\": { \"{name}\": {value} }");
