@@ -4,13 +4,14 @@ use super::commands::options;
 use super::container::Container;
 use super::environment::{self, matters};
 use super::images::{Image, SAMPLE, Vendor};
+use super::service::Service;
 use super::source;
 use super::variables::UNKNOWN;
 use crate::formats::properties::lines;
 use crate::kafka::Role;
 use crate::kafka::quorum::{ROLES, ZOOKEEPER_CONNECT};
 use crate::reader::Reader;
-use crate::{EditKind, EditSite, Location, Message, Settings, Sourced};
+use crate::{EditKind, EditSite, Message, Origin, Settings, Sourced};
 
 /// The settings of Kafka's sample file for one KRaft node, beyond [`SAMPLE`].
 const SINGLE_NODE: [(&str, &str); 3] =
@@ -49,19 +50,25 @@ pub(super) fn settings(container: &Container, image: &Image, reader: &mut Reader
 fn of_image(container: &Container, image: &Image, reader: &mut Reader<'_>) -> Result<Settings, Message> {
     let mut mounted = None;
     for path in image.settings_files {
-        mounted = mounted.or(mounted_file(container, path, reader)?);
+        mounted = mounted.or(mounted_file(container, path, reader)?.map(|settings| (path, settings)));
     }
     if mounted.is_none() {
         report_ignored_file(container, image, reader);
     }
     let mut settings = match mounted {
-        Some(settings) if image.vendor == Vendor::Bitnami => {
+        // Bitnami's image leaves a file in its own volume as it is, and edits one in Kafka's folder.
+        Some((path, settings)) if path.starts_with("/bitnami") => {
             report_ignored_environment(container, image, &settings, "a mounted server.properties", reader);
             return Ok(settings);
         }
-        Some(settings) => Settings { site: None, ..settings },
+        Some((_, settings)) => Settings { site: None, ..settings },
         None => defaults(image.defaults, &image.owner()),
     };
+    if Image::of_kafka(&container.service).is_none() {
+        for entry in settings.entries.values_mut().filter(|entry| entry.origin.location().is_none()) {
+            entry.origin = Origin::Assumed("the image takes the variables of Bitnami's".to_owned());
+        }
+    }
     environment::apply(&container.service, image, &mut settings)?;
     // Apache's image uses its own file only if it is given no setting at all.
     if image.vendor == Vendor::Apache && settings.entries.is_empty() {
@@ -154,7 +161,12 @@ fn report_ignored_environment(
 }
 
 /// The role that a node's settings give it.
-pub(super) fn role(settings: &Settings, name: &str, location: &Location) -> Result<Role, Message> {
+pub(super) fn role(settings: &Settings, service: &Service) -> Result<Role, Message> {
+    let Service { name, location, .. } = service;
+    let help = match Image::of_kafka(service) {
+        Some(_) => "Kafka needs one of them: check the names of the variables against the image's documentation",
+        None => "the image is not known: assess the server.properties of the running container instead",
+    };
     let given = |name| settings.get(name).filter(|entry| !entry.value.is_empty());
     let Some(roles) = given(ROLES) else {
         return given(ZOOKEEPER_CONNECT).map(|_| Role::Broker).ok_or_else(|| {
@@ -162,7 +174,7 @@ pub(super) fn role(settings: &Settings, name: &str, location: &Location) -> Resu
                 location.clone(),
                 format!("the service `{name}` sets neither process.roles nor {ZOOKEEPER_CONNECT}"),
             )
-            .help("Kafka needs one of them: check the names of the variables against the image's documentation")
+            .help(help)
         });
     };
     let mut names: Vec<String> = roles.value.split(',').map(|role| role.trim().to_ascii_lowercase()).collect();

@@ -59,9 +59,9 @@ impl Commands {
         })
     }
 
-    /// Whether any word of any command ends with this text.
-    pub fn mention(&self, suffix: &str) -> bool {
-        self.list.iter().flatten().any(|argument| argument.text.ends_with(suffix))
+    /// Whether the last command calls one of these programs.
+    pub fn end_with(&self, programs: &[&str]) -> bool {
+        self.list.last().is_some_and(|last| last.iter().any(|argument| programs.contains(&program(&argument.text))))
     }
 }
 
@@ -96,16 +96,17 @@ impl<'a> Locator<'a> {
 
     /// Advances to the next occurrence of `word` outside a comment, if the word is an option.
     fn find(&mut self, word: &str) -> Location {
-        let option = word.split('=').next().filter(|it| it.starts_with("--") && !it.contains(UNKNOWN));
+        let option = word.split('=').next().filter(|it| it.len() > 2 && it.starts_with("--") && !it.contains(UNKNOWN));
         let Some(option) = option else { return self.location.clone() };
-        let (text, mut line) = (std::mem::take(&mut self.rest), self.location.line);
-        let mut start = 0;
-        for content in text.split_inclusive('\n') {
-            if let Some(index) = content.find(option).filter(|_| !content.trim_start().starts_with('#')) {
-                (self.rest, self.location) = (&text[start + index + option.len()..], self.file.at(line));
+        let (mut line, mut is_comment) = (self.location.line, self.rest.trim_start_matches(' ').starts_with('#'));
+        while let Some((skipped, rest)) = std::mem::take(&mut self.rest).split_once(option) {
+            self.rest = rest;
+            line += skipped.matches('\n').count();
+            is_comment = skipped.rsplit_once('\n').map_or(is_comment, |(_, start)| start.trim_start().starts_with('#'));
+            if !is_comment {
+                self.location = self.file.at(line);
                 break;
             }
-            (start, line) = (start + content.len(), line + 1);
         }
         self.location.clone()
     }
@@ -131,16 +132,17 @@ impl Interpreter<'_, '_> {
             return self.run_script(&script.text, locator.clone(), depth + 1);
         }
         let called = arguments.iter().find(|it| !is_shell(it) && !it.text.starts_with('-') && it.text != "source");
-        if let Some(called) = called
-            && let Some((path, mount)) = self.service.mounts.host_file(&called.text)
-            && (mount.is_file || called.text.ends_with(".sh"))
-        {
+        let script = called.and_then(|called| {
+            let (path, mount) = self.service.mounts.host_file(&called.text)?;
+            (mount.is_file || called.text.ends_with(".sh")).then_some((path, mount))
+        });
+        self.commands.list.push(arguments);
+        if let Some((path, mount)) = script {
             match source::require(&path, "shell script", &mount.location, self.reader) {
                 Ok(file) => self.run_script(&file.text, Locator::new(&file, 1), depth + 1)?,
                 Err(error) => self.commands.unread.push(error),
             }
         }
-        self.commands.list.push(arguments);
         Ok(())
     }
 
@@ -176,7 +178,7 @@ impl Interpreter<'_, '_> {
                     }
                 }
                 ["read", ref names @ ..] => names.iter().for_each(|name| _ = self.variables.remove(*name)),
-                [] | ["echo" | "printf" | "chmod", ..] => {}
+                [] | ["echo" | "printf" | "chmod" | "done" | "fi" | "exit" | "wait", ..] => {}
                 [word] if word[name_length(word)..].starts_with('=') => {
                     let (name, value) = word.split_at(name_length(word));
                     self.variables.insert(name.to_owned(), value[1..].to_owned());

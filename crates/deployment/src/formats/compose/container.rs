@@ -2,14 +2,16 @@
 
 use super::commands::Commands;
 use super::images::{self, BITNAMI, Image, UNKNOWN_IMAGE, UNKNOWN_ZOOKEEPER, Vendor};
-use super::service::Service;
+use super::service::{CommandLine, Service};
 use crate::Message;
 use crate::reader::Reader;
 
 /// The scripts with which the images configure Kafka from the environment.
 const IMAGE_SCRIPTS: [&str; 5] =
     ["/docker/run", "/docker/configure", "kafka/run.sh", "kafka/setup.sh", "start-kafka.sh"];
-/// The programs that a container runs if it uses a broker's image only for the tools in it.
+/// A link to `kafka/run.sh` in Bitnami's image.
+const BITNAMI_SCRIPT: &str = "/run.sh";
+/// The programs with which a container ends if it uses a broker's image only for the tools in it.
 const TOOLS: [&str; 9] = [
     "kafka-topics",
     "kafka-configs",
@@ -39,13 +41,9 @@ pub(super) struct Container {
 impl Container {
     pub fn new(mut service: Service, reader: &mut Reader<'_>) -> Result<Container, Message> {
         let missing_file = service.load_env_files(reader);
-        let mentions_tool = [&service.entrypoint, &service.command]
-            .into_iter()
-            .flatten()
-            .flat_map(|line| &line.words)
-            .any(|word| word.contains("kafka-"));
+        let calls_tool = |line: &CommandLine| line.words.iter().any(|word| word.contains("kafka-"));
         let has_tools = images::name(&service).contains("kafka") || Image::of_kafka(&service).is_some();
-        let uses_kafka = has_tools || mentions_tool;
+        let uses_kafka = has_tools || [&service.entrypoint, &service.command].into_iter().flatten().any(calls_tool);
         let commands = if uses_kafka { Commands::of(&service, reader)? } else { Commands::default() };
         reader.warnings.extend(commands.unread.iter().cloned());
         let mut container = Container { service, program: Program::Other, commands };
@@ -64,7 +62,8 @@ impl Container {
     }
 
     fn runs_image_script(&self) -> bool {
-        IMAGE_SCRIPTS.iter().any(|script| self.commands.mention(script))
+        let mut words = self.commands.list.iter().flatten().map(|argument| argument.text.as_str());
+        words.any(|word| word == BITNAMI_SCRIPT || IMAGE_SCRIPTS.iter().any(|script| word.ends_with(script)))
     }
 
     fn recognise(&self, reader: &mut Reader<'_>) -> Program {
@@ -96,7 +95,7 @@ impl Container {
             has_broker_environment && (known.is_some() || may_be_broker || has("KAFKA_BROKER_ID"));
         match service.command.as_ref().or(service.entrypoint.as_ref()) {
             None if known.is_some() || has_broker_environment || name == "kafka" => Program::Kafka(image),
-            Some(line) if has_broker_environment && !TOOLS.into_iter().any(runs) => {
+            Some(line) if has_broker_environment && !commands.end_with(&TOOLS) => {
                 if image.vendor != Vendor::Unknown {
                     let text = "this command is assumed to start the broker as the image's own script does";
                     reader.warnings.push(Message::new(line.location.clone(), text));

@@ -14,9 +14,11 @@ const NODE_SETTINGS: [&str; 7] =
 /// The lists of hosts. An unresolved host in them changes no result.
 const HOST_LISTS: [&str; 3] = [VOTERS, BOOTSTRAP_SERVERS, ZOOKEEPER_CONNECT];
 
-/// The beginnings of the names, after `KAFKA_`, that configure the JVM, logging or a script.
-const NOT_SETTINGS: [&str; 10] =
-    ["VERSION", "HOME", "JMX_", "LOG4J_", "TOOLS_LOG4J_", "CREATE_TOPICS", "REST_", "KRAFT_", "ENABLE_KRAFT", "DEBUG"];
+/// The beginnings of the names, after `KAFKA_`, that configure the JVM, logging, a script or an add-on of Confluent.
+const NOT_SETTINGS: &str = "
+    VERSION HOME DEBUG JMX_ LOG4J_ TOOLS_LOG4J_ CREATE_TOPICS KRAFT_ ENABLE_KRAFT REST_ KAFKA_REST_ CONFLUENT_TELEMETRY_
+    CONFLUENT_REPORTERS_ CONFLUENT_METADATA_ CONFLUENT_SCHEMA_REGISTRY_ CONFLUENT_SECURITY_ CONFLUENT_AUTHORIZER_
+    CONFLUENT_OIDC_ CONFLUENT_CONSUMER_LAG_ CONFLUENT_BALANCER_TOPIC_ CONFLUENT_CLUSTER_LINK_METADATA_ LDAP_";
 
 /// The settings that Bitnami's image also takes without `CFG_`. Such a variable overrides the one with `CFG_`.
 const BITNAMI_ALIASES: &str = "
@@ -45,7 +47,7 @@ pub(super) fn setting_name(image: &Image, variable: &str) -> Option<String> {
             _ => BITNAMI_ALIASES.split_whitespace().any(|alias| alias == rest).then(|| dotted(rest)),
         },
         (_, Some(_)) => None,
-        _ if rest.ends_with("OPTS") || NOT_SETTINGS.iter().any(|start| rest.starts_with(start)) => None,
+        _ if rest.ends_with("OPTS") || NOT_SETTINGS.split_whitespace().any(|start| rest.starts_with(start)) => None,
         (Vendor::Wurstmeister, None) => Some(dotted(rest)),
         (_, None) => Some(dotted(rest).replace("...", "-").replace("..", "_")),
     }

@@ -6,7 +6,7 @@ use super::container::{Container, Program};
 use super::environment::setting_name;
 use super::images::{self, Image, Vendor};
 use super::service::{Service, Variable};
-use super::storage::Disks;
+use super::storage::{self, Disks};
 use super::{broker, membership, quorum, rabbitmq, topics, zookeeper};
 use crate::kafka::{Node, Part, Role};
 use crate::reader::Reader;
@@ -50,6 +50,8 @@ pub(super) fn read(
             part.topics.extend(topics::from_variable(member.service())?);
         }
     }
+    let disks: Vec<Disks<'_>> = members.iter().map(|member| member.disks(memory_volumes)).collect();
+    reader.warnings.extend(storage::anonymous_volumes(&disks));
     quorum::complete(&mut part.nodes, &members, reader)?;
     let other_hosts: BTreeSet<&String> = others.iter().flat_map(|member| &member.service().hosts).collect();
     let is_elsewhere = |list: &str| membership::hosts(list).any(|host| other_hosts.contains(&host));
@@ -96,7 +98,7 @@ impl<'a> Member<'a> {
         let earlier = reader.ineffective.len();
         let settings = broker::settings(container, image, reader)?;
         let ineffective = reader.ineffective.split_off(earlier);
-        let role = broker::role(&settings, &service.name, &service.location)?;
+        let role = broker::role(&settings, service)?;
         warn_about_image(container, image, reader);
         Ok(Some(Member { container, image, role, settings, replicas, ineffective }))
     }
@@ -105,15 +107,24 @@ impl<'a> Member<'a> {
         &self.container.service
     }
 
+    fn disks<'b>(&'b self, memory_volumes: &'b BTreeSet<String>) -> Disks<'b> {
+        Disks { service: self.service(), image: self.image, role: self.role, settings: &self.settings, memory_volumes }
+    }
+
     /// One node for each of the service's containers.
     fn nodes(&self, memory_volumes: &BTreeSet<String>, reader: &mut Reader<'_>) -> Result<Vec<Node>, Message> {
-        let &Member { image, role, ref settings, ref replicas, .. } = self;
+        let &Member { role, ref settings, ref replicas, .. } = self;
         let service = self.service();
         let id = ["node.id", "broker.id"].iter().find_map(|name| settings.value(name)?.parse().ok());
         if id.is_some() && replicas.value > 1 {
             let text = format!("the replicas of `{}` have the same id, so only one of them can start", service.name);
             let location = replicas.origin.location().unwrap_or(&service.location).clone();
             return Err(Message::new(location, text).help("declare one service for each node"));
+        }
+        if id.is_none() && role == Role::Broker && self.image.vendor == Vendor::Wurstmeister && replicas.site.is_none()
+        {
+            let text = format!("`{}` has no id and may be started with --scale; one broker is simulated", service.name);
+            reader.warnings.push(Message::new(service.location.clone(), text).help("write the number as `scale: N`"));
         }
         let kind = match role {
             Role::Broker | Role::Combined => "brokers",
@@ -131,7 +142,7 @@ impl<'a> Member<'a> {
             id,
             role,
             rack: settings.get("broker.rack").filter(|rack| !rack.value.is_empty()).cloned(),
-            storage: Disks { service, image, role, settings, memory_volumes }.storage(reader),
+            storage: self.disks(memory_volumes).storage(reader),
             settings: settings.clone(),
             count_site: replicas.site.clone().filter(|_| id.is_none() && role == Role::Broker).or(Some(by_services)),
         };

@@ -61,3 +61,16 @@ fn a_mounted_file_is_overridden_by_variables_or_switches_them_off() {
     let confluent = single("confluentinc/cp-kafka:7.7.0", &mount("KAFKA_MIN_INSYNC_REPLICAS", "/etc/kafka"));
     assert_eq!(lines(&compose(&confluent, &file).ineffective), [7]);
 }
+
+#[test]
+fn a_service_with_a_command_is_a_broker_unless_it_ends_with_a_tool() {
+    let commands = [
+        ("kafka-configs.sh --describe; exec /entrypoint.sh /run.sh", Some(0)),
+        ("sleep 5; /custom/start", Some(1)),
+        ("for t in a; do kafka-topics.sh --create --topic a; done; echo created", None),
+    ];
+    for (command, warnings) in commands {
+        let result = try_compose(&single("bitnami/kafka:3.7", &format!("    command: [sh, -c, '{command}']")), &[]);
+        assert_eq!(result.ok().map(|deployment| deployment.warnings.len()), warnings, "{command}");
+    }
+}
