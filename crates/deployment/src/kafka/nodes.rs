@@ -6,7 +6,7 @@ use scenario::limits::NODES;
 
 use super::{Node, Part, Role, Storage, quorum};
 use crate::reader::Reader;
-use crate::{Location, Message, Origin, Settings, Sourced};
+use crate::{EditKind, Location, Message, Origin, Settings, Sourced};
 
 const RACK: &str = "broker.rack";
 /// The number of brokers, and of racks, of a cluster whose size is unknown.
@@ -25,11 +25,7 @@ pub(super) fn complete(whole: &mut Part, reader: &mut Reader<'_>) -> Result<(), 
     }
     check_count(&whole.nodes, &fallback)?;
     add_named_brokers(whole, &fallback)?;
-    for node in whole.nodes.iter_mut().filter(|node| node.role.is_broker()) {
-        if let Some(settings) = node.id.and_then(|id| whole.broker_settings.get(&id)) {
-            node.settings.entries.extend(settings.entries.clone());
-        }
-    }
+    apply_broker_settings(whole);
     if whole.may_have_more_brokers {
         add_implied_brokers(whole);
     }
@@ -46,14 +42,18 @@ pub(crate) fn undescribed_node(name: String, origin: Origin, role: Role) -> Node
     Node { name, origin, id: None, role, rack: None, storage, settings: Settings::default(), count_site: None }
 }
 
-/// The first broker of a well-configured cluster.
+/// The first broker of a well-configured cluster. The settings of a described controller apply to it too.
 fn assumed_broker(whole: &Part) -> Node {
     let reason = "no file describes a broker";
     let mut broker = undescribed_node("broker-1".into(), Origin::Assumed(reason.into()), Role::Broker);
     broker.settings.insert("default.replication.factor", Sourced::assumed(USUAL_COUNT.to_string(), reason));
-    // `kafka-topics --describe` lists the replicas, and also every setting that does not have Kafka's default.
-    if whole.topics.iter().all(|topic| topic.assignment.is_empty()) {
+    // `kafka-topics --describe` lists every setting that does not have Kafka's default.
+    let mut sites = whole.topics.iter().filter_map(|topic| topic.partitions.as_ref()?.site.as_ref());
+    if !sites.any(|site| site.kind == EditKind::Command) {
         broker.settings.insert("min.insync.replicas", Sourced::assumed("2".into(), reason));
+    }
+    if let Some(controller) = whole.nodes.iter().find(|node| node.role == Role::Controller) {
+        broker.settings.extend(controller.settings.clone());
     }
     broker
 }
@@ -103,6 +103,19 @@ fn add_named_brokers(whole: &mut Part, fallback: &Location) -> Result<(), Messag
         }
     }
     Ok(())
+}
+
+/// Applies the settings of single brokers. An assumed broker without any gets the static ones of the first.
+fn apply_broker_settings(whole: &mut Part) {
+    let mut shared = whole.broker_settings.values().next().cloned().unwrap_or_default();
+    let is_static = |entry: &Sourced<String>| entry.site.as_ref().is_some_and(|site| site.kind != EditKind::Command);
+    shared.entries.retain(|name, entry| name != RACK && is_static(entry));
+    for node in whole.nodes.iter_mut().filter(|node| node.role.is_broker()) {
+        let own = node.id.and_then(|id| whole.broker_settings.get(&id));
+        if let Some(settings) = own.or(node.origin.location().is_none().then_some(&shared)) {
+            node.settings.entries.extend(settings.entries.clone());
+        }
+    }
 }
 
 /// Adds brokers until the replication factors can be met, since the cluster presumably works.

@@ -16,7 +16,7 @@ pub(super) fn part(
     warnings: &mut Vec<Message>,
 ) -> Result<Part, Message> {
     for (_, settings) in servers.iter().chain(members) {
-        warnings.extend(temporary_directory(settings));
+        warnings.extend(temporary_directory(settings).into_iter().chain(incomplete_quorum(settings)));
     }
     let mut nodes =
         servers.into_iter().map(|(input, settings)| server(input, settings)).collect::<Result<Vec<_>, _>>()?;
@@ -114,4 +114,12 @@ fn temporary_directory(settings: &Settings) -> Option<Message> {
         let text = format!("`{name}` is below /tmp, which many systems empty at a reboot; it is simulated as a disk");
         Some(Message::new(entry.origin.location()?.clone(), text).help("use a directory such as /var/lib/kafka"))
     })
+}
+
+/// Warns of a dynamic quorum that is simulated with fewer than three controllers because the file lists no more.
+fn incomplete_quorum(settings: &Settings) -> Option<Message> {
+    let is_short = |list: &&Sourced<String>| (1..3).contains(&quorum::items(&list.value).count());
+    let list = settings.get(BOOTSTRAP_SERVERS).filter(is_short).filter(|_| settings.get(VOTERS).is_none())?;
+    let text = format!("`{BOOTSTRAP_SERVERS}` need not list all controllers, so the cluster may have more");
+    Some(Message::new(list.origin.location()?.clone(), text).help("list them all, or name the file of each"))
 }

@@ -5,7 +5,8 @@ use crate::kafka::{Part, PartTopic};
 use crate::{EditKind, EditSite, Input, Location, Origin, Settings, Sourced};
 
 /// The settings for which Kafka's default is kept too, because another value is assumed if no file gives one.
-const OTHERWISE_ASSUMED: [&str; 2] = ["min.insync.replicas", "default.replication.factor"];
+const OTHERWISE_ASSUMED: [&str; 3] =
+    ["min.insync.replicas", "default.replication.factor", "inter.broker.protocol.version"];
 
 /// The owner of the settings below a header.
 pub(super) enum Entity {
