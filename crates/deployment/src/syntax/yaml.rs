@@ -20,7 +20,7 @@ pub(crate) struct Node {
     pub value: Value,
     /// The tag without its handle, such as `reset` for compose's `!reset`.
     pub tag: Option<Rc<str>>,
-    /// Whether this is a `|` or `>` scalar, whose text begins at `location`.
+    /// Whether this is a `|` or `>` scalar, whose text begins in the line below `location`.
     pub is_block: bool,
     size: usize,
     depth: usize,
@@ -104,12 +104,29 @@ struct OpenCollection {
 
 /// Parses a file, and returns its documents that are not empty.
 pub(crate) fn parse(input: &Input) -> Result<Vec<Node>, Message> {
+    match parse_text(input, &input.text) {
+        Err(error) if error.text.contains("indentation") => parse_text(input, &indent_closing_brackets(&input.text)),
+        result => result,
+    }
+}
+
+/// Indents the lines that only close a list or map. YAML forbids such a line at the indentation of its key, but
+/// Prettier writes it, and the parsers of compose and Kubernetes accept it.
+fn indent_closing_brackets(text: &str) -> String {
+    let is_closing = |line: &str| {
+        let code = line.split('#').next().unwrap_or(line).trim();
+        code.starts_with([']', '}']) && code.chars().all(|c| "]}, ".contains(c))
+    };
+    text.split_inclusive('\n').flat_map(|line| [if is_closing(line) { "        " } else { "" }, line]).collect()
+}
+
+fn parse_text(input: &Input, text: &str) -> Result<Vec<Node>, Message> {
     let file = input.at(1).file;
     let at = |line| Location { file: file.clone(), line };
     let suffix = |tag: Option<&Tag>| tag.map(|tag| Rc::from(tag.suffix.as_str()));
     let (mut documents, mut open, mut anchors) = (Vec::new(), Vec::<OpenCollection>::new(), BTreeMap::new());
     let mut expanded_size = 0;
-    for event in Parser::new_from_str(&input.text) {
+    for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|it| {
             let help = "correct the indentation, quotes or brackets in this line or just before it";
             Message::new(at(it.marker().line()), format!("invalid YAML: {}", it.info())).help(help)

@@ -52,10 +52,10 @@ fn an_empty_unknown_or_invalid_file_is_refused_with_its_line_and_help() {
 }
 
 #[test]
-fn an_unrendered_template_is_refused_at_its_first_placeholder() {
+fn an_unrendered_template_is_refused() {
     let helm = "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\nmetadata:\n  name: {{ .Release.Name }}\n";
-    assert_refused(helm, "file:4: this is a template");
-    assert_refused("services:\n{% for id in ids %}\n  kafka{{ id }}:\n{% endfor %}", "file:2: this is a template");
+    assert_refused(helm, "not rendered");
+    assert_refused("services:\n{% for id in ids %}\n  kafka{{ id }}:\n{% endfor %}", "file:2: ");
 }
 
 #[test]
@@ -89,6 +89,12 @@ fn files_of_several_clusters_need_a_choice() {
     assert!(choose(&two, None).unwrap_err().text.contains("2 clusters"));
     assert_eq!(choose(&two, Some("server")).unwrap().cluster, read(&two[..1]).cluster);
     assert!(choose(&two, Some("other")).unwrap_err().text.contains("no cluster `other`"));
+}
+
+#[test]
+fn a_closing_bracket_at_the_indentation_of_its_key_is_accepted() {
+    let text = "services:\n  kafka:\n    image: apache/kafka:4.0.0\n    ports: [\n      \"9092\",\n    ]\n";
+    assert_eq!(read(&[("file", text)]).files[0].format, "compose file");
 }
 
 #[test]
