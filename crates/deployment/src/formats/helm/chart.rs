@@ -153,7 +153,7 @@ impl Chart {
         let version =
             KAFKA_VERSIONS.iter().find(|(first, _)| self.major >= *first).map_or("", |(_, version)| version).to_owned();
         match self.is_assumed || values.find(&["image", "tag"]).is_some() {
-            true => Sourced::assumed(version, format!("{} comes with it", self.title())),
+            true => Sourced::assumed(version, format!("version {} of the chart comes with it", self.major)),
             false => Sourced::default_of(version, self.title()),
         }
     }
@@ -218,8 +218,10 @@ fn guess(values: &Values) -> Result<(u32, Option<Path>), Message> {
     let Some(path) = old_key.or(before_32).filter(|_| !has_kafka_4) else { return Ok((32, None)) };
     let uses_zookeeper = values.is_on(&["zookeeper", "enabled"], values.find(&["zookeeper"]).is_some())?
         || values.find(&["externalZookeeper", "servers"]).is_some();
-    Ok(match values.find(&["kraft", "enabled"]) {
-        None if uses_zookeeper || tag_before([3, 4]).is_some() => (21, Some(path)),
-        _ => (23, Some(path)),
-    })
+    // From version 22, ZooKeeper needs both switches.
+    let is_before_22 = match values.switch(&["kraft", "enabled"])? {
+        Some((is_on, _)) => !is_on && values.find(&["zookeeper", "enabled"]).is_none(),
+        None => uses_zookeeper || tag_before([3, 4]).is_some(),
+    };
+    Ok((if is_before_22 { 21 } else { 23 }, Some(path)))
 }

@@ -25,6 +25,9 @@ const KEYS: &str = "advertisedListeners affinity allowEveryoneIfNoAclFound allow
 /// Keys of `helm create` and of other charts for Kafka, which Bitnami's has never had.
 const FOREIGN_KEYS: [&str; 6] = ["configurationOverrides", "env", "imagePullSecrets", "imageTag", "ingress", "storage"];
 
+/// Paths that identify the chart, whatever other keys a file has.
+const UNIQUE_PATHS: [&str; 3] = ["controller.controllerOnly", "extraConfigYaml", "listeners.interbroker.protocol"];
+
 /// Parts of the names of settings that only Kafka has.
 const SETTING_WORDS: [&str; 5] =
     ["replication.factor", "min.insync", "num.partitions", "log.retention", "auto.create.topics"];
@@ -35,7 +38,8 @@ pub(super) fn recognises(file: &File<'_>) -> bool {
     file.yaml().unwrap_or_default().iter().any(|document| {
         let nested = section(document);
         let values = nested.map_or(document, |entry| &entry.node);
-        has_keys_of_chart(values) && (!file.input.is_from_folder || has_signature(values, nested.is_some()))
+        UNIQUE_PATHS.iter().any(|path| has_path(values, path))
+            || (has_keys_of_chart(values) && (!file.input.is_from_folder || has_signature(values, nested.is_some())))
     })
 }
 
@@ -46,13 +50,17 @@ fn has_keys_of_chart(values: &Node) -> bool {
     known > 0 && 3 * known >= 2 * values.entries().len() && FOREIGN_KEYS.iter().all(|key| values.get(key).is_none())
 }
 
+fn has_path(values: &Node, path: &str) -> bool {
+    find(values, &path.split('.').collect::<Vec<_>>()).is_some()
+}
+
 fn is_chart_setting(entry: &Entry) -> bool {
     CHART_SETTINGS.iter().any(|setting| setting.key == &*entry.key)
 }
 
 /// Whether the values have a key that charts for other products lack. Below `kafka:`, less specific keys suffice.
 pub(super) fn has_signature(values: &Node, is_nested: bool) -> bool {
-    let has = |path: &str| find(values, &path.split('.').collect::<Vec<_>>()).is_some();
+    let has = |path| has_path(values, path);
     let repository = values.path(&["image", "repository"]).and_then(Node::text).unwrap_or_default();
     let scopes = || [Some(values), values.get("controller"), values.get("broker")].into_iter().flatten();
     let settings =
@@ -61,12 +69,9 @@ pub(super) fn has_signature(values: &Node, is_nested: bool) -> bool {
     let own = [
         "kraft.enabled",
         "kraftVersion",
-        "extraConfigYaml",
         "brokerRackAssignment",
         "brokerRackAwareness",
-        "controller.controllerOnly",
         "listeners.client.protocol",
-        "listeners.interbroker.protocol",
         "provisioning.topics",
     ];
     let shared = [
@@ -76,7 +81,7 @@ pub(super) fn has_signature(values: &Node, is_nested: bool) -> bool {
         "zookeeper.replicaCount",
         "externalZookeeper",
     ];
-    own.into_iter().any(has)
+    own.into_iter().chain(UNIQUE_PATHS).any(has)
         || (is_nested && shared.into_iter().any(has))
         || (has("controller.replicaCount") && has("broker.replicaCount"))
         || (repository.contains("bitnami") && repository.ends_with("/kafka"))

@@ -10,6 +10,8 @@ use crate::{Message, Settings, Sourced};
 
 const POOLS_ANNOTATION: &str = "strimzi.io/node-pools";
 const KRAFT_ANNOTATION: &str = "strimzi.io/kraft";
+/// One pool for each broker and each controller of the largest cluster.
+const MAX_POOLS: usize = 2 * scenario::limits::NODES as usize;
 
 /// Reads a cluster without its topics.
 pub(super) fn read(kafka: Option<&Resource>, pools: &[&Resource], reader: &mut Reader<'_>) -> Result<Part, Message> {
@@ -22,6 +24,10 @@ pub(super) fn read(kafka: Option<&Resource>, pools: &[&Resource], reader: &mut R
     let settings = config::read(kafka, &mut reader.ineffective)?;
     let mut groups = Vec::new();
     if uses_pools(kafka, pools, reader)? {
+        if let Some(excess) = pools.get(MAX_POOLS) {
+            let text = format!("the cluster has more than the limit of {MAX_POOLS} node pools");
+            return Err(Message::new(excess.location.clone(), text));
+        }
         for pool in pools {
             groups.push(read_pool(pool, &settings, reader)?);
         }

@@ -17,6 +17,9 @@ use crate::{Message, Origin, Sourced};
 
 pub(super) const FORMAT: Format = Format { name: "Strimzi manifest", recognises: resource::recognises, read };
 
+/// Each resource is compared with each cluster.
+const MAX_CLUSTERS: usize = 100;
+
 /// The resources of one cluster.
 struct Members<'a> {
     /// The name for `--cluster`.
@@ -30,6 +33,10 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     let resources = resource::collect(files, &mut reader.skipped)?;
     let (kafkas, dependents): (Vec<_>, Vec<_>) = resources.iter().partition(|it| it.kind == Kind::Kafka);
     let mut clusters = if kafkas.is_empty() { clusters_of_labels(&dependents) } else { clusters_of_kafkas(&kafkas)? };
+    if clusters.len() > MAX_CLUSTERS {
+        let text = format!("the files describe more than the limit of {MAX_CLUSTERS} clusters");
+        return Err(Message::new(files[0].input.at(1), text).help("name only the files of one cluster"));
+    }
     for resource in dependents {
         match clusters.iter_mut().find(|cluster| cluster.owns(resource)) {
             Some(cluster) if resource.kind == Kind::Pool => cluster.pools.push(resource),

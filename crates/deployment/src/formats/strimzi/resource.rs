@@ -171,17 +171,20 @@ pub(super) fn collect(files: &[File<'_>], skipped: &mut Vec<Message>) -> Result<
 
 /// Refuses two definitions of one resource, since the order in which they are applied is unknown.
 pub(super) fn check_unique(resources: &[&Resource]) -> Result<(), Message> {
-    let mut seen: BTreeMap<&str, Vec<&Resource>> = BTreeMap::new();
+    let mut seen: BTreeMap<&str, BTreeMap<Option<&str>, &Resource>> = BTreeMap::new();
     for resource in resources {
         let namesakes = seen.entry(&resource.name).or_default();
-        let is_same =
-            |other: &&&Resource| other.namespace.as_ref().zip(resource.namespace.as_ref()).is_none_or(|(a, b)| a == b);
-        if let Some(first) = namesakes.iter().find(is_same) {
+        // A resource without a namespace may be applied to any.
+        let first = match resource.namespace.as_deref() {
+            Some(namespace) => namesakes.get(&Some(namespace)).or(namesakes.get(&None)),
+            None => namesakes.values().next(),
+        };
+        if let Some(first) = first {
             let text = format!("{} is also defined at {}", resource.title(), first.location);
             let help = "name only one of the two; for overlays, assess the output of `kubectl kustomize`";
             return Err(Message::new(resource.location.clone(), text).help(help));
         }
-        namesakes.push(resource);
+        namesakes.insert(resource.namespace.as_deref(), resource);
     }
     Ok(())
 }
