@@ -125,6 +125,7 @@ fn a_binding_of_spring_cloud_stream_has_the_binders_defaults() {
 spring.cloud.stream:
   kafka.binder.configuration.max.poll.records: 7
   kafka.bindings.pay-in-0.consumer.configuration.max.poll.records: 9
+  kafka.default.producer.batch-timeout: 30
   bindings:
     pay-in-0: {destination: orders, group: pay, consumer.concurrency: 2}
     pay-out-0.destination: payments
@@ -133,6 +134,7 @@ spring.cloud.stream:
     let (producer, consumer) = (producer(&deployment), consumer(&deployment));
     assert_eq!(producer.settings.get("acks").unwrap().origin, Origin::Default("Spring Cloud Stream".into()));
     assert_eq!((kafka(&deployment).producers.len(), &*producer.topics[0]), (1, "payments"));
+    assert_settings(producer, &[("acks", "1"), ("linger.ms", "30")]);
     assert_settings(consumer, &[("max.poll.records", "9"), ("auto.offset.reset", "earliest"), ("group.id", "pay")]);
     assert_eq!((&deployment.ineffective, consumer.members.as_ref().unwrap().value), (&Vec::new(), 2));
 }

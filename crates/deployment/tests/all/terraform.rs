@@ -160,6 +160,7 @@ fn deep_or_exploding_input_is_refused() {
             let _ = partitions(&nested(open, close, count));
         }
     }
+    assert!(partitions(&format!("[1]{}", "[*]".repeat(20_000))).unwrap_err().text.contains("limit"));
     let loops = nested("[for n in range(1000) : ", "]", 4);
     assert!(partitions(&format!("length({loops})")).unwrap_err().text.contains("limit"));
     let topic = "resource \"kafka_topic\" \"t\" {\n count = local.a0\n name = \"t\"\n}\n";

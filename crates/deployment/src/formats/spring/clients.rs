@@ -21,7 +21,9 @@ pub(super) fn read(
         entries.min_by_key(|entry| &entry.location)
     };
     let (producer, consumer) = match (first(&[".producer", ".template"]), first(&[".consumer", ".listener"])) {
-        (None, None) if first(&[".streams"]).is_none() => (first(&[""]), first(&[""])),
+        (None, None) if first(&[".streams"]).or(environment.below("spring.cloud.stream").next()).is_none() => {
+            (first(&[""]), first(&[""]))
+        }
         signs => signs,
     };
     if let Some(entry) = producer {

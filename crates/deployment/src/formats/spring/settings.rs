@@ -25,6 +25,7 @@ impl<'a, 'b> Keys<'a, 'b> {
     pub fn new(environment: &'b Environment<'a>, scope: Scope) -> Keys<'a, 'b> {
         let mut keys = Keys { environment, scope, keys: Vec::new() };
         keys.add_shared_map("spring.kafka.properties");
+        // The name of the common map gives these keys a lower precedence than the typed ones.
         keys.keys.iter_mut().for_each(|(_, name, _)| *name = name.replacen(&format!(".{}", scope.name()), "", 1));
         let (own, map) =
             (format!("spring.kafka.{}", scope.name()), format!("spring.kafka.{}.properties", scope.name()));
@@ -33,6 +34,11 @@ impl<'a, 'b> Keys<'a, 'b> {
         keys.keys.extend(typed.map(|entry| (entry, entry.relaxed.clone(), None)));
         keys.add_map(&map);
         keys
+    }
+
+    /// Adds an entry that gives the setting `name` only if no other key does.
+    pub fn add_fallback(&mut self, entry: &'a Entry, name: &'a str) {
+        self.keys.insert(0, (entry, format!("spring.kafka.properties.{name}"), Some(name)));
     }
 
     /// Adds a map with Kafka's names.

@@ -17,6 +17,13 @@ const OWNER: &str = "Spring Cloud Stream";
 /// The maximum number of bindings of an application. Each repeats the binder's settings.
 const MAX_BINDINGS: usize = 200;
 
+/// The keys of a binding that stand for a producer's setting.
+const PRODUCER_KEYS: [(&str, &str); 3] = [
+    ("producer.batch-timeout", "linger.ms"),
+    ("producer.buffer-size", "batch.size"),
+    ("producer.compression-type", "compression.type"),
+];
+
 /// Adds a client for each binding to Kafka. Returns whether there is one.
 pub(super) fn read(
     environment: &Environment<'_>,
@@ -37,7 +44,12 @@ pub(super) fn read(
     }
     for (name, entry) in bindings.into_values() {
         let binding = Binding { environment, name, entry };
-        let Some(binders) = binding.binder_prefixes()? else { continue };
+        let Some(binders) = binding.binder_prefixes()? else {
+            let message =
+                Message::new(entry.location.clone(), "this binding is left out: no key ties it to the Kafka binder");
+            reader.skipped.push(message.help("if it uses Kafka, set `spring.cloud.stream.default-binder` to kafka"));
+            continue;
+        };
         let name = format!("{application}-{name}");
         match binding.scope() {
             Some(Scope::Producer) => part.producers.push(binding.client(&name, Scope::Producer, &binders, reader)?),
@@ -75,6 +87,9 @@ impl Binding<'_, '_> {
     fn binder_prefixes(&self) -> Result<Option<Vec<String>>, Message> {
         let environment = self.environment;
         let has = |prefix: &str| environment.below(prefix).next().is_some();
+        if has(&format!("{ROOT}.kafka.streams.bindings.{}", self.name)) {
+            return Ok(None);
+        }
         let common = format!("{ROOT}.kafka.binder");
         let named = environment.value(&self.key("", "binder"))?;
         let named = named.or(environment.value(&format!("{ROOT}.default-binder"))?).map(|name| name.value);
@@ -117,8 +132,8 @@ impl Binding<'_, '_> {
         binders.iter().for_each(|binder| keys.add_shared_map(&format!("{binder}.configuration")));
         binders.iter().for_each(|binder| keys.add_map(&format!("{binder}.{side}-properties")));
         // With transactions, all bindings share one producer, and their own producer settings are ignored.
-        let is_transactional = binder_value("transaction.transaction-id-prefix").transpose();
-        let is_transactional = is_transactional.is_some() && scope == Scope::Producer;
+        let is_transactional =
+            scope == Scope::Producer && binder_value("transaction.transaction-id-prefix") != Ok(None);
         let own_map = if is_transactional {
             format!("{}.transaction.producer.configuration", binders[0])
         } else {
@@ -126,6 +141,11 @@ impl Binding<'_, '_> {
             format!("{ROOT}.kafka.bindings.{}.{side}.configuration", self.name)
         };
         keys.add_map(&own_map);
+        for (key, name) in PRODUCER_KEYS.into_iter().filter(|_| scope == Scope::Producer && !is_transactional) {
+            if let Some(entry) = environment.get(&self.key(".kafka", key)) {
+                keys.add_fallback(entry, name);
+            }
+        }
         let mut settings = keys.translate(reader)?;
         settings.site = Some(environment.site_below(&own_map, self.entry));
         let default = |value: &str| Sourced::default_of(value.to_owned(), OWNER);
@@ -152,6 +172,11 @@ impl Binding<'_, '_> {
                 _ => {}
             }
             apply_container(environment.value(&self.key(".kafka", "consumer.ack-mode"))?, &mut settings, reader);
+            if environment.get(&self.key(".kafka", "consumer.enable-dlq")).is_none_or(|it| it.value == "false") {
+                let text = "a binding skips a record whose processing keeps failing, which is not simulated";
+                let message = Message::new(self.entry.location.clone(), text);
+                reader.warnings.push(message.help("to keep such records, set `enable-dlq` for the Kafka binding"));
+            }
             count = members(environment, &self.key("", "consumer.concurrency"))?;
         }
         let topics = topics(environment, &self.key("", "destination"), reader);

@@ -16,6 +16,8 @@ use crate::{Files, Location, Message};
 const MAX_STEPS: usize = 2_000_000;
 /// The maximum nesting of expressions, including those that they refer to.
 const MAX_DEPTH: usize = 100;
+/// The maximum number of `[*]` in a reference. Each adds a level of recursion.
+const MAX_SPLATS: usize = 4;
 
 /// Bounds the work of all evaluation.
 #[derive(Default)]
@@ -136,6 +138,9 @@ impl<'a> Evaluator<'a> {
 
     fn traversal(&self, traversal: &Traversal, at: &Location) -> Outcome {
         let operators = &*traversal.operators;
+        if operators.iter().filter(|it| matches!(***it, TraversalOperator::FullSplat(_))).count() > MAX_SPLATS {
+            return Err(Failure::unknown(at, format!("this expression exceeds the limit of {MAX_SPLATS} `[*]`")));
+        }
         match (&traversal.expr, operators.first().map(|first| &**first)) {
             (Expression::Variable(root), Some(TraversalOperator::GetAttr(name))) if self.bound(root).is_none() => {
                 self.follow(self.reference(root, name, at)?, &operators[1..], at)

@@ -77,7 +77,7 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
             let text = "this Terraform module has no MSK cluster and no Kafka topic";
             walk.reader.skipped.push(Message::new(first.at(1), text));
         }
-        // The topics beside a single cluster are its own.
+        // Parts with one name would be merged, and two folders may give their clusters the same name.
         let mut clusters = parts.iter_mut().filter_map(|part| part.cluster.as_mut()).collect::<Vec<_>>();
         for name in &mut clusters {
             if !names.insert(name.value.clone()) {
@@ -85,6 +85,7 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
                 names.insert(name.value.clone());
             }
         }
+        // The topics beside a single cluster are its own.
         let only = if let [name] = &*clusters { Some((**name).clone()) } else { None };
         walk.reader.kafka.extend(parts.into_iter().map(|part| Part { cluster: part.cluster.or(only.clone()), ..part }));
     }
@@ -153,7 +154,7 @@ impl Walk<'_, '_> {
                 ("module", _) => match msk::Declaration::of_module(origin) {
                     Some(declaration) => declaration,
                     None => {
-                        if origin.contains("kafka") || origin.contains("msk") {
+                        if module::names_kafka(origin) {
                             let message = Message::new(location, "this remote module is not read");
                             self.reader.warnings.push(message.help("copy the module, and make `source` its path"));
                         }
@@ -184,13 +185,18 @@ impl Walk<'_, '_> {
         parts: &mut Vec<Part>,
     ) -> Result<(), Message> {
         let origin = module::source_of(block).unwrap_or_default();
-        let folder = self.folder(&normalise(&caller.folder.path.join(origin)), cause)?;
-        let location = source.location(block);
-        if !folder.may_concern_kafka() {
-            if origin.contains("kafka") || origin.contains("msk") {
-                let message = Message::new(location, "no cluster and no topic was found in this module");
-                self.reader.warnings.push(message.help("pass the module's folder too"));
-            }
+        let path = normalise(&caller.folder.path.join(origin));
+        // The folders of all inputs are parsed before any module is read.
+        let is_first_guess = !self.folders.contains_key(&path);
+        let folder = self.folder(&path, cause)?;
+        let (location, is_relevant) = (source.location(block), folder.may_concern_kafka());
+        if is_first_guess
+            && (is_relevant || module::names_kafka(origin) || !folder.blocks().any(|(_, it)| it.has_ident("resource")))
+        {
+            let text = "only main.tf, variables.tf and locals.tf of this module are read";
+            self.reader.warnings.push(Message::new(location.clone(), text).help("pass the module's folder too"));
+        }
+        if !is_relevant {
             return Ok(());
         }
         if depth == MAX_MODULE_DEPTH {

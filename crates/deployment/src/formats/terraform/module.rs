@@ -63,12 +63,16 @@ impl Folder {
 
     /// Whether the module has a resource of Kafka, or calls a module that may have one.
     pub fn may_concern_kafka(&self) -> bool {
-        let names_kafka = |name: &str| name.contains("kafka") || name.contains("msk");
         self.blocks().any(|(_, block)| match source_of(block) {
             Some(source) => source.starts_with('.') || names_kafka(source),
             None => block.has_ident("resource") && block.labels.first().is_some_and(|kind| names_kafka(kind)),
         })
     }
+}
+
+/// Whether a type of resource or the source of a module mentions Kafka.
+pub(super) fn names_kafka(name: &str) -> bool {
+    name.contains("kafka") || name.contains("msk")
 }
 
 /// The `source` of a `module` block.

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use super::value::{Data, Failure, MAX_SIZE, Value};
+use super::value::{Data, Failure, LINE_SIZE, MAX_SIZE, Value};
 use crate::Location;
 
 /// The origin of a line of a string.
@@ -35,7 +35,7 @@ impl TextBuilder {
 
     pub fn push_value(&mut self, value: &Value, at: &Location) -> Result<(), Failure> {
         let text = value.text(at)?;
-        if self.text.len() + text.len() > MAX_SIZE {
+        if self.text.len() + self.lines.len() * LINE_SIZE + value.size > MAX_SIZE {
             return Err(Failure::unknown(at, format!("this string exceeds the limit of {MAX_SIZE} bytes")));
         }
         match &value.data {

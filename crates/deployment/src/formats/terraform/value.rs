@@ -8,6 +8,8 @@ use crate::{EditKind, EditSite, Location, Message, Origin, Sourced};
 
 /// The maximum number of values and bytes in a value.
 pub(super) const MAX_SIZE: usize = 2_000_000;
+/// The share of [`MAX_SIZE`] that the origin of a line takes.
+pub(super) const LINE_SIZE: usize = 16;
 /// The maximum nesting of a value.
 const MAX_DEPTH: usize = 64;
 
@@ -78,7 +80,7 @@ impl Value {
             sizes.fold((1_usize, 1), |(size, depth), it| (size.saturating_add(it.0), depth.max(it.1 + 1)))
         };
         let (size, depth) = match &data {
-            Data::Text(text, _) => (1 + text.len(), 1),
+            Data::Text(text, lines) => (1 + text.len() + lines.len() * LINE_SIZE, 1),
             Data::List(items) | Data::Set(items) => measure(&mut items.iter()),
             Data::Map(entries) | Data::Resource(entries) => measure(&mut entries.values()),
             _ => (1, 1),
@@ -188,7 +190,11 @@ impl Value {
 
     /// An argument that a block must have.
     pub fn required(&self, name: &str, at: &Location) -> Outcome {
-        self.argument(name)?.ok_or_else(|| Failure::error(at, format!("`{name}` has no value")))
+        let missing = || {
+            Message::new(at.clone(), format!("`{name}` has no value"))
+                .help("set it, or pass --var NAME=VALUE for its variable")
+        };
+        self.argument(name)?.ok_or_else(|| missing().into())
     }
 
     /// The item with a key or an index.
