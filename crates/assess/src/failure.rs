@@ -17,7 +17,8 @@ pub enum Failure {
     Recreate,
     /// All nodes of one rack or zone fail.
     Rack,
-    /// The active controller, or the leader of ZooKeeper, is killed and stays down.
+    /// The active controller, or the leader of ZooKeeper, is killed and stays down. If it is no broker, a broker
+    /// restarts meanwhile.
     Controller,
     /// A majority of the controllers, or of ZooKeeper, is killed and stays down.
     Quorum,
@@ -25,7 +26,7 @@ pub enum Failure {
     Partition,
     /// One node loses power, and with it the writes that were not synced.
     PowerLoss,
-    /// The followers fall behind, and then the leader loses power.
+    /// Followers fall behind, and then the leader fails.
     SecondFailure,
     /// All nodes lose power at once.
     PowerLossOfAll,
@@ -100,7 +101,8 @@ impl Failure {
             Failure::Controller => (
                 "controller",
                 "controller fails",
-                "The active controller, or the leader of ZooKeeper, is killed and stays down.",
+                "The active controller, or the leader of ZooKeeper, is killed and stays down. If it is no broker, a broker \
+                 restarts meanwhile.",
             ),
             Failure::Quorum => {
                 ("quorum", "quorum fails", "A majority of the controllers, or of ZooKeeper, is killed and stays down.")
@@ -112,7 +114,7 @@ impl Failure {
                 ("power-loss", "power loss", "One node loses power, and with it the writes that were not synced.")
             }
             Failure::SecondFailure => {
-                ("second-failure", "second failure", "The followers fall behind, and then the leader loses power.")
+                ("second-failure", "second failure", "Followers fall behind, and then the leader fails.")
             }
             Failure::PowerLossOfAll => ("power-loss-all", "power loss of all", "All nodes lose power at once."),
             Failure::FullDisk => ("full-disk", "full disk", "The disk of one broker is full."),

@@ -150,12 +150,12 @@ impl<'a> Counts<'a> {
             (Side::Write, format!("no write was ever acknowledged{error}"))
         } else if self.violates("never/blocked(") {
             (Side::Write, format!("a partition took no writes for {:.0} s{error}", self.write_wait))
-        } else if is_backlog && self.violates("never/") {
-            (Side::Read, "the group processed the same records again and again, and committed none".into())
-        } else if self.violates("never/done(") {
-            (Side::Write, format!("no transaction was committed for more than {} s", script.limit))
         } else if unread == self.acked {
             (Side::Read, "the group never got a record".into())
+        } else if is_backlog && self.violates("never/") {
+            (Side::Read, format!("the group committed no offset, and processed {} records again", self.processed_twice))
+        } else if self.violates("never/done(") {
+            (Side::Write, format!("no transaction was committed for more than {} s", script.limit))
         } else if self.violates("never/lag(") {
             (Side::Read, format!("the group could not commit its offsets for more than {} s", script.limit))
         } else if self.violates("never/acked(") {

@@ -8,9 +8,12 @@ use super::Setup;
 use super::script::{MARGIN, Progress, START, Script, Stop};
 use super::settings::quote_all;
 use super::timing::WRITEBACK;
+use super::workload::Workload;
 
 /// The seconds for which nodes are down if all of them stop at once.
 const OUTAGE_OF_ALL: u64 = 20;
+/// The seconds for which a node is down in a brief restart.
+const RESTART: u64 = 10;
 
 impl Setup<'_> {
     /// A script without faults, whose limit is the time to recover from any one failure.
@@ -36,14 +39,14 @@ impl Setup<'_> {
     }
 
     /// Stops nodes without warning. Under real traffic some records are not replicated yet at that moment. The runs have
-    /// little traffic, so replication ends a second earlier if a producer does not wait for it.
+    /// little traffic, so replication ends 2 s earlier if a producer does not wait for it.
     fn fail(&self, script: &mut Script, stop: Stop, nodes: &[usize]) {
         let at = if stop == Stop::PowerLoss { self.timing.before_writeback(START) } else { START };
         let (failing, others) =
             (self.broker_names(|it| nodes.contains(&it)), self.broker_names(|it| !nodes.contains(&it)));
         let has_unsafe_producer = self.workloads.iter().any(|workload| !workload.clients.waits_for_replicas());
         if has_unsafe_producer && !failing.is_empty() && !others.is_empty() {
-            script.cut(&failing, &others, at - 1, 2);
+            script.cut(&failing, &others, at - 2, self.timing.detection);
         }
         script.stop(&self.layout, stop, nodes, at, script.long());
     }
@@ -90,7 +93,7 @@ impl Setup<'_> {
         script.limit = self.timing.detection + self.timing.commit + 10;
         let mut at = START;
         for node in self.layout.nodes() {
-            let down = if self.layout.node(node).role.is_broker() { script.long() } else { 5 };
+            let down = if self.layout.node(node).role.is_broker() { script.long() } else { RESTART };
             script.stop(&self.layout, Stop::Replacement, &[node], at, down);
             at += down + self.timing.detection + 10;
         }
@@ -139,19 +142,29 @@ impl Setup<'_> {
         scripts
     }
 
+    /// Records flow without a controller until a leader has to change. So a broker restarts briefly meanwhile, unless the
+    /// controller is a broker itself.
     pub(super) fn controller(&self) -> Vec<Script> {
         let layout = &self.layout;
-        if layout.metadata.len() == 1 {
-            return self.quorum();
-        }
-        let (selector, name) = match layout.has_zookeeper() {
-            true => ("zk-leader", "the leader of ZooKeeper"),
-            false => ("quorum-leader", "the active controller"),
+        let (selector, name) = match layout.metadata[..] {
+            [only] => (None, layout.node(only).name.as_str()),
+            _ if layout.has_zookeeper() => (Some("zk-leader"), "the leader of ZooKeeper"),
+            _ => (Some("quorum-leader"), "the active controller"),
         };
         let mut script = self.script(format!("while {name} was down"));
-        script.add("crash", START, script.long(), &format!("node = \"{selector}\""));
+        let is_dedicated = layout.metadata.iter().all(|node| !layout.node(*node).role.is_broker());
+        let restart = is_dedicated.then_some(START + self.timing.detection);
+        let length = script.long() + restart.map_or(0, |at| at + RESTART);
+        match selector {
+            Some(selector) => drop(script.add("crash", START, length, &format!("node = \"{selector}\""))),
+            None => script.stop(layout, Stop::Crash, &layout.metadata, START, length),
+        }
+        if let Some(at) = restart {
+            script.circumstance += &format!(" and {} restarted", layout.node(script.focus).name);
+            script.hit(layout, "shutdown", &[script.focus], at, RESTART);
+        }
         // The seed decides which broker is the controller, and that matters if not every broker has every partition.
-        let replication = self.workloads.iter().map(|it| it.replication()).chain([self.offsets_replication()]).min();
+        let replication = self.workloads.iter().map(Workload::replication).chain([self.offsets_replication()]).min();
         script.depends_on_chance = layout.is_combined && replication < Some(layout.brokers.len().min(3));
         vec![script]
     }

@@ -47,7 +47,7 @@ pub(super) fn simplifications(cluster: &Cluster) -> Vec<String> {
     );
     add(
         workloads.iter().any(|workload| !workload.clients.waits_for_replicas()),
-        "With acks=1 or 0, the followers lack the last second of records when a leader fails.",
+        "With acks=1 or 0, the followers lack the last 2 s of records when a leader fails.",
     );
     add(
         cluster.nodes.iter().any(|node| node.settings.value("log.dirs").is_some_and(|dirs| dirs.contains(','))),
