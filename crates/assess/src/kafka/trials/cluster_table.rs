@@ -12,6 +12,7 @@ use super::script::Script;
 use super::settings::{comment, config, config_line, entries, filter, quote};
 use super::shape::{DURABILITY, broker_config, replication};
 use super::timing::WRITEBACK;
+use crate::kafka::effective::MIN_ISR;
 use crate::{Error, Failure};
 
 const VERSION: &str = "inter.broker.protocol.version";
@@ -64,8 +65,11 @@ impl Setup<'_> {
     }
 
     /// `[cluster]`, after a comment with the user's names of the nodes.
-    pub(super) fn cluster_table(&self, mut shared: Config) -> String {
+    pub(super) fn cluster_table(&self, script: &Script) -> String {
         let layout = &self.layout;
+        let mut shared = self.shared.clone();
+        // With eligible leader replicas the controller's value counts, and a dedicated one has only the shared settings.
+        shared.set(MIN_ISR, broker_config(layout.node(script.focus)).value(MIN_ISR));
         let mut text = String::new();
         for node in layout.nodes() {
             text += &comment(&format!("{}: {}", layout.processes(&[node]).join(" and "), layout.node(node).name));
@@ -80,7 +84,9 @@ impl Setup<'_> {
         text += &entries(&shared).map(|entry| entry + "\n").collect::<String>();
         for (position, node) in layout.brokers.iter().enumerate() {
             let differs = |name: &str, value: &Value| !shared.gives(name) || shared.value(name) != *value;
-            let own = config_line(&filter(&broker_config(layout.node(*node)), Scope::Broker, differs));
+            let mut own = broker_config(layout.node(*node));
+            own.set(MIN_ISR, own.value(MIN_ISR));
+            let own = config_line(&filter(&own, Scope::Broker, differs));
             let rack = layout.all.rack(*node).map(|rack| format!("rack = {}\n", quote(rack))).unwrap_or_default();
             if !own.is_empty() || !rack.is_empty() {
                 let _ = write!(text, "\n[[cluster.broker]]\nid = {}\n{rack}{own}", position + 1);

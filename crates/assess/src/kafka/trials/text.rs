@@ -17,7 +17,7 @@ impl Setup<'_> {
     pub(super) fn text(&self, script: &Script) -> String {
         let intent = format!("No acknowledged record is lost, and no service stops, {}.", script.circumstance);
         let mut text = format!("schema = 1\nintent = {}\n\n", quote(&intent));
-        text += &self.cluster_table(self.shared.clone());
+        text += &self.cluster_table(script);
         text += &self.internal_topic_tables(script);
         for workload in self.workloads {
             text += &self.workload_tables(workload, script);
