@@ -172,7 +172,9 @@ fn find(images: &'static [Image], service: &Service) -> Option<&'static Image> {
         Some(Err(rest)) => rest.is_empty() || rest.ends_with(UNKNOWN),
         None => false,
     };
-    images.iter().find(|image| image.names.iter().any(matches))
+    // The names of Confluent's images are unique without their publisher.
+    let is_confluent = |known: &&str| known.strip_prefix("confluentinc/") == Some(name(service));
+    images.iter().find(|image| image.names.iter().any(|known| matches(known) || is_confluent(known)))
 }
 
 /// The repository and the tag of a service's image. Either may be empty.

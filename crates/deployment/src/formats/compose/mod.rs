@@ -62,7 +62,7 @@ fn is_first_version(root: &Node) -> bool {
 
 fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     let files = choose(files, reader)?;
-    let document = |file: &&File<'_>| Ok(Rc::new(Document::new(Rc::new(file.input.clone()), file.yaml()?.to_vec())));
+    let document = |file: &&File<'_>| Document::parse(Rc::new(file.input.clone())).map(Rc::new);
     let project = Project::load(files.iter().map(document).collect::<Result<_, Message>>()?, reader)?;
     let containers = project.services.into_iter().map(|service| Container::new(service, reader));
     let containers: Vec<Container> = containers.collect::<Result<_, _>>()?;

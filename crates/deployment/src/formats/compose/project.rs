@@ -26,10 +26,12 @@ pub(super) struct Document {
 }
 
 impl Document {
-    pub fn new(input: Rc<Input>, roots: Vec<Node>) -> Document {
+    pub fn parse(input: Rc<Input>) -> Result<Document, Message> {
+        let roots =
+            yaml::parse(&input).or_else(|error| yaml::parse(&indent_closing_brackets(&input)).or(Err(error)))?;
         let mut document = Document { input, roots: Vec::new(), parents: BTreeMap::new() };
         roots.iter().for_each(|root| document.add_parents(root, &root.location));
-        Document { roots, ..document }
+        Ok(Document { roots, ..document })
     }
 
     /// An anchor precedes its aliases, so the first visit of an entry is where it is written.
@@ -47,6 +49,13 @@ impl Document {
     pub fn parent(&self, location: &Location, key: &str) -> Location {
         self.parents.get(&(location.line, key.into())).unwrap_or(location).clone()
     }
+}
+
+/// Compose accepts a closing bracket at the indentation of its key, which Prettier writes and YAML forbids.
+fn indent_closing_brackets(input: &Input) -> Input {
+    let indentation = |line: &str| if matches!(line.trim(), "]" | "}" | "]," | "},") { "  " } else { "" };
+    let text = input.text.split_inclusive('\n').flat_map(|line| [indentation(line), line]).collect();
+    Input { text, ..input.clone() }
 }
 
 /// A file, with the folder and the variables against which its values are resolved.
@@ -220,8 +229,7 @@ impl Project {
     fn document(&mut self, path: &Path, at: &Location, reader: &mut Reader<'_>) -> Result<Rc<Document>, Message> {
         if !self.documents.contains_key(path) {
             let input = source::require(path, FORMAT.name, at, reader)?;
-            let roots = yaml::parse(&input)?;
-            self.documents.insert(path.to_owned(), Rc::new(Document::new(input, roots)));
+            self.documents.insert(path.to_owned(), Rc::new(Document::parse(input)?));
         }
         Ok(self.documents[path].clone())
     }

@@ -9,6 +9,7 @@ fn the_tag_gives_the_version_of_apache_kafka() {
         ("mirror.example:5000/confluentinc/cp-server:8.0.2", "4.0"),
         ("confluentinc/cp-kafka:6.2.1@sha256:00", "2.8"),
         ("confluentinc/confluent-local:7.6.0", "3.6"),
+        ("${REPOSITORY}/cp-server:7.4.1", "3.4"),
         ("bitnami/kafka:3.6", "3.6"),
     ];
     for (image, version) in images {

@@ -139,3 +139,8 @@ fn rabbitmq_services_give_the_nodes_the_version_and_the_mounted_definitions() {
     assert_eq!((cluster.nodes.value, cluster.version.value.as_str()), (1, "3.12"));
     assert!(cluster.queues.iter().any(|queue| queue.name == "jobs"));
 }
+
+#[test]
+fn a_closing_bracket_at_the_indentation_of_its_key_is_accepted() {
+    assert_eq!(names(&compose(&apache("    ports: [\n      '9092:9092',\n    ]"), &[])), ["kafka"]);
+}
