@@ -6,6 +6,7 @@
 mod activemq;
 mod app;
 mod as_kafka;
+mod assess;
 mod buggify;
 mod causes;
 mod client_profiles;

@@ -1,7 +1,7 @@
 //! Renders an assessment as one self-contained HTML file. It has no scripts, and all text is escaped.
 
 use assess::{Assessment, Cell, Effect, Finding, Row};
-use deployment::Message;
+use deployment::{EditKind, Message};
 use maud::{Markup, PreEscaped, html};
 
 use super::{Report, text};
@@ -99,7 +99,10 @@ fn finding(report: &Report, finding: &Finding) -> Markup {
                         dt { "change" }
                         dd {
                             (change.summary)
-                            @for edit in &change.edits { div.quiet { (text::edit_heading(edit)) } pre { (edit.text) } }
+                            @for edit in &change.edits {
+                                div.quiet { (text::edit_heading(edit)) }
+                                @if edit.kind == EditKind::Instruction { div { (edit.text) } } @else { pre { (edit.text) } }
+                            }
                         }
                     }
                     @if let Some(needs) = text::needs(fix) { dt { "needs" } dd { (needs) } }

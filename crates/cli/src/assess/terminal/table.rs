@@ -16,6 +16,8 @@ use crate::output::Screen;
 const GAP: usize = 2;
 /// The maximum width of a line of a column's heading.
 const HEADING_WIDTH: usize = 24;
+/// The maximum width of several names in one line of a heading.
+const SHORT_LIST_WIDTH: usize = 18;
 /// The maximum number of lines that name a column's topics, and its clients.
 const HEADING_LINES: usize = 3;
 /// The number of columns that are shown without `--verbose`.
@@ -130,8 +132,12 @@ fn blocks<'a, 'b>(columns: &'b [Column<'a>], label_width: usize) -> Vec<&'b [Col
     blocks
 }
 
-/// Lists names one a line, and counts those for which there is no line.
+/// Lists names in one line if that is short. Otherwise gives each a line, and counts those for which there is none.
 fn heading(names: &[&str]) -> Vec<String> {
+    let list = one_line(&text::names(names, HEADING_LINES)).into_owned();
+    if list.len() <= SHORT_LIST_WIDTH {
+        return vec![list];
+    }
     let shown = if names.len() > HEADING_LINES { HEADING_LINES - 1 } else { names.len() };
     let more = (shown < names.len()).then(|| format!("and {} more", names.len() - shown));
     names[..shown].iter().map(|name| shorten(&one_line(name))).chain(more).collect()

@@ -14,7 +14,7 @@ const MAX_LISTED: usize = 8;
 /// The width of the column of headings.
 const HEADING_WIDTH: usize = 12;
 /// The column in which origins begin, if the statement leaves room.
-const ORIGIN_COLUMN: usize = 62;
+const ORIGIN_COLUMN: usize = 56;
 
 /// Renders the files, the statements, the skipped parts and the warnings.
 pub fn screen(deployment: &Deployment, verbose: bool) -> Screen {
