@@ -14,7 +14,8 @@ pub(super) fn describe(cluster: &Cluster) -> Vec<Line> {
     // Nodes that one line declares, such as those of a pool, share a statement.
     let key = |node: &&Node| (role(node.role), is_listed.then(|| node.origin.to_string()));
     let mut lines: Vec<Line> = group_by(&cluster.nodes, key).iter().map(|nodes| roles(nodes)).collect();
-    lines.extend(racks(cluster));
+    lines.extend(racks("brokers", brokers(cluster)));
+    lines.extend(racks("metadata nodes", cluster.nodes.iter().filter(|node| !node.role.is_broker())));
     let by_storage = group_by(&cluster.nodes, |node| storage(node.storage.value));
     lines.extend(by_storage.iter().map(|nodes| {
         let owners = if by_storage.len() == 1 { "all nodes".to_owned() } else { names(nodes) };
@@ -31,31 +32,33 @@ fn roles(nodes: &[&Node]) -> Line {
         1 => format!(", id {}", list(&ids)),
         _ => format!(", ids {}", list(&ids)),
     };
-    let number = if nodes.len() == 1 { String::new() } else { format!("{} nodes, each ", nodes.len()) };
-    (format!("{}: {number}{}{ids}", names(nodes), role(first.role)), first.origin.clone())
+    let (one, several) = role(first.role);
+    let role = if nodes.len() == 1 { one.to_owned() } else { format!("{} {several}", nodes.len()) };
+    (format!("{}: {role}{ids}", names(nodes)), first.origin.clone())
 }
 
-fn racks(cluster: &Cluster) -> Option<Line> {
-    let origin = brokers(cluster).next()?.rack.as_ref()?.origin.clone();
-    let placed = cluster.nodes.iter().filter_map(|node| Some((&node.rack.as_ref()?.value, node)));
-    let racks = group_by(placed, |(rack, _)| *rack);
+fn racks<'a>(subject: &str, nodes: impl Iterator<Item = &'a Node>) -> Option<Line> {
+    let placed: Vec<_> = nodes.filter_map(|node| Some((node.rack.as_ref()?, node))).collect();
+    let origin = placed.first()?.0.origin.clone();
+    let racks = group_by(placed, |(rack, _)| rack.value.clone());
     let members = racks.iter().map(|members| {
         let nodes: Vec<&Node> = members.iter().map(|(_, node)| *node).collect();
-        format!("{} ({})", members[0].0, names(&nodes))
+        format!("{} ({})", members[0].0.value, names(&nodes))
     });
-    Some((format!("{}: {}", count(racks.len(), "rack"), list(&members.collect::<Vec<_>>())), origin))
+    Some((format!("{subject} in {}: {}", count(racks.len(), "rack"), list(&members.collect::<Vec<_>>())), origin))
 }
 
 fn names(nodes: &[&Node]) -> String {
     list(&nodes.iter().map(|node| &node.name).collect::<Vec<_>>())
 }
 
-fn role(role: Role) -> &'static str {
+/// The role in the singular and in the plural.
+fn role(role: Role) -> (&'static str, &'static str) {
     match role {
-        Role::Broker => "a broker",
-        Role::Controller => "a controller",
-        Role::Combined => "a broker and controller",
-        Role::ZooKeeper => "a member of ZooKeeper",
+        Role::Broker => ("broker", "brokers"),
+        Role::Controller => ("controller", "controllers"),
+        Role::Combined => ("broker and controller", "brokers that are controllers too"),
+        Role::ZooKeeper => ("ZooKeeper node", "ZooKeeper nodes"),
     }
 }
 
