@@ -28,7 +28,8 @@ pub(crate) trait Simulate {
 /// Proposes changes. Only runs decide whether they help.
 pub(crate) trait Improve: Sized {
     /// The changes that may lessen the effect of a failure on a row, most likely first. A remedy that is applied is not
-    /// proposed again. A remedy that is only safe after another is only proposed after it.
+    /// proposed again. A remedy that is only safe after another is only proposed after it. For
+    /// [`Effect::Waits`], which most failures have, only a remedy that is likely to remove the effect is worth its runs.
     fn remedies(&self, row: &RowSpec, failure: Failure, observation: &Observation) -> Vec<Remedy<Self>>;
 
     /// The limit of this kind of broker that explains harm for which no remedy helps. The engine knows the limits of all

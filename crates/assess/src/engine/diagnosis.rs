@@ -15,7 +15,7 @@ use super::table;
 use crate::subject::{Improve, Remedy, RowSpec, Simulate};
 use crate::{Cell, Effect, Error, Failure};
 
-const MAX_PASSES: usize = 3;
+const MAX_PASSES: usize = 4;
 
 /// Finds the causes of the harm in `table`, which has the outcomes of each row.
 pub(super) fn diagnose<C: Simulate + Improve + Clone>(
@@ -63,12 +63,14 @@ fn explain<C: Simulate + Improve + Clone>(
     let mut to_repeat = BTreeSet::new();
     for (row, outcomes) in table.into_iter().enumerate() {
         let without_failure = outcomes.iter().find(|it| it.cell.failure == Failure::None).map(|it| it.cell.effect);
-        for before in outcomes.into_iter().filter(|outcome| outcome.cell.effect > Effect::Waits) {
+        for before in outcomes.into_iter().filter(|outcome| outcome.cell.effect > Effect::Fine) {
             let Cell { failure, effect, .. } = before.cell;
             if settled.contains(&(row, failure, effect)) {
                 continue;
             }
-            if failure != Failure::None && Some(effect) <= without_failure {
+            if effect == Effect::Waits {
+                cases.push(Case { row, before });
+            } else if failure != Failure::None && Some(effect) <= without_failure {
                 to_repeat.insert(failure);
                 hidden[row].push(before.cell);
             } else if effect == Effect::Stops && !failure.is_single() {
@@ -81,24 +83,31 @@ fn explain<C: Simulate + Improve + Clone>(
         }
     }
     let proofs = search(runs, baseline, &cases)?;
+    // The fixes of harm without a failure are applied alone, so that later findings rest on no others.
+    let is_without_failure =
+        |case: &Case| case.before.cell.failure == Failure::None && case.before.cell.effect > Effect::Waits;
+    let fixes_normal_operation = cases.iter().zip(&proofs).any(|(case, it)| is_without_failure(case) && it.is_some());
     let mut fixes: Vec<Rc<Remedy<C>>> = Vec::new();
     for (Case { row, before }, proof) in cases.iter().zip(proofs) {
         let Cell { failure, effect, .. } = before.cell;
         let hidden = if failure == Failure::None { hidden[*row].as_slice() } else { &[] };
         let Some(proof) = proof else {
             settled.insert((*row, failure, effect));
-            causes.add_unfixed(*row, before, limit(before), hidden);
+            if effect > Effect::Waits {
+                causes.add_unfixed(*row, before, limit(before), hidden);
+            }
             continue;
         };
         causes.add_fixed(*row, &before.cell, &proof, &baseline.fixes, hidden);
+        if fixes_normal_operation && failure != Failure::None {
+            to_repeat.insert(failure);
+            continue;
+        }
         // An optional remedy is applied only if nothing works without it.
         let lasting: Vec<_> = proof.remedies.iter().filter(|it| !it.is_optional || failure == Failure::None).collect();
         if lasting.len() < proof.remedies.len() {
             settled.insert((*row, failure, effect));
-        } else if proof.after.cell.effect > Effect::Twice {
-            to_repeat.insert(failure);
-        }
-        if failure == Failure::None {
+        } else if proof.after.cell.effect > Effect::Twice || failure == Failure::None {
             to_repeat.insert(failure);
         }
         for remedy in lasting {

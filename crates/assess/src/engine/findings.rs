@@ -1,7 +1,7 @@
 //! Groups harmful cells by their cause, and writes the findings and the limits.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::experiment::{Outcome, percentage};
@@ -104,10 +104,11 @@ impl<C> Causes<C> {
 }
 
 impl<C> ExplainedCell<C> {
-    /// Orders cells from the worst, and among equals from the simplest proof.
+    /// Orders cells from the worst, and among equals from the most complete and then the simplest proof.
     fn rank(&self) -> impl Ord + use<C> {
         let Evidence { row, before, after } = &self.evidence;
-        let proof = (after.is_none(), self.applied.len(), after.as_ref().map(|cell| cell.effect));
+        let remaining = after.as_ref().map(|cell| cell.effect);
+        let proof = (after.is_none(), remaining >= Some(Effect::Stops), self.applied.len());
         (Reverse(before.effect), proof, !before.failure.is_single(), Reverse(percentage(before)), before.failure, *row)
     }
 }
@@ -131,7 +132,9 @@ impl<C> Cause<C> {
             let is_covered = needed.iter().all(|remedy| applied.iter().any(|it| it.id == remedy.id));
             Evidence { after: evidence.after.filter(|_| is_covered), ..evidence }
         };
-        let evidence: Vec<Evidence> = self.cells.into_iter().map(evidence).collect();
+        let mut seen = BTreeSet::new();
+        let is_first = |it: &Evidence| seen.insert((it.row, it.before.failure));
+        let evidence: Vec<Evidence> = self.cells.into_iter().map(evidence).filter(is_first).collect();
         let severity = severity(evidence.first().map_or(Effect::Waits, |worst| worst.before.effect));
         let (title, location, fix, help, metric) = (String::new(), None, None, None, None);
         let plain = Finding { id, rule: NO_KNOWN_FIX, severity, title, location, evidence, fix, help, metric };

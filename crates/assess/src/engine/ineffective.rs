@@ -19,13 +19,13 @@ pub(super) fn findings(messages: &[Message]) -> Vec<Finding> {
     findings
 }
 
-/// The first name that a text quotes, or else its words. A name outlasts a change of the wording.
+/// The first name that a text quotes, or else its first words. A name outlasts a change of the wording.
 fn subject(text: &str) -> String {
     match text.split('`').nth(1) {
         Some(name) => name.split_whitespace().collect::<Vec<_>>().join("-"),
         None => {
             let words = text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty());
-            words.collect::<Vec<_>>().join("-").to_lowercase()
+            words.take(6).collect::<Vec<_>>().join("-").to_lowercase()
         }
     }
 }

@@ -22,9 +22,10 @@ pub(super) fn acks(context: &Context<'_>) -> Option<Remedy<Cluster>> {
 }
 
 pub(super) fn retries(context: &Context<'_>) -> Option<Remedy<Cluster>> {
+    /// With the default backoff, fewer retries end within a few seconds.
+    const FEW_RETRIES: i64 = 10;
     let producer = context.client(Producer);
-    let retries =
-        Some(number(client_setting(&producer, Producer, "retries"))).filter(|it| it.value < i32::MAX.into())?;
+    let retries = Some(number(client_setting(&producer, Producer, "retries"))).filter(|it| it.value < FEW_RETRIES)?;
     Draft::new(context, "retries", &retries.origin)
         .set_on_client(context, Producer, "retries", i32::MAX)
         .caveat("delivery.timeout.ms then limits the retries. Without idempotence, a retry can store a record twice.")

@@ -32,6 +32,7 @@ impl Improve for Cluster {
         };
         let context = Context { cluster: self, row, topic };
         let rules = match observation.effect {
+            Effect::Waits if failure == Failure::RollingUpdate => vec![clients::retries as Rule],
             Effect::Fine | Effect::Waits => Vec::new(),
             Effect::Twice => against_duplicates(failure, observation.side),
             Effect::Stops => against_stops(failure, observation.side),
