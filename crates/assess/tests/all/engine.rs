@@ -91,11 +91,12 @@ fn two_causes_of_one_cell_name_each_other() {
 
 #[test]
 fn a_loss_that_is_hidden_while_nothing_works_is_found_after_that_fix() {
-    let settings = format!("{SAFE}\noffsets.topic.replication.factor=5\nunclean.leader.election.enable=true");
-    let assessment = assess_scripted(&settings, |plan| match has(plan, "above-brokers") {
+    let mut runner = ScriptedRunner::new(|plan: &Plan| match has(plan, "above-brokers") {
         true => answer_if(is(plan, Failure::SecondFailure) && !has(plan, "unclean-election"), Answer::Lost),
         false => Answer::Stops,
     });
+    let text = include_str!("../../../../tests/cases/assess/compose-confluent-extends.yml");
+    let assessment = assess_with(&[("compose.yml", text)], &[], &mut runner);
     assert_eq!(ids(&assessment.findings), ["unclean-election", "offsets-replication-above-brokers"]);
     let (hidden, hiding) = (&assessment.findings[0], &assessment.findings[1]);
     assert_eq!((hidden.severity, hiding.severity), (Severity::Lost, Severity::Stops));
