@@ -8,6 +8,8 @@ spec:
     config:
       default.replication.factor: 3
     storage: { type: persistent-claim, size: 10Gi }
+  entityOperator:
+    topicOperator: {}
   zookeeper:
     replicas: 3
     storage: { type: persistent-claim, size: 1Gi }
