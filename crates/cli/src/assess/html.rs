@@ -105,7 +105,7 @@ fn finding(report: &Report, finding: &Finding) -> Markup {
                             }
                         }
                     }
-                    @if let Some(needs) = text::needs(fix) { dt { "needs" } dd { (needs) } }
+                    @if let Some(others) = text::together_with(fix) { dt { "with" } dd { (others) } }
                     @if let Some(caveat) = &fix.caveat { dt { "note" } dd { (caveat) } }
                 }
                 @if !evidence.is_empty() {
@@ -117,6 +117,7 @@ fn finding(report: &Report, finding: &Finding) -> Markup {
                                 td { (it.before.failure.label()) }
                                 td title=(it.before.detail) { (it.before) }
                                 @if let Some(after) = &it.after { td title=(after.detail) { (after) } }
+                                @else if finding.fix.is_some() { td.quiet { "not run again" } }
                             }
                         }
                     } }

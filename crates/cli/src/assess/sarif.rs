@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::{Report, text};
 
-/// The number of failures, and of edits, that a message lists.
-const MAX_LISTED: usize = 10;
+/// The number of edits of one change that a message lists.
+const MAX_EDITS: usize = 10;
 
 /// Renders the document. The limits are included only if they may fail the assessment.
 pub fn render(report: &Report) -> String {
@@ -70,15 +70,14 @@ fn message(report: &Report, finding: &Finding) -> String {
     if let Some(fix) = &finding.fix {
         for change in &fix.changes {
             lines.push(format!("Change: {}", change.summary));
-            let edits = change.edits.iter().take(MAX_LISTED);
+            let edits = change.edits.iter().take(MAX_EDITS);
             lines.extend(edits.map(|edit| format!("{} {}", text::edit_heading(edit), edit.text)));
         }
-        lines.extend(text::needs(fix).map(|needs| format!("Needs {needs}")));
+        lines.extend(text::together_with(fix).map(|others| format!("Simulated with {others}")));
         lines.extend(fix.caveat.iter().map(|caveat| format!("Note: {caveat}")));
     }
-    if !evidence.is_empty() {
-        let cells: Vec<String> = evidence.iter().copied().map(text::before_and_after).collect();
-        lines.push(format!("Result: {}", text::names(&cells, MAX_LISTED)));
+    for (label, cells) in [("Result", text::proved_cells(finding)), ("Also seen", text::other_cells(finding))] {
+        lines.extend((!cells.is_empty()).then(|| format!("{label}: {}", cells.join(", "))));
     }
     lines.extend(finding.help.iter().map(|help| format!("Help: {help}")));
     lines.extend(finding.metric.iter().map(|metric| format!("Metric: {metric}")));

@@ -44,10 +44,18 @@ pub fn topics<'a>(assessment: &'a Assessment, finding: &Finding) -> Vec<&'a Stri
     rows.into_iter().flat_map(|row| &assessment.table[row].topics).filter(|topic| seen.insert(*topic)).collect()
 }
 
-/// Compares a cell before and after the fix: "crash: stops -> waits 9 s".
-pub fn before_and_after(Evidence { before, after, .. }: &Evidence) -> String {
-    let after = after.as_ref().map(|after| format!(" -> {after}")).unwrap_or_default();
-    format!("{}: {before}{after}", before.failure.label())
+/// Compares the cells that were run again after the fix: "crash: stops -> waits 9 s".
+pub fn proved_cells(finding: &Finding) -> Vec<String> {
+    let compare = |Evidence { before, after, .. }: &Evidence| {
+        after.as_ref().map(|after| format!("{}: {before} -> {after}", before.failure.label()))
+    };
+    worst_by_failure(finding).into_iter().filter_map(compare).collect()
+}
+
+/// Lists the cells that have the same cause, and were not run again: "pause: stops".
+pub fn other_cells(finding: &Finding) -> Vec<String> {
+    let others = worst_by_failure(finding).into_iter().filter(|evidence| evidence.after.is_none());
+    others.map(|Evidence { before, .. }| format!("{}: {before}", before.failure.label())).collect()
 }
 
 /// Introduces the text of an edit: "compose.yml:12, replace with".
@@ -60,9 +68,9 @@ pub fn edit_heading(Edit { location, kind, .. }: &Edit) -> String {
     }
 }
 
-/// Names the findings whose changes a fix needs too.
-pub fn needs(fix: &Fix) -> Option<String> {
-    (!fix.together_with.is_empty()).then(|| format!("the change of {} too", names(&fix.together_with, 4)))
+/// Names the findings whose changes were simulated together with a fix.
+pub fn together_with(fix: &Fix) -> Option<String> {
+    (!fix.together_with.is_empty()).then(|| format!("the change of {}", names(&fix.together_with, 4)))
 }
 
 /// The verdict with the number of findings of each severity.

@@ -54,7 +54,7 @@ pub fn add_limits(screen: &mut Screen, report: &Report, verbose: bool) {
             add_details(screen, report, limit, verbose);
             continue;
         }
-        let cells: Vec<String> = text::worst_by_failure(limit).into_iter().map(text::before_and_after).collect();
+        let cells = if limit.fix.is_some() { text::proved_cells(limit) } else { text::other_cells(limit) };
         let changes: Vec<&str> = limit.fix.iter().flat_map(|fix| &fix.changes).map(|it| it.summary.as_str()).collect();
         let remedy = if changes.is_empty() { String::new() } else { format!(", with {}", changes.join(" and ")) };
         screen.paragraph(PLAIN, "   ", &format!("{}{remedy}", text::names(&cells, 2)));
@@ -83,11 +83,14 @@ fn add_details(screen: &mut Screen, report: &Report, finding: &Finding, verbose:
         add_field(screen, "where", &location.to_string());
     }
     finding.fix.iter().for_each(|fix| add_fix(screen, fix, verbose));
-    let cells: Vec<String> = evidence.iter().copied().map(text::before_and_after).collect();
+    let cells = text::proved_cells(finding);
     let (cells, more) = first_items(&cells, MAX_NAMES, verbose);
-    let label = if finding.fix.is_some() { "result" } else { "cells" };
     for (index, cell) in cells.iter().chain(&more).enumerate() {
-        add_field(screen, if index == 0 { label } else { "" }, cell);
+        add_field(screen, if index == 0 { "result" } else { "" }, cell);
+    }
+    let others = text::other_cells(finding);
+    if !others.is_empty() {
+        add_field(screen, if cells.is_empty() { "cells" } else { "also" }, &others.join(", "));
     }
     finding.fix.iter().flat_map(|fix| &fix.caveat).for_each(|caveat| add_field(screen, "note", caveat));
     finding.help.iter().for_each(|help| add_field(screen, "help", help));
@@ -115,7 +118,7 @@ fn add_fix(screen: &mut Screen, fix: &Fix, verbose: bool) {
         }
         more.iter().for_each(|more| add_field(screen, "", more));
     }
-    text::needs(fix).iter().for_each(|needs| add_field(screen, "needs", needs));
+    text::together_with(fix).iter().for_each(|others| add_field(screen, "with", others));
 }
 
 fn prefix(label: &str) -> String {
