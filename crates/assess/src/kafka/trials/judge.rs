@@ -6,6 +6,7 @@ use sim::{Activity, Fate, RunRecord, Verdict, ViolationRecord};
 
 use super::script::{Progress, Script};
 use super::workload::Workload;
+use crate::kafka::text::count;
 use crate::subject::{Observation, Side};
 use crate::{Effect, RunResult};
 
@@ -65,8 +66,10 @@ struct Counts<'a> {
     write_wait: f64,
     read_wait: f64,
     fates: BTreeMap<Fate, u64>,
-    /// The errors that the producer reported, or else those with which brokers refused its writes.
-    errors: Vec<&'a str>,
+    /// The most frequent error with which brokers refused writes.
+    refusal: Option<&'a str>,
+    /// The most frequent error that the producer reported.
+    failure: Option<&'a str>,
     /// The violated conditions.
     conditions: Vec<&'a ViolationRecord>,
 }
@@ -94,9 +97,10 @@ impl<'a> Counts<'a> {
             None => {}
         }
         if let Some(errors) = record.errors.get(topic) {
-            let most_frequent = |errors: &'a BTreeMap<String, u64>| errors.iter().max_by_key(|(_, count)| **count);
-            let errors = [most_frequent(&errors.refused), most_frequent(&errors.failed)];
-            counts.errors = errors.into_iter().flatten().map(|(name, _)| name.as_str()).collect();
+            let most_frequent = |errors: &'a BTreeMap<String, u64>| {
+                errors.iter().max_by_key(|(_, count)| **count).map(|(name, _)| name.as_str())
+            };
+            (counts.refusal, counts.failure) = (most_frequent(&errors.refused), most_frequent(&errors.failed));
         }
         let is_condition = |it: &&ViolationRecord| ["never", "eventually"].contains(&&*it.oracle);
         counts.conditions =
@@ -125,8 +129,8 @@ impl<'a> Counts<'a> {
             self.loss().or_else(|| self.stop(script)).or_else(|| self.duplicates()).or_else(|| self.delay(wait));
         let (effect, side, event) = found.unwrap_or((Effect::Fine, Side::Write, script.harmless.to_owned()));
         let mut detail = format!("{}, {event}", script.circumstance);
-        if let (1.., Some(error)) = (self.failed, self.errors.last()) {
-            detail += &format!("; the producer reported {} records as failed ({error})", self.failed);
+        if let (1.., Some(error)) = (self.failed, self.failure) {
+            detail += &format!("; the producer reported {} as failed ({error})", count(self.failed, "record"));
         }
         Observation { effect, side, wait_seconds: wait.ceil() as u64, detail }
     }
@@ -143,7 +147,7 @@ impl<'a> Counts<'a> {
     }
 
     fn stop(&self, script: &Script) -> Option<(Effect, Side, String)> {
-        let error = self.errors.first().map(|error| format!(" ({error})")).unwrap_or_default();
+        let error = self.refusal.map(|error| format!(" ({error})")).unwrap_or_default();
         let unread = self.count(&[Fate::Unread]);
         let is_backlog = matches!(script.progress, Progress::Backlog(_));
         let (side, event) = if self.acked == 0 {

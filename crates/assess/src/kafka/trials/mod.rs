@@ -31,6 +31,10 @@ use self::workload::Workload;
 use crate::subject::{RowSpec, Simulate, Trial};
 use crate::{Error, Failure};
 
+/// Each record makes the simulator evaluate the conditions of all workloads, so several small scenarios cost less than
+/// a large one.
+const WORKLOADS_PER_SCENARIO: usize = 4;
+
 impl Simulate for Cluster {
     fn rows(&self) -> Vec<RowSpec> {
         rows::rows(self)
@@ -45,22 +49,13 @@ impl Simulate for Cluster {
         let can_exist = |workload: &Workload| workload.replication() <= brokers.kinds.len();
         let (workloads, missing): (Vec<_>, Vec<_>) =
             workload::workloads(&brokers, failure, rows)?.into_iter().partition(can_exist);
-        let setup = Setup::new(&brokers, &workloads, failure)?;
-        let scripts = setup.scripts();
-        if scripts.is_empty() {
+        if Setup::new(&brokers, &[], failure)?.scripts().is_empty() {
             return Ok(Vec::new());
         }
-        let has_one = scripts.len() == 1;
-        let trial = |script: Script| {
-            let workloads = workloads.clone();
-            Trial {
-                suffix: if has_one { String::new() } else { script.suffix.clone() },
-                text: setup.text(&script),
-                depends_on_chance: script.depends_on_chance,
-                judge: Box::new(move |result| judge::judge(&script, &workloads, result)),
-            }
-        };
-        let mut trials: Vec<Trial> = scripts.into_iter().filter(|_| !workloads.is_empty()).map(trial).collect();
+        let mut trials = Vec::new();
+        for workloads in workloads.chunks(WORKLOADS_PER_SCENARIO) {
+            trials.extend(Setup::new(&brokers, workloads, failure)?.trials());
+        }
         if !missing.is_empty() {
             trials.push(missing_topic::trial(missing, brokers.kinds.len()));
         }
@@ -89,6 +84,21 @@ impl<'a> Setup<'a> {
         let shared = cluster_table::shared_config(&layout)?;
         let timing = Timing::new(&layout, workloads, &shared);
         Ok(Setup { failure, layout, workloads, shared, timing })
+    }
+
+    fn trials(&self) -> Vec<Trial> {
+        let scripts = self.scripts();
+        let has_one = scripts.len() == 1;
+        let trial = |script: Script| {
+            let workloads = self.workloads.to_vec();
+            Trial {
+                suffix: if has_one { String::new() } else { script.suffix.clone() },
+                text: self.text(&script),
+                depends_on_chance: script.depends_on_chance,
+                judge: Box::new(move |result| judge::judge(&script, &workloads, result)),
+            }
+        };
+        scripts.into_iter().map(trial).collect()
     }
 
     fn scripts(&self) -> Vec<Script> {
