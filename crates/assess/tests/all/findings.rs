@@ -45,10 +45,11 @@ fn offsets_with_one_replica_and_missing_volumes_and_one_low_min_isr_are_proved()
 
 #[test]
 fn two_brokers_with_three_replicas_of_offsets_hide_further_findings() {
-    let failures = [Failure::None, Failure::Crash];
+    let failures = [Failure::None, Failure::Crash, Failure::Controller];
     let assessment = assess_failures(case!("compose-confluent-extends.yml"), &[], &failures);
     assert_proved(&assessment, "offsets-replication-above-brokers", Severity::Stops, (9, "REPLICATION_FACTOR: 2"));
     assert_proved(&assessment, "min-isr-not-below-replication", Severity::Stops, (13, "REPLICATION_FACTOR: 3"));
+    assert_proved(&assessment, "zookeepers", Severity::Stops, (2, "3"));
 }
 
 #[test]
