@@ -159,3 +159,10 @@ fn contradicting_client_settings_are_refused_with_their_line() {
     let error = assess_with(&mut Recorder(Vec::new()), 3, SAFE, &[producer]).expect_err("the producer cannot start");
     assert!(error.to_string().starts_with("producer.properties:2: "), "{error}");
 }
+
+#[test]
+fn consumer_that_waits_for_a_cut_off_leader_has_not_stopped() {
+    let topics = "Topic: orders\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: min.insync.replicas=2\n\
+                  \tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1,2,3\tIsr: 1,2,3\n";
+    assert_run(&first_runs(0, "", &[("topics.txt", topics)]), "partition", None);
+}

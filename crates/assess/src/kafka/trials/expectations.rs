@@ -51,7 +51,7 @@ fn stop_conditions(setup: &Setup<'_>, workload: &Workload, script: &Script) -> V
         (Progress::Backlog(records), Some((quiet, _))) => {
             return vec![format!("done({quiet}) and lag({group}) >= {records} and delivered({topic}) > {records}")];
         }
-        (Progress::CatchUp, _) => {}
+        (Progress::CatchUp | Progress::Writes, _) => {}
         _ => conditions.push(format!("lag({group}) > {}", rate * limit)),
     }
     conditions.push(format!("blocked({topic}) > {limit}s"));

@@ -123,7 +123,7 @@ impl<'a> Counts<'a> {
             self.failed = 0;
         }
         // The wait of a consumer that is down or slow on purpose says nothing about the cluster.
-        let counts_reads = matches!(script.progress, Progress::All | Progress::WritesAndCommits);
+        let counts_reads = matches!(script.progress, Progress::All | Progress::Writes);
         let wait = if counts_reads { self.write_wait.max(self.read_wait) } else { self.write_wait };
         let found =
             self.loss().or_else(|| self.stop(script)).or_else(|| self.duplicates()).or_else(|| self.delay(wait));

@@ -82,7 +82,7 @@ impl Setup<'_> {
         self.for_each_broker("while {} was cut off from the other nodes", |script, broker| {
             let others: Vec<usize> = nodes.iter().copied().filter(|node| *node != broker).collect();
             script.limit = script.limit.max(self.timing.metadata_age);
-            script.progress = Progress::WritesAndCommits;
+            script.progress = Progress::Writes;
             script.cut(&self.layout.processes(&[broker]), &self.layout.processes(&others), START, script.long());
         })
     }
