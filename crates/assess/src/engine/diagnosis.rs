@@ -3,7 +3,7 @@
 //! One cause can hide another: no record is lost while none is written. The failures that did harm are therefore run
 //! again after all fixes, and the harm that remains is searched in a further pass.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::attempt::{Baseline, Case};
@@ -16,6 +16,8 @@ use crate::subject::{Improve, Remedy, RowSpec, Simulate};
 use crate::{Cell, Effect, Error, Failure};
 
 const MAX_PASSES: usize = 4;
+/// The greatest number of rows with which each cell gets a proof of its own.
+const MAX_PROVED_ROWS: usize = 4;
 
 /// Finds the causes of the harm in `table`, which has the outcomes of each row.
 pub(super) fn diagnose<C: Simulate + Improve + Clone>(
@@ -82,13 +84,14 @@ fn explain<C: Simulate + Improve + Clone>(
             }
         }
     }
+    let (cases, duplicates) = split_duplicates(baseline, cases);
     let proofs = search(runs, baseline, &cases)?;
     // The fixes of harm without a failure are applied alone, so that later findings rest on no others.
     let is_without_failure =
         |case: &Case| case.before.cell.failure == Failure::None && case.before.cell.effect > Effect::Waits;
     let fixes_normal_operation = cases.iter().zip(&proofs).any(|(case, it)| is_without_failure(case) && it.is_some());
     let mut fixes: Vec<Rc<Remedy<C>>> = Vec::new();
-    for (Case { row, before }, proof) in cases.iter().zip(proofs) {
+    for (Case { row, before }, proof) in cases.iter().zip(&proofs) {
         let Cell { failure, effect, .. } = before.cell;
         let hidden = if failure == Failure::None { hidden[*row].as_slice() } else { &[] };
         let Some(proof) = proof else {
@@ -98,7 +101,7 @@ fn explain<C: Simulate + Improve + Clone>(
             }
             continue;
         };
-        causes.add_fixed(*row, &before.cell, &proof, &baseline.fixes, hidden);
+        causes.add_fixed(*row, &before.cell, proof, &baseline.fixes, hidden);
         if fixes_normal_operation && failure != Failure::None {
             to_repeat.insert(failure);
             continue;
@@ -116,5 +119,42 @@ fn explain<C: Simulate + Improve + Clone>(
             }
         }
     }
+    for (original, Case { row, before }) in duplicates {
+        let Cell { failure, effect, .. } = before.cell;
+        match &proofs[original] {
+            Some(proof) => causes.add_duplicate(row, &before.cell, proof),
+            None if effect > Effect::Waits => causes.add_unfixed(row, &before, limit(&before), &[]),
+            None => {}
+        }
+        if settled.contains(&(cases[original].row, failure, effect)) {
+            settled.insert((row, failure, effect));
+        }
+    }
     Ok(Pass { fixes, to_repeat })
+}
+
+/// Returns the cases to search, and each other case with the index of one that has the same failure, effect and
+/// remedies. The cost of a run grows with its rows, so in a large table one row proves a fix for its duplicates.
+fn split_duplicates<C: Simulate + Improve + Clone>(
+    baseline: &Baseline<'_, C>,
+    cases: Vec<Case>,
+) -> (Vec<Case>, Vec<(usize, Case)>) {
+    if baseline.rows.len() <= MAX_PROVED_ROWS {
+        return (cases, Vec::new());
+    }
+    let cluster = baseline.cluster_after(&[]);
+    let (mut originals, mut duplicates, mut indexes) = (Vec::new(), Vec::new(), BTreeMap::new());
+    for case in cases {
+        let Cell { failure, effect, .. } = case.before.cell;
+        let remedies = cluster.remedies(&baseline.rows[case.row], failure, &case.before.observation);
+        let ids: Vec<String> = remedies.into_iter().map(|remedy| remedy.id).collect();
+        let index = *indexes.entry((failure, effect, ids)).or_insert(originals.len());
+        // Harm without a failure explains other cells of its row, and so needs a proof of its own.
+        if index == originals.len() || failure == Failure::None {
+            originals.push(case);
+        } else {
+            duplicates.push((index, case));
+        }
+    }
+    (originals, duplicates)
 }

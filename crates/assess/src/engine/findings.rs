@@ -62,6 +62,13 @@ impl<C> Causes<C> {
         }
     }
 
+    /// Adds a cell that has the causes of another row's proof.
+    pub fn add_duplicate(&mut self, row: usize, cell: &Cell, proof: &Proof<C>) {
+        for remedy in &proof.remedies {
+            self.entry(remedy.id.clone(), Kind::Fixed(remedy.clone())).add_unproved(row, std::slice::from_ref(cell));
+        }
+    }
+
     /// Adds a cell for which no remedy helps. `limit` explains it, if the kind of broker has such a limit.
     pub fn add_unfixed(&mut self, row: usize, outcome: &Outcome, limit: Option<Limit>, hidden: &[Cell]) {
         let cell = &outcome.cell;

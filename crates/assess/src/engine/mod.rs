@@ -18,10 +18,10 @@ use crate::subject::{Describe, Improve, RowSpec, Simulate};
 use crate::{Assessment, Error, Failure, Row, Runner};
 
 /// The number of events in all runs after which a scenario gets only the seeds that it must have. A million events take
-/// about three seconds of CPU time.
-const BUDGET: u64 = 10_000_000;
+/// about four seconds of CPU time.
+const BUDGET: u64 = 8_000_000;
 /// The budget of a table with more than [`FEW_ROWS`] rows, whose runs have more events.
-const LARGE_BUDGET: u64 = 22_000_000;
+const LARGE_BUDGET: u64 = 16_000_000;
 const FEW_ROWS: usize = 12;
 
 pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(

@@ -146,3 +146,18 @@ fn a_line_without_effect_is_a_finding_whose_id_has_no_line_number() {
     assert_eq!(ids(&assessment.findings), ["no-effect/unclean.leader.election.enabled"]);
     assert_eq!(assessment.findings[0].severity, Severity::NoEffect);
 }
+
+#[test]
+fn one_row_of_a_large_table_proves_a_fix_for_all_rows_with_its_cause() {
+    let topic = |name: &str, config: &str| {
+        format!("Topic: {name}\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: {config}\n")
+    };
+    let topics =
+        topic("a", "min.insync.replicas=1") + &topic("b", "min.insync.replicas=2") + &topic("c", "retention.ms=1000");
+    let mut runner = ScriptedRunner::new(|plan: &Plan| {
+        answer_if(is(plan, Failure::PowerLossOfAll) && !has(plan, "flush"), Answer::Lost)
+    });
+    let assessment = assess_with(&[("topics.txt", &topics)], &[], &mut runner);
+    let evidence = &assessment.limits[0].evidence;
+    assert_eq!((evidence.len(), evidence.iter().filter(|it| it.after.is_some()).count()), (6, 1));
+}

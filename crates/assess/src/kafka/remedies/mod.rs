@@ -77,6 +77,7 @@ fn against_stops(failure: Failure, side: Side) -> Vec<Rule> {
             replication::offsets_replicas_above_brokers,
             replication::transaction_replicas_above_brokers,
             replication::min_isr_not_below_replicas,
+            replication::few_replicas,
             clients::poll_interval,
         ],
         Failure::SlowConsumer | Failure::ConsumerRestart | Failure::Weekend => vec![clients::poll_interval],

@@ -62,7 +62,9 @@ pub(super) fn min_isr_not_below_replicas(context: &Context<'_>) -> Option<Remedy
     let values = effective::topic_values(context.cluster, context.topic, MIN_ISR).into_iter().map(effective::number);
     let Sourced { value: min_isr, origin, .. } = values.rev().max_by_key(|entry| entry.value)?;
     let replicas = i64::from(context.topic.replication.value);
-    if min_isr < replicas.max(2) {
+    // With one replica and enough brokers, `few_replicas` proposes the same change.
+    let is_unreplicated = replicas == 1 && min_isr == 2 && context.brokers() >= REPLICAS;
+    if min_isr < replicas.max(2) || is_unreplicated {
         return None;
     }
     let mut draft = Draft::new(context, "min-isr-not-below-replication", &origin);
