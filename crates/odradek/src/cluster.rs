@@ -218,7 +218,7 @@ impl Cluster {
             let vacuity = used.lock().expect("the lock is not poisoned").describe_vacuity(&check.name, &labels);
             match vacuity {
                 // A rare label may occur only with other seeds.
-                Some(vacuity) if single_seed.is_some() => console::warn_once(&vacuity),
+                Some(vacuity) if single_seed.is_some() => console::warn_once(&vacuity, ""),
                 Some(vacuity) => panic_with(&vacuity),
                 None => {}
             }
@@ -289,7 +289,11 @@ impl Cluster {
         let user_services = UserServices { observer: Some(observer), ..self.user_services.clone() };
         let outcome = sim::run_plan_with(plan, &options, &user_services);
         let observations = std::mem::take(&mut *shared.lock().expect("the lock is not poisoned"));
-        observations.warnings.iter().for_each(|warning| console::warn_once(warning));
+        let suffix = match self.test_name.as_str() {
+            "" => format!(" (first with seed {})", plan.seed),
+            test => format!(" (first with seed {} of {test})", plan.seed),
+        };
+        observations.warnings.iter().for_each(|warning| console::warn_once(warning, &suffix));
         Run { outcome, observations }
     }
 }

@@ -12,13 +12,15 @@ pub fn print_line(line: &str) {
     let _ = std::io::stderr().write_all(format!("{}\n", state::printable(line)).as_bytes());
 }
 
-/// Prints a warning, unless a test of this process has printed it.
-pub fn warn_once(warning: &str) {
+/// Prints a warning with a `suffix` that says where it occurred, unless a test of this process has printed that warning.
+pub fn warn_once(warning: &str, suffix: &str) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     let mut printed = PRINTED.lock().expect("the lock is not poisoned");
     if printed.len() <= MAX_WARNINGS && printed.insert(warning.to_owned()) {
-        let text = if printed.len() > MAX_WARNINGS { "further warnings are not shown" } else { warning };
-        print_line(&format!("warning: {text}"));
+        match printed.len() > MAX_WARNINGS {
+            true => print_line("warning: further warnings are not shown"),
+            false => print_line(&format!("warning: {warning}{suffix}")),
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use sim::Outcome;
 use trace::{EventKind, Mode, Name};
 
 use crate::cluster::Run;
+use crate::record_history::render_record_history;
 use crate::{Cluster, console, files};
 
 /// The maximum number of smaller plans to try.
@@ -86,7 +87,10 @@ fn save(cluster: &Cluster, out: &Path, shrunk: (&Plan, &Outcome), original: (&Pl
     let original_folder = files::claim_folder(&folder, ORIGINAL_FOLDER, &owner)?;
     let trace = files::write_run(&folder, shrunk.0, shrunk.1)?;
     let original_trace = files::write_run(&original_folder, original.0, original.1)?;
-    Ok(format!("look:  odradek view {}\nbefore shrinking: odradek view {}", trace.display(), original_trace.display()))
+    let (trace, original_trace) = (trace.display(), original_trace.display());
+    Ok(format!(
+        "why:   odradek show {trace} --why violation:1\nlook:  odradek view {trace}\nbefore shrinking: odradek view {original_trace}"
+    ))
 }
 
 fn shrink_plan(cluster: &Cluster, FailedRun { plan, signature }: &FailedRun, original: &Outcome) -> Plan {
@@ -120,7 +124,8 @@ fn explain_violation(outcome: &Outcome) -> Option<String> {
     let signature = outcome.record.signature()?;
     let matches_signature = |event: &&trace::Event| matches!(&event.kind, EventKind::Violation { signature: found, .. } if found.as_str() == signature);
     let violation = outcome.events.iter().find(matches_signature)?;
-    Some(format!("Why:\n{}", shorten(&state::explain_event(&outcome.events, violation.id)?)))
+    let history = render_record_history(&outcome.events, violation.cause).unwrap_or_default();
+    Some(format!("{history}Why:\n{}", shorten(&state::explain_event(&outcome.events, violation.id)?)))
 }
 
 /// Leaves out the middle of a long chain. A service that sends one record after another has all of them in its chain.
@@ -132,5 +137,9 @@ fn shorten(chain: &str) -> String {
         return chain.to_owned();
     }
     let (head, tail) = (lines[..HEAD].join("\n"), lines[lines.len() - TAIL..].join("\n"));
-    format!("{head}\n{:>8} {} more lines, which `odradek report` shows\n{tail}\n", "...", lines.len() - HEAD - TAIL)
+    format!(
+        "{head}\n{:>8} {} more lines, which the command `why` below prints\n{tail}\n",
+        "...",
+        lines.len() - HEAD - TAIL
+    )
 }

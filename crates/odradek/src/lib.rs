@@ -32,6 +32,7 @@ mod labels;
 #[cfg(madsim)]
 mod observations;
 #[cfg(madsim)]
+mod record_history;
 mod service;
 #[cfg(madsim)]
 mod sweep;

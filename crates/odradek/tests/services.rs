@@ -10,7 +10,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use odradek::Cluster;
-use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::consumer::{BaseConsumer, Consumer, StreamConsumer};
+use rdkafka::producer::{FutureProducer, FutureRecord};
+use rdkafka::{ClientConfig, Message};
 
 const CLUSTER: &str = r#"
 schema = 1
@@ -54,6 +56,33 @@ fn a_properties_file_changes_the_cluster_settings() {
     let acked = |cluster: Cluster| cluster.run(1).record.records.acked;
     assert!(acked(Cluster::from_toml(CLUSTER)) > 0);
     assert_eq!(acked(Cluster::from_toml(CLUSTER).properties("tests/server.properties")), 0, "each record is too large");
+}
+
+/// Writes a record to `invoices` for each order, except for those whose offset is `skipped`.
+async fn forward(skipped: i64) {
+    let mut config = ClientConfig::new();
+    config.set("bootstrap.servers", "localhost:9092");
+    let producer: FutureProducer = config.create().unwrap();
+    let consumer: StreamConsumer =
+        config.set("group.id", "billing").set("auto.offset.reset", "earliest").create().unwrap();
+    consumer.subscribe(&["orders"]).unwrap();
+    loop {
+        let order = consumer.recv().await.unwrap();
+        if order.offset() != skipped {
+            let invoice = FutureRecord::<(), _>::to("invoices").payload(order.payload().unwrap());
+            producer.send(invoice, Duration::ZERO).await.unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_flow_judges_a_service_by_the_contents_of_its_output_topic() {
+    let flow = "[[topic]]\nname = 'invoices'\n[expect]\nflows = [{ from = 'orders', to = 'invoices', by = 'value' }]";
+    let scenario = CLUSTER.replace("\"5s\"", "\"20s\"") + flow;
+    let cluster = |skipped| Cluster::from_toml(&scenario).service("billing", move || forward(skipped));
+    assert_eq!(cluster(-1).run(0).record.signature(), None);
+    let signature = cluster(3).run(0).record.signature().expect("an order has no invoice");
+    assert!(signature.starts_with("flow/missing"), "{signature}");
 }
 
 #[test]
