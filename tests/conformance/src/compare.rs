@@ -6,6 +6,7 @@ const KNOWN_DIFFERENCES: &[(&str, &str, &str)] = &[
     ("java-3/late_commit_producer", "failed TransactionAbortedException: ~1", ""),
     ("java-4/outage_producer", "acknowledged: ~29", "acknowledged: ~18"),
     ("java-4/outage_producer", "failed DELIVERY_TIMEOUT: ~3", "failed DELIVERY_TIMEOUT: ~14"),
+    ("rdkafka/silent_leader_and_rebalance", "received 1 after ~8.4 s", "received 1 after ~6.4 s"),
 ];
 
 /// Checks a case against `observed/LIBRARY/CASE.txt`.

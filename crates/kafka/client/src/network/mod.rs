@@ -482,7 +482,14 @@ impl Network {
         self.0.signal.notify_changed();
     }
 
-    fn metadata_request(&self) -> Request {
+    /// Applies the response to a Metadata request that the metadata task did not send.
+    pub(crate) fn apply_metadata(&self, response: &MetadataResponse) {
+        self.0.signal.report_metadata(response);
+        self.with_metadata(|metadata| metadata.update(response, self.0.host.now()));
+        self.0.signal.notify_changed();
+    }
+
+    pub(crate) fn metadata_request(&self) -> Request {
         let topic = |name: &Name| MetadataRequestTopic::default().with_name(Some(topic_name(*name)));
         let all_topics = self.with_metadata(|metadata| metadata.tracks_all_topics());
         let topics = self.with_metadata(|metadata| metadata.tracked_topics().iter().map(topic).collect());

@@ -81,6 +81,8 @@ pub(super) enum RequestContext {
     Heartbeat(i32),
     Leave(Option<oneshot::Sender<()>>),
     Commit(Commit),
+    /// The Metadata request of a librdkafka group leader that assigns partitions.
+    Metadata,
     /// OffsetFetch for the initial positions of newly assigned partitions.
     Positions(Vec<PartitionQuery>),
     /// OffsetFetch for `Consumer::committed`.
@@ -378,6 +380,11 @@ impl Shared {
                 }
                 RequestContext::Leave(result_sender) => drop(result_sender.map(|result_sender| result_sender.send(()))),
                 RequestContext::Commit(commit) => self.handle_commit_response(group, commit, result, cause),
+                RequestContext::Metadata => {
+                    if let Ok(Reply { response: Some(Response::Metadata(response)), .. }) = result {
+                        self.network.apply_metadata(&response);
+                    }
+                }
                 RequestContext::Positions(queries) => self.handle_initial_positions(group, queries, result, cause),
                 RequestContext::Committed(result_sender) => {
                     drop(result_sender.send(self.handle_offset_fetch_response(group, result)))

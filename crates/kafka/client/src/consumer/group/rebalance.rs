@@ -359,9 +359,10 @@ impl Shared {
             let trust_stale_claims = self.config.flaws.sticky_double_ownership;
             assignment = assign(membership.strategy(), members, &known_counts, trust_stale_claims);
             snapshot = Some(counts);
-            // librdkafka's group leader requests metadata for every assignment, and so learns of new partition leaders.
+            // librdkafka's group leader requests metadata from the coordinator for every assignment. So it learns of new
+            // partition leaders even while another Metadata request waits for a broker that has vanished.
             if self.config.client.library == Library::Librdkafka {
-                self.network.request_refresh(group.latest_cause());
+                group.enqueue_request(membership.cause(), self.network.metadata_request(), RequestContext::Metadata);
             }
         }
         let request = sync_request(&group.config, &membership, &assignment);
