@@ -55,6 +55,8 @@ fn stop_conditions(setup: &Setup<'_>, workload: &Workload, script: &Script) -> V
         _ => conditions.push(format!("lag({group}) > {}", rate * limit)),
     }
     conditions.push(format!("blocked({topic}) > {limit}s"));
+    // A producer is no longer blocked at a moment when all its records have expired.
+    conditions.push(format!("leaderless({topic}) > {limit}s"));
     let Some((fault, end)) = script.outage.as_ref().filter(|_| script.progress != Progress::CatchUp) else {
         return conditions;
     };

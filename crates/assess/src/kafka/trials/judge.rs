@@ -156,6 +156,8 @@ impl<'a> Counts<'a> {
             (Side::Write, format!("a partition took no writes for {:.0} s{error}", self.write_wait))
         } else if unread == self.acked {
             (Side::Read, "the group never got a record".into())
+        } else if self.violates("never/leaderless(") {
+            (Side::Write, format!("a partition had no leader for more than {} s", script.limit))
         } else if is_backlog && self.violates("never/") {
             (Side::Read, format!("the group committed no offset, and processed {} records again", self.processed_twice))
         } else if self.violates("never/done(") {
