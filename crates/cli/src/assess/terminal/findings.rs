@@ -8,7 +8,7 @@ use crate::assess::{Report, text};
 use crate::output::Screen;
 
 /// The number of findings that are shown in full without `--verbose`.
-const MAX_IN_FULL: usize = 10;
+const MAX_IN_FULL: usize = 6;
 /// The number of further findings, and of limits, that are shown briefly without `--verbose`.
 const MAX_IN_BRIEF: usize = 15;
 /// The number of edits of one change that are shown without `--verbose`.
@@ -16,14 +16,15 @@ const MAX_EDITS: usize = 3;
 /// The number of topics or failures that one line names.
 const MAX_NAMES: usize = 4;
 
-/// Adds the findings, worst first.
+/// Adds the findings, worst first. Accepted ones come last, so that they do not push a new one off the list.
 pub fn add_findings(screen: &mut Screen, report: &Report, verbose: bool) {
-    let findings = &report.assessment.findings;
+    let mut findings: Vec<&Finding> = report.assessment.findings.iter().collect();
+    findings.sort_by_key(|finding| report.gate.is_accepted(finding));
     if findings.is_empty() {
         return;
     }
     screen.line(BOLD, "Findings");
-    let (in_full, _) = first_items(findings, MAX_IN_FULL, verbose);
+    let (in_full, _) = first_items(&findings, MAX_IN_FULL, verbose);
     for (number, finding) in (1..).zip(in_full) {
         add_title(screen, report, &format!("{number}. "), finding);
         add_details(screen, report, finding, verbose);

@@ -51,7 +51,7 @@ pub fn add(screen: &mut Screen, assessment: &Assessment, verbose: bool) {
     if columns.len() > MAX_COLUMNS {
         columns.sort_by_cached_key(|column| Reverse(column.effects_from_worst()));
     }
-    let (shown, more) = first_items(&columns, MAX_COLUMNS, verbose);
+    let (shown, _) = first_items(&columns, MAX_COLUMNS, verbose);
     for block in blocks(shown, label_width) {
         add_heading(screen, block, label_width, subject, |column| &column.topics);
         add_heading(screen, block, label_width, "clients", |column| &column.clients);
@@ -62,7 +62,9 @@ pub fn add(screen: &mut Screen, assessment: &Assessment, verbose: bool) {
         }
         screen.blank();
     }
-    more.iter().for_each(|more| screen.paragraph(PLAIN, "", &format!("These are the worst columns, {more}.")));
+    if shown.len() < columns.len() {
+        screen.line(PLAIN, &format!("These are the worst of {} columns; --verbose shows all.", columns.len()));
+    }
     if is_approximate {
         screen.paragraph(PLAIN, "", "A column of several topics or clients shows the worst figure among them.");
     }
