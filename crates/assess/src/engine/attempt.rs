@@ -110,7 +110,8 @@ impl<C: Simulate + Clone> Baseline<'_, C> {
             sample(runs, "fixes", wanted, budget)?;
         }
         let mut outcomes = vec![None; attempts.len()];
-        for (experiment, members) in experiments.iter().filter(|(experiment, _)| experiment.error().is_none()) {
+        for (experiment, members) in experiments.iter().filter(|(experiment, _)| experiment.unjudged().next().is_none())
+        {
             members.iter().enumerate().for_each(|(row, index)| outcomes[*index] = experiment.outcome(row));
         }
         Ok(outcomes)

@@ -62,6 +62,11 @@ impl Experiment {
         self.series.iter().filter(|series| series.observations.is_empty()).find_map(|series| series.error.as_ref())
     }
 
+    /// The first run of each trial that could not be judged.
+    pub fn unjudged(&self) -> impl Iterator<Item = &Error> {
+        self.series.iter().filter_map(|series| series.error.as_ref())
+    }
+
     /// The worst outcome of a row in any trial, or `None` if no trial covers the row.
     pub fn outcome(&self, row: usize) -> Option<Outcome> {
         let rank = |Outcome { cell, .. }: &Outcome| match cell.effect {

@@ -38,13 +38,14 @@ pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
     side_effects::check(&mut runs, cluster, &rows, &table, &mut causes)?;
     let (mut findings, limits) = causes.into_findings();
     findings.extend(ineffective::findings(&deployment.ineffective));
+    let unjudged = runs.unjudged.iter().map(|error| format!("A run could not be judged, and is left out: {error}."));
     Ok(Assessment {
         files: deployment.files.clone(),
         cluster: cluster.summary(),
         understood: cluster.statements(),
         warnings: deployment.warnings.clone(),
         skipped: deployment.skipped.clone(),
-        simplifications: cluster.simplifications(),
+        simplifications: cluster.simplifications().into_iter().chain(unjudged).collect(),
         table,
         findings,
         limits,

@@ -16,11 +16,14 @@ pub(super) struct Runs<'a> {
     events: u64,
     /// The number of events after which a scenario gets only the seeds that it must have.
     pub budget: u64,
+    /// The runs that the table leaves out, because they could not be judged.
+    pub unjudged: Vec<Error>,
 }
 
 impl<'a> Runs<'a> {
     pub fn new(runner: &'a mut dyn Runner, budget: u64) -> Self {
-        Runs { runner, scenarios: BTreeMap::new(), names: BTreeSet::new(), results: BTreeMap::new(), events: 0, budget }
+        let (scenarios, names, results) = Default::default();
+        Runs { runner, scenarios, names, results, events: 0, budget, unjudged: Vec::new() }
     }
 
     /// The number of runs so far.

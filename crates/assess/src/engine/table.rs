@@ -32,6 +32,7 @@ pub(super) fn fill(
     if let Some(error) = experiments.iter().find_map(Experiment::error) {
         return Err(error.clone());
     }
+    runs.unjudged.extend(experiments.iter().flat_map(Experiment::unjudged).cloned());
     let outcomes = |row| experiments.iter().filter_map(|experiment| experiment.outcome(row)).collect();
     Ok((0..rows.len()).map(outcomes).collect())
 }

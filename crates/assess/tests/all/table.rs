@@ -116,6 +116,14 @@ fn min_isr_equal_to_replication_blocks_writes_in_a_rolling_update() {
 }
 
 #[test]
+fn min_isr_equal_to_replication_stops_a_producer_that_does_not_retry() {
+    let producer = ("producer.properties", "bootstrap.servers=a:9092\nacks=all\nretries=0\n");
+    let runs = first_runs(3, "default.replication.factor=3\nmin.insync.replicas=3\n", &[producer]);
+    assert_run(&runs, "crash", Some("never/failed("));
+    assert_run(&first_runs(3, SAFE, &[producer]), "crash", None);
+}
+
+#[test]
 fn second_failure_loses_records_with_min_isr_one_or_unclean_election() {
     let runs = first_runs(3, "default.replication.factor=3\n", &[PRODUCER]);
     assert_run(&runs, "second-failure-broker-1", Some("lost-write"));

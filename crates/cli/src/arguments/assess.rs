@@ -19,7 +19,7 @@ pub struct Assess {
     /// An active profile of Spring Boot or compose; repeat the option, or separate names with commas.
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub profile: Vec<String>,
-    /// The value of a variable of compose or Terraform, or of a placeholder of Spring (repeatable).
+    /// The value of a variable of compose or Terraform, of a placeholder of Spring, or of Helm's chartVersion (repeatable).
     #[arg(long, value_name = "NAME=VALUE", value_parser = variable)]
     pub var: Vec<(String, String)>,
     /// The cluster to assess if the files describe several.

@@ -92,7 +92,7 @@ pub struct Changes {
     /// Set a value by its path, such as topic.orders.partitions=6 (repeatable).
     #[arg(long = "set", value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// Take the cluster's settings from a file of Kafka's, such as server.properties, or those of a topic or a client, as in
+    /// Take the cluster's settings from a file that `assess` reads, such as server.properties, or those of a topic or a client, as in
     /// producer.orders=producer.properties (repeatable). --set overrides it.
     #[arg(long, value_name = "[PATH=]FILE", value_parser = SettingsFile::read)]
     pub properties: Vec<SettingsFile>,
@@ -405,7 +405,7 @@ pub struct View {
 pub struct New {
     /// The scenario's name; scenarios/NAME.toml is written.
     pub name: String,
-    /// With the topics of a cluster that exists, as `kafka-topics --describe` prints them; `-` reads standard input.
+    /// With the topics of a cluster that exists, as `kafka-topics --describe` prints them, or in any file that `assess` reads; `-` reads standard input.
     #[arg(long, value_name = "FILE")]
     pub topics: Option<PathBuf>,
     /// The kind of broker: kafka, rabbitmq or activemq.

@@ -5,28 +5,18 @@ use std::collections::BTreeMap;
 use scenario::Scope;
 
 use crate::kafka::{Node, Role, Storage};
-use crate::syntax::template::has_placeholder;
+use crate::syntax::template::{has_placeholder, unrendered};
 use crate::syntax::yaml::{self, Entry, Value};
 use crate::{EditKind, EditSite, Location, Message, Origin, Settings, Sourced};
 
 /// The number of zones of a usual cloud region.
 const ASSUMED_ZONES: usize = 3;
 
-/// The error for a template in `text`, with the command that renders it.
-pub(crate) fn unrendered(location: Location, text: &str) -> Message {
-    let help = if text.contains("{{") || text.contains("{%") {
-        "render it first, for example with `helm template CHART > rendered.yaml`, and assess the result"
-    } else {
-        "render it first, for example with `envsubst < FILE > rendered.yaml` or Terraform's `templatefile`, and assess the result"
-    };
-    Message::new(location, "this line has a template that is not rendered").help(help)
-}
-
 /// The text of an entry whose value decides a result.
 pub(crate) fn text(entry: &Entry) -> Result<&str, Message> {
     let not_scalar = || Message::new(entry.location.clone(), format!("{} must be a single value", quote(&entry.key)));
     let text = entry.node.text().ok_or_else(not_scalar)?;
-    if has_placeholder(text) { Err(unrendered(entry.node.location.clone(), text)) } else { Ok(text.trim()) }
+    if has_placeholder(text) { Err(unrendered(entry.node.location.clone())) } else { Ok(text.trim()) }
 }
 
 /// The entry below a sequence of keys. Kubernetes and Helm both remove an entry whose value is null.
@@ -116,7 +106,7 @@ pub(crate) fn insert(settings: &mut Settings, scope: Scope, name: &str, value: S
     let is_simulated = scenario::setting(scope, name).is_some();
     let template = [name, if is_simulated { &value.value } else { "" }].into_iter().find(|text| has_placeholder(text));
     if let (Some(text), Some(location)) = (template, value.origin.location()) {
-        return Err(unrendered(location.clone(), text));
+        return Err(unrendered(location.clone()));
     }
     settings.insert(name, value);
     Ok(())

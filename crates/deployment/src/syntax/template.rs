@@ -22,5 +22,5 @@ pub(crate) fn find(input: &Input) -> Option<Message> {
 /// The error for a line of a template.
 pub(crate) fn unrendered(location: Location) -> Message {
     Message::new(location, "this is a template that was not rendered")
-        .help("render it first, for example with `helm template` or Ansible, and name the result")
+        .help("render it first, for example with `helm template`, `envsubst` or Ansible, and name the result")
 }

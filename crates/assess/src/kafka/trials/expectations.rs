@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::Setup;
+use super::layout::PARTITIONS;
 use super::script::{Progress, Script};
 use super::settings::quote_all;
 use super::workload::Workload;
@@ -57,6 +58,9 @@ fn stop_conditions(setup: &Setup<'_>, workload: &Workload, script: &Script) -> V
     conditions.push(format!("blocked({topic}) > {limit}s"));
     // A producer is no longer blocked at a moment when all its records have expired.
     conditions.push(format!("leaderless({topic}) > {limit}s"));
+    // Nor is a producer that gives up each record quickly. The bound is half of one partition's records.
+    let failed = rate * limit / (2 * PARTITIONS as u64);
+    conditions.push(format!("failed({topic}) > {failed} and refused({topic}, NOT_ENOUGH_REPLICAS) > 0"));
     let Some((fault, end)) = script.outage.as_ref().filter(|_| script.progress != Progress::CatchUp) else {
         return conditions;
     };

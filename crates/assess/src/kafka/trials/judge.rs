@@ -154,6 +154,8 @@ impl<'a> Counts<'a> {
             (Side::Write, format!("no write was ever acknowledged{error}"))
         } else if self.violates("never/blocked(") {
             (Side::Write, format!("a partition took no writes for {:.0} s{error}", self.write_wait))
+        } else if self.violates("never/failed(") {
+            (Side::Write, format!("a partition refused all writes{error}"))
         } else if unread == self.acked {
             (Side::Read, "the group never got a record".into())
         } else if self.violates("never/leaderless(") {

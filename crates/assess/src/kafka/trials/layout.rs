@@ -10,7 +10,7 @@ use super::workload::Workload;
 /// The number of brokers to which a larger cluster is reduced, unless its topics or its racks need more.
 const BROKERS: usize = 6;
 /// The number of partitions of a topic without a described assignment.
-const PARTITIONS: usize = 3;
+pub(super) const PARTITIONS: usize = 3;
 
 /// The simulated nodes. A node is named by its index in the cluster.
 pub(super) struct Layout<'a> {

@@ -27,8 +27,7 @@ pub(super) struct Document {
 
 impl Document {
     pub fn parse(input: Rc<Input>) -> Result<Document, Message> {
-        let roots =
-            yaml::parse(&input).or_else(|error| yaml::parse(&indent_closing_brackets(&input)).or(Err(error)))?;
+        let roots = yaml::parse(&input)?;
         let mut document = Document { input, roots: Vec::new(), parents: BTreeMap::new() };
         roots.iter().for_each(|root| document.add_parents(root, &root.location));
         Ok(Document { roots, ..document })
@@ -49,13 +48,6 @@ impl Document {
     pub fn parent(&self, location: &Location, key: &str) -> Location {
         self.parents.get(&(location.line, key.into())).unwrap_or(location).clone()
     }
-}
-
-/// Compose accepts a closing bracket at the indentation of its key, which Prettier writes and YAML forbids.
-fn indent_closing_brackets(input: &Input) -> Input {
-    let indentation = |line: &str| if matches!(line.trim(), "]" | "}" | "]," | "},") { "  " } else { "" };
-    let text = input.text.split_inclusive('\n').flat_map(|line| [indentation(line), line]).collect();
-    Input { text, ..input.clone() }
 }
 
 /// A file, with the folder and the variables against which its values are resolved.

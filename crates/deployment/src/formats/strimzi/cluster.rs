@@ -122,7 +122,7 @@ fn role(pool: &Resource) -> Result<Role, Message> {
         ["controller"] => Ok(Role::Controller),
         ["broker", "controller"] => Ok(Role::Combined),
         _ => Err(match roles.into_iter().chain(entry.node.text()).find(|text| has_placeholder(text)) {
-            Some(text) => kubernetes::unrendered(entry.location.clone(), text),
+            Some(_) => crate::syntax::template::unrendered(entry.location.clone()),
             None => Message::new(entry.location.clone(), "`roles` must be a list of `broker`, `controller` or both"),
         }),
     }

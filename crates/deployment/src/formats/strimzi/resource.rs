@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::formats::File;
-use crate::syntax::kubernetes::{self, Syntax, find, quote, unrendered};
-use crate::syntax::template::has_placeholder;
+use crate::syntax::kubernetes::{self, Syntax, find, quote};
+use crate::syntax::template::{has_placeholder, unrendered};
 use crate::syntax::yaml::{Entry, Node};
 use crate::{Location, Message, Sourced};
 
@@ -149,7 +149,7 @@ pub(super) fn collect(files: &[File<'_>], skipped: &mut Vec<Message>) -> Result<
     for file in files {
         let documents = file.yaml().map_err(|error| {
             match content_lines(file).find(|(_, line)| has_placeholder(line) || line.starts_with("%{")) {
-                Some((number, line)) if number <= error.location.line => unrendered(file.input.at(number), line),
+                Some((number, _)) if number <= error.location.line => unrendered(file.input.at(number)),
                 _ => error,
             }
         })?;
@@ -161,7 +161,7 @@ pub(super) fn collect(files: &[File<'_>], skipped: &mut Vec<Message>) -> Result<
                     Some(kind) => resources.push(Resource::new(kind, object, syntax)?),
                     None => skipped.push(Message::new(location, format!("the kind {} is not simulated", quote(name)))),
                 },
-                (None, Some(text)) if has_placeholder(text) => return Err(unrendered(location, text)),
+                (None, Some(text)) if has_placeholder(text) => return Err(unrendered(location)),
                 (None, _) => skipped.push(Message::new(location, "this document has no `kind`")),
             }
         }
