@@ -104,8 +104,8 @@ impl Syntax {
 /// Sets a value from a line. A template is an error only if the setting is simulated.
 pub(crate) fn insert(settings: &mut Settings, scope: Scope, name: &str, value: Sourced<String>) -> Result<(), Message> {
     let is_simulated = scenario::setting(scope, name).is_some();
-    let template = [name, if is_simulated { &value.value } else { "" }].into_iter().find(|text| has_placeholder(text));
-    if let (Some(text), Some(location)) = (template, value.origin.location()) {
+    let is_template = has_placeholder(name) || (is_simulated && has_placeholder(&value.value));
+    if let Some(location) = value.origin.location().filter(|_| is_template) {
         return Err(unrendered(location.clone()));
     }
     settings.insert(name, value);

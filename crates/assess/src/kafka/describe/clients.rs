@@ -13,10 +13,12 @@ const MAX_DETAILED: usize = 4;
 /// The greatest number of producers, and of consumers, that are listed.
 const MAX_LISTED: usize = 8;
 
+type DescribeClient = fn(&Client) -> Vec<Sourced<String>>;
+
 pub(super) fn describe(cluster: &Cluster) -> Vec<Line> {
     let is_detailed = cluster.producers.len() + cluster.consumers.len() <= MAX_DETAILED;
-    let kinds: [(&str, &[Client], fn(&Client) -> Vec<Sourced<String>>); 2] =
-        [("producer", &cluster.producers, producer_facts), ("consumer", &cluster.consumers, consumer_facts)];
+    let kinds: [(&str, &[Client], DescribeClient); 2] =
+        [("producer", &cluster.producers, producer_settings), ("consumer", &cluster.consumers, consumer_settings)];
     let mut lines = Vec::new();
     for (kind, clients, facts) in kinds {
         if clients.is_empty() {
@@ -57,7 +59,7 @@ fn usage(client: &Client) -> Sourced<String> {
     })
 }
 
-fn producer_facts(producer: &Client) -> Vec<Sourced<String>> {
+fn producer_settings(producer: &Client) -> Vec<Sourced<String>> {
     let value = |name| client_setting(producer, Scope::Producer, name);
     let kind = |is_idempotent| match (is_transactional(producer), is_idempotent) {
         (true, _) => "transactional",
@@ -77,7 +79,7 @@ fn producer_facts(producer: &Client) -> Vec<Sourced<String>> {
     ]
 }
 
-fn consumer_facts(consumer: &Client) -> Vec<Sourced<String>> {
+fn consumer_settings(consumer: &Client) -> Vec<Sourced<String>> {
     let value = |name| client_setting(consumer, Scope::Consumer, name);
     let mut facts = Vec::new();
     facts.extend(consumer.settings.get("group.id").map(|group| group.clone().map(|id| format!("group {id}"))));
