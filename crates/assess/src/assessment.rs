@@ -84,7 +84,7 @@ pub enum Effect {
     Twice,
     /// Records cannot be written or processed for as long as the failure lasts.
     Stops,
-    /// Acknowledged records are never processed.
+    /// Acknowledged records are gone from the brokers, or are never processed.
     Lost,
 }
 

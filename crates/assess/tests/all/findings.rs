@@ -1,6 +1,6 @@
 //! Tests that the traps of real files become findings. Only the failures that show a trap are simulated.
 
-use odradek_assess::{Assessment, Failure, Severity};
+use odradek_assess::{Assessment, Effect, Failure, Severity};
 use scenario::Plan;
 
 use crate::scripted::{Answer, ScriptedRunner};
@@ -103,4 +103,13 @@ fn five_hundred_topics_are_listed_in_groups() {
     let text: String = (0..500).map(topic).collect();
     let statements = odradek_assess::understood(&read_files(&[("topics.txt", &text)], &[]));
     assert!(statements.len() <= 40, "{statements:#?}");
+}
+
+#[test]
+fn anonymous_volumes_lose_records_when_containers_are_removed_but_not_in_a_rolling_update() {
+    let text = case!("compose-confluent-extends.yml");
+    let assessment = assess_failures(text, &[], &[Failure::RollingUpdate, Failure::Recreate]);
+    let effect = |failure| assessment.table[0].cells.iter().find(|cell| cell.failure == failure).map(|cell| cell.effect);
+    assert_eq!(effect(Failure::Recreate), Some(Effect::Lost));
+    assert!(effect(Failure::RollingUpdate) < Some(Effect::Lost));
 }

@@ -124,6 +124,14 @@ fn min_isr_equal_to_replication_stops_a_producer_that_does_not_retry() {
 }
 
 #[test]
+fn second_failure_without_any_replication_is_not_vacuous() {
+    let runs = first_runs(3, "offsets.topic.replication.factor=1\n", &[PRODUCER]);
+    let run = runs.iter().find(|run| run.scenario.name == "second-failure-broker-1").expect("the scenario");
+    let record = SerialRunner.run("", std::slice::from_ref(run)).expect("the scenario runs").remove(0).record;
+    assert!(!record.vacuous.iter().any(|entry| entry.starts_with("fault ")), "{:?}", record.vacuous);
+}
+
+#[test]
 fn second_failure_loses_records_with_min_isr_one_or_unclean_election() {
     let runs = first_runs(3, "default.replication.factor=3\n", &[PRODUCER]);
     assert_run(&runs, "second-failure-broker-1", Some("lost-write"));

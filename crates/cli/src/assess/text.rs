@@ -10,7 +10,7 @@ use super::Report;
 
 /// Explains the words of the table.
 pub const LEGEND: &str = "fine: no effect; waits: delayed, then recovers; twice: duplicates; stops: no progress while \
-    the failure lasts; lost: acknowledged, but never processed.";
+    the failure lasts; lost: acknowledged, but gone or never processed.";
 
 /// Explains the limits.
 pub const LIMITS: &str = "A well-configured cluster has these too.";

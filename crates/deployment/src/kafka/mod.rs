@@ -59,6 +59,8 @@ impl Role {
 pub enum Storage {
     /// A disk or a volume that outlives the node's container.
     Persistent,
+    /// An anonymous volume. `docker compose up` passes it to a container's replacement, and `down` loses it.
+    AnonymousVolume,
     /// The container's own layer. It outlives a crash and a reboot, and is lost when the container is replaced.
     Container,
     /// An `emptyDir`. It outlives a crash of the process, and is lost when the pod is replaced or its machine fails.

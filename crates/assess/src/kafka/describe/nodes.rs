@@ -65,6 +65,7 @@ fn role(role: Role) -> (&'static str, &'static str) {
 fn storage(storage: Storage) -> &'static str {
     match storage {
         Storage::Persistent => "on persistent storage",
+        Storage::AnonymousVolume => "in an anonymous volume, and lost after `docker compose down`",
         Storage::Container => "in the container, and lost when it is replaced",
         Storage::Pod => "in the pod, and lost when it is replaced or its machine fails",
         Storage::Memory => "in memory, and lost whenever the process stops",

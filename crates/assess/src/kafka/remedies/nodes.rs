@@ -99,6 +99,7 @@ pub(super) fn storage(context: &Context<'_>) -> Option<Remedy<Cluster>> {
     let place = match first.storage.value {
         Storage::Memory => "in memory",
         Storage::Pod => "in storage that ends with the pod",
+        Storage::AnonymousVolume => "in an anonymous volume, which `docker compose down` loses",
         Storage::Container | Storage::Persistent => "in the container, without a volume",
     };
     let edits = nodes.iter().filter_map(|node| Some(node.storage.site.as_ref()?.edit("", "")));

@@ -107,7 +107,7 @@ impl Setup<'_> {
             return Vec::new();
         }
         let mut script = self.script("after all containers were replaced");
-        script.stop(&self.layout, Stop::Replacement, &self.layout.nodes(), START, OUTAGE_OF_ALL);
+        script.stop(&self.layout, Stop::Removal, &self.layout.nodes(), START, OUTAGE_OF_ALL);
         vec![script]
     }
 

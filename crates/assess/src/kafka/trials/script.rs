@@ -34,13 +34,16 @@ pub(super) enum Stop {
     PowerLoss,
     /// The process is shut down, and its container is replaced.
     Replacement,
+    /// The process is shut down, and its container is removed before a new one is created.
+    Removal,
 }
 
 impl Stop {
     fn erases(self, storage: Storage) -> bool {
         match storage {
             Storage::Persistent => false,
-            Storage::Container => self == Stop::Replacement,
+            Storage::AnonymousVolume => self == Stop::Removal,
+            Storage::Container => matches!(self, Stop::Replacement | Stop::Removal),
             Storage::Pod => self != Stop::Crash,
             Storage::Memory => true,
         }
@@ -116,9 +119,14 @@ impl Script {
         self.add(kind, at, length, &format!("node = {}{keep}", quote_all(&layout.processes(nodes))));
     }
 
-    /// Cuts the links between two sets of processes.
+    /// Cuts the links between two sets of processes. Brokers that share no partition send nothing over them.
     pub fn cut(&mut self, from: &[String], to: &[String], at: u64, length: u64) {
-        self.add("partition", at, length, &format!("from = {}\nto = {}", quote_all(from), quote_all(to)));
+        self.add(
+            "partition",
+            at,
+            length,
+            &format!("optional = true\nfrom = {}\nto = {}", quote_all(from), quote_all(to)),
+        );
     }
 
     /// Stops nodes. Those whose storage does not outlive that start again with an empty disk.
@@ -126,7 +134,7 @@ impl Script {
         let kind = match stop {
             Stop::Crash => "crash",
             Stop::PowerLoss => "power-loss",
-            Stop::Replacement => "shutdown",
+            Stop::Replacement | Stop::Removal => "shutdown",
         };
         self.hit(layout, kind, nodes, at, length);
         self.destroys_data |= stop == Stop::PowerLoss;

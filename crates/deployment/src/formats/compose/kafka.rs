@@ -6,7 +6,7 @@ use super::container::{Container, Program};
 use super::environment::setting_name;
 use super::images::{self, Image, Vendor};
 use super::service::{Service, Variable};
-use super::storage::{self, Disks};
+use super::storage::Disks;
 use super::{broker, membership, quorum, rabbitmq, topics, zookeeper};
 use crate::kafka::{Node, Part, Role};
 use crate::reader::Reader;
@@ -50,9 +50,7 @@ pub(super) fn read(
             part.topics.extend(topics::from_variable(member.service())?);
         }
     }
-    let disks: Vec<Disks<'_>> = members.iter().map(|member| member.disks(memory_volumes)).collect();
-    reader.warnings.extend(storage::anonymous_volumes(&disks));
-    quorum::complete(&mut part.nodes, &members, reader)?;
+    super::quorum::complete(&mut part.nodes, &members, reader)?;
     let other_hosts: BTreeSet<&String> = others.iter().flat_map(|member| &member.service().hosts).collect();
     let is_elsewhere = |list: &str| membership::hosts(list).any(|host| other_hosts.contains(&host));
     for container in containers.iter().filter(|it| !other_hosts.contains(&it.service.name.to_lowercase())) {
@@ -85,7 +83,7 @@ impl<'a> Member<'a> {
             return skip("has no replicas");
         }
         if let Program::ZooKeeper(_) = container.program {
-            let settings = zookeeper::settings(container, image, reader)?;
+            let settings = super::zookeeper::settings(container, image, reader)?;
             return Ok(Some(Member {
                 container,
                 image,
@@ -96,9 +94,9 @@ impl<'a> Member<'a> {
             }));
         }
         let earlier = reader.ineffective.len();
-        let settings = broker::settings(container, image, reader)?;
+        let settings = super::broker::settings(container, image, reader)?;
         let ineffective = reader.ineffective.split_off(earlier);
-        let role = broker::role(&settings, service)?;
+        let role = super::broker::role(&settings, service)?;
         warn_about_image(container, image, reader);
         Ok(Some(Member { container, image, role, settings, replicas, ineffective }))
     }

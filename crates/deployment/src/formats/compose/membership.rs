@@ -87,7 +87,7 @@ fn peers(member: &Member<'_>) -> BTreeSet<String> {
     let lists: Vec<&str> = match member.role {
         Role::ZooKeeper => {
             let in_file = settings.entries.iter().filter(|(name, _)| name.starts_with("server."));
-            let in_variable = zookeeper::servers(member.service()).map(|variable| variable.text.value.as_str());
+            let in_variable = super::zookeeper::servers(member.service()).map(|variable| variable.text.value.as_str());
             in_file.map(|(_, entry)| entry.value.as_str()).chain(in_variable).collect()
         }
         _ if is_kraft(member) => [VOTERS, BOOTSTRAP_SERVERS].iter().filter_map(|name| settings.value(name)).collect(),

@@ -58,7 +58,7 @@ fn check_ensemble(members: &[Member<'_>], reader: &mut Reader<'_>) {
     let Some(first) = ensemble.first() else { return };
     let in_file = first.settings.entries.keys().filter(|name| name.starts_with("server.")).count();
     let count = |list: &str| list.split([',', ';', ' ', '\n']).filter(|item| item.matches(':').count() > 1).count();
-    let listed = zookeeper::servers(first.service()).map_or(in_file, |it| count(&it.text.value)).max(1);
+    let listed = super::zookeeper::servers(first.service()).map_or(in_file, |it| count(&it.text.value)).max(1);
     if listed != ensemble.len() {
         let Member { container, .. } = first;
         let text = format!(

@@ -14,20 +14,6 @@ use crate::{EditKind, EditSite, Location, Message, Origin, Settings, Sourced};
 /// The last names of the paths at which people mount a volume for data.
 const DATA_NAMES: [&str; 7] = ["data", "datalog", "kafka", "zookeeper", "bitnami", "kafka-logs", "kraft-combined-logs"];
 
-/// The one warning about all nodes that have data in an anonymous volume.
-pub(super) fn anonymous_volumes(nodes: &[Disks<'_>]) -> Option<Message> {
-    let anonymous: Vec<_> = nodes.iter().filter_map(|it| Some((it.service, it.anonymous_directory()?))).collect();
-    let names: Vec<String> = anonymous.iter().map(|(service, _)| format!("`{}`", service.name)).collect();
-    let directories: BTreeSet<String> = anonymous.iter().map(|(_, it)| it.display().to_string()).collect();
-    let text = format!(
-        "anonymous volumes hold the data of {}: they are simulated as persistent, but after `docker compose down` the \
-         nodes start empty",
-        names.join(", ")
-    );
-    let help = format!("mount a named volume of each node's own at {}", Vec::from_iter(directories).join(" or "));
-    Some(Message::new(anonymous.first()?.0.location.clone(), text).help(help))
-}
-
 /// A node whose storage is to be decided.
 pub(super) struct Disks<'a> {
     pub service: &'a Service,
@@ -65,8 +51,8 @@ impl Disks<'_> {
         let value = match backing {
             Backing::Memory => Storage::Memory,
             Backing::Container => Storage::Container,
-            // Compose attaches a container's anonymous volumes to the container that replaces it.
-            Backing::AnonymousVolume | Backing::Volume => Storage::Persistent,
+            Backing::AnonymousVolume => Storage::AnonymousVolume,
+            Backing::Volume => Storage::Persistent,
         };
         let origin = match (mount, backing) {
             (Some(mount), _) => Origin::Line(mount.location.clone()),
@@ -74,11 +60,6 @@ impl Disks<'_> {
             (None, _) => Origin::Line(location.clone()),
         };
         Sourced { value, origin, site: (value != Storage::Persistent).then_some(site) }
-    }
-
-    /// A directory of the node's data that is in an anonymous volume.
-    fn anonymous_directory(&self) -> Option<PathBuf> {
-        self.directories().into_iter().find(|directory| self.backing(directory).0 == Backing::AnonymousVolume)
     }
 
     /// The directories that receive the node's data.

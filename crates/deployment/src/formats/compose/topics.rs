@@ -44,7 +44,10 @@ fn created_topic(call: &[Argument]) -> Option<PartTopic> {
     let name = options(call, "--topic").next().filter(|name| is_topic_name(&name.text))?;
     let count = |option| match options(call, option).next() {
         None => Some(None),
-        Some(it) => Some(Some(Sourced::at(it.text.parse().ok()?, it.location, format!("{option} {{value}}")))),
+        Some(it) => {
+            let template = format!("in this command, write `{option} {{value}}`");
+            Some(Some(instructed(it.text.parse().ok()?, &it.location, &template)))
+        }
     };
     let (mut partitions, mut replication) = (count("--partitions")?, count("--replication-factor")?);
     let mut assignment: Vec<Vec<u32>> = Vec::new();
@@ -56,12 +59,15 @@ fn created_topic(call: &[Argument]) -> Option<PartTopic> {
         replication =
             listed(assignment.first()?.len(), "list {value} replicas of each partition in --replica-assignment");
     }
-    let template = "--config {name}={value}";
-    let site = EditSite { location: name.location.clone(), kind: EditKind::Add, template: template.to_owned() };
+    let template = "give this command `--config {name}={value}`";
+    let site = EditSite { location: name.location.clone(), kind: EditKind::Instruction, template: template.to_owned() };
     let mut settings = Settings { site: Some(site), ..Settings::default() };
     for config in options(call, "--config") {
         let (name, value) = config.text.split_once('=').filter(|_| !config.text.contains(UNKNOWN))?;
-        settings.insert(name, Sourced::at(value.to_owned(), config.location, template));
+        settings.insert(
+            name,
+            instructed(value.to_owned(), &config.location, "in this command, write `--config {name}={value}`"),
+        );
     }
     Some(PartTopic { name: name.text, location: name.location, partitions, replication, assignment, settings })
 }

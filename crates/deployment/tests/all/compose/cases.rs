@@ -34,7 +34,10 @@ fn edits_of_shared_settings_point_to_the_anchor() {
     assert_eq!(edit(cedar, MIN_ISR), "c.yml:29 KAFKA_MIN_INSYNC_REPLICAS: 9");
     assert_eq!(edit(cedar, "num.partitions"), "c.yml:4 KAFKA_NUM_PARTITIONS: 9");
     let site = kafka(&deployment).topics[0].replication.site.as_ref().unwrap();
-    assert_eq!((site.location.line, site.template.as_str()), (42, "--replication-factor {value}"));
+    assert_eq!(
+        (site.location.line, site.template.as_str()),
+        (42, "in this command, write `--replication-factor {value}`")
+    );
 }
 
 #[test]

@@ -34,7 +34,6 @@ fn a_volume_beside_the_log_directory_is_ineffective_and_the_edit_moves_the_logs(
 #[test]
 fn an_anonymous_volume_of_the_image_hides_a_volume_above_it() {
     let deployment = compose(&single("confluentinc/cp-kafka:7.7.0", "    volumes: ['data:/var/lib/kafka']"), &[]);
-    assert_eq!(first(&deployment).storage.value, Storage::Persistent);
+    assert_eq!(first(&deployment).storage.value, Storage::AnonymousVolume);
     assert_eq!(lines(&deployment.ineffective), [6]);
-    assert!(deployment.warnings[0].text.contains("anonymous volume"));
 }
