@@ -178,6 +178,19 @@ impl EventClass {
             | EventKind::TransactionTimedOut { .. }
             | EventKind::ClientFailed { .. }
             | EventKind::FetchStopped { .. }
+            | EventKind::GroupTypeChanged { .. }
+            | EventKind::TargetAssigned { .. }
+            | EventKind::MemberReconciled { .. }
+            | EventKind::SharePartitionLoaded { .. }
+            | EventKind::ShareRecordsAcquired { .. }
+            | EventKind::ShareRecordsSettled { .. }
+            | EventKind::ShareLocksRenewed { .. }
+            | EventKind::ShareStateStored { .. }
+            | EventKind::ShareRecordReceived { .. }
+            | EventKind::ShareRecordProcessed { .. }
+            | EventKind::ShareAcknowledged { .. }
+            | EventKind::ProcessingFailed { .. }
+            | EventKind::RecordAbandoned { .. }
             | EventKind::FatalError { .. }
             | trace::queue_events!() => EventClass::Rare,
         }

@@ -137,6 +137,20 @@ impl Change {
             | K::TransactionTimedOut { .. }
             | K::ClientFailed { .. }
             | K::FetchStopped { .. }
+            | K::GroupTypeChanged { .. }
+            | K::TargetAssigned { .. }
+            | K::MemberReconciled { .. }
+            | K::SharePartitionLoaded { .. }
+            | K::ShareRecordsAcquired { .. }
+            | K::ShareRecordsSettled { .. }
+            | K::ShareLocksRenewed { .. }
+            | K::ShareStateStored { .. }
+            | K::ShareRecordReceived { .. }
+            | K::ShareRecordProcessed { .. }
+            | K::ShareAcknowledged { .. }
+            | K::ProcessingFailed { .. }
+            | K::RecordAbandoned { .. }
+            | K::MessageAbandoned { .. }
             | K::FatalError { .. }
             | K::MessagePublished { .. }
             | K::PublishFailed { .. }

@@ -86,6 +86,19 @@ macro_rules! kafka_events {
             | trace::EventKind::TransactionEnded { .. }
             | trace::EventKind::ClientFailed { .. }
             | trace::EventKind::FetchStopped { .. }
+            | trace::EventKind::GroupTypeChanged { .. }
+            | trace::EventKind::TargetAssigned { .. }
+            | trace::EventKind::MemberReconciled { .. }
+            | trace::EventKind::SharePartitionLoaded { .. }
+            | trace::EventKind::ShareRecordsAcquired { .. }
+            | trace::EventKind::ShareRecordsSettled { .. }
+            | trace::EventKind::ShareLocksRenewed { .. }
+            | trace::EventKind::ShareStateStored { .. }
+            | trace::EventKind::ShareRecordReceived { .. }
+            | trace::EventKind::ShareRecordProcessed { .. }
+            | trace::EventKind::ShareAcknowledged { .. }
+            | trace::EventKind::ProcessingFailed { .. }
+            | trace::EventKind::RecordAbandoned { .. }
     };
 }
 

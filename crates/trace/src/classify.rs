@@ -57,6 +57,16 @@ impl EventKind {
             | K::CommitAcked { partition, .. }
             | K::CommitFailed { partition, .. }
             | K::FetchStopped { partition, .. }
+            | K::SharePartitionLoaded { partition, .. }
+            | K::ShareRecordsAcquired { partition, .. }
+            | K::ShareRecordsSettled { partition, .. }
+            | K::ShareLocksRenewed { partition, .. }
+            | K::ShareStateStored { partition, .. }
+            | K::ShareRecordReceived { partition, .. }
+            | K::ShareRecordProcessed { partition, .. }
+            | K::ShareAcknowledged { partition, .. }
+            | K::ProcessingFailed { partition, .. }
+            | K::RecordAbandoned { partition, .. }
             | K::TransactionMarked { partition, .. } => Some(*partition),
             K::PhaseBegan { .. }
             | K::RunEnded
@@ -101,6 +111,9 @@ impl EventKind {
             | K::ControlApplied { .. }
             | K::ControlRefused { .. }
             | K::LogsClosed
+            | K::GroupTypeChanged { .. }
+            | K::TargetAssigned { .. }
+            | K::MemberReconciled { .. }
             | K::GroupStateChanged { .. }
             | K::MemberJoined { .. }
             | K::MemberLeft { .. }
@@ -162,9 +175,22 @@ impl EventKind {
             | K::TransactionEnded { .. }
             | K::ClientFailed { .. }
             | K::FetchStopped { .. }
+            | K::ShareRecordReceived { .. }
+            | K::ShareRecordProcessed { .. }
+            | K::ShareAcknowledged { .. }
+            | K::ProcessingFailed { .. }
+            | K::RecordAbandoned { .. }
             | crate::queue_client_events!() => Source::Client,
             K::CoordinatorLoaded { .. }
             | K::CoordinatorUnloaded { .. }
+            | K::GroupTypeChanged { .. }
+            | K::TargetAssigned { .. }
+            | K::MemberReconciled { .. }
+            | K::SharePartitionLoaded { .. }
+            | K::ShareRecordsAcquired { .. }
+            | K::ShareRecordsSettled { .. }
+            | K::ShareLocksRenewed { .. }
+            | K::ShareStateStored { .. }
             | K::GroupStateChanged { .. }
             | K::MemberJoined { .. }
             | K::MemberLeft { .. }

@@ -6,6 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::consumption::{Abandonment, GroupType, ShareOutcome};
 use crate::queue::{DeadLetter, Detector, DrainOutcome, PublishFailure, QueueType, RemovalReason, Settlement};
 use crate::{BrokerList, EventId, Name, Partition};
 
@@ -152,6 +153,10 @@ pub enum GroupState {
     Stable,
     /// The group was deleted, or has moved to another coordinator.
     Dead,
+    /// The group epoch is ahead of the target assignment (KIP-848).
+    Assigning,
+    /// Some member has not reached its target assignment (KIP-848).
+    Reconciling,
 }
 
 /// The state of a transaction, as its coordinator stored it.
@@ -1568,6 +1573,194 @@ pub enum EventKind {
         path: Box<str>,
         /// The status code of the response.
         status: u16,
+    },
+
+    // ---- consumer groups (KIP-848) and share groups (KIP-932)
+    /// A coordinator created, loaded or converted a group. A group without this event is classic.
+    GroupTypeChanged {
+        /// The group's id.
+        group: Name,
+        /// The group's protocol.
+        group_type: GroupType,
+    },
+    /// A coordinator computed a new target assignment for a member of a consumer group (KIP-848) or a share group.
+    TargetAssigned {
+        /// The group's id.
+        group: Name,
+        /// The member id.
+        member: Name,
+        /// The epoch of the target assignment.
+        epoch: i32,
+        /// The member's whole target.
+        partitions: Box<[Partition]>,
+    },
+    /// A coordinator stored a new epoch or assignment of a member of a consumer group (KIP-848) or a share group.
+    MemberReconciled {
+        /// The group's id.
+        group: Name,
+        /// The member id.
+        member: Name,
+        /// The member epoch; -2 for a static member that has left.
+        epoch: i32,
+        /// The partitions that the member may use.
+        assigned: Box<[Partition]>,
+        /// The partitions that the member must give up, and that no other member can get yet.
+        revoking: Box<[Partition]>,
+    },
+    /// A partition's leader read a share group's state from the share coordinator. Earlier acquisitions are void.
+    SharePartitionLoaded {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset that is not finished.
+        start_offset: i64,
+        /// The partition's leader epoch.
+        leader_epoch: i32,
+    },
+    /// A partition's leader locked a range of records for a member of a share group. The range may contain offsets without a record.
+    ShareRecordsAcquired {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The member id.
+        member: Name,
+        /// The node that the member runs on.
+        client: Name,
+        /// The number of this delivery, from 1.
+        delivery_count: u16,
+    },
+    /// A partition's leader ended the acquisition of a range of records, or passed over them. Recorded once the share coordinator has stored it.
+    ShareRecordsSettled {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The member that held the records, or empty.
+        member: Name,
+        /// The reason.
+        outcome: ShareOutcome,
+        /// Whether the records are never delivered again. A release or an expiry finishes them at the delivery limit.
+        is_finished: bool,
+    },
+    /// A partition's leader restarted the locks of a range of records (KIP-1222).
+    ShareLocksRenewed {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The member id.
+        member: Name,
+    },
+    /// A share coordinator stored the state of a group's partition in `__share_group_state`.
+    ShareStateStored {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset that is not finished; -1 until a leader has chosen it.
+        start_offset: i64,
+        /// The epoch of the state, which a reset of the offsets raises.
+        state_epoch: i32,
+    },
+    /// A share consumer's poll returned a record.
+    ShareRecordReceived {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The number of this delivery, from 1.
+        delivery_count: u16,
+    },
+    /// A service finished working on a record of a share group.
+    ShareRecordProcessed {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// False if the service failed on the record.
+        succeeded: bool,
+    },
+    /// A share consumer got the result of its acknowledgement of a range of records.
+    ShareAcknowledged {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The consumer's decision.
+        outcome: ShareOutcome,
+        /// Kafka's name of the error; empty if the acknowledgement succeeded.
+        error: Name,
+    },
+
+    // ---- records that a service cannot process
+    /// A Kafka consumer failed on a record.
+    ProcessingFailed {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The number of this attempt by this process, from 1.
+        attempt: u32,
+    },
+    /// A Kafka consumer gave up on a record, and goes on with the next.
+    RecordAbandoned {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The consumer's action.
+        action: Abandonment,
+        /// The topic that has acknowledged a copy of the record; empty if it was skipped.
+        to: Name,
+    },
+    /// A consumer of a queue gave up on a message, and acknowledges it.
+    MessageAbandoned {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The consumer's action.
+        action: Abandonment,
+        /// The queue that has confirmed a copy of the message; empty if it was skipped.
+        to: Name,
     },
 }
 

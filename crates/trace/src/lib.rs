@@ -5,6 +5,7 @@
 
 mod classify;
 mod compat;
+mod consumption;
 mod event;
 mod file;
 mod fingerprint;
@@ -15,6 +16,7 @@ mod queue;
 mod range;
 mod recorder;
 
+pub use consumption::{Abandonment, GroupType, ShareOutcome};
 pub use event::{BrokerList, Event, EventId, Partition, broker_id, broker_name};
 pub use file::{Header, LINE_LIMIT, SCHEMA_VERSION, TraceError, TraceReader, TraceWriter, lines_of};
 pub use fingerprint::Fingerprint;

@@ -125,6 +125,7 @@ macro_rules! queue_client_events {
             | $crate::EventKind::MessageReceived { .. }
             | $crate::EventKind::MessageProcessed { .. }
             | $crate::EventKind::MessageSettled { .. }
+            | $crate::EventKind::MessageAbandoned { .. }
             | $crate::EventKind::MessageDrained { .. }
             | $crate::EventKind::QueueDrained { .. }
     };

@@ -254,6 +254,20 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             with_error(&format!("cannot read {partition} at offset {offset}"), *reason)
         }
 
+        K::GroupTypeChanged { .. }
+        | K::TargetAssigned { .. }
+        | K::MemberReconciled { .. }
+        | K::SharePartitionLoaded { .. }
+        | K::ShareRecordsAcquired { .. }
+        | K::ShareRecordsSettled { .. }
+        | K::ShareLocksRenewed { .. }
+        | K::ShareStateStored { .. }
+        | K::ShareRecordReceived { .. }
+        | K::ShareRecordProcessed { .. }
+        | K::ShareAcknowledged { .. }
+        | K::ProcessingFailed { .. }
+        | K::RecordAbandoned { .. } => format!("{kind:?}"),
+
         non_kafka_events!() => unreachable!("not a Kafka event: {kind:?}"),
     }
 }

@@ -152,6 +152,7 @@ fn describe_broker(kind: &EventKind) -> String {
         K::StoreWritten { writer, bytes } => format!("{writer} writes {bytes} bytes"),
         K::PrimaryChanged { is_primary: true } => "becomes the primary".into(),
         K::PrimaryChanged { is_primary: false } => "is no longer the primary".into(),
+        K::MessageAbandoned { .. } => format!("{kind:?}"),
         K::DuplicateSuppressed { queue, message, by } => {
             format!("{queue}: suppresses a duplicate of message {message} ({by})")
         }

@@ -176,8 +176,22 @@ apis! {
     65 DescribeTransactions(DescribeTransactionsRequest, DescribeTransactionsResponse) Client 0..=0;
     66 ListTransactions(ListTransactionsRequest, ListTransactionsResponse) Client 0..=1;
     67 AllocateProducerIds(AllocateProducerIdsRequest, AllocateProducerIdsResponse) Broker 0..=0;
+    68 ConsumerGroupHeartbeat(ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse) Broker 0..=1;
+    69 ConsumerGroupDescribe(ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse) Broker 0..=1;
     73 AssignReplicasToDirs(AssignReplicasToDirsRequest, AssignReplicasToDirsResponse) Broker 0..=0;
     75 DescribeTopicPartitions(DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse) Broker 0..=0;
+    76 ShareGroupHeartbeat(ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse) Broker 1..=1;
+    77 ShareGroupDescribe(ShareGroupDescribeRequest, ShareGroupDescribeResponse) Broker 1..=1;
+    78 ShareFetch(ShareFetchRequest, ShareFetchResponse) Broker 1..=1;
+    79 ShareAcknowledge(ShareAcknowledgeRequest, ShareAcknowledgeResponse) Broker 1..=1;
+    83 InitializeShareGroupState(InitializeShareGroupStateRequest, InitializeShareGroupStateResponse) Broker 0..=0;
+    84 ReadShareGroupState(ReadShareGroupStateRequest, ReadShareGroupStateResponse) Broker 0..=0;
+    85 WriteShareGroupState(WriteShareGroupStateRequest, WriteShareGroupStateResponse) Broker 0..=0;
+    86 DeleteShareGroupState(DeleteShareGroupStateRequest, DeleteShareGroupStateResponse) Broker 0..=0;
+    87 ReadShareGroupStateSummary(ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse) Broker 0..=0;
+    90 DescribeShareGroupOffsets(DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse) Broker 0..=0;
+    91 AlterShareGroupOffsets(AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse) Broker 0..=0;
+    92 DeleteShareGroupOffsets(DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse) Broker 0..=0;
 }
 
 impl Api {

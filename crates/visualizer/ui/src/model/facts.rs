@@ -187,6 +187,18 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
         K::PositionReset { .. } | K::RequestTimedOut { .. } | K::RecordUnknown { .. } => (Class::Client, S::Warning),
         K::RecordFailed { .. } | K::ClientFailed { .. } | K::FetchStopped { .. } => (Class::Client, S::Error),
         K::TransactionTimedOut { .. } => (Class::Group, S::Warning),
+        K::GroupTypeChanged { .. }
+        | K::TargetAssigned { .. }
+        | K::MemberReconciled { .. }
+        | K::SharePartitionLoaded { .. }
+        | K::ShareRecordsAcquired { .. }
+        | K::ShareRecordsSettled { .. }
+        | K::ShareLocksRenewed { .. }
+        | K::ShareStateStored { .. } => (Class::Group, S::Normal),
+        K::ShareRecordReceived { .. } | K::ShareRecordProcessed { .. } | K::ShareAcknowledged { .. } => {
+            (Class::Client, S::Normal)
+        }
+        K::ProcessingFailed { .. } | K::RecordAbandoned { .. } => (Class::Client, S::Warning),
         K::LogLoaded { .. }
         | K::EpochsLoaded { .. }
         | K::LogsClosed
