@@ -149,6 +149,8 @@ pub(crate) fn describe(kind: &EventKind) -> String {
                 GroupState::PreparingRebalance => "preparing a rebalance",
                 GroupState::CompletingRebalance => "completing a rebalance",
                 GroupState::Stable => "stable",
+                GroupState::Assigning => "assigning",
+                GroupState::Reconciling => "reconciling",
                 GroupState::Dead => "dead",
             };
             format!("group {group} is {state}, generation {generation}, {members} members")

@@ -357,6 +357,7 @@ impl Group {
         match self.state {
             GroupState::Stable | GroupState::CompletingRebalance => self.prepare_rebalance(context),
             GroupState::PreparingRebalance => self.try_complete_join(context),
+            GroupState::Assigning | GroupState::Reconciling => unreachable!("a classic group has no such state"),
             GroupState::Empty | GroupState::Dead => {}
         }
     }

@@ -98,6 +98,7 @@ impl Group {
     fn has_room_for(&self, member: &str, context: &GroupContext) -> bool {
         let known = self.members.get(member);
         match self.state {
+            GroupState::Assigning | GroupState::Reconciling => unreachable!("a classic group has no such state"),
             GroupState::Empty | GroupState::Dead => true,
             GroupState::PreparingRebalance => {
                 let waiting = self.members.values().filter(|it| it.awaiting_join.is_some()).count();
@@ -187,6 +188,7 @@ impl Group {
             GroupState::Stable if unchanged && !self.is_leader(&id) => {
                 context.complete_join(join.request_id, self.join_result(&id, false));
             }
+            GroupState::Assigning | GroupState::Reconciling => unreachable!("a classic group has no such state"),
             GroupState::Empty | GroupState::Dead => {
                 context.complete_join(join.request_id, JoinGroupResult::from_error(&id, ErrorCode::UnknownMemberId));
             }
@@ -236,6 +238,7 @@ impl Group {
                 context.complete_join(join.request_id, result);
             }
             GroupState::CompletingRebalance => self.prepare_rebalance(context),
+            GroupState::Assigning | GroupState::Reconciling => unreachable!("a classic group has no such state"),
             GroupState::PreparingRebalance | GroupState::Empty | GroupState::Dead => {}
         }
     }
@@ -290,6 +293,7 @@ impl Group {
         match self.state {
             GroupState::Empty => Err(ErrorCode::UnknownMemberId),
             GroupState::PreparingRebalance => Err(ErrorCode::RebalanceInProgress),
+            GroupState::Assigning | GroupState::Reconciling => unreachable!("a classic group has no such state"),
             GroupState::CompletingRebalance | GroupState::Stable | GroupState::Dead => Ok(()),
         }
     }
@@ -323,6 +327,7 @@ impl Group {
         self.renew_session(member, context);
         match self.state {
             GroupState::PreparingRebalance => Err(ErrorCode::RebalanceInProgress),
+            GroupState::Assigning | GroupState::Reconciling => unreachable!("a classic group has no such state"),
             GroupState::Empty | GroupState::Dead => Err(ErrorCode::UnknownMemberId),
             GroupState::CompletingRebalance | GroupState::Stable => Ok(()),
         }

@@ -70,6 +70,8 @@ pub(crate) fn group_state(state: GroupState) -> &'static str {
         GroupState::PreparingRebalance => "preparing a rebalance",
         GroupState::CompletingRebalance => "completing a rebalance",
         GroupState::Stable => "stable",
+        GroupState::Assigning => "assigning",
+        GroupState::Reconciling => "reconciling",
         GroupState::Dead => "dead",
     }
 }
