@@ -109,7 +109,8 @@ fn five_hundred_topics_are_listed_in_groups() {
 fn anonymous_volumes_lose_records_when_containers_are_removed_but_not_in_a_rolling_update() {
     let text = case!("compose-confluent-extends.yml");
     let assessment = assess_failures(text, &[], &[Failure::RollingUpdate, Failure::Recreate]);
-    let effect = |failure| assessment.table[0].cells.iter().find(|cell| cell.failure == failure).map(|cell| cell.effect);
+    let effect =
+        |failure| assessment.table[0].cells.iter().find(|cell| cell.failure == failure).map(|cell| cell.effect);
     assert_eq!(effect(Failure::Recreate), Some(Effect::Lost));
     assert!(effect(Failure::RollingUpdate) < Some(Effect::Lost));
 }

@@ -7,7 +7,7 @@ use super::environment::setting_name;
 use super::images::{self, Image, Vendor};
 use super::service::{Service, Variable};
 use super::storage::Disks;
-use super::{broker, membership, quorum, rabbitmq, topics, zookeeper};
+use super::{membership, rabbitmq, topics};
 use crate::kafka::{Node, Part, Role};
 use crate::reader::Reader;
 use crate::{EditKind, EditSite, Location, Message, Origin, Settings, Sourced};

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use scenario::limits::NODES;
 
 use super::kafka::Member;
-use super::zookeeper;
 use crate::kafka::quorum::{VOTERS, items};
 use crate::kafka::{Node, Role};
 use crate::reader::Reader;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use scenario::limits::NODES;
 
-use crate::kafka::quorum::{self, BOOTSTRAP_SERVERS, ROLES, VOTERS, ZOOKEEPER_CONNECT};
+use crate::kafka::quorum::{BOOTSTRAP_SERVERS, ROLES, VOTERS, ZOOKEEPER_CONNECT};
 use crate::kafka::{Node, Part, Role, undescribed_node};
 use crate::syntax::template::{has_placeholder, unrendered};
 use crate::{EditKind, EditSite, Input, Location, Message, Origin, Settings, Sourced};
@@ -36,7 +36,7 @@ fn instruction(location: Location, template: &str) -> Option<EditSite> {
 
 fn server(input: &Input, settings: Settings) -> Result<Node, Message> {
     let mut lists = [VOTERS, BOOTSTRAP_SERVERS, ZOOKEEPER_CONNECT].into_iter().filter_map(|name| settings.get(name));
-    if let Some(list) = lists.find(|list| super::quorum::count(&list.value).is_none()) {
+    if let Some(list) = lists.find(|list| crate::kafka::quorum::count(&list.value).is_none()) {
         return Err(unrendered(line_of(list, input)));
     }
     let role = settings.get(ROLES).map_or(Ok(Role::Broker), |roles| role(roles, input))?;
@@ -57,7 +57,7 @@ fn node_name(role: Role, number: u32) -> String {
 
 fn role(roles: &Sourced<String>, input: &Input) -> Result<Role, Message> {
     let lower = roles.value.to_ascii_lowercase();
-    match Vec::from_iter(super::quorum::items(&lower).collect::<BTreeSet<_>>())[..] {
+    match Vec::from_iter(crate::kafka::quorum::items(&lower).collect::<BTreeSet<_>>())[..] {
         [] | ["broker"] => Ok(Role::Broker),
         ["controller"] => Ok(Role::Controller),
         ["broker", "controller"] => Ok(Role::Combined),
@@ -73,10 +73,11 @@ fn add_voters(nodes: &mut Vec<Node>) {
     let lists = [VOTERS, BOOTSTRAP_SERVERS].into_iter().filter_map(|name| model.settings.get(name));
     let Some(list) = lists.into_iter().find(|list| !list.value.is_empty()) else { return };
     let taken: BTreeSet<u32> = nodes.iter().filter_map(|node| node.id).collect();
-    let listed_ids = super::quorum::items(&list.value).filter_map(|voter| voter.split_once('@')?.0.trim().parse().ok());
+    let listed_ids =
+        crate::kafka::quorum::items(&list.value).filter_map(|voter| voter.split_once('@')?.0.trim().parse().ok());
     let mut free_ids = listed_ids.filter(|id| !taken.contains(id));
     let described = nodes.iter().filter(|node| node.role.stores_metadata()).count();
-    for index in described..super::quorum::items(&list.value).count().min(NODES as usize + 1) {
+    for index in described..crate::kafka::quorum::items(&list.value).count().min(NODES as usize + 1) {
         let id = free_ids.next();
         let name = id.map_or_else(|| format!("voter-{}", index + 1), |id| node_name(model.role, id));
         nodes.push(Node { name, id, origin: list.origin.clone(), ..model.copy(index) });
@@ -110,7 +111,7 @@ fn ensemble(files: &[(&Input, Settings)]) -> Vec<Node> {
 fn temporary_directory(settings: &Settings) -> Option<Message> {
     let is_temporary = |path: &str| path == "/tmp" || path.starts_with("/tmp/");
     ["log.dirs", "log.dir", "metadata.log.dir", "dataDir", "dataLogDir"].into_iter().find_map(|name| {
-        let entry = settings.get(name).filter(|entry| super::quorum::items(&entry.value).any(is_temporary))?;
+        let entry = settings.get(name).filter(|entry| crate::kafka::quorum::items(&entry.value).any(is_temporary))?;
         let text = format!("`{name}` is below /tmp, which many systems empty at a reboot; it is simulated as a disk");
         Some(Message::new(entry.origin.location()?.clone(), text).help("use a directory such as /var/lib/kafka"))
     })
@@ -118,7 +119,7 @@ fn temporary_directory(settings: &Settings) -> Option<Message> {
 
 /// Warns of a dynamic quorum that is simulated with fewer than three controllers because the file lists no more.
 fn incomplete_quorum(settings: &Settings) -> Option<Message> {
-    let is_short = |list: &&Sourced<String>| (1..3).contains(&super::quorum::items(&list.value).count());
+    let is_short = |list: &&Sourced<String>| (1..3).contains(&crate::kafka::quorum::items(&list.value).count());
     let list = settings.get(BOOTSTRAP_SERVERS).filter(is_short).filter(|_| settings.get(VOTERS).is_none())?;
     let text = format!("`{BOOTSTRAP_SERVERS}` need not list all controllers, so the cluster may have more");
     Some(Message::new(list.origin.location()?.clone(), text).help("list them all, or name the file of each"))
