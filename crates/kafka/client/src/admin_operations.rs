@@ -22,6 +22,7 @@ use crate::network::topic_name;
 /// Resource types and operations of IncrementalAlterConfigs.
 const TOPIC_RESOURCE: i8 = 2;
 const BROKER_RESOURCE: i8 = 4;
+const GROUP_RESOURCE: i8 = 32;
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
@@ -42,6 +43,21 @@ impl Admin {
     ) -> BoxFuture<'a, Result<EventId, ClientError>> {
         let settings = settings.iter().map(|(name, value)| (name.clone(), Some(value.clone()))).collect();
         Box::pin(self.configure(cause, topic, vec![(TOPIC_RESOURCE, topic.as_str(), settings)], timeout))
+    }
+
+    /// Sets these configs of a consumer group or share group, which need not exist, and returns the response's event.
+    ///
+    /// # Errors
+    /// As [`Admin::configure_topic`], with the group's id in place of the topic.
+    pub fn configure_group<'a>(
+        &'a self,
+        cause: EventId,
+        group: Name,
+        settings: &'a BTreeMap<String, String>,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<EventId, ClientError>> {
+        let settings = settings.iter().map(|(name, value)| (name.clone(), Some(value.clone()))).collect();
+        Box::pin(self.configure(cause, group, vec![(GROUP_RESOURCE, group.as_str(), settings)], timeout))
     }
 
     /// Throttles replication to out-of-sync replicas of the partition's topic to `rate` bytes per second, or removes

@@ -1,4 +1,4 @@
-//! Kafka clients: producer, consumer and admin client.
+//! Kafka clients: producer, consumer, share consumer and admin client.
 //!
 //! Plain structs hold the logic (batching, sequence numbers, positions, metadata); the async code around them only does
 //! I/O and waits. All access to the clock, the network and entropy goes through a [`host::Host`].
@@ -22,6 +22,7 @@ mod origin;
 mod producer;
 mod race;
 mod reader;
+mod share;
 
 pub use admin::{Admin, Description, NewTopic, PartitionDescription};
 pub use admin_requests::{Recipient, RequestError};
@@ -37,3 +38,4 @@ pub use offsets::OffsetSpec;
 pub use origin::{ORIGIN_HEADER, OriginLookup, set_origin_lookup};
 pub use producer::{CustomPartitioner, Delivery, Outcome, Producer, QueueUsage, Record};
 pub use reader::{read_all, read_committed, read_identities, read_partitions, read_partitions_as, read_until_error};
+pub use share::{AcknowledgeError, AcknowledgeResults, AcknowledgeType, ShareConsumer, ShareError, ShareRecord};

@@ -2,6 +2,7 @@
 
 mod consumer;
 mod producer;
+mod share;
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 pub use self::consumer::*;
 pub use self::producer::*;
+pub use self::share::*;
 use crate::backoff::Backoff;
 use crate::error::ConfigError;
 
