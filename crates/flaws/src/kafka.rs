@@ -5,7 +5,7 @@ use crate::FlawInfo;
 impl FlawInfo {
     /// Whether the faulty code runs only in a scenario with a consumer group.
     pub fn needs_group(&self) -> bool {
-        (60..68).contains(&self.number) || self.caught_by == "O15"
+        matches!(self.number, 60..=67 | 78..=83) || self.caught_by == "O15"
     }
 
     /// Whether the faulty code runs only in a scenario with transactions.
@@ -13,9 +13,9 @@ impl FlawInfo {
         (46..60).contains(&self.number) || self.name == "stale-generation-commit"
     }
 
-    /// Whether the faulty code runs only with KRaft: in a controller, or in transactions version 2.
+    /// Whether the faulty code runs only with KRaft: in a controller, in transactions version 2, or in the newer kinds of group.
     pub fn needs_controllers(&self) -> bool {
-        matches!(self.number, 23 | 24 | 46 | 49 | 72..=77)
+        matches!(self.number, 23 | 24 | 46 | 49 | 72..=83)
     }
 }
 
@@ -116,6 +116,13 @@ declare_flaws! {
     (65, "sync-never-arrives", "KAFKA-12890", "A member that heartbeats but never syncs blocks its group.", "O20") => SyncNeverArrives,
     (66, "fetch-during-revocation-commit", "KAFKA-14196, KAFKA-14024", "Poll returns records while a revocation's commit is pending.", "O15, O16") => FetchDuringRevocationCommit,
     (67, "store-offset-after-revoke", "librdkafka 1.9.0", "An old stored offset is committed after the partition is assigned again.", "O15") => StoreOffsetAfterRevoke,
+    // The consumer protocol and share groups
+    (78, "assignment-not-resent", "KAFKA-16367", "A heartbeat response has the assignment only if it has just changed, so a member whose response was lost never learns of its partitions.", "O20") => AssignmentNotResent,
+    (79, "static-upgrade-refused", "KAFKA-17228", "A static member that restarts with the consumer protocol is refused, because its classic predecessor has not left the group.", "O20") => StaticUpgradeRefused,
+    (80, "compacted-group-fails-load", "KAFKA-19862", "A coordinator fails to load if compaction has removed the record in which a member gave up a partition that another now owns.", "O20") => CompactedGroupFailsLoad,
+    (81, "share-gaps-skipped", "KAFKA-18494", "A new leader continues after the last record in a share group's stored state, and never delivers the unacknowledged records before it.", "unseen") => ShareGapsSkipped,
+    (82, "share-lock-lost-in-rollback", "KAFKA-19476", "An acknowledgement whose write fails returns its records to their member without a lock timeout, so they are never delivered again.", "unseen") => ShareLockLostInRollback,
+    (83, "released-record-passed-over", "KAFKA-19463", "A fetch during the write of a release moves the next fetch offset past the released records, which then wait for a later release.", "unseen") => ReleasedRecordPassedOver,
     // Clients and others
     (68, "reset-on-transient-error", "librdkafka 1.8.0", "A reader that cannot reach the leader three times in a row applies auto.offset.reset.", "O21") => ResetOnTransientError,
     (69, "topic-recreated-same-name", "KAFKA-12257", "A client ignores the lower leader epoch of a recreated topic.", "O20, O21") => TopicRecreatedSameName,

@@ -1,6 +1,6 @@
 //! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and docs/scenario.md.
 
-use crate::services::SERVICE_KEYS;
+use crate::services::{BACKOFF, DEAD_LETTER, FAILS, FAILS_FOR, RETRIES, RETRY_TOPICS, SERVICE_KEYS};
 use crate::{System, activemq, rabbitmq};
 
 /// A table of a scenario.
@@ -46,10 +46,11 @@ pub static TABLES: &[TableForm] = &[
     table("", "the scenario", "The top-level keys."),
     table("cluster", "[cluster]", "The machines and their settings."),
     table("cluster.broker", "[[cluster.broker]]", "The rack and settings of a single broker."),
-    table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets` and `__transaction_state` can be declared too, to control where groups and transactions are stored."),
+    table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets`, `__transaction_state` and `__share_group_state` can be declared too, to control where groups and transactions are stored."),
     table("producer", "[[producer]]", "A service that writes records until halfway through settle."),
     table("consumer", "[[consumer]]", "A service that reads records."),
     table("processor", "[[processor]]", "A service that reads, transforms and writes records."),
+    table("group", "[[group]]", "The settings of a share group, or of a group with the consumer protocol. They are applied before the clients start."),
     table("program", "a service with `command`", "Your own program, which runs unmodified in place of a built-in service. The service's groups, topics and queues describe what the program does, and configure nothing. Its other keys are errors."),
     table("stub", "[[stub]]", "An HTTP server that programs can call. A stub is a node, so faults can name it."),
     table("stub.routes", "routes = [{ ... }]", "A response of a stub. The first route that matches a request applies."),
@@ -100,10 +101,19 @@ static KEYS: &[Key] = &[
     key("processor", "to", "\"invoices\"", "The topic to write to."),
     key("processor", "exactly_once", "true", "Whether the processor uses transactions, which commit its output and its consumed offsets atomically."),
     key("processor", "process", "\"2ms\"", "The processing time of one record."),
+    key("processor", "fails", "[17, 40]", FAILS),
+    key("processor", "fails_for", "\"20s\"", FAILS_FOR),
+    key("processor", "retries", "2", RETRIES),
+    key("processor", "backoff", "\"1s\"", BACKOFF),
+    key("processor", "retry_topics", "[{ topic = \"mail.retry\", delay = \"10s\" }]", RETRY_TOPICS),
+    key("processor", "on_failure", "\"skip\"", "The reaction once all retries have failed, as in a [[consumer]]; default: \"crash\"."),
+    key("processor", "dead_letter", "\"mail.dlt\"", DEAD_LETTER),
     key("processor", "restart", "\"1s\"", "The delay before a process that exited, such as a fenced one, is restarted; default: 1s."),
     key("processor", "client", "\"librdkafka\"", "The client library of both its consumer and its producer: `java`, the default, `java-3`, `java-4` or `librdkafka`."),
     key("processor", "consumer", "{ auto.offset.reset = \"earliest\" }", "Settings of the processor's consumer. With `exactly_once`, `isolation.level` defaults to read_committed."),
     key("processor", "producer", "{ transaction.timeout.ms = \"10s\" }", "Settings of the processor's producer. `transactional.id` defaults to the node's name."),
+    key("group", "name", "\"mail\"", "The group's id, as in a service's `group` or `share_group`."),
+    key("group", "config", "{ consumer.session.timeout.ms = \"50s\" }", "The group-level settings. Most default to the brokers' setting with `group.` before the name."),
     key("program", "command", "[\"python\", \"billing.py\"]", "The program and its arguments, which may contain the placeholders of `env`. No shell reads them."),
     key("program", "env", "{ KAFKA_BOOTSTRAP = \"{bootstrap}\" }", "Environment variables. `{bootstrap}` is the brokers as a list of HOST:PORT, `{url}` the AMQP URL of broker-1, `{urls}` those of all brokers, `{url:STUB}` a stub's URL, `{node}` the node's name and `{instance}` its number, from 0."),
     key("program", "dir", "\"../billing\"", "The folder with the program's files, relative to the scenario's file; default: the scenario's folder."),
@@ -181,7 +191,7 @@ pub fn keys_of(table: &str) -> impl Iterator<Item = &'static Key> {
 }
 
 /// The entries of [`TABLES`] that describe a Kafka cluster and its services. Every system has the others.
-const KAFKA_TABLES: [&str; 6] = ["cluster", "cluster.broker", "topic", "producer", "consumer", "processor"];
+const KAFKA_TABLES: [&str; 7] = ["cluster", "cluster.broker", "topic", "producer", "consumer", "processor", "group"];
 
 impl System {
     /// The tables of a scenario of this system.

@@ -17,6 +17,7 @@ mod config;
 mod diagnostic;
 mod document;
 mod explain;
+mod failures;
 mod fault;
 mod foreign;
 mod functions;
@@ -65,6 +66,7 @@ pub use condition::Condition;
 pub use config::{Config, Value};
 pub use diagnostic::{Diagnostic, ScenarioError};
 pub use explain::{explain, explain_index, explain_nearest};
+pub use failures::{FailurePolicy, Reaction, RetryStage};
 pub use fault::{
     Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
     fault_form,
@@ -74,13 +76,13 @@ pub use functions::{Argument, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};
 pub use kafka::{
-    APIS, BUGGIFY, ClientLibrary, DescribedCluster, DescribedTopic, Destination, FLAWS, FUNCTIONS, MARKS, Properties,
+    APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, DescribedCluster, DescribedTopic, Destination, FLAWS, FUNCTIONS, Group, MARKS, Properties,
     Property, SELECTORS, Topology, WRITE_ERRORS, WriteError, flaw, is_harmless, parse_properties, scenario_of,
     template,
 };
 pub use model::{
     BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,
-    OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
+    OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
     is_idempotent,
 };
 pub use oracles::{

@@ -3,6 +3,8 @@
 use crate::settings::{Scope, Setting};
 use crate::{Duration, Size};
 
+/// The retries in place of a record that fails.
+pub const RETRIES: u32 = 1_000;
 /// Bytes of a scenario, a plan, a properties file or a description of topics. The program enforces this when it reads the file.
 pub const FILE_BYTES: u64 = 16 << 20;
 /// Bytes of one line of a trace, uncompressed. The reader of traces enforces this.
@@ -124,7 +126,8 @@ pub(crate) fn setting_max(setting: &Setting) -> i64 {
         "min.insync.replicas" | "transaction.state.log.min.isr" => i32::MAX.into(),
         name if setting.scope == Scope::ZooKeeper || (is_client && !name.ends_with(".ms")) => i32::MAX.into(),
         name => {
-            crate::rabbitmq::settings::max(name).or_else(|| crate::activemq::settings::max(name)).unwrap_or(i64::MAX)
+            let of_queues = || crate::rabbitmq::settings::max(name).or_else(|| crate::activemq::settings::max(name));
+            of_queues().or_else(|| crate::kafka::group_settings::max(name)).unwrap_or(i64::MAX)
         }
     }
 }

@@ -76,16 +76,18 @@ fn header_of(scope: Scope) -> &'static str {
         Scope::Topic => "[[topic]]",
         Scope::Producer => "[[producer]]",
         Scope::Consumer => "[[consumer]]",
+        Scope::Group => "[[group]]",
     }
 }
 
 /// The tables that have a `config`, with its scope.
-const CONFIG_TABLES: [(&str, Scope); 5] = [
+const CONFIG_TABLES: [(&str, Scope); 6] = [
     ("cluster", Scope::Cluster),
     ("cluster.broker", Scope::Broker),
     ("topic", Scope::Topic),
     ("producer", Scope::Producer),
     ("consumer", Scope::Consumer),
+    ("group", Scope::Group),
 ];
 
 fn scope_of(table: &str) -> Option<Scope> {

@@ -83,6 +83,9 @@ pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The internal topic for the state of transactions. A scenario may declare it, like [`OFFSETS_TOPIC`].
 pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 
+/// The internal topic for the state of share groups. A scenario may declare it, like [`OFFSETS_TOPIC`].
+pub const SHARE_STATE_TOPIC: &str = "__share_group_state";
+
 /// A topic, created before the clients start.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Topic {
@@ -153,7 +156,7 @@ pub struct Consumer {
     pub name: String,
     /// The initial number of nodes.
     pub count: u32,
-    /// The consumer group. Without one, each node reads every partition.
+    /// The consumer group or share group; see [`crate::Plan::share_group`]. Without one, each node reads every partition.
     pub group: Option<String>,
     /// The topics or queues to read. With `pattern`, the scenario's topics that match it.
     pub topics: Vec<String>,
@@ -385,7 +388,7 @@ impl Cluster {
 
 /// Whether the topic is one of Kafka's internal topics.
 pub(crate) fn is_internal(topic: &str) -> bool {
-    topic == OFFSETS_TOPIC || topic == TRANSACTIONS_TOPIC
+    [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC].contains(&topic)
 }
 
 impl Topic {

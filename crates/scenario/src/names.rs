@@ -23,7 +23,13 @@ pub(crate) struct Names {
     pub(crate) topics: Map<String, u32>,
     /// The number of nodes, by client.
     pub(crate) clients: Map<String, u32>,
+    /// The consumer groups and the share groups.
     pub(crate) groups: Set<String>,
+    pub(crate) share_groups: Set<String>,
+    /// Whether the cluster has the consumer protocol (KIP-848).
+    pub(crate) has_consumer_protocol: bool,
+    /// Whether the cluster has share groups (KIP-932).
+    pub(crate) has_share_groups: bool,
     /// Consumers with a group, and all consumers of a queue broker.
     pub(crate) members: Set<String>,
     /// Consumers without a group.
@@ -60,6 +66,9 @@ impl Names {
                     self.check_partition(topic, *partition)
                 }
                 Selector::GroupCoordinator(group) => self.check_group(group),
+                Selector::ShareCoordinator(group, topic, partition) => {
+                    self.check_share_group(group).and_then(|()| self.check_partition(topic, *partition))
+                }
                 Selector::QueueLeader(queue) | Selector::QueueFollower(queue) => self.check_queue(queue),
                 Selector::MetadataLeader => self.check_metadata_leader(),
                 _ => Ok(()),
@@ -84,6 +93,9 @@ impl Names {
             }
             (_, Target::Partition(topic, partition)) => self.check_partition(topic, *partition),
             (_, Target::EveryPartition(topic)) => self.check_topic(topic),
+            (Argument::Group, Target::Name(name)) if matches!(function.name, "ready" | "unacked" | "redelivered") => {
+                self.check_share_group(name)
+            }
             (Argument::Group, Target::Name(name)) => self.check_group(name),
             (Argument::Reader, Target::Name(name)) => self.check_reader(name),
             (Argument::Fault, Target::Name(name)) => self.check_fault(name),
@@ -202,6 +214,13 @@ impl Names {
         match self.groups.contains(name) {
             true => Ok(()),
             false => Err(unknown("consumer group", name, self.groups.iter().map(String::as_str))),
+        }
+    }
+
+    fn check_share_group(&self, name: &str) -> Result<(), Problem> {
+        match self.share_groups.contains(name) {
+            true => Ok(()),
+            false => Err(unknown("share group", name, self.share_groups.iter().map(String::as_str))),
         }
     }
 

@@ -85,6 +85,7 @@ declare_oracles! {
     ("", "unseen", "Every acked record is read in the end.") => Unseen,
     ("", "redelivery", "A group that commits before it processes handles no record twice.") => Redelivery,
     ("", "unprocessed", "A group has processed every record below its committed offset.") => Unprocessed,
+    ("", "skipped", "No consumer passes over a record that it failed on, unless a retry or dead-letter topic has a copy.") => Skipped,
     ("", "never-read", "A group misses no acked record through retention or an offset reset.") => NeverRead,
     ("", "out-of-order", "Records with the same key are stored in the order sent, if the producer's settings guarantee order.") => OutOfOrder,
 }
@@ -105,6 +106,7 @@ declare_oracles! {
     ("", "unseen", "Every confirmed message is delivered in the end, if its queue has a running consumer.") => Unseen,
     ("", "redelivery", "No message is processed twice. No broker promises this, so it is checked only if `always` or `violation` names it.") => Redelivery,
     ("", "unprocessed", "A consumer has processed every message that it acknowledged.") => Unprocessed,
+    ("", "skipped", "No consumer acknowledges a message that it failed on, unless a retry or dead-letter queue has a copy.") => Skipped,
     ("", "out-of-order", "A consumer gets the first deliveries of one publisher's messages in the order sent, unless they were sent again.") => OutOfOrder,
 }
 
@@ -128,10 +130,13 @@ pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "out-of-order", meaning: "Without idempotence, retries with several requests in flight may change the order." },
     Allowance { slug: "lost-write", meaning: "With acks=1 or 0, or unclean election, an acked record may be lost." },
     Allowance { slug: "unseen", meaning: "An acked record may stay unread." },
+    Allowance { slug: "skipped", meaning: "A consumer may skip a record after its last failed attempt." },
     Allowance { slug: "inconsistent-offsets", meaning: "After an unclean election, an offset may hold a different record than before." },
     Allowance { slug: "nonmonotonic-poll", meaning: "A reader may return to an earlier offset." },
     Allowance { slug: "poll-skip", meaning: "A reader may skip records, for instance those beyond retention." },
     Allowance { slug: "aborted-read", meaning: "With read_uncommitted, records of aborted transactions are read." },
+    Allowance { slug: "unprocessed/delivery-limit", meaning: "A share group gives up on a record after `share.delivery.count.limit` deliveries, and notifies nobody." },
+    Allowance { slug: "never-read/before-start", meaning: "A new group starts at the end of the log by default, and misses the earlier records." },
 ];
 
 /// Every anomaly that a configuration of a queue broker may legally permit.
@@ -152,6 +157,7 @@ pub static QUEUE_ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/queue-down", meaning: "Version 3.10 confirms and drops a message for a classic queue whose broker is down, unless it is mandatory and reaches no other queue." },
     Allowance { slug: "liveness/partitioned", meaning: "Brokers of version 3.10 stay partitioned after the network has healed, until those of one side restart." },
     Allowance { slug: "liveness/blocked-by-alarm", meaning: "An alarm that never clears blocks publishers to the end." },
+    Allowance { slug: "skipped", meaning: "A consumer may skip a message after its last failed attempt." },
     Allowance { slug: "unseen", meaning: "A confirmed message may stay in its queue, because the consumers are too slow." },
 ];
 

@@ -8,7 +8,7 @@ use crate::document::{Entry, Item, Node};
 use crate::report::Span;
 
 /// The arrays of tables in the grammar. The next segment of a path names an element.
-const ARRAY_TABLES: [&str; 12] = [
+const ARRAY_TABLES: [&str; 13] = [
     "topic",
     "queue",
     "exchange",
@@ -16,6 +16,7 @@ const ARRAY_TABLES: [&str; 12] = [
     "producer",
     "consumer",
     "processor",
+    "group",
     "stub",
     "fault",
     "note",

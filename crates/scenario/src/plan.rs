@@ -40,6 +40,14 @@ pub struct Plan {
     pub producer_delays: BTreeMap<String, crate::Duration>,
     /// The services that read, including processors.
     pub consumers: Vec<Consumer>,
+    /// The `tombstones` of each producer that has some, by its name.
+    pub tombstones: BTreeMap<String, crate::Ratio>,
+    /// The options of each Kafka consumer that has any, by its name; see [`Plan::options_of`].
+    pub consumer_options: BTreeMap<String, crate::ConsumerOptions>,
+    /// The policy of each consumer that fails on records, unless its `Subscriber` says all; see [`Plan::failure_policy`].
+    pub failure_policies: BTreeMap<String, crate::FailurePolicy>,
+    /// The groups that have settings, in file order.
+    pub groups: Vec<crate::Group>,
     /// The user's programs that run in place of some of the producers and consumers.
     pub programs: Vec<crate::Program>,
     /// The HTTP servers that programs can call.

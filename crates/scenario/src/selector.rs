@@ -49,6 +49,8 @@ pub enum Selector {
     Primary,
     /// One random ActiveMQ broker that is not the primary; `all(standby)` selects every one.
     Standby,
+    /// The share coordinator of a share group's partition: the group, the topic and the partition.
+    ShareCoordinator(String, String, u32),
 }
 
 /// The view of the running cluster on which selectors are resolved. Node names are those of `Plan::nodes`.
@@ -69,6 +71,10 @@ pub trait ClusterView {
     }
     /// The broker that coordinates a group.
     fn group_coordinator(&self, group: &str) -> Option<String>;
+    /// The broker that stores a share group's state of a partition.
+    fn share_coordinator(&self, _group: &str, _topic: &str, _partition: u32) -> Option<String> {
+        None
+    }
     /// The broker that coordinates a transactional id.
     fn transaction_coordinator(&self, transactional_id: &str) -> Option<String>;
     /// The queue's leader, if it has one.
@@ -132,6 +138,14 @@ impl Selector {
                 name => Selector::Group(name.into()),
             });
         }
+        if is_kafka && call.name == "share-coordinator" {
+            let [group, partition] = call.arguments.as_slice() else {
+                let help = "write for example share-coordinator(mail, orders/0)";
+                return Err(Problem::with_help("`share-coordinator` takes a group and a partition", help));
+            };
+            let (topic, partition) = partition.partition()?;
+            return Ok(Selector::ShareCoordinator(group.word()?, topic, partition));
+        }
         let [argument] = call.arguments.as_slice() else {
             return Err(Problem::new(format!("`{}` takes one argument", call.name)));
         };
@@ -176,6 +190,9 @@ impl Selector {
             Selector::ZkLeader => view.zk_leader().into_iter().collect(),
             Selector::QuorumLeader => view.quorum_leader().into_iter().collect(),
             Selector::GroupCoordinator(group) => view.group_coordinator(group).into_iter().collect(),
+            Selector::ShareCoordinator(group, topic, partition) => {
+                view.share_coordinator(group, topic, *partition).into_iter().collect()
+            }
             Selector::TransactionCoordinator(id) => view.transaction_coordinator(id).into_iter().collect(),
             Selector::QueueLeader(queue) => view.queue_leader(queue).into_iter().collect(),
             Selector::QueueFollower(queue) => view.queue_followers(queue),
@@ -266,6 +283,9 @@ impl fmt::Display for Selector {
             Selector::ZkLeader => f.write_str("zk-leader"),
             Selector::QuorumLeader => f.write_str("quorum-leader"),
             Selector::GroupCoordinator(group) => write!(f, "group-coordinator({group})"),
+            Selector::ShareCoordinator(group, topic, partition) => {
+                write!(f, "share-coordinator({group}, {topic}/{partition})")
+            }
             Selector::TransactionCoordinator(id) => write!(f, "transaction-coordinator({id})"),
             Selector::QueueLeader(queue) => write!(f, "leader({queue})"),
             Selector::QueueFollower(queue) => write!(f, "follower({queue})"),

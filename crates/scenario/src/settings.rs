@@ -19,6 +19,8 @@ pub enum Scope {
     Producer,
     /// A consumer.
     Consumer,
+    /// A consumer group or a share group.
+    Group,
 }
 
 /// A setting's type and unit.
@@ -114,6 +116,7 @@ impl Scope {
             Scope::Topic => "topic",
             Scope::Producer => "producer",
             Scope::Consumer => "consumer",
+            Scope::Group => "group",
         }
     }
 }
@@ -150,7 +153,7 @@ pub(crate) fn find_in_any(scope: Scope, name: &str) -> Option<&'static Setting> 
     System::ALL.iter().find_map(|system| find_in(*system, scope, name))
 }
 
-/// Every setting of Kafka: of brokers, ZooKeeper, topics, producers, consumers.
+/// Every setting of Kafka: of brokers, ZooKeeper, topics, producers, consumers, groups.
 pub fn all() -> impl Iterator<Item = &'static Setting> {
     System::Kafka.catalogue().all_settings()
 }

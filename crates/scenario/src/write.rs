@@ -5,8 +5,9 @@ use std::fmt::{Display, Write};
 
 use crate::document::{Item, Node};
 use crate::fault::ParameterValue;
+use crate::read::failures::Source;
 use crate::{
-    ClientLibrary, Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, Producer, Program,
+    ClientLibrary, Cluster, Commit, CommitOffset, Config, Consumer, Core, Duration, FailurePolicy, Failures, Fault, Latency, Output, Payload, Plan, Producer, Reaction,
     SCHEMA, Selector, System, Trigger, Value,
 };
 
@@ -25,6 +26,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
         System::Kafka => {
             out.topics(plan);
             out.clients(plan);
+            out.groups(plan);
         }
         System::RabbitMq => crate::queue::write::deployment(&mut out, plan),
         System::ActiveMq => crate::activemq::write::deployment(&mut out, plan),
@@ -192,6 +194,7 @@ impl Writer {
             }
             self.workload(producer);
             self.optional("delay", plan.producer_delays.get(&producer.name).map(quoted));
+            self.optional("tombstones", plan.tombstones.get(&producer.name).map(quoted));
             if let Some(transactions) = producer.transactions {
                 self.key("transaction", transactions.records);
                 self.key("aborts", quoted(transactions.aborted));
@@ -206,12 +209,12 @@ impl Writer {
             self.header("[[consumer]]");
             self.key("name", text(&consumer.name));
             self.key("count", consumer.count);
-            if let Some(group) = &consumer.group {
-                self.key("group", text(group));
-            }
+            let options = plan.options_of(&consumer.name);
+            self.optional(if options.is_share { "share_group" } else { "group" }, consumer.group.as_deref().map(text));
+            self.optional("regex", options.regex.as_deref().map(text));
             match &consumer.pattern {
                 Some(pattern) => self.key("pattern", text(pattern)),
-                None if consumer.topics.is_empty() => {}
+                None if consumer.topics.is_empty() || options.regex.is_some() => {}
                 None => self.key("topics", string_array(&consumer.topics)),
             }
             if let Some(program) = plan.program(&consumer.name) {
@@ -221,6 +224,13 @@ impl Writer {
             self.key("process", quoted(consumer.process));
             let commit = Commit::NAMES.iter().find(|(_, commit)| *commit == consumer.commit);
             self.key("commit", quoted(commit.expect("every mode has a name").0));
+            if options.commit_offset != CommitOffset::default() {
+                self.key("commit_offset", text(options.commit_offset.name()));
+            }
+            self.optional("renew_every", options.renew_every.map(quoted));
+            if let Some(policy) = plan.failure_policies.get(&consumer.name) {
+                self.failure_policy(policy, Source::Topics);
+            }
             if let Some(restart) = consumer.restart {
                 self.key("restart", quoted(restart));
             }
@@ -229,8 +239,37 @@ impl Writer {
         }
         for consumer in &plan.consumers {
             if let Some(output) = &consumer.output {
-                self.processor(consumer, output, plan.program(&consumer.name));
+                self.processor(plan, consumer, output);
             }
+        }
+    }
+
+    fn groups(&mut self, plan: &Plan) {
+        for group in &plan.groups {
+            self.header("[[group]]");
+            self.key("name", text(&group.name));
+            self.config(&group.config);
+        }
+    }
+
+    pub(crate) fn failure_policy(&mut self, policy: &FailurePolicy, source: Source) {
+        match &policy.fails {
+            Failures::Never => {}
+            Failures::Share(share) => self.key("fails", quoted(share)),
+            Failures::Messages(numbers) => self.key("fails", format!("{numbers:?}")),
+        }
+        let duration = |time: Duration| if time == Duration::NEVER { text("ever") } else { quoted(time) };
+        self.optional("fails_for", policy.fails_for.map(duration));
+        self.optional("retries", Some(policy.retries).filter(|retries| *retries > 0));
+        self.optional("backoff", (policy.backoff != Duration::ZERO).then(|| quoted(policy.backoff)));
+        let (stages_key, to_key) = source.stage_keys();
+        let stages = policy.retry_stages.iter();
+        let stages: Vec<String> =
+            stages.map(|it| format!("{{ {to_key} = {}, delay = {} }}", text(&it.to), quoted(it.delay))).collect();
+        self.optional(stages_key, (!stages.is_empty()).then(|| format!("[{}]", stages.join(", "))));
+        self.key("on_failure", text(policy.on_failure.name()));
+        if let Reaction::DeadLetter(to) = &policy.on_failure {
+            self.key("dead_letter", text(to));
         }
     }
 
@@ -250,7 +289,7 @@ impl Writer {
         }
     }
 
-    fn processor(&mut self, processor: &Consumer, output: &Output, program: Option<&Program>) {
+    fn processor(&mut self, plan: &Plan, processor: &Consumer, output: &Output) {
         self.header("[[processor]]");
         self.key("name", text(&processor.name));
         self.key("count", processor.count);
@@ -259,11 +298,14 @@ impl Writer {
         }
         self.key("from", string_array(&processor.topics));
         self.key("to", text(&output.to));
-        if let Some(program) = program {
+        if let Some(program) = plan.program(&processor.name) {
             return self.program(program);
         }
         self.key("exactly_once", output.exactly_once);
         self.key("process", quoted(processor.process));
+        if let Some(policy) = plan.failure_policies.get(&processor.name) {
+            self.failure_policy(policy, Source::Topics);
+        }
         self.key("restart", quoted(processor.restart.unwrap_or(Consumer::RESTART)));
         self.library(&processor.config);
         self.settings("consumer", &processor.config);

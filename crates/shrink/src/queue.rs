@@ -39,6 +39,7 @@ pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
         smaller.extend(candidate_with(plan, |plan| {
             let subscriber = &mut plan.queueing.subscribers[index];
             (subscriber.fails, subscriber.on_failure) = (Failures::Never, scenario::OnFailure::default());
+            plan.failure_policies.remove(&subscriber.name);
             if let Some(receiver) = plan.queueing.receivers.get_mut(index) {
                 receiver.redelivery.delay = RedeliveryPolicy::default().delay;
             }

@@ -50,8 +50,22 @@ pub fn for_signature(signature: &str) -> (&'static [Reduction], &'static [Reduct
 pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
     let mut smaller = plan.clone();
     change(&mut smaller);
+    remove_unused_entries(&mut smaller);
     smaller.derive_routes();
     (smaller != *plan).then_some(smaller)
+}
+
+/// Removes the entries of services and groups that the plan no longer has.
+fn remove_unused_entries(plan: &mut Plan) {
+    let is_producer = |name: &String| plan.producers.iter().any(|it| it.name == *name);
+    plan.producer_delays.retain(|name, _| is_producer(name));
+    plan.tombstones.retain(|name, _| is_producer(name));
+    let is_consumer = |name: &String| plan.consumers.iter().any(|it| it.name == *name);
+    plan.consumer_options.retain(|name, _| is_consumer(name));
+    plan.failure_policies.retain(|name, _| is_consumer(name));
+    // A program may be in a group that the plan does not name.
+    let has_member = |name: &String| plan.consumers.iter().any(|it| it.group.as_ref() == Some(name));
+    plan.groups.retain(|group| has_member(&group.name) || !plan.programs.is_empty());
 }
 
 fn half(duration: Duration, min_ms: u64) -> Duration {
@@ -89,10 +103,7 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
         smaller.extend(candidate_with(plan, |plan| plan.consumers[index].count = 1));
     }
     for index in 0..plan.producers.len() {
-        smaller.extend(candidate_with(plan, |plan| {
-            let removed = plan.producers.remove(index);
-            plan.producer_delays.remove(&removed.name);
-        }));
+        smaller.extend(candidate_with(plan, |plan| drop(plan.producers.remove(index))));
         smaller.extend(candidate_with(plan, |plan| plan.producers[index].count = 1));
     }
     smaller.iter_mut().for_each(queue::remove_unused_options);
@@ -138,17 +149,20 @@ fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
     smaller
 }
 
-/// Removes a broker, and lowers the replication factor of `__consumer_offsets` to fit. Otherwise no group would get a
+/// Removes a broker, and lowers the replication of the groups' internal topics to fit. Otherwise no group would get a
 /// coordinator, which is a different failure.
 fn remove_broker(plan: &mut Plan) {
     plan.cluster.brokers -= 1;
     queue::fit_to_brokers(plan);
-    let factor = "offsets.topic.replication.factor";
     let max_factor = i64::from(plan.cluster.brokers);
-    if plan.consumers.iter().any(|consumer| consumer.group.is_some())
-        && plan.cluster.config.integer(factor) > max_factor
-    {
-        plan.cluster.config.set(factor, Value::Integer(max_factor));
+    for (setting, is_used) in [
+        ("offsets.topic.replication.factor", plan.consumers.iter().any(|consumer| consumer.group.is_some())),
+        ("share.coordinator.state.topic.replication.factor", plan.has_share_groups()),
+        ("share.coordinator.state.topic.min.isr", plan.has_share_groups()),
+    ] {
+        if is_used && plan.cluster.config.integer(setting) > max_factor {
+            plan.cluster.config.set(setting, Value::Integer(max_factor));
+        }
     }
 }
 
@@ -197,14 +211,15 @@ fn slower_clients(plan: &Plan) -> Vec<Plan> {
     (0..plan.producers.len()).filter_map(slower).collect()
 }
 
-/// Removes the faults' `max_down`, packet loss, the bandwidth limit, or buggify marks.
+/// Removes the faults' `max_down`, packet loss, the bandwidth limit, tombstones, or buggify marks.
 pub fn without_extras(plan: &Plan) -> Vec<Plan> {
     let limits = candidate_with(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
     let loss = candidate_with(plan, |plan| plan.network.loss = scenario::Ratio(0));
     let bandwidth = candidate_with(plan, |plan| plan.network.bandwidth = None);
+    let tombstones = candidate_with(plan, |plan| plan.tombstones.clear());
     let marks = (0..plan.buggify.len()).map(|index| candidate_with(plan, |plan| drop(plan.buggify.remove(index))));
     let marks: Vec<_> = std::iter::once(candidate_with(plan, |plan| plan.buggify.clear())).chain(marks).collect();
-    [limits, loss, bandwidth].into_iter().chain(marks).flatten().collect()
+    [limits, loss, bandwidth, tombstones].into_iter().chain(marks).flatten().collect()
 }
 
 #[cfg(test)]
@@ -256,6 +271,25 @@ mod tests {
         let mut plan = plan_with_group();
         remove_broker(&mut plan);
         assert_eq!((plan.cluster.brokers, plan.cluster.config.integer("offsets.topic.replication.factor")), (2, 2));
+    }
+
+    #[test]
+    fn a_plan_without_a_service_has_none_of_its_entries() {
+        let text = r#"
+            schema = 1
+            name = "s"
+            intent = "i"
+            seed = 1
+            cluster = { brokers = 3, controllers = 1 }
+            topic = [{ name = "t" }]
+            producer = [{ name = "p", topic = "t", rate = "1/s", tombstones = "10%" }]
+            consumer = [{ name = "c", share_group = "g", topics = ["t"], fails = [1] }]
+            group = [{ name = "g", config = { share.delivery.count.limit = 3 } }]
+        "#;
+        let plan = Plan::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"));
+        for smaller in fewer_clients(&plan).into_iter().chain(fewer_nodes(&plan)) {
+            assert_eq!(Plan::parse("plan.toml", &smaller.to_toml()).ok(), Some(smaller));
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Lists the tables and keys that describe an ActiveMQ cluster and its services.
 
 use crate::grammar::{Key, TableForm, key, table};
+use crate::services::{BACKOFF, DEAD_LETTER, FAILS_FOR, RETRIES, RETRY_QUEUES};
 
 #[rustfmt::skip] // one row per line
 pub(crate) static TABLES: &[TableForm] = &[
@@ -57,7 +58,12 @@ pub(crate) static KEYS: &[Key] = &[
     key("consumer", "ack", "\"before-processing\"", "The point at which a delivery is acknowledged: \"after-processing\", the default, \"before-processing\", or, only for \"amqp\", \"auto\" when the broker sends it."),
     key("consumer", "process", "\"2ms\"", "The processing time of one message."),
     key("consumer", "fails", "[17, 40]", "The deliveries on which processing fails: a share such as \"5%\", drawn for each delivery, or the numbers of messages that always fail. Each producer node counts from 0."),
-    key("consumer", "on_failure", "\"crash\"", "The reaction to a failure: \"requeue\", the default, has the message delivered again; \"reject\", only for \"amqp\", sends it to ActiveMQ.DLQ; with \"crash\" the process exits."),
+    key("consumer", "fails_for", "\"20s\"", FAILS_FOR),
+    key("consumer", "retries", "2", RETRIES),
+    key("consumer", "backoff", "\"1s\"", BACKOFF),
+    key("consumer", "retry_queues", "[{ queue = \"mail.retry\", delay = \"10s\" }]", RETRY_QUEUES),
+    key("consumer", "on_failure", "\"crash\"", "The reaction to a failure: \"requeue\", the default, has the message delivered again; \"reject\", only for \"amqp\", sends it to ActiveMQ.DLQ; with \"crash\" the process exits. Also \"skip\", \"retry\" in place for ever, \"dead-letter\", and \"spring\", which is 9 retries and then \"skip\"."),
+    key("consumer", "dead_letter", "\"mail.dlq\"", DEAD_LETTER),
     key("consumer", "max_redeliveries", "2", "For \"jms\": the number of deliveries after the first, before a failing message goes to ActiveMQ.DLQ; -1 for no limit. Default: 6."),
     key("consumer", "redelivery_delay", "\"5s\"", "For \"jms\": the time before each redelivery, during which later messages wait; default: 1s."),
     key("consumer", "restart", "\"5s\"", "The delay before a process that crashed on a message is restarted, or \"never\"; default: 1s."),

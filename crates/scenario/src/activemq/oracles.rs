@@ -17,6 +17,7 @@ pub(super) static ORACLES: &[Oracle] = &[
     oracle("", Id::Unseen, "Every accepted message is delivered in the end, if a running consumer of its queue selects it."),
     oracle("", Id::Redelivery, "No message is processed twice. No broker promises this, so it is checked only if `always` or `violation` names it."),
     oracle("", Id::Unprocessed, "A consumer has processed every message that it acknowledged, or that its jms client rejected as a duplicate."),
+    oracle("", Id::Skipped, "No consumer acknowledges a message that it failed on, unless a retry or dead-letter queue has a copy."),
     oracle("", Id::OutOfOrder, "A consumer gets the first deliveries of one producer's messages in the order sent, unless they were sent again."),
 ];
 
@@ -31,5 +32,6 @@ pub(super) static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "lost-write/expired-early", meaning: "A broker whose clock jumps ahead drops messages that are not persistent before their time to live has passed." },
     Allowance { slug: "liveness/lock-held", meaning: "A broker that lost power keeps the store's lock for the lease of 90 s, and no standby takes over meanwhile." },
     Allowance { slug: "liveness/flow-control", meaning: "A primary that stays at its memory, store or temp limit stops producers to the end." },
+    Allowance { slug: "skipped", meaning: "A consumer may skip a message after its last failed attempt." },
     Allowance { slug: "unseen", meaning: "An accepted message may stay in its queue, because the consumers are too slow, or behind a page of messages that no selector matches." },
 ];

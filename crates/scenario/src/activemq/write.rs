@@ -16,7 +16,7 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
         out.key("name", text(&topic.name));
     }
     plan.producers.iter().for_each(|it| producer(out, it, queueing, plan.program(&it.name)));
-    plan.consumers.iter().for_each(|it| consumer(out, it, queueing, plan.program(&it.name)));
+    plan.consumers.iter().for_each(|it| consumer(out, plan, it));
 }
 
 fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing, program: Option<&Program>) {
@@ -37,7 +37,8 @@ fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing, program:
     connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
-fn consumer(out: &mut Writer, consumer: &Consumer, queueing: &Queueing, program: Option<&Program>) {
+fn consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer) {
+    let (queueing, program) = (&plan.queueing, plan.program(&consumer.name));
     let subscriber = queueing.subscriber(&consumer.name).expect("every consumer has a subscriber");
     let receiver = queueing.receiver(&consumer.name).expect("every consumer has a receiver");
     let client = queueing.client_kind(&consumer.name);
@@ -55,7 +56,7 @@ fn consumer(out: &mut Writer, consumer: &Consumer, queueing: &Queueing, program:
     if let Some(program) = program {
         return out.program(program);
     }
-    processing(out, consumer, subscriber);
+    processing(out, plan, consumer, subscriber);
     if client == ClientKind::Jms {
         out.key("max_redeliveries", receiver.redelivery.max_redeliveries.map_or(-1, i64::from));
         out.key("redelivery_delay", quoted(receiver.redelivery.delay));

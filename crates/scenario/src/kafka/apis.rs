@@ -14,7 +14,10 @@ pub(super) const NAMES: &[&str] = &[
     "OffsetDelete", "DescribeClientQuotas", "AlterClientQuotas", "DescribeUserScramCredentials", "Vote",
     "BeginQuorumEpoch", "EndQuorumEpoch", "DescribeQuorum", "AlterPartition", "FetchSnapshot", "DescribeCluster",
     "DescribeProducers", "BrokerRegistration", "BrokerHeartbeat", "DescribeTransactions", "ListTransactions",
-    "AllocateProducerIds", "AssignReplicasToDirs", "DescribeTopicPartitions",
+    "AllocateProducerIds", "ConsumerGroupHeartbeat", "ConsumerGroupDescribe", "AssignReplicasToDirs",
+    "DescribeTopicPartitions", "ShareGroupHeartbeat", "ShareGroupDescribe", "ShareFetch", "ShareAcknowledge",
+    "InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState", "DeleteShareGroupState",
+    "ReadShareGroupStateSummary", "DescribeShareGroupOffsets", "AlterShareGroupOffsets", "DeleteShareGroupOffsets",
     "connect", "ping", "create", "create2", "delete", "exists", "getData", "setData", "getChildren", "getChildren2",
     "multi", "check", "sync", "setWatches", "closeSession",
 ];

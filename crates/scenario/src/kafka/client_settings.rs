@@ -90,5 +90,8 @@ pub(crate) static CONSUMER: &[Setting] = &[
     millis(C, "auto.commit.interval.ms", 5 * SECOND, 0, "How often offsets are committed automatically."),
     choice(C, "partition.assignment.strategy", &["range", "roundrobin", "sticky", "cooperative-sticky", "range,cooperative-sticky", "range,roundrobin"], "range,cooperative-sticky", "How partitions are assigned in a group: one assignor, or a comma-separated list in order of preference."),
     text(C, "group.instance.id", Fallback::Unset, "Identifies a member across restarts: static membership (KIP-345)."),
-    choice(C, "group.protocol", &["classic", "consumer"], "classic", "The group protocol: the classic one, or that of KIP-848."),
+    choice(C, "group.protocol", &["classic", "consumer"], "classic", "The group protocol: the classic one, or the consumer protocol (KIP-848), in which the coordinator assigns the partitions. The latter needs `controllers`."),
+    Setting { default: Fallback::Unset, ..choice(C, "group.remote.assignor", &["uniform", "range"], "uniform", "With the consumer protocol: the coordinator's assignor. By default the first of the brokers' `group.consumer.assignors`.") },
+    choice(C, "share.acknowledgement.mode", &["implicit", "explicit"], "implicit", "In a share group: whether the next poll or commit accepts all records, or the service acknowledges each one."),
+    choice(C, "share.acquire.mode", &["batch_optimized", "record_limit"], "batch_optimized", "In a share group: whether a fetch acquires whole batches, or at most `max.poll.records` records (KIP-1206)."),
 ];

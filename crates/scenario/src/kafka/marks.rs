@@ -17,4 +17,7 @@ pub static MARKS: &[Mark] = &[
     Mark { slug: "retried", meaning: "A producer sent a batch again." },
     Mark { slug: "send-failed", meaning: "A producer reported a record as failed." },
     Mark { slug: "recovered-unclean", meaning: "A broker recovered its logs after an unclean shutdown." },
+    Mark { slug: "redelivered", meaning: "A share consumer received a record with a delivery count above 1." },
+    Mark { slug: "lock-expired", meaning: "The acquisition lock of a share group's record expired." },
+    Mark { slug: "delivery-limit", meaning: "A share group gave up on a record at its delivery limit." },
 ];

@@ -9,6 +9,8 @@ mod described;
 pub(crate) mod exits;
 mod flaws;
 mod functions;
+pub(crate) mod group_settings;
+pub(crate) mod groups;
 mod library;
 mod marks;
 mod operator;
@@ -26,6 +28,7 @@ pub use self::buggify::BUGGIFY;
 pub use self::described::{DescribedCluster, DescribedTopic, scenario_of};
 pub use self::flaws::{FLAWS, flaw};
 pub use self::functions::FUNCTIONS;
+pub use self::groups::{CommitOffset, ConsumerOptions, Group};
 pub use self::library::ClientLibrary;
 pub use self::marks::MARKS;
 pub(crate) use self::properties::java_name;
@@ -38,10 +41,12 @@ use crate::{Catalogue, FaultType};
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
     settings: &[
         broker_settings::BROKER,
+        group_settings::BROKER,
         broker_settings::ZOOKEEPER,
         client_settings::TOPIC,
         client_settings::PRODUCER,
         client_settings::CONSUMER,
+        group_settings::GROUP,
     ],
     selectors: SELECTORS,
     functions: FUNCTIONS,

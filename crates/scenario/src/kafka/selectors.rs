@@ -38,7 +38,12 @@ pub static SELECTORS: &[SelectorForm] = &[
         "zk-leader",
         "The leader of the ZooKeeper ensemble. In a KRaft cluster: the same as quorum-leader.",
     ),
-    form("group-coordinator", "group-coordinator(GROUP)", "The broker that coordinates the consumer group."),
+    form("group-coordinator", "group-coordinator(GROUP)", "The broker that coordinates the consumer group or share group."),
+    form(
+        "share-coordinator",
+        "share-coordinator(GROUP, TOPIC/PARTITION)",
+        "The broker that stores the share group's state of the partition.",
+    ),
     form("transaction-coordinator", "transaction-coordinator(ID)", "The broker that coordinates the transactional id."),
     form("any", "any(SELECTOR)", "One random node of SELECTOR."),
     form("all", "all(SELECTOR)", "All nodes of SELECTOR."),

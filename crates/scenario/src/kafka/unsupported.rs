@@ -15,7 +15,6 @@ const UNSUPPORTED_SETTINGS: &[(Scope, &str)] = &[
     (Scope::Broker, "fetch.max.bytes"),
     (Scope::ZooKeeper, "forceSync"),
     (Scope::Topic, "segment.index.bytes"),
-    (Scope::Consumer, "group.protocol"),
 ];
 
 /// Whether the simulator implements a setting.

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::read::failures::Source;
 use crate::write::{Writer, inline_table, key, quoted, string_array, text};
-use crate::{Binding, Consumer, Duration, Failures, Plan, Producer, Program, Publisher, Queue, Subscriber, Value};
+use crate::{Binding, Consumer, Duration, Plan, Producer, Program, Publisher, Queue, Subscriber, Value};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
@@ -25,12 +26,7 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
         );
     }
     for it in &plan.consumers {
-        consumer(
-            out,
-            it,
-            queueing.subscriber(&it.name).expect("every consumer has a subscriber"),
-            plan.program(&it.name),
-        );
+        consumer(out, plan, it, queueing.subscriber(&it.name).expect("every consumer has a subscriber"));
     }
 }
 
@@ -84,30 +80,25 @@ fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher, progra
     connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
-fn consumer(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber, program: Option<&Program>) {
+fn consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer, subscriber: &Subscriber) {
     out.header("[[consumer]]");
     out.key("name", text(&consumer.name));
     out.key("count", consumer.count);
     out.optional("queues", (!consumer.topics.is_empty()).then(|| string_array(&consumer.topics)));
-    if let Some(program) = program {
+    if let Some(program) = plan.program(&consumer.name) {
         return out.program(program);
     }
-    processing(out, consumer, subscriber);
+    processing(out, plan, consumer, subscriber);
     out.optional("priority", subscriber.priority);
     connection(out, &subscriber.brokers, subscriber.heartbeat);
 }
 
 /// Writes the way in which a consumer handles its deliveries.
-pub(crate) fn processing(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber) {
+pub(crate) fn processing(out: &mut Writer, plan: &Plan, consumer: &Consumer, subscriber: &Subscriber) {
     out.key("prefetch", subscriber.prefetch);
     out.key("ack", text(subscriber.ack.name()));
     out.key("process", quoted(consumer.process));
-    match &subscriber.fails {
-        Failures::Never => {}
-        Failures::Share(share) => out.key("fails", quoted(share)),
-        Failures::Messages(numbers) => out.key("fails", format!("{numbers:?}")),
-    }
-    out.key("on_failure", text(subscriber.on_failure.name()));
+    out.failure_policy(&plan.failure_policy(&consumer.name), Source::Queues);
     out.key("restart", consumer.restart.map_or_else(|| text("never"), quoted));
 }
 

@@ -1,6 +1,7 @@
 //! Lists the tables and keys that describe a RabbitMQ cluster and its services.
 
 use crate::grammar::{Key, TableForm, key, table};
+use crate::services::{BACKOFF, DEAD_LETTER, FAILS_FOR, RETRIES, RETRY_QUEUES};
 
 #[rustfmt::skip] // one row per line
 pub(crate) static TABLES: &[TableForm] = &[
@@ -70,7 +71,12 @@ pub(crate) static KEYS: &[Key] = &[
     key("consumer", "ack", "\"auto\"", "The point at which a delivery is acknowledged: \"after-processing\", the default, \"before-processing\", or \"auto\" when the broker sends it."),
     key("consumer", "process", "\"2ms\"", "The processing time of one message."),
     key("consumer", "fails", "[17, 40]", "The deliveries on which processing fails: a share such as \"5%\", drawn for each delivery, or the numbers of messages that always fail. Each producer node counts from 0."),
-    key("consumer", "on_failure", "\"crash\"", "The reaction to a failure: \"requeue\", the default; \"reject\", which dead-letters or drops the message; or \"crash\", in which the process exits."),
+    key("consumer", "fails_for", "\"20s\"", FAILS_FOR),
+    key("consumer", "retries", "2", RETRIES),
+    key("consumer", "backoff", "\"1s\"", BACKOFF),
+    key("consumer", "retry_queues", "[{ queue = \"mail.retry\", delay = \"10s\" }]", RETRY_QUEUES),
+    key("consumer", "on_failure", "\"crash\"", "The reaction to a failure: \"requeue\", the default; \"reject\", which dead-letters or drops the message; or \"crash\", in which the process exits. Also \"skip\", \"retry\" in place for ever, \"dead-letter\", and \"spring\", which is 9 retries and then \"skip\"."),
+    key("consumer", "dead_letter", "\"mail.dlq\"", DEAD_LETTER),
     key("consumer", "restart", "\"5s\"", "The delay before a process that crashed on a message is restarted, or \"never\"; default: 1s."),
     key("consumer", "priority", "10", "The consumer's priority (`x-priority`); default: 0."),
     key("consumer", "brokers", "[2, 3, 1]", BROKERS),

@@ -1,4 +1,4 @@
-//! Reads the services: producers and consumers.
+//! Reads the keys that all services have, and Kafka's producers.
 
 use indexmap::IndexMap;
 
@@ -6,15 +6,12 @@ use super::Reader;
 use super::config::{self, config};
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item};
-use crate::kafka::read::client_config::{
-    apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts,
-};
+use crate::kafka::read::client_config::{apply_version_defaults, producer_conflicts, transaction_conflicts};
 use crate::kafka::read::libraries::{apply_library, library};
-use crate::pattern;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
 use crate::table::{Read, Spanned, Table};
-use crate::{Commit, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio, Size, System, Transactions, limits};
+use crate::{Duration, Payload, Problem, Producer, Rate, Ratio, Size, System, Transactions, limits};
 
 /// The size of a value if a producer sets no `value`, `template` or `fields`.
 const DEFAULT_VALUE: Size = Size(100);
@@ -123,6 +120,12 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     let workload = workload(reader, &mut table, &name);
     let delay = delay(reader, &mut table, "delay");
     reader.producer_delays.extend(delay.map(|delay| (name.clone(), delay)));
+    let tombstones = table.optional::<Ratio>("tombstones", &mut reader.report).filter(|share| share.0 > 0);
+    if tombstones.is_some() && direct.is_some() {
+        let problem = Problem::new("`direct` and `tombstones` are mutually exclusive");
+        reader.report.error(table.key_span("tombstones"), problem);
+    }
+    reader.tombstones.extend(tombstones.map(|share| (name.clone(), share)));
     let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
     let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
@@ -252,105 +255,6 @@ pub(crate) fn check_placeholders(text: &str, span: Span, known: &[&str], report:
             report.error(span, unknown("placeholder", &format!("{{{word}}}"), known.iter().copied()));
         }
     }
-}
-
-pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
-    let consumers: Vec<Consumer> =
-        root.tables("consumer", &mut reader.report).into_iter().map(|table| consumer(reader, table)).collect();
-    for (called, span) in std::mem::take(&mut reader.names.direct_targets) {
-        if !consumers.iter().any(|consumer| consumer.name == called) {
-            let known = consumers.iter().map(|consumer| consumer.name.as_str());
-            reader.report.error(span, unknown("consumer", &called, known));
-        } else if reader.program(&called).is_some() {
-            let message = format!("`{called}` is a program, which cannot be called directly");
-            reader.report.error(span, Problem::with_help(message, "write `topic` instead of `direct`"));
-        }
-    }
-    consumers
-}
-
-fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
-    let (name, count) = client(reader, &mut table);
-    let group = table.optional::<Spanned<String>>("group", &mut reader.report);
-    match &group {
-        Some(group) => {
-            reader.names.groups.insert(group.value.clone());
-            reader.names.members.insert(name.clone());
-        }
-        None => {
-            reader.names.readers.insert(name.clone());
-        }
-    }
-    let needs_topics = !reader.names.direct_targets.contains_key(&name) && !table.has("command");
-    let (topics, pattern) = match needs_topics || table.has("topics") || table.has("pattern") {
-        true => subscription(reader, &mut table, group.is_some()),
-        false => Default::default(),
-    };
-    let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
-    let commit = commit(reader, &mut table, group.is_some());
-    let restart = reader.program(&name).map(|it| it.restart).or_else(|| restart(reader, &mut table, group.is_some()));
-    let mut config = config(&mut table, "config", Scope::Consumer, &mut reader.report);
-    apply_library(library(reader, &mut table), &mut config, false);
-    apply_version_defaults(reader, &mut config);
-    reader.record_config_locations(&format!("consumer.{name}"), &table, "config", &config);
-    for (setting, problem) in group_conflicts(&config, group.is_some()) {
-        reader.report.error(config::setting_span(&table, "config", setting), problem);
-    }
-    table.finish(&mut reader.report);
-    let group = group.map(|group| group.value);
-    Consumer { name, count, group, topics, pattern, process, commit, restart, output: None, config }
-}
-
-/// Reads a consumer's topics, and its subscription pattern if it has one.
-fn subscription(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> (Vec<String>, Option<String>) {
-    let pattern = table.optional::<Spanned<String>>("pattern", &mut reader.report);
-    let Some(Spanned { value: pattern, span }) = pattern else { return (topics(reader, table, "topics"), None) };
-    if table.all().iter().any(|entry| entry.key == "topics") {
-        reader.report.error(table.key_span("topics"), Problem::new("`pattern` and `topics` are mutually exclusive"));
-        table.optional::<Vec<Spanned<String>>>("topics", &mut reader.report);
-    }
-    if !in_group {
-        let problem =
-            Problem::with_help("only a consumer with a `group` can subscribe by pattern", "list its `topics`");
-        reader.report.error(span, problem);
-    }
-    let known = reader.names.topics.keys();
-    let topics: Vec<String> = known.filter(|topic| pattern::matches(&pattern, topic)).cloned().collect();
-    if topics.is_empty() {
-        let help = "in a pattern `.*` matches any text, and everything else is literal";
-        reader.report.error(span, Problem::with_help(format!("no topic matches `{pattern}`"), help));
-    }
-    (topics, Some(pattern))
-}
-
-fn commit(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Commit {
-    let given = table.optional::<Spanned<String>>("commit", &mut reader.report);
-    let commit = given.and_then(|commit| {
-        let found = Commit::NAMES.iter().find(|(name, _)| *name == commit.value).map(|(_, commit)| *commit);
-        let problem = || unknown("commit mode", &commit.value, Commit::NAMES.iter().map(|(name, _)| *name));
-        let found = reader.report.check(commit.span, found.ok_or_else(problem))?;
-        if found != Commit::None && !in_group {
-            let problem = Problem::with_help(
-                "only a consumer with a `group` can commit offsets",
-                "give it a `group`, or leave `commit` out",
-            );
-            reader.report.error(commit.span, problem);
-        }
-        Some(found)
-    });
-    commit.unwrap_or(if in_group { Commit::AfterProcessing } else { Commit::None })
-}
-
-fn restart(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Option<Duration> {
-    let restart = table.optional::<Spanned<Duration>>("restart", &mut reader.report)?;
-    if !in_group {
-        let problem = Problem::with_help(
-            "a consumer without a `group` never exits, so it is never restarted",
-            "leave `restart` out",
-        );
-        reader.report.error(restart.span, problem);
-    }
-    Some(restart.value)
 }
 
 /// Reads a duration that is at most as long as a phase may be.

@@ -5,6 +5,7 @@ pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod config;
 mod expect;
+pub(crate) mod failures;
 pub(crate) mod faults;
 mod size;
 
@@ -32,6 +33,10 @@ pub(crate) struct Reader {
     /// The programs of the services that have been read.
     pub(crate) programs: Vec<Program>,
     pub(crate) producer_delays: BTreeMap<String, Duration>,
+    pub(crate) tombstones: BTreeMap<String, crate::Ratio>,
+    pub(crate) consumer_options: BTreeMap<String, crate::ConsumerOptions>,
+    pub(crate) failure_policies: BTreeMap<String, crate::FailurePolicy>,
+    pub(crate) groups: Vec<crate::Group>,
 }
 
 /// The cluster and the services that use it. Each system reads these sections itself.
@@ -45,8 +50,8 @@ pub(crate) struct Deployment {
 
 impl Reader {
     fn new(report: Report) -> Reader {
-        let (locations, programs, producer_delays) = Default::default();
-        Reader { report, names: Names::default(), locations, programs, producer_delays }
+        let (names, locations, programs, producer_delays, tombstones, consumer_options, failure_policies, groups) = Default::default();
+        Reader { report, names, locations, programs, producer_delays, tombstones, consumer_options, failure_policies, groups }
     }
 
     /// The program of a service that has been read, if it has one.
@@ -292,6 +297,10 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         producers,
         consumers,
         producer_delays: std::mem::take(&mut reader.producer_delays),
+        tombstones: std::mem::take(&mut reader.tombstones),
+        consumer_options: std::mem::take(&mut reader.consumer_options),
+        failure_policies: std::mem::take(&mut reader.failure_policies),
+        groups: std::mem::take(&mut reader.groups),
         programs: std::mem::take(&mut reader.programs),
         stubs,
         flows,

@@ -8,8 +8,8 @@ use crate::queue::read::clients::{
     time,
 };
 use crate::queue::read::{choice, headers, require_one_of};
-use crate::read::Reader;
 use crate::read::clients::{check_placeholders, client, workload};
+use crate::read::{Reader, failures};
 use crate::table::{Spanned, Table};
 use crate::{
     Ack, ClientKind, Consumer, MessageSelector, OnFailure, Problem, Producer, Publisher, Queueing, Receiver,
@@ -122,12 +122,13 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
         redelivery: redelivery_policy(reader, &mut table),
     };
     let prefetch = integer(reader, &mut table, "prefetch", (1, u16::MAX.into()));
+    let (fails, on_failure) = failures::of_queues(reader, &mut table, &name, &queues);
     let subscriber = Subscriber {
         name: name.clone(),
         prefetch: prefetch.map_or(receiver.default_prefetch(kind), |it| it as u16),
         ack: choice(reader, &mut table, "ack", &Ack::NAMES),
-        fails: table.optional("fails", &mut reader.report).unwrap_or_default(),
-        on_failure: choice(reader, &mut table, "on_failure", &OnFailure::NAMES),
+        fails,
+        on_failure,
         priority: None,
         brokers: brokers(reader, &mut table),
         heartbeat: time(reader, &mut table, "heartbeat", SECOND, MAX_HEARTBEAT),

@@ -20,7 +20,7 @@ const BROKER_SETTINGS: &str = "
     replica.socket.receive.buffer.bytes socket.listen.backlog.size metadata.log.dir log.preallocate log.message.downconversion.enable
     log.cleaner.threads log.cleaner.dedupe.buffer.size log.cleaner.io.buffer.*
     compression.gzip.level compression.lz4.level compression.zstd.level
-    group.share.* share.* group.streams.* group.consumer.*
+    group.streams.* share.coordinator.threads share.coordinator.load.buffer.size
     log.roll.jitter.ms=0 log.roll.jitter.hours=0 offsets.topic.compression.codec=0 queued.max.request.bytes=-1
     max.connections=2147483647 max.connections.per.ip=2147483647 remote.log.storage.system.enable=false
     zookeeper.metadata.migration.enable=false transaction.state.log.segment.bytes=104857600
@@ -69,6 +69,7 @@ pub fn is_harmless(scope: Scope, name: &str, value: &str) -> bool {
         Scope::Topic => &[TOPIC_SETTINGS],
         Scope::Producer => &[COMMON_SETTINGS, CLIENT_SETTINGS, PRODUCER_SETTINGS],
         Scope::Consumer => &[COMMON_SETTINGS, CLIENT_SETTINGS, CONSUMER_SETTINGS],
+        Scope::Group => &[],
     };
     // `log.dir` takes a list too, and several directories are several disks.
     let is_one_directory = scope.accepts(Scope::Broker) && name == "log.dir" && !value.contains(',');

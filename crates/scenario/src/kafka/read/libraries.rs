@@ -1,6 +1,7 @@
 //! Reads `client`, and applies the defaults of that library.
 
 use crate::diagnostic::unknown;
+use crate::kafka::groups::has_consumer_protocol;
 use crate::read::Reader;
 use crate::settings::{Fallback, Scope};
 use crate::table::{Spanned, Table};
@@ -33,8 +34,8 @@ const LIBRDKAFKA_PRODUCER: Defaults = &[
     ("max.request.size", Fallback::Integer(1_000_000)),
     ("buffer.memory", Fallback::Integer(1 << 30)),
 ];
+const LIBRDKAFKA_CLASSIC: Defaults = &[("partition.assignment.strategy", Fallback::Text("range,roundrobin"))];
 const LIBRDKAFKA_CONSUMER: Defaults = &[
-    ("partition.assignment.strategy", Fallback::Text("range,roundrobin")),
     ("isolation.level", Fallback::Text("read_committed")),
     ("allow.auto.create.topics", Fallback::Boolean(false)),
     ("check.crcs", Fallback::Boolean(false)),
@@ -66,7 +67,10 @@ pub(crate) fn apply_library(library: ClientLibrary, config: &mut Config, transac
             fill_in(config, &[LIBRDKAFKA, LIBRDKAFKA_PRODUCER]);
             shorten_request_timeout(config);
         }
-        ClientLibrary::Librdkafka => fill_in(config, &[LIBRDKAFKA, LIBRDKAFKA_CONSUMER]),
+        ClientLibrary::Librdkafka if has_consumer_protocol(config) => {
+            fill_in(config, &[LIBRDKAFKA, LIBRDKAFKA_CONSUMER]);
+        }
+        ClientLibrary::Librdkafka => fill_in(config, &[LIBRDKAFKA, LIBRDKAFKA_CONSUMER, LIBRDKAFKA_CLASSIC]),
     }
 }
 

@@ -2,6 +2,8 @@
 
 pub(crate) mod client_config;
 mod cluster;
+mod consumers;
+mod groups;
 pub(crate) mod libraries;
 mod processors;
 mod topics;
@@ -16,7 +18,8 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>, is_plan: boo
     let cluster = cluster::cluster(reader, root, is_plan);
     let topics = topics::topics(reader, root, &cluster);
     let producers = clients::producers(reader, root);
-    let mut consumers = clients::consumers(reader, root);
+    let mut consumers = consumers::consumers(reader, root);
     consumers.extend(processors::processors(reader, root));
+    reader.groups = groups::groups(reader, root, &cluster);
     Deployment { cluster, topics, queueing: Queueing::default(), producers, consumers }
 }

@@ -1,10 +1,12 @@
 //! Reads `[[processor]]`: services that consume, transform and produce records.
 
 use super::client_config::{apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts};
+use super::groups::{declare_group, protocol_conflicts};
 use super::libraries::{apply_library, library};
 use crate::read::Reader;
 use crate::read::clients::{check_topic, client, topics};
 use crate::read::config::{self, config};
+use crate::read::failures::{self, Source};
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
 use crate::{ClientLibrary, Commit, Config, Consumer, Duration, Output, Problem, Value};
@@ -17,10 +19,10 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let (name, count) = client(reader, &mut table);
     let program_restart = reader.program(&name).map(|program| program.restart);
     let group = match program_restart {
-        Some(_) => table.optional::<String>("group", &mut reader.report),
-        None => table.required::<String>("group", &mut reader.report),
+        Some(_) => table.optional::<Spanned<String>>("group", &mut reader.report),
+        None => table.required::<Spanned<String>>("group", &mut reader.report),
     };
-    reader.names.groups.extend(group.clone());
+    let group = group.map(|group| declare_group(reader, group, false));
     match group.is_none() && program_restart.is_some() {
         true => reader.names.readers.insert(name.clone()),
         false => reader.names.members.insert(name.clone()),
@@ -41,8 +43,10 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
     let restart =
         program_restart.or_else(|| table.optional("restart", &mut reader.report)).unwrap_or(Consumer::RESTART);
+    let used: Vec<String> = topics.iter().cloned().chain(to.iter().map(|to| to.value.clone())).collect();
+    failures::of_kafka(reader, &mut table, &name, Source::Topics, &used);
     let library = library(reader, &mut table);
-    let input = input_config(reader, &mut table, &name, library, exactly_once);
+    let input = input_config(reader, &mut table, &name, group.as_deref(), library, exactly_once);
     let output = output_config(reader, &mut table, &name, library, exactly_once);
     table.finish(&mut reader.report);
     Some(Consumer {
@@ -65,6 +69,7 @@ fn input_config(
     reader: &mut Reader,
     table: &mut Table<'_>,
     name: &str,
+    group: Option<&str>,
     library: ClientLibrary,
     exactly_once: bool,
 ) -> Config {
@@ -75,7 +80,7 @@ fn input_config(
     apply_library(library, &mut config, false);
     apply_version_defaults(reader, &mut config);
     reader.record_config_locations(&format!("consumer.{name}"), table, "consumer", &config);
-    for (setting, problem) in group_conflicts(&config, true) {
+    for (setting, problem) in group_conflicts(&config, true).into_iter().chain(protocol_conflicts(reader, &config, group)) {
         reader.report.error(config::setting_span(table, "consumer", setting), problem);
     }
     config

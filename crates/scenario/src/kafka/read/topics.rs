@@ -7,7 +7,7 @@ use crate::read::clients::is_valid_name;
 use crate::read::config::config;
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
-use crate::{Cluster, Problem, TRANSACTIONS_TOPIC, Topic, limits};
+use crate::{Cluster, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
 pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> Vec<Topic> {
     let mut topics: Vec<Topic> = Vec::new();
@@ -68,6 +68,9 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &s
     let mut config = config(table, "config", Scope::Topic, report);
     if name == TRANSACTIONS_TOPIC && !config.gives("min.insync.replicas") {
         config.set("min.insync.replicas", cluster.config.value("transaction.state.log.min.isr"));
+    }
+    if name == SHARE_STATE_TOPIC && !config.gives("min.insync.replicas") {
+        config.set("min.insync.replicas", cluster.config.value("share.coordinator.state.topic.min.isr"));
     }
     reader.record_config_locations(&format!("topic.{name}"), table, "config", &config);
     Topic { name: String::new(), partitions, replication, assignment, config }

@@ -1,6 +1,8 @@
 //! Resolves the Kafka version that a cluster behaves like, and the features that depend on it.
 
+use super::groups::bound_conflicts;
 use crate::read::Reader;
+use crate::read::config::setting_span;
 use crate::table::Table;
 use crate::{Cluster, Problem, Value};
 
@@ -23,6 +25,11 @@ pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut 
         }
     }
     let is_supported = is_kraft && cluster.is_at_least(4, 0);
+    reader.names.has_consumer_protocol = is_supported;
+    reader.names.has_share_groups = is_kraft && cluster.is_at_least(4, 1);
+    for (setting, problem) in bound_conflicts(&cluster.config, &cluster.config) {
+        reader.report.error(setting_span(table, "config", &setting), problem);
+    }
     if is_supported && !cluster.is_at_least(4, 1) && !cluster.config.gives(ELR) {
         // A plan for 4.0 states the level, unless it is from a release whose default was 4.0 with the feature on.
         cluster.config.set(ELR, Value::Integer(i64::from(is_plan)));

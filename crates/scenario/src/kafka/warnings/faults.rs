@@ -28,6 +28,7 @@ fn roles(plan: &Plan, selector: &Selector) -> Roles {
         | Selector::Follower(..)
         | Selector::Controller
         | Selector::GroupCoordinator(_)
+        | Selector::ShareCoordinator(..)
         | Selector::TransactionCoordinator(_) => roles.brokers = true,
         Selector::ZkLeader | Selector::QuorumLeader => roles.metadata_nodes = true,
         _ => {}

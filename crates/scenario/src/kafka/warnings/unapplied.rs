@@ -6,8 +6,17 @@ use crate::settings::Scope;
 use crate::{Config, FaultKind, Plan, Problem};
 
 /// Prefixes of the settings that Kafka applies only with KRaft.
-const KRAFT_ONLY: [&str; 6] =
-    ["broker.heartbeat.", "broker.session.", "initial.broker.", "controller.quorum.", "metadata.", "eligible.leader."];
+const KRAFT_ONLY: [&str; 9] = [
+    "broker.heartbeat.",
+    "broker.session.",
+    "initial.broker.",
+    "controller.quorum.",
+    "metadata.",
+    "eligible.leader.",
+    "group.consumer.",
+    "group.share.",
+    "share.coordinator.",
+];
 
 /// Prefixes of the brokers' settings that Kafka applies only with ZooKeeper.
 const ZOOKEEPER_ONLY: [&str; 4] = [

@@ -20,14 +20,16 @@ use crate::{Duration, Problem, Program, limits};
 const PROGRAM_KEYS: [&str; 5] = ["env", "dir", "facts", "grace", "hashes"];
 
 /// The keys of a built-in service that a program may have too. All others configure the built-in client.
-const SHARED_KEYS: [&str; 15] = [
+const SHARED_KEYS: [&str; 17] = [
     "name",
     "count",
     "restart",
     "group",
+    "share_group",
     "topic",
     "topics",
     "pattern",
+    "regex",
     "from",
     "to",
     "queue",

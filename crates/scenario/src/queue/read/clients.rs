@@ -2,14 +2,14 @@
 
 use super::{check_short_string, choice, headers, require_one_of, with_largest_key};
 use crate::document::{Item, Node};
-use crate::read::Reader;
 use crate::read::clients::{Workload, check_placeholders, client, workload};
 use crate::read::cluster::restart;
+use crate::read::{Reader, failures};
 use crate::report::Report;
 use crate::settings::Scope;
 use crate::table::{Read, Spanned, Table, report_wrong_type};
 use crate::{
-    Ack, Commit, Config, Consumer, Duration, Failures, OnFailure, Problem, Producer, Publisher, Queue, Queueing, Ratio,
+    Ack, Commit, Config, Consumer, Duration, Failures, Problem, Producer, Publisher, Queue, Queueing, Ratio,
     Subscriber, limits,
 };
 
@@ -120,13 +120,14 @@ pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> (Str
 fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber) {
     let (name, count) = start_consumer(reader, &mut table);
     let topics = queues(reader, &mut table);
+    let (fails, on_failure) = failures::of_queues(reader, &mut table, &name, &topics);
     let subscriber = Subscriber {
         name: name.clone(),
         prefetch: integer(reader, &mut table, "prefetch", (0, u16::MAX.into()))
             .map_or(DEFAULT_PREFETCH, |it| it as u16),
         ack: choice(reader, &mut table, "ack", &Ack::NAMES),
-        fails: table.optional("fails", &mut reader.report).unwrap_or_default(),
-        on_failure: choice(reader, &mut table, "on_failure", &OnFailure::NAMES),
+        fails,
+        on_failure,
         priority: integer(reader, &mut table, "priority", (i32::MIN.into(), i32::MAX.into())).map(|it| it as i32),
         brokers: brokers(reader, &mut table),
         heartbeat: time(reader, &mut table, "heartbeat", SECOND, MAX_HEARTBEAT),

@@ -1,0 +1,150 @@
+//! Reads the keys for records that a consumer cannot process, on any kind of broker.
+
+use super::Reader;
+use super::clients::delay;
+use super::faults::one_of;
+use crate::model::is_internal;
+use crate::table::{Spanned, Table};
+use crate::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
+
+/// The attempts after the first that Spring Kafka's `DefaultErrorHandler` makes, without a pause.
+const SPRING_RETRIES: u32 = 9;
+
+/// The origin of a consumer's records, which decides the reactions that it has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Source {
+    Topics,
+    ShareGroup,
+    Queues,
+}
+
+impl Source {
+    /// The key of the retry stages, and the key of a stage's destination.
+    pub(crate) fn stage_keys(self) -> (&'static str, &'static str) {
+        if self == Source::Queues { ("retry_queues", "queue") } else { ("retry_topics", "topic") }
+    }
+}
+
+/// Reads the policy of a Kafka consumer or processor. Returns its reaction, if it fails on any record.
+pub(crate) fn of_kafka(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    name: &str,
+    source: Source,
+    inputs: &[String],
+) -> Option<Reaction> {
+    let policy = policy(reader, table, source, inputs);
+    if policy.fails == Failures::Never {
+        return None;
+    }
+    reader.record_location(format!("consumer.{name}.fails"), table.value_span("fails"));
+    let reaction = policy.on_failure.clone();
+    reader.failure_policies.insert(name.to_owned(), policy);
+    Some(reaction)
+}
+
+/// Reads the policy of a queue's consumer, and returns the fields of its `Subscriber`. Keeps a policy that says more.
+pub(crate) fn of_queues(reader: &mut Reader, table: &mut Table<'_>, name: &str, inputs: &[String]) -> (Failures, OnFailure) {
+    let policy = policy(reader, table, Source::Queues, inputs);
+    let found = OnFailure::NAMES.into_iter().find(|(name, _)| *name == policy.on_failure.name());
+    let (fails, on_failure) = (policy.fails.clone(), found.map(|(_, it)| it).unwrap_or_default());
+    if fails != Failures::Never && policy != FailurePolicy::of_subscriber(&fails, on_failure) {
+        reader.failure_policies.insert(name.to_owned(), policy);
+    }
+    (fails, on_failure)
+}
+
+fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[String]) -> FailurePolicy {
+    let fails = table.optional("fails", &mut reader.report).unwrap_or_default();
+    let is_for_ever = table.entry("fails_for").is_some_and(|entry| entry.item.text() == Some("ever"));
+    let fails_for = if is_for_ever { Some(Duration::NEVER) } else { delay(reader, table, "fails_for") };
+    let is_spring = table.entry("on_failure").is_some_and(|entry| entry.item.text() == Some("spring"));
+    let retries = table.optional("retries", &mut reader.report).unwrap_or(if is_spring { SPRING_RETRIES } else { 0 });
+    if retries > limits::RETRIES {
+        let message = format!("`retries` must be at most {}", limits::RETRIES);
+        reader.report.error(table.value_span("retries"), Problem::with_help(message, "on_failure = \"retry\" has no limit"));
+    }
+    // Each destination is used once, and is no input: a record would otherwise circle for ever.
+    let mut used = inputs.to_vec();
+    let retry_stages = retry_stages(reader, table, source, &mut used);
+    let on_failure = reaction(reader, table, source, &mut used);
+    // Without a pause, endless retries of a record that takes no time would stop the clock.
+    let is_endless = on_failure == Reaction::Retry;
+    let backoff = delay(reader, table, "backoff").unwrap_or(Duration::from_secs(is_endless.into()));
+    if is_endless && backoff.millis() == 0 {
+        let problem = Problem::new("with on_failure = \"retry\", `backoff` must be at least 1ms");
+        reader.report.error(table.value_span("backoff"), problem);
+    }
+    // A queue's consumer has `on_failure` in every plan, with or without `fails`.
+    let dependent = ["fails_for", "retries", "backoff", source.stage_keys().0, "dead_letter"].into_iter();
+    let mut dependent = dependent.chain((source != Source::Queues).then_some("on_failure"));
+    if let Some(key) = dependent.find(|key| table.has(key)).filter(|_| !table.has("fails")) {
+        let problem = Problem::with_help(format!("`{key}` requires `fails`"), "write fails = \"5%\" or fails = [17, 40]");
+        reader.report.error(table.key_span(key), problem);
+    }
+    FailurePolicy { fails, fails_for, retries, backoff, retry_stages, on_failure }
+}
+
+fn retry_stages(reader: &mut Reader, table: &mut Table<'_>, source: Source, used: &mut Vec<String>) -> Vec<RetryStage> {
+    let (key, destination_key) = source.stage_keys();
+    let mut stages = Vec::new();
+    for mut stage in table.tables(key, &mut reader.report) {
+        let to = stage.required(destination_key, &mut reader.report).map(|to| destination(reader, source, to, used));
+        let delay = match stage.has("delay") {
+            true => delay(reader, &mut stage, "delay"),
+            false => stage.required("delay", &mut reader.report),
+        };
+        stage.finish(&mut reader.report);
+        stages.extend(to.zip(delay).map(|(to, delay)| RetryStage { to, delay }));
+    }
+    stages
+}
+
+fn reaction(reader: &mut Reader, table: &mut Table<'_>, source: Source, used: &mut Vec<String>) -> Reaction {
+    let dead_letter = table.optional("dead_letter", &mut reader.report).map(|to| destination(reader, source, to, used));
+    let copy = Reaction::DeadLetter(dead_letter.clone().unwrap_or_default());
+    let all = [Reaction::Requeue, Reaction::Reject, Reaction::Crash, Reaction::Skip, Reaction::Retry, copy.clone()];
+    let names: Vec<_> = all.iter().map(|it| (it.name(), it)).chain([("spring", &Reaction::Skip)]).collect();
+    let entry = table.entry("on_failure");
+    let given = entry.and_then(|entry| one_of(&entry.item, "value for `on_failure`", &names, &mut reader.report));
+    let reaction = match (given, source) {
+        (Some(given), _) => given.clone(),
+        (None, _) if dead_letter.is_some() => copy,
+        (None, Source::Topics) => Reaction::Crash,
+        (None, Source::ShareGroup | Source::Queues) => Reaction::Requeue,
+    };
+    let problem = match reaction {
+        Reaction::DeadLetter(_) if !table.has("dead_letter") => Problem::with_help(
+            "on_failure = \"dead-letter\" requires `dead_letter`",
+            format!("declare a {}, and name it in `dead_letter`", source.stage_keys().1),
+        ),
+        Reaction::Requeue | Reaction::Reject if source == Source::Topics => Problem::with_help(
+            format!("only a member of a share group can {} a record", reaction.name()),
+            "write \"retry\", \"skip\" or \"dead-letter\", or `share_group` instead of `group`",
+        ),
+        _ => return reaction,
+    };
+    reader.report.error(table.value_span("on_failure"), problem);
+    reaction
+}
+
+/// Checks a topic or queue to which the consumer copies records, and adds it to `used`.
+fn destination(reader: &mut Reader, source: Source, to: Spanned<String>, used: &mut Vec<String>) -> String {
+    let Spanned { value: name, span } = to;
+    let result = match source {
+        _ if used.contains(&name) => Err(Problem::with_help(
+            format!("the service already uses `{name}`"),
+            format!("declare another {}", source.stage_keys().1),
+        )),
+        Source::Queues => reader.names.check_declared_queue(&name, "name a queue"),
+        Source::ShareGroup => Err(Problem::with_help(
+            "retry and dead-letter topics are not simulated for a share consumer",
+            "write on_failure = \"requeue\" or \"reject\"",
+        )),
+        Source::Topics if is_internal(&name) => Err(Problem::new(format!("`{name}` is an internal topic"))),
+        Source::Topics => reader.names.check_topic(&name),
+    };
+    reader.report.check(span, result);
+    used.push(name.clone());
+    name
+}
