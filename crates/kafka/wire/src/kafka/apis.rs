@@ -6,6 +6,7 @@ use kafka_protocol::messages::*;
 
 use super::body::Body;
 use super::codec::EncodeError;
+use super::share::{ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest, ShareFetchResponse};
 use super::versions::{Audience, Range};
 use crate::codec::{Malformed, Writer};
 use crate::control::*;
@@ -132,7 +133,7 @@ apis! {
     7  ControlledShutdown(ControlledShutdownRequest, ControlledShutdownResponse) Broker 3..=3;
     8  OffsetCommit(OffsetCommitRequest, OffsetCommitResponse) Client 2..=9;
     9  OffsetFetch(OffsetFetchRequest, OffsetFetchResponse) Client 1..=9;
-    10 FindCoordinator(FindCoordinatorRequest, FindCoordinatorResponse) Client 0..=4;
+    10 FindCoordinator(FindCoordinatorRequest, FindCoordinatorResponse) Client 0..=6;
     11 JoinGroup(JoinGroupRequest, JoinGroupResponse) Client 0..=9;
     12 Heartbeat(HeartbeatRequest, HeartbeatResponse) Client 0..=4;
     13 LeaveGroup(LeaveGroupRequest, LeaveGroupResponse) Client 0..=5;
@@ -182,8 +183,8 @@ apis! {
     75 DescribeTopicPartitions(DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse) Broker 0..=0;
     76 ShareGroupHeartbeat(ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse) Broker 1..=1;
     77 ShareGroupDescribe(ShareGroupDescribeRequest, ShareGroupDescribeResponse) Broker 1..=1;
-    78 ShareFetch(ShareFetchRequest, ShareFetchResponse) Broker 1..=1;
-    79 ShareAcknowledge(ShareAcknowledgeRequest, ShareAcknowledgeResponse) Broker 1..=1;
+    78 ShareFetch(ShareFetchRequest, ShareFetchResponse) Broker 1..=2;
+    79 ShareAcknowledge(ShareAcknowledgeRequest, ShareAcknowledgeResponse) Broker 1..=2;
     83 InitializeShareGroupState(InitializeShareGroupStateRequest, InitializeShareGroupStateResponse) Broker 0..=0;
     84 ReadShareGroupState(ReadShareGroupStateRequest, ReadShareGroupStateResponse) Broker 0..=0;
     85 WriteShareGroupState(WriteShareGroupStateRequest, WriteShareGroupStateResponse) Broker 0..=0;

@@ -11,6 +11,7 @@ mod error;
 mod frame;
 mod guard;
 mod names;
+pub mod share;
 pub mod versions;
 
 pub use apis::{Api, Request, Response};

@@ -37,12 +37,13 @@ impl Range {
     }
 
     /// The highest version that Odradek's brokers and clients send, unless they negotiate transactions version 2. Later
-    /// versions of Fetch use topic ids, those of ListOffsets concern tiered storage, and those of AddPartitionsToTxn
-    /// are for partition leaders.
+    /// versions of Fetch use topic ids, those of ListOffsets concern tiered storage, those of AddPartitionsToTxn are
+    /// for partition leaders, and those of FindCoordinator for the share coordinator.
     pub const fn default_version(&self) -> i16 {
         match (self.api, transactions_v2(self.api)) {
             (Api::Fetch, _) => 12,
             (Api::ListOffsets, _) => 7,
+            (Api::FindCoordinator, _) => 4,
             (Api::AddPartitionsToTxn, _) => ADD_PARTITIONS_MIN_BROKER_VERSION - 1,
             (_, Some(version)) => version - 1,
             _ => self.maximum,
@@ -57,6 +58,9 @@ impl Range {
 
 /// The first version of AddPartitionsToTxn that partition leaders, not clients, send to the coordinator.
 pub const ADD_PARTITIONS_MIN_BROKER_VERSION: i16 = 4;
+
+/// The first version of FindCoordinator that has the key type SHARE (KIP-932).
+pub const FIND_COORDINATOR_MIN_SHARE_VERSION: i16 = 6;
 
 /// The API version that signals transactions version 2 (KIP-890), for the APIs that have one.
 pub const fn transactions_v2(api: Api) -> Option<i16> {
