@@ -161,6 +161,11 @@ impl Metadata {
         cached.map_or(Uuid::nil(), |topic| topic.id)
     }
 
+    /// The name of the topic with this id, if it is known.
+    pub(crate) fn name_of_topic(&self, id: Uuid) -> Option<Name> {
+        self.topics.iter().find(|(_, topic)| topic.id == id).map(|(name, _)| *name)
+    }
+
     /// A partition's leader and epoch.
     pub(crate) fn current_leader(&self, partition: Partition) -> LeaderAndEpoch {
         let cached = self.topics.get(&partition.topic).and_then(|topic| {

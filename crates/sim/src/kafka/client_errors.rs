@@ -129,6 +129,8 @@ fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Opt
                 .into()
         }
         "FENCED_INSTANCE_ID" => "another member has its group.instance.id".into(),
+        "UNRELEASED_INSTANCE_ID" => "the session of another member with its group.instance.id has not ended".into(),
+        "UNSUPPORTED_ASSIGNOR" => "group.remote.assignor is not among the brokers' group.consumer.assignors".into(),
         "INVALID_SESSION_TIMEOUT" => format!(
             "session.timeout.ms is not between the brokers' {} and {}",
             duration_setting(Some(&broker), "group.min.session.timeout.ms"),

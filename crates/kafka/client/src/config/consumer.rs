@@ -86,6 +86,44 @@ pub struct ConsumerFlaws {
     pub aborted_list_misfilter: bool,
 }
 
+/// `group.protocol`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum GroupProtocol {
+    /// JoinGroup and SyncGroup, with an assignor in the group's leader.
+    Classic,
+    /// ConsumerGroupHeartbeat (KIP-848). The coordinator has the assignor, the session timeout and the heartbeat
+    /// interval.
+    Consumer {
+        /// `group.remote.assignor`; `None` leaves the choice to the coordinator.
+        remote_assignor: Option<Name>,
+    },
+}
+
+impl GroupProtocol {
+    /// Refuses the settings of the other protocol, as the real clients do.
+    fn read(settings: &mut Settings, library: Library) -> Result<Self, ConfigError> {
+        const CLASSIC_ONLY: [(&str, &str); 3] = [
+            ("session.timeout.ms", "session.timeout.ms cannot be set when group.protocol=consumer"),
+            ("heartbeat.interval.ms", "heartbeat.interval.ms cannot be set when group.protocol=consumer"),
+            ("partition.assignment.strategy", "partition.assignment.strategy cannot be set when group.protocol=consumer"),
+        ];
+        let protocol: String = settings.get("group.protocol", "classic".to_owned(), "")?;
+        let assignor: String = settings.get("group.remote.assignor", String::new(), "")?;
+        match protocol.to_ascii_lowercase().as_str() {
+            "classic" if assignor.is_empty() || library == Library::Librdkafka => Ok(GroupProtocol::Classic),
+            "classic" => Err(ConfigError::Conflict("group.remote.assignor cannot be set when group.protocol=classic")),
+            "consumer" => match CLASSIC_ONLY.iter().find(|(name, _)| settings.is_set(name)) {
+                Some((_, conflict)) => Err(ConfigError::Conflict(conflict)),
+                None => {
+                    let remote_assignor = (!assignor.is_empty()).then(|| Name::new(&assignor));
+                    Ok(GroupProtocol::Consumer { remote_assignor })
+                }
+            },
+            _ => Err(value_error("group.protocol", &protocol, "classic or consumer")),
+        }
+    }
+}
+
 /// The additional settings of a consumer that belongs to a group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupConfig {
@@ -103,6 +141,8 @@ pub struct GroupConfig {
     pub auto_commit: Option<Duration>,
     /// `partition.assignment.strategy`, in order of preference.
     pub strategies: Vec<Strategy>,
+    /// `group.protocol`. Only the classic protocol uses `session_timeout`, `heartbeat_interval` and `strategies`.
+    pub protocol: GroupProtocol,
 }
 
 impl GroupConfig {
@@ -122,11 +162,8 @@ impl GroupConfig {
             max_poll_interval: settings.millis("max.poll.interval.ms", 300_000)?,
             auto_commit: enable_auto_commit.then_some(interval),
             strategies: read_strategies(&strategies)?,
+            protocol: GroupProtocol::read(settings, library)?,
         };
-        let protocol: String = settings.get("group.protocol", "classic".to_owned(), "")?;
-        if protocol != "classic" {
-            return Err(value_error("group.protocol", &protocol, "only `classic` is built"));
-        }
         if id.is_empty() {
             if enable_auto_commit && settings.is_set("enable.auto.commit") {
                 return Err(ConfigError::Conflict("enable.auto.commit needs a group.id"));

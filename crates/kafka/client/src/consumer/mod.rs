@@ -43,7 +43,7 @@ use crate::origin::{ORIGIN_HEADER, OriginLookup, OriginReader, origin_lookup};
 pub struct GroupMetadata {
     /// `group.id`.
     pub group: Name,
-    /// The generation of the last assignment, or -1.
+    /// The generation of the last assignment or, with the consumer protocol, the last member epoch; or -1.
     pub generation: i32,
     /// The member id at the last assignment.
     pub member: Option<Name>,
@@ -106,7 +106,7 @@ impl Consumer {
         let wake = Rc::new(Notify::new());
         let network = Network::new(host.clone(), config.client.clone(), bootstrap, wake.clone());
         network.with_metadata(|metadata| metadata.ignores_topic_ids = config.flaws.topic_recreated_same_name);
-        let group = config.group.clone().map(|group| Group::new(group, config.client.retry_policy()));
+        let group = config.group.clone().map(|group| Group::new(group, &network));
         let shared = Rc::new(Shared {
             group,
             host: host.clone(),

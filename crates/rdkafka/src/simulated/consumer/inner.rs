@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::task::Poll;
 use std::time::Duration;
 
-use ::client::{ConsumerConfig, GroupError, OffsetReset, Polled, PolledRecord};
+use ::client::{ConsumerConfig, GroupError, GroupProtocol, OffsetReset, Polled, PolledRecord};
 use host::{Host, Notify, Time};
 use trace::{Name, Partition};
 
@@ -69,19 +69,24 @@ pub struct Settings {
     pub commit_timeout: Duration,
     /// The protocol of `partition.assignment.strategy`; `None` without a `group.id`.
     pub protocol: RebalanceProtocol,
+    /// Whether `group.protocol` is `consumer`, with which every refusal of a heartbeat is a fatal error.
+    has_consumer_protocol: bool,
 }
 
 impl Settings {
     fn new(config: &ClientConfig, client_config: &ConsumerConfig) -> Settings {
         let group = client_config.group.as_ref();
+        let has_consumer_protocol = group.is_some_and(|group| group.protocol != GroupProtocol::Classic);
         Settings {
             auto_store: settings::is_enabled(config, "enable.auto.offset.store"),
             auto_commit: settings::is_enabled(config, "enable.auto.commit") && group.is_some(),
             reports_end: settings::is_enabled(config, "enable.partition.eof"),
             offset_reset: client_config.auto_offset_reset,
             commit_timeout: group.map_or(Duration::ZERO, |group| group.session_timeout),
+            has_consumer_protocol,
             protocol: match group {
                 None => RebalanceProtocol::None,
+                Some(_) if has_consumer_protocol => RebalanceProtocol::Cooperative,
                 Some(group) if group.strategies.iter().all(|it| it.is_cooperative()) => RebalanceProtocol::Cooperative,
                 Some(_) => RebalanceProtocol::Eager,
             },
@@ -267,7 +272,7 @@ impl ConsumerInner {
                 Ok(Polled::Assigned(partitions)) => return ConsumerEvent::Assign(to_list(&partitions)),
                 Ok(Polled::Revoking(partitions)) => return self.begin_revocation(&partitions, false),
                 Ok(Polled::Lost(partitions)) => return self.begin_revocation(&partitions, true),
-                Err(error @ GroupError::Fenced) => {
+                Err(error) if error == GroupError::Fenced || self.settings.has_consumer_protocol => {
                     self.next_poll.set(Time::NEVER);
                     self.client_events.raise_fatal(group_error_code(error), error.to_string());
                 }

@@ -57,10 +57,9 @@ const PRODUCER_NAMES: &[(&str, &str)] = &[
 const CONSUMER_NAMES: &[(&str, &str)] = &[
     ("group.id", "group.id"),
     ("group.instance.id", "group.instance.id"),
-    ("session.timeout.ms", "session.timeout.ms"),
-    ("heartbeat.interval.ms", "heartbeat.interval.ms"),
+    ("group.protocol", "group.protocol"),
+    ("group.remote.assignor", "group.remote.assignor"),
     ("max.poll.interval.ms", "max.poll.interval.ms"),
-    ("partition.assignment.strategy", "partition.assignment.strategy"),
     ("auto.offset.reset", "auto.offset.reset"),
     ("isolation.level", "isolation.level"),
     ("fetch.wait.max.ms", "fetch.max.wait.ms"),
@@ -69,6 +68,13 @@ const CONSUMER_NAMES: &[(&str, &str)] = &[
     ("fetch.message.max.bytes", "max.partition.fetch.bytes"),
     ("client.rack", "client.rack"),
     ("check.crcs", "check.crcs"),
+];
+
+/// Like `CONSUMER_NAMES`, for the settings that only the classic group protocol has.
+const CLASSIC_NAMES: &[(&str, &str)] = &[
+    ("session.timeout.ms", "session.timeout.ms"),
+    ("heartbeat.interval.ms", "heartbeat.interval.ms"),
+    ("partition.assignment.strategy", "partition.assignment.strategy"),
 ];
 
 /// Settings that change what librdkafka does in ways that a simulated cluster could show, and that have no effect here.
@@ -83,9 +89,7 @@ const NOT_MODELLED: &[&str] = &[
     "enable.sparse.connections",
     "fetch.error.backoff.ms",
     "fetch.queue.backoff.ms",
-    "group.protocol",
     "group.protocol.type",
-    "group.remote.assignor",
     "metadata.max.age.ms",
     "metadata.recovery.rebootstrap.trigger.ms",
     "offset.store.method",
@@ -173,7 +177,9 @@ impl Settings {
         // Odradek's client has one timeout for the connection and for the leader's wait for its followers.
         let ack_timeout = (role == Role::Producer && self.is_set("request.timeout.ms"))
             .then_some(&("request.timeout.ms", "request.timeout.ms"));
-        let names = COMMON_NAMES.iter().chain(role_names).chain(ack_timeout);
+        let is_classic = role == Role::Consumer && self.get("group.protocol") == "classic";
+        let classic_names = if is_classic { CLASSIC_NAMES } else { &[] };
+        let names = COMMON_NAMES.iter().chain(role_names).chain(classic_names).chain(ack_timeout);
         let translated = names.map(|(name, java)| (*java, to_java_value(java, self.get(name))));
         let all = translated.chain(fixed.iter().copied()).chain([("client.library", "librdkafka")]);
         all.filter(|(_, value)| !value.is_empty()).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()

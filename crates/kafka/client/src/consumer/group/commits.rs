@@ -5,12 +5,17 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 use trace::{EventKind, Name, Partition};
+use wire::kafka::ErrorCode;
 
 use super::super::Shared;
 use super::coordinator::{Commit, CommitFailure, Group, RequestContext};
 use super::offsets::{CommitOffset, commit_request, fetch_request};
+use crate::config::{GroupProtocol, Library};
 use crate::error::{ClientError, CommitError, GroupError};
 use crate::network::timeout_at;
+
+/// The number of times that librdkafka repeats a request other than Produce.
+const LIBRDKAFKA_RETRIES: u32 = 2;
 
 impl Shared {
     /// The current position of each partition: just after the last record that poll returned.
@@ -28,7 +33,7 @@ impl Shared {
     pub(in crate::consumer) fn maybe_auto_commit(&self, group: &Group) {
         let Some(interval) = group.config.auto_commit else { return };
         let now = self.host.now();
-        if now < group.next_auto_commit.get() || group.membership.borrow().commit_identity().is_err() {
+        if now < group.next_auto_commit.get() || !group.membership.borrow().can_auto_commit() {
             return;
         }
         group.next_auto_commit.set(now + interval);
@@ -100,13 +105,29 @@ impl Shared {
                 Some(Err(_)) => return Err(GroupError::Closed.into()),
                 Some(Ok(Ok(()))) => return Ok(()),
                 Some(Ok(Err(CommitFailure::Fatal(error)))) => return Err(error),
-                Some(Ok(Err(CommitFailure::Retriable))) => failures += 1,
+                Some(Ok(Err(CommitFailure::Retriable(error)))) if self.ends_commit(group, error, failures) => {
+                    return Err(CommitError::Refused(error));
+                }
+                Some(Ok(Err(CommitFailure::Retriable(_)))) => failures += 1,
             }
             let wait = self.network.config().retry_policy().delay(failures, self.network.random());
             if self.host.now() + wait >= deadline {
                 return Err(CommitError::TimedOut);
             }
             self.host.sleep(wait).await;
+        }
+    }
+
+    /// Whether the application's own commit fails with an error after which an auto-commit is retried.
+    fn ends_commit(&self, group: &Group, error: ErrorCode, failures: u32) -> bool {
+        match error {
+            ErrorCode::StaleMemberEpoch => true,
+            ErrorCode::CoordinatorLoadInProgress => {
+                self.config.client.library == Library::Librdkafka
+                    && group.config.protocol != GroupProtocol::Classic
+                    && failures >= LIBRDKAFKA_RETRIES
+            }
+            _ => false,
         }
     }
 
@@ -128,7 +149,8 @@ impl Shared {
             let mut failures = 0;
             loop {
                 let (result_sender, response) = oneshot::channel();
-                let request = fetch_request(&group.config, partitions.iter().copied());
+                let identity = group.membership.borrow().fetch_identity();
+                let request = fetch_request(&group.config, identity, partitions.iter().copied());
                 group.enqueue_request(group.latest_cause(), request, RequestContext::Committed(result_sender));
                 let fetched = response.await.map_err(|_| ClientError::Closed)?;
                 let offsets = fetched.and_then(|fetched| {

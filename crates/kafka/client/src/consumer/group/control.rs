@@ -8,17 +8,23 @@ use super::super::{Consumer, Shared};
 use super::coordinator::Group;
 use super::pattern::Pattern;
 use super::rebalance::Revocation;
+use crate::config::GroupProtocol;
 
 impl Consumer {
     /// Subscribes to topics by name and, for entries that begin with `^`, by regular expression. Partitions that were
-    /// added with [`Consumer::add_partitions`] stay. Has no effect without a `group.id`.
+    /// added with [`Consumer::add_partitions`] stay. Has no effect without a `group.id`. With the consumer protocol
+    /// the coordinator matches the expressions, against whole names.
     ///
     /// # Errors
     /// The description of a regular expression's syntax error.
     pub fn subscribe_matching(&self, entries: &[&str]) -> Result<(), String> {
         let Some(group) = &self.shared.group else { return Ok(()) };
         let network = &self.shared.network;
-        if entries.iter().any(|entry| entry.starts_with('^')) {
+        let (expressions, names): (Vec<&str>, Vec<&str>) = entries.iter().partition(|entry| entry.starts_with('^'));
+        if !expressions.is_empty() && group.config.protocol != GroupProtocol::Classic {
+            let topics: Vec<Name> = names.into_iter().map(Name::new).collect();
+            self.shared.subscribe_on_broker(group, &topics, format!("({})", expressions.join(")|(")));
+        } else if !expressions.is_empty() {
             group.set_subscription(Some(Pattern::from_entries(entries)?), Set::new());
             group.matched_version.set(network.with_metadata(|metadata| metadata.version()));
             network.with_metadata(|metadata| metadata.track_all_topics());
@@ -107,7 +113,7 @@ impl Consumer {
 impl Shared {
     fn leave_if_unsubscribed(&self, group: &Group) {
         let mut membership = group.membership.borrow_mut();
-        if group.pattern.borrow().is_none() && membership.topics().is_empty() && membership.owned().is_empty() {
+        if group.pattern.borrow().is_none() && !membership.has_subscription() && membership.owned().is_empty() {
             let cause = group.latest_cause();
             if let Some(member) = membership.leave(cause) {
                 group.send_leave_group(member, cause, "the consumer unsubscribed from all topics", None);

@@ -15,15 +15,17 @@ use wire::kafka::{ErrorCode, Request, Response};
 
 use super::super::position::PartitionQuery;
 use super::super::{GroupMetadata, Shared};
+use super::consumer_heartbeat::{generate_member_id, leave_heartbeat};
+use super::consumer_membership::ConsumerMembership;
+use super::member::GroupMember;
 use super::membership::{HeartbeatAction, Membership};
 use super::offsets::{CommitOffset, CommittedOffsets, commit_errors, fetch_request, parse_fetch_response};
 use super::pattern::Pattern;
 use super::protocol::{heartbeat_request, leave_request, str_bytes};
 use super::rebalance::{PreJoinCommit, Revocation};
-use crate::backoff::Backoff;
-use crate::config::{GroupConfig, Library};
+use crate::config::{GroupConfig, GroupProtocol, Library};
 use crate::error::{CommitError, GroupError};
-use crate::network::{Failure, FailureReason, Reply, ResponseTimeout};
+use crate::network::{Failure, FailureReason, Network, Reply, ResponseTimeout};
 use crate::race::race;
 
 /// Added to the rebalance timeout for JoinGroup, which the coordinator may hold for that whole timeout (as in Java's
@@ -33,7 +35,7 @@ const JOIN_GROUP_TIMEOUT_LAPSE: Duration = Duration::from_secs(5);
 /// The group-related state of a consumer.
 pub(in crate::consumer) struct Group {
     pub(super) config: GroupConfig,
-    pub(super) membership: RefCell<Membership>,
+    pub(super) membership: RefCell<GroupMember>,
     pub(super) pattern: RefCell<Option<Pattern>>,
     /// The metadata version at the last call of `Consumer::unmatched_entries`.
     pub(super) matched_version: Cell<u64>,
@@ -79,6 +81,7 @@ pub(super) enum RequestContext {
     Join(u64),
     Sync(u64),
     Heartbeat(i32),
+    ConsumerHeartbeat(u64),
     Leave(Option<oneshot::Sender<()>>),
     Commit(Commit),
     /// The Metadata request of a librdkafka group leader that assigns partitions.
@@ -99,14 +102,22 @@ pub(super) struct Commit {
 /// The reason why a commit was not acknowledged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum CommitFailure {
-    Retriable,
+    Retriable(ErrorCode),
     Fatal(CommitError),
 }
 
 impl Group {
-    pub(in crate::consumer) fn new(config: GroupConfig, backoff: Backoff) -> Group {
+    pub(in crate::consumer) fn new(config: GroupConfig, network: &Network) -> Group {
+        let (library, backoff) = (network.config().library, network.config().retry_policy());
+        let membership = match config.protocol {
+            GroupProtocol::Classic => GroupMember::Classic(Membership::new(config.clone(), backoff)),
+            GroupProtocol::Consumer { .. } => {
+                let member = generate_member_id(|| network.random());
+                GroupMember::Consumer(ConsumerMembership::new(member, library, config.max_poll_interval, backoff))
+            }
+        };
         Group {
-            membership: RefCell::new(Membership::new(config.clone(), backoff)),
+            membership: RefCell::new(membership),
             config,
             pattern: RefCell::default(),
             matched_version: Cell::new(0),
@@ -130,12 +141,17 @@ impl Group {
 
     pub(in crate::consumer) fn set_subscription(&self, pattern: Option<Pattern>, topics: Set<Name>) {
         self.pattern.replace(pattern);
-        self.membership.borrow_mut().subscribe(topics);
+        let mut membership = self.membership.borrow_mut();
+        membership.subscribe(topics);
+        if let GroupMember::Consumer(membership) = &mut *membership {
+            membership.set_regex(None);
+            self.wake.notify_one();
+        }
     }
 
     pub(in crate::consumer) fn is_subscribed(&self) -> bool {
         let membership = self.membership.borrow();
-        self.pattern.borrow().is_some() || !membership.topics().is_empty() || membership.is_member()
+        self.pattern.borrow().is_some() || membership.has_subscription() || membership.is_member()
     }
 
     pub(in crate::consumer) fn owns(&self, partition: Partition) -> bool {
@@ -153,7 +169,7 @@ impl Group {
         // outside the group (KIP-447).
         GroupMetadata {
             group: id,
-            generation: membership.assigned().1,
+            generation: membership.assigned_generation(),
             member: membership.assigned_member_id(),
             instance,
         }
@@ -186,7 +202,11 @@ impl Group {
         reason: &'static str,
         result_sender: Option<oneshot::Sender<()>>,
     ) {
-        self.enqueue_request(cause, leave_request(&self.config, member, reason), RequestContext::Leave(result_sender));
+        let request = match self.config.protocol {
+            GroupProtocol::Classic => leave_request(&self.config, member, reason),
+            GroupProtocol::Consumer { .. } => leave_heartbeat(&self.config, member),
+        };
+        self.enqueue_request(cause, request, RequestContext::Leave(result_sender));
     }
 }
 
@@ -228,7 +248,9 @@ impl Shared {
         let membership = group.membership.borrow();
         for pending in requests {
             let is_wanted = match &pending.context {
-                RequestContext::Join(attempt) | RequestContext::Sync(attempt) => *attempt == membership.attempt(),
+                RequestContext::Join(attempt)
+                | RequestContext::Sync(attempt)
+                | RequestContext::ConsumerHeartbeat(attempt) => *attempt == membership.attempt(),
                 RequestContext::Heartbeat(generation) => *generation == membership.generation(),
                 RequestContext::Committed(result_sender) => !result_sender.is_closed(),
                 RequestContext::Commit(Commit { result_sender: Some(result_sender), .. }) => !result_sender.is_closed(),
@@ -248,17 +270,19 @@ impl Shared {
         let mut membership = group.membership.borrow_mut();
         match membership.heartbeat_action(now) {
             HeartbeatAction::Wait(at) => return at,
-            HeartbeatAction::Send => {
-                membership.on_heartbeat_sent(now);
-                let request = heartbeat_request(&group.config, &membership);
-                group.enqueue_request(
-                    group.last_response.get(),
-                    request,
-                    RequestContext::Heartbeat(membership.generation()),
-                );
-            }
+            HeartbeatAction::Send => match &mut *membership {
+                GroupMember::Classic(membership) => {
+                    membership.on_heartbeat_sent(now);
+                    let request = heartbeat_request(&group.config, membership);
+                    let context = RequestContext::Heartbeat(membership.generation());
+                    group.enqueue_request(group.last_response.get(), request, context);
+                }
+                GroupMember::Consumer(membership) => {
+                    self.send_consumer_heartbeat(group, membership, group.last_response.get());
+                }
+            },
             HeartbeatAction::SessionTimeout => {
-                membership.on_session_timeout(now);
+                membership.classic().on_session_timeout(now);
                 // librdkafka assumes that the coordinator has expelled it. Java's consumer waits to be told.
                 if self.config.client.library == Library::Librdkafka && membership.is_steady() {
                     membership.leave(group.latest_cause());
@@ -295,7 +319,8 @@ impl Shared {
             }
         }
         if !queries.is_empty() {
-            let request = fetch_request(&group.config, queries.iter().map(|query| query.partition));
+            let identity = group.membership.borrow().fetch_identity();
+            let request = fetch_request(&group.config, identity, queries.iter().map(|query| query.partition));
             group.enqueue_request(group.last_response.get(), request, RequestContext::Positions(queries));
         }
         wake_at
@@ -378,6 +403,9 @@ impl Shared {
                 RequestContext::Heartbeat(generation) => {
                     self.handle_heartbeat_response(group, generation, &result, cause)
                 }
+                RequestContext::ConsumerHeartbeat(attempt) => {
+                    self.handle_consumer_heartbeat_response(group, attempt, result, cause)
+                }
                 RequestContext::Leave(result_sender) => drop(result_sender.map(|result_sender| result_sender.send(()))),
                 RequestContext::Commit(commit) => self.handle_commit_response(group, commit, result, cause),
                 RequestContext::Metadata => {
@@ -404,7 +432,7 @@ impl Shared {
     }
 
     /// Forgets the coordinator if the error suggests that it has moved.
-    fn maybe_mark_coordinator_unknown(&self, group: &Group, error: ErrorCode) {
+    pub(super) fn maybe_mark_coordinator_unknown(&self, group: &Group, error: ErrorCode) {
         use ErrorCode as E;
         if matches!(error, E::NotCoordinator | E::CoordinatorNotAvailable | E::RequestTimedOut | E::NetworkException) {
             group.mark_coordinator_unknown();
@@ -425,7 +453,7 @@ impl Shared {
             _ => ErrorCode::NetworkException,
         };
         self.maybe_mark_coordinator_unknown(group, error);
-        group.membership.borrow_mut().handle_heartbeat_response(
+        group.membership.borrow_mut().classic().handle_heartbeat_response(
             self.host.now(),
             self.network.random(),
             generation,
@@ -455,8 +483,8 @@ impl Shared {
             self.maybe_mark_coordinator_unknown(group, error);
             // The error for a deleted topic is retriable, since Java's classic consumer waits for the topic to return.
             // KAFKA-16224 fixes a different consumer.
-            let failure = if error.retriable() {
-                CommitFailure::Retriable
+            let failure = if error.retriable() || error == ErrorCode::StaleMemberEpoch {
+                CommitFailure::Retriable(error)
             } else {
                 CommitFailure::Fatal(group.membership.borrow_mut().handle_commit_error(generation, error, cause))
             };
@@ -465,7 +493,7 @@ impl Shared {
                 outcome = Err(failure);
             }
         }
-        if matches!(outcome, Err(CommitFailure::Retriable))
+        if matches!(outcome, Err(CommitFailure::Retriable(_)))
             && result_sender.is_none()
             && group.config.auto_commit.is_some()
         {
@@ -484,10 +512,14 @@ impl Shared {
             Ok(Reply { response: Some(Response::OffsetFetch(response)), .. }) => parse_fetch_response(&response),
             _ => Err(ErrorCode::NetworkException),
         };
-        if let Err(error) = parsed {
+        parsed.map_err(|error| {
             self.maybe_mark_coordinator_unknown(group, error);
-        }
-        parsed
+            match error {
+                // The request is retried as during a load. A heartbeat brings the new epoch, or ends the membership.
+                ErrorCode::StaleMemberEpoch | ErrorCode::UnknownMemberId => ErrorCode::CoordinatorLoadInProgress,
+                error => error,
+            }
+        })
     }
 
     fn handle_initial_positions(

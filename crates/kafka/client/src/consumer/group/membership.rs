@@ -22,7 +22,7 @@ pub(crate) enum RebalanceStep {
         /// Whether the partitions are already lost, so that other members may own them.
         lost: bool,
     },
-    /// Call [`Membership::on_join_sent`] and send JoinGroup.
+    /// Call [`Membership::on_join_sent`] and send JoinGroup, or join with the consumer protocol.
     Join,
     /// Call [`Membership::on_sync_sent`] and send SyncGroup. The leader first computes the assignment.
     Sync,
@@ -170,6 +170,14 @@ impl Membership {
     /// The last assignment and its generation.
     pub(crate) fn assigned(&self) -> (&Set<Partition>, i32) {
         (&self.assigned, self.assigned_generation)
+    }
+
+    pub(crate) fn assigned_generation(&self) -> i32 {
+        self.assigned_generation
+    }
+
+    pub(crate) fn has_subscription(&self) -> bool {
+        !self.topics.is_empty()
     }
 
     /// The member id at the last assignment.

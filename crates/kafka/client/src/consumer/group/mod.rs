@@ -1,12 +1,16 @@
-//! The client side of consumer groups (the classic protocol).
+//! The client side of consumer groups.
 //!
-//! [`membership`] is the state machine. [`protocol`] and [`offsets`] build and parse Kafka's messages. [`coordinator`]
-//! is the member's background task, while [`rebalance`] and [`commits`] run inside the application's calls. The leader
-//! computes assignments with the crate [`assignor`].
+//! [`membership`] is the state machine of the classic protocol, [`consumer_membership`] that of the consumer protocol
+//! (KIP-848), and [`member`] holds one of them. [`protocol`], [`consumer_heartbeat`] and [`offsets`] build and parse
+//! Kafka's messages. [`coordinator`] is the member's background task, while [`rebalance`] and [`commits`] run inside the
+//! application's calls. A classic group's leader computes assignments with the crate [`assignor`].
 
 mod commits;
+mod consumer_heartbeat;
+mod consumer_membership;
 mod control;
 mod coordinator;
+mod member;
 mod membership;
 mod offsets;
 mod pattern;

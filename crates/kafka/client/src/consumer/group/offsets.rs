@@ -65,7 +65,12 @@ pub(super) fn commit_errors(response: &OffsetCommitResponse) -> BTreeMap<Partiti
     errors
 }
 
-pub(super) fn fetch_request(config: &GroupConfig, partitions: impl IntoIterator<Item = Partition>) -> Request {
+/// `identity` is the member id and epoch of a member with the consumer protocol.
+pub(super) fn fetch_request(
+    config: &GroupConfig,
+    identity: Option<(Name, i32)>,
+    partitions: impl IntoIterator<Item = Partition>,
+) -> Request {
     let mut topics: BTreeMap<Name, Vec<i32>> = BTreeMap::new();
     partitions.into_iter().for_each(|partition| topics.entry(partition.topic).or_default().push(partition.index));
     let topics = topics.into_iter().map(|(topic, indexes)| {
@@ -73,7 +78,8 @@ pub(super) fn fetch_request(config: &GroupConfig, partitions: impl IntoIterator<
     });
     let group = OffsetFetchRequestGroup::default()
         .with_group_id(group_id(config))
-        .with_member_epoch(-1)
+        .with_member_id(identity.map(|(member, _)| str_bytes(member)))
+        .with_member_epoch(identity.map_or(-1, |(_, epoch)| epoch))
         .with_topics(Some(topics.collect()));
     OffsetFetchRequest::default().with_groups(vec![group]).with_require_stable(true).into()
 }

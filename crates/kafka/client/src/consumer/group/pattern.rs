@@ -31,7 +31,7 @@ impl Pattern {
 
     /// Internal topics never match (`exclude.internal.topics`).
     pub(crate) fn matches(&self, topic: &str) -> bool {
-        !matches!(topic, "__consumer_offsets" | "__transaction_state")
+        !matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
             && self.0.iter().any(|(_, regex)| regex.is_match(topic))
     }
 

@@ -40,7 +40,7 @@ pub(super) fn member_id(member: Option<Name>) -> StrBytes {
     member.map_or_else(StrBytes::default, str_bytes)
 }
 
-fn millis(duration: Duration) -> i32 {
+pub(super) fn millis(duration: Duration) -> i32 {
     i32::try_from(duration.as_millis()).unwrap_or(i32::MAX)
 }
 

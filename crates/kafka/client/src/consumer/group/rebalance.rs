@@ -12,9 +12,10 @@ use wire::kafka::{ErrorCode, Response};
 
 use super::super::{PolledRecord, Shared};
 use super::coordinator::{CommitFailure, Group, RequestContext};
+use super::member::GroupMember;
 use super::membership::{JoinError, RebalanceStep};
 use super::protocol::{join_request, parse_assignment, parse_join_response, sync_request};
-use crate::config::Library;
+use crate::config::{GroupProtocol, Library};
 use crate::error::GroupError;
 use crate::network::Reply;
 use crate::race::race;
@@ -41,6 +42,8 @@ pub enum Polled {
 pub(super) enum Revocation {
     #[default]
     None,
+    /// No more records of the partitions are returned, and the application has yet to be notified.
+    Started(Set<Partition>),
     /// The partitions' positions are being committed.
     Committing {
         partitions: Set<Partition>,
@@ -61,6 +64,7 @@ impl Revocation {
         match self {
             Revocation::None => false,
             Revocation::Committing { partitions, .. }
+            | Revocation::Started(partitions)
             | Revocation::Notified(partitions)
             | Revocation::Confirmed(partitions) => partitions == expected,
         }
@@ -151,7 +155,7 @@ impl Shared {
                 RebalanceStep::Fail(error) => return Err(error),
                 RebalanceStep::Join => match self.commit_before_join(group) {
                     Some(at) => return Ok(RebalanceProgress::Wait(at)),
-                    None => self.send_join_group(group),
+                    None => self.join_group(group),
                 },
                 RebalanceStep::Sync => {
                     if !self.send_sync_group(group) {
@@ -185,13 +189,18 @@ impl Shared {
         let mut revocation = group.revocation.replace(Revocation::None);
         if !revocation.covers(&partitions) {
             let deadline = now + group.config.max_poll_interval;
-            revocation = match group.membership.borrow().is_eager() {
+            let commits = group.membership.borrow().commits_before_revocation();
+            revocation = match commits {
                 true => self.commit_before_revoke(group, &partitions, deadline),
                 false => Revocation::None,
             };
             // KAFKA-14196: the commit would not cover records returned while it is in flight.
             if !self.config.flaws.fetch_during_revocation_commit {
                 self.mark_revoking(&partitions);
+            }
+            if matches!(revocation, Revocation::None) && group.membership.borrow().defers_steps() {
+                group.revocation.replace(Revocation::Started(partitions));
+                return Some(RebalanceProgress::Wait(now));
             }
         }
         match revocation {
@@ -205,7 +214,7 @@ impl Shared {
                         group.revocation.replace(Revocation::Committing { partitions, outcome, retry_at, deadline });
                         return Some(RebalanceProgress::Wait(deadline));
                     }
-                    (Ok(Err(CommitFailure::Retriable)), _) => Some(now + self.network.config().retry_backoff),
+                    (Ok(Err(CommitFailure::Retriable(_))), _) => Some(now + self.network.config().retry_backoff),
                     (Err(TryRecvError::Closed), retry_at) => retry_at,
                     (Ok(_), _) => None,
                 };
@@ -225,7 +234,7 @@ impl Shared {
                     None => {}
                 }
             }
-            Revocation::None | Revocation::Notified(_) | Revocation::Committing { .. } => {}
+            Revocation::None | Revocation::Started(_) | Revocation::Notified(_) | Revocation::Committing { .. } => {}
         }
         self.mark_revoking(&partitions);
         let revoked = partitions.iter().copied().collect();
@@ -237,7 +246,7 @@ impl Shared {
     /// partitions meanwhile, and does not commit again those that the next generation revokes. Returns the next wakeup
     /// time, or `None` once the member may join.
     fn commit_before_join(&self, group: &Group) -> Option<Time> {
-        if group.membership.borrow().is_eager() || group.config.auto_commit.is_none() {
+        if group.membership.borrow().commits_before_revocation() || group.config.auto_commit.is_none() {
             return None;
         }
         let now = self.host.now();
@@ -250,7 +259,7 @@ impl Shared {
         }
         let retry_at = match (outcome.try_recv(), retry_at) {
             (Err(TryRecvError::Empty), _) => None,
-            (Ok(Err(CommitFailure::Retriable)), _) => Some(now + self.network.config().retry_backoff),
+            (Ok(Err(CommitFailure::Retriable(_))), _) => Some(now + self.network.config().retry_backoff),
             (Err(TryRecvError::Closed), Some(at)) => Some(at),
             (Ok(_) | Err(TryRecvError::Closed), _) => return None,
         };
@@ -305,7 +314,7 @@ impl Shared {
         let event = EventKind::PartitionsRevoked {
             group: group.config.id,
             member: membership.assigned_member_id().unwrap_or(Name::new("")),
-            generation: membership.assigned().1,
+            generation: membership.assigned_generation(),
             lost,
             partitions: partitions.iter().copied().collect(),
         };
@@ -330,6 +339,10 @@ impl Shared {
         added.iter().for_each(|partition| self.add_partition(*partition));
         self.apply_metadata();
         self.wake.notify_one();
+        if group.config.protocol != GroupProtocol::Classic {
+            // The background task sends the acknowledgement.
+            group.wake.notify_one();
+        }
         if self.config.flaws.store_offset_after_revoke {
             let mut stored_offsets = group.revoked_offsets.borrow_mut();
             let revoked_offsets =
@@ -340,17 +353,25 @@ impl Shared {
         }
     }
 
-    fn send_join_group(&self, group: &Group) {
+    fn join_group(&self, group: &Group) {
         group.pre_join_commit.take();
-        let mut membership = group.membership.borrow_mut();
-        membership.on_join_sent();
-        let request = join_request(&group.config, &membership, self.config.rack);
-        group.enqueue_request(membership.cause(), request, RequestContext::Join(membership.attempt()));
+        match &mut *group.membership.borrow_mut() {
+            GroupMember::Classic(membership) => {
+                membership.on_join_sent();
+                let request = join_request(&group.config, membership, self.config.rack);
+                group.enqueue_request(membership.cause(), request, RequestContext::Join(membership.attempt()));
+            }
+            GroupMember::Consumer(membership) => {
+                membership.join(self.host.now());
+                group.wake.notify_one();
+            }
+        }
     }
 
     /// Sends SyncGroup; the leader first computes the assignment. Returns false if it must wait for metadata.
     fn send_sync_group(&self, group: &Group) -> bool {
-        let mut membership = group.membership.borrow_mut();
+        let mut member = group.membership.borrow_mut();
+        let membership = member.classic();
         let (mut assignment, mut snapshot) = (Assignment::new(), None);
         if let Some(members) = membership.members_to_assign() {
             let topics: Set<Name> = members.iter().flat_map(|member| member.topics.iter().copied()).collect();
@@ -365,7 +386,7 @@ impl Shared {
                 group.enqueue_request(membership.cause(), self.network.metadata_request(), RequestContext::Metadata);
             }
         }
-        let request = sync_request(&group.config, &membership, &assignment);
+        let request = sync_request(&group.config, membership, &assignment);
         membership.on_sync_sent(snapshot);
         group.enqueue_request(membership.cause(), request, RequestContext::Sync(membership.attempt()));
         true
@@ -395,7 +416,7 @@ impl Shared {
         self.network.with_metadata(|metadata| metadata.partition_count(topic).filter(|_| !metadata.is_missing(topic)))
     }
 
-    /// Updates a pattern subscription from the metadata, and checks the partition counts for changes.
+    /// Updates a pattern subscription from the metadata, and checks the partition counts or the assigned topic ids.
     fn check_topic_metadata(&self, group: &Group) {
         let mut membership = group.membership.borrow_mut();
         if let Some(pattern) = &*group.pattern.borrow() {
@@ -403,7 +424,12 @@ impl Shared {
             let matching = known_topics.into_iter().filter(|topic| pattern.matches(topic.as_str()));
             membership.subscribe(matching.filter(|topic| self.partition_count(*topic).is_some()).collect());
         }
-        membership.check_partition_counts(|topic| self.partition_count(topic), group.latest_cause());
+        match &mut *membership {
+            GroupMember::Classic(membership) => {
+                membership.check_partition_counts(|topic| self.partition_count(topic), group.latest_cause());
+            }
+            GroupMember::Consumer(membership) => self.resolve_topics(membership),
+        }
         if membership.topics().iter().any(|topic| self.partition_count(*topic).is_none()) {
             self.network.request_refresh_once(group.latest_cause());
         }
@@ -423,7 +449,8 @@ impl Shared {
         let next = group.rebalance_responses.borrow_mut().pop_front_if(|(context, _)| is_wanted(context));
         let Some((context, result)) = next else { return false };
         let (now, random) = (self.host.now(), self.network.random());
-        let mut membership = group.membership.borrow_mut();
+        let mut member = group.membership.borrow_mut();
+        let membership = member.classic();
         let (response, cause) = match result {
             Ok(Reply { response, cause }) => (response, cause),
             Err(failure) => (None, failure.cause),
