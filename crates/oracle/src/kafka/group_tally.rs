@@ -2,10 +2,11 @@
 
 use serde::Serialize;
 use sorted::Map;
-use trace::{Event, EventKind, EventRange, GroupState, Name, Partition, Phase};
+use trace::{Event, EventKind, EventRange, GroupState, GroupType, Name, Partition, Phase};
 
 use crate::Context;
 use crate::kafka::lineage::Lineage;
+use crate::kafka::share::assignments::ShareAssignments;
 use crate::sparse::{Sparse, Table};
 
 /// The statistics of one consumer group.
@@ -13,7 +14,7 @@ use crate::sparse::{Sparse, Table};
 pub struct GroupRow {
     /// The `group.id`.
     pub group: Name,
-    /// The number of generations that had members.
+    /// The number of generations or group epochs that had members.
     pub generations: u64,
     /// The number of rebalances that began.
     pub rebalances: u64,
@@ -40,6 +41,7 @@ struct Ownership {
 /// The running totals of one group.
 #[derive(Default)]
 struct Totals {
+    group_type: GroupType,
     /// The last generation that had members.
     generation: i32,
     generations: u64,
@@ -60,30 +62,44 @@ pub(crate) struct GroupTally {
     groups: Map<Name, Totals>,
     /// The group of every client that is in one.
     members: Table<Name, Name>,
+    shares: ShareAssignments,
     stopped: bool,
 }
 
 impl GroupTally {
     pub fn new(context: &Context) -> GroupTally {
-        let members = context.clients.iter().filter_map(|(name, spec)| Some((*name, spec.group?)));
-        GroupTally { members: members.collect(), ..GroupTally::default() }
+        let shares = ShareAssignments::new(context);
+        GroupTally { members: context.memberships().collect(), shares, ..GroupTally::default() }
     }
 
     pub fn observe(&mut self, event: &Event) {
+        for change in self.shares.observe(event).into_iter().filter(|_| !self.stopped) {
+            let totals = self.groups.entry(change.group).or_default();
+            for partition in change.revoked {
+                totals.partitions.entry(partition).or_default().release(change.member, event.at);
+            }
+            change.assigned.into_iter().for_each(|partition| totals.assign(partition, change.member, event.at));
+        }
         match &event.kind {
             EventKind::GroupStateChanged { group, state, generation, members } => {
                 let totals = self.groups.entry(*group).or_default();
                 totals.members = totals.members.max(*members);
                 totals.rebalances += u64::from(*state == GroupState::PreparingRebalance);
+                // Without the classic protocol, each group epoch is a rebalance.
+                let is_epoch = totals.group_type != GroupType::Classic && *members > 0;
                 // A deposed coordinator repeats generation numbers that its successor has already used.
-                if *state == GroupState::CompletingRebalance && *generation > totals.generation {
+                if (*state == GroupState::CompletingRebalance || is_epoch) && *generation > totals.generation {
+                    totals.rebalances += u64::from(is_epoch);
                     (totals.generation, totals.generations) = (*generation, totals.generations + 1);
                 }
+            }
+            EventKind::GroupTypeChanged { group, group_type } => {
+                self.groups.entry(*group).or_default().group_type = *group_type;
             }
             EventKind::OffsetCommitted { group, .. } => self.groups.entry(*group).or_default().commits += 1,
             EventKind::PartitionsAssigned { group, partitions, .. } if !self.stopped => {
                 let totals = self.groups.entry(*group).or_default();
-                partitions.iter().for_each(|partition| totals.assign(*partition, event));
+                partitions.iter().for_each(|partition| totals.assign(*partition, event.node, event.at));
             }
             EventKind::PartitionsRevoked { group, partitions, .. } if !self.stopped => {
                 let totals = self.groups.entry(*group).or_default();
@@ -150,12 +166,12 @@ impl Ownership {
 }
 
 impl Totals {
-    fn assign(&mut self, partition: Partition, event: &Event) {
+    fn assign(&mut self, partition: Partition, owner: Name, now: u64) {
         let ownership = self.partitions.entry(partition).or_default();
-        if !ownership.owners.contains(&event.node) {
-            ownership.owners.push(event.node);
+        if !ownership.owners.contains(&owner) {
+            ownership.owners.push(owner);
         }
-        let gap = ownership.unowned_since.take().map_or(0, |since| event.at.saturating_sub(since));
+        let gap = ownership.unowned_since.take().map_or(0, |since| now.saturating_sub(since));
         self.add_gap(gap);
     }
 
@@ -188,6 +204,14 @@ mod tests {
         let row = run.summary().groups[0];
         assert_eq!((row.group.as_str(), row.generations, row.rebalances), ("mail", 2, 1));
         assert_eq!((row.members, row.commits), (1, 2));
+    }
+
+    #[test]
+    fn each_group_epoch_counts_as_one_generation_and_one_rebalance() {
+        let mut run = TestRun::with_consumer_group("assignment");
+        run.group_state(GroupState::Assigning, 2).group_state(GroupState::Reconciling, 2);
+        let row = run.group_state(GroupState::Stable, 2).group_state(GroupState::Stable, 3).summary().groups[0];
+        assert_eq!((row.generations, row.rebalances), (3, 2));
     }
 
     #[test]

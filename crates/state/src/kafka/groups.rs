@@ -1,7 +1,7 @@
 //! Tracks consumer groups: their members, assignments and committed offsets.
 
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, GroupState, Name, Partition};
+use trace::{Event, EventId, EventKind, GroupState, GroupType, Name, Partition};
 
 /// A consumer group, as reported by its coordinator.
 #[derive(Clone, Debug)]
@@ -10,7 +10,7 @@ pub struct ConsumerGroup {
     pub coordinator: Name,
     /// The group's state in the rebalance protocol.
     pub state: GroupState,
-    /// The current generation id.
+    /// The current generation id or group epoch.
     pub generation: i32,
     /// How many times the generation id has increased.
     pub generations: u64,
@@ -21,6 +21,8 @@ pub struct ConsumerGroup {
     /// A static member whose `group.instance.id` was just taken over. The successor's `MemberJoined` follows
     /// immediately.
     replaced: Option<Name>,
+    /// The members that a coordinator has not listed yet, while it reports a group that it has loaded or converted.
+    unlisted: Set<Name>,
     /// The committed offset of each partition.
     pub committed: Map<Partition, CommittedOffset>,
     /// The last event that changed the group's state or members.
@@ -34,7 +36,7 @@ pub struct GroupMember {
     pub client: Name,
     /// The member's `group.instance.id`, or empty for a dynamic member.
     pub instance: Name,
-    /// The partitions of the member's latest assignment.
+    /// The partitions of the member's latest assignment, with those that it has yet to revoke (KIP-848).
     pub assigned: Vec<Partition>,
 }
 
@@ -78,6 +80,7 @@ impl ConsumerGroup {
             members: Map::new(),
             size: 0,
             replaced: None,
+            unlisted: Set::new(),
             committed: Map::new(),
             event: EventId::ROOT,
         }
@@ -91,6 +94,8 @@ impl ConsumerGroup {
             EventKind::GroupStateChanged { state, generation, members, .. } => {
                 self.generations += u64::from(*generation > self.generation);
                 (self.state, self.generation, self.size) = (*state, *generation, *members);
+                let unlisted = std::mem::take(&mut self.unlisted);
+                self.members.retain(|id, _| !unlisted.contains(id));
                 if matches!(state, GroupState::Empty | GroupState::Dead) {
                     self.members.clear();
                 }
@@ -114,6 +119,16 @@ impl ConsumerGroup {
             EventKind::MemberAssigned { member, partitions, .. } => {
                 if let Some(member) = self.members.get_mut(member) {
                     member.assigned = partitions.to_vec();
+                }
+            }
+            EventKind::GroupTypeChanged { group_type: GroupType::Consumer, .. } => {
+                self.unlisted = self.members.keys().copied().collect();
+            }
+            EventKind::MemberReconciled { member, assigned, revoking, .. } => {
+                self.unlisted.remove(member);
+                if let Some(member) = self.members.get_mut(member) {
+                    member.assigned = assigned.iter().chain(revoking).copied().collect();
+                    member.assigned.sort();
                 }
             }
             EventKind::OffsetCommitted { partition, offset, .. } => {
@@ -177,6 +192,8 @@ pub(crate) fn group_of(kind: &EventKind) -> Option<Name> {
         | EventKind::MemberJoined { group, .. }
         | EventKind::MemberLeft { group, .. }
         | EventKind::MemberAssigned { group, .. }
+        | EventKind::GroupTypeChanged { group, .. }
+        | EventKind::MemberReconciled { group, .. }
         | EventKind::OffsetCommitted { group, .. }
         | EventKind::OffsetForgotten { group, .. } => Some(*group),
         _ => None,
@@ -199,7 +216,10 @@ impl Membership {
             EventKind::GroupJoined { group, generation, .. } => {
                 (self.group, self.generation) = (Some(*group), *generation);
             }
-            EventKind::PartitionsAssigned { partitions, .. } => self.owned.extend(partitions.iter().copied()),
+            EventKind::PartitionsAssigned { generation, partitions, .. } => {
+                self.generation = *generation;
+                self.owned.extend(partitions.iter().copied());
+            }
             EventKind::PartitionsRevoked { partitions, lost, .. } => {
                 partitions.iter().for_each(|partition| {
                     self.owned.remove(partition);
@@ -293,6 +313,18 @@ mod tests {
         ]);
         assert!(mail.members.is_empty());
         assert_eq!(mail.coordinator, Name::new("broker-2"));
+    }
+
+    #[test]
+    fn a_loaded_consumer_group_keeps_only_the_members_that_are_listed() {
+        let (group, member, _) = names();
+        let loaded = event("broker-2", EventKind::GroupTypeChanged { group, group_type: GroupType::Consumer });
+        let (assigned, revoking) = ([Partition::new("orders", 1)].into(), [Partition::new("orders", 0)].into());
+        let listed = event("broker-2", EventKind::MemberReconciled { group, member, epoch: 2, assigned, revoking });
+        let stable = state("broker-2", GroupState::Stable, 2);
+        let mail = fold_group(&[joined("broker-1"), loaded.clone(), listed, stable.clone()]);
+        assert_eq!(mail.members[&member].describe_assignment(), "orders/0, orders/1");
+        assert!(fold_group(&[joined("broker-1"), loaded, stable]).members.is_empty());
     }
 
     #[test]

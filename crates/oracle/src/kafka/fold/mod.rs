@@ -7,6 +7,7 @@ mod apply;
 mod compare;
 mod group;
 mod log;
+mod member_epochs;
 mod replica;
 mod transactions;
 
@@ -14,6 +15,7 @@ use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 pub(crate) use compare::{Difference, MatchedOffsets};
 pub(crate) use group::{Group, Member};
+pub(crate) use member_epochs::MemberEpochs;
 pub(crate) use log::{Batch, BatchLookup};
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
 pub(crate) use transactions::{TransactionStatus, Transactions};

@@ -3,6 +3,7 @@
 //! - In each generation a partition is assigned to at most one member, and only to members.
 //! - A member takes over a partition only when no other member of that generation owns it.
 //! - A `group.instance.id` belongs to one member.
+//! - With the consumer protocol, the same holds by member epoch, and no epoch goes back (see `reconciliation`).
 //!
 //! Sources: KIP-54 and KIP-429 (sticky, cooperative), KAFKA-12983, KAFKA-12984, KAFKA-13419, KAFKA-14639; KIP-345,
 //! KAFKA-8225, KAFKA-10284.
@@ -16,6 +17,7 @@ use std::collections::VecDeque;
 
 use trace::{Event, EventId, EventKind, GroupState, Name, Partition, StopReason};
 
+use super::reconciliation::Reconciliations;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{Group, Member};
@@ -67,11 +69,13 @@ pub(crate) struct Assignment {
     loads: Table<Name, EventId>,
     /// Whether a power loss or an unclean election may have lost group state that coordinators had persisted.
     may_have_lost_state: bool,
+    reconciliations: Reconciliations,
 }
 
 impl Oracle for Assignment {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
+        self.reconciliations.observe(ctx, self.may_have_lost_state, findings);
         match &event.kind {
             EventKind::CoordinatorLoaded { partition, .. } => {
                 self.loads.insert(event.node, event.id);
@@ -112,7 +116,10 @@ impl Oracle for Assignment {
                 let assigned = self.groups.entry(*group).or_default();
                 for partition in partitions {
                     let new_ownership = Ownership { member: *member, generation: *generation, event: event.id };
-                    assigned.take_over(ctx, *group, *partition, new_ownership, findings);
+                    let is_accountable = |member| {
+                        !self.may_have_lost_state && self.reconciliations.is_accountable(ctx, *group, member, *partition)
+                    };
+                    assigned.take_over(ctx, *group, *partition, new_ownership, is_accountable, findings);
                 }
             }
             EventKind::PartitionsRevoked { group, partitions, .. } => {
@@ -246,12 +253,14 @@ impl GroupAssignments {
     }
 
     /// Notes that a consumer takes over a partition, and checks that no other member of the generation owns it.
+    /// `is_accountable` takes the place of the generation for the members of a group with the consumer protocol.
     fn take_over(
         &mut self,
         ctx: &EventContext,
         group: Name,
         partition: Partition,
         new_ownership: Ownership,
+        is_accountable: impl Fn(Name) -> bool,
         findings: &mut Findings,
     ) {
         findings.count_check();
@@ -263,7 +272,8 @@ impl GroupAssignments {
             }
             let newest = ownership.generation.max(new_ownership.generation);
             let is_participant = |client: Name, member: Name| self.is_in_generation(known, newest, client, member);
-            if is_participant(*other, ownership.member) && is_participant(client, new_ownership.member) {
+            let are_participants = is_participant(*other, ownership.member) && is_participant(client, new_ownership.member);
+            if are_participants || (is_accountable(ownership.member) && is_accountable(new_ownership.member)) {
                 let summary = format!(
                     "{group}: {client} takes {partition} over in generation {}, and {other}, a member of generation \
                      {newest}, has it since generation {}",

@@ -45,6 +45,8 @@ impl Rebalances {
                     generation.synced.insert(*member);
                 }
             }
+            // Only a classic group has generations.
+            EventKind::GroupTypeChanged { group, .. } => _ = self.0.remove(group),
             // The coordinator's timers are paused, or it is no longer the coordinator.
             EventKind::NodeStopped { .. } | EventKind::NodePaused | EventKind::CoordinatorUnloaded { .. } => {
                 self.0.retain(|_, generation| generation.coordinator != event.node);

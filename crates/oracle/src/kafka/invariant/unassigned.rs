@@ -39,6 +39,8 @@ impl UnassignedPartitions {
                 let last_owner = std::mem::take(&mut known.last_owner);
                 *known = Generation { last_owner, begun: Some(event.id), ..Generation::default() };
             }
+            // With the consumer protocol the coordinator assigns every partition.
+            EventKind::GroupTypeChanged { group, .. } => _ = self.0.remove(group),
             EventKind::GroupJoined { group, member, leads: true, .. } => {
                 self.0.entry(*group).or_default().leaders.insert(*member);
             }

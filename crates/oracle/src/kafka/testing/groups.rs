@@ -3,7 +3,7 @@
 //! The group `mail` is stored in `__consumer_offsets/0`. Members whose id starts with `a` run on mail-service-0, and
 //! all others on mail-service-1.
 
-use trace::{EventKind, FrameInfo, GroupState, Name, Partition, Protocol, ZnodeChange};
+use trace::{EventKind, FrameInfo, GroupState, GroupType, Name, Partition, Protocol, ZnodeChange};
 
 use super::{CONSUMER, SECOND, TestRun, broker, email, list};
 use crate::kafka::fold::Batch;
@@ -51,6 +51,23 @@ impl TestRun {
         }
         run.elect_coordinator(1).join_group("a", "").generation(1, &[("a", &[0])]);
         run
+    }
+
+    /// Like [`TestRun::with_group`], after an upgrade to the consumer protocol.
+    pub fn with_consumer_group(slug: &'static str) -> TestRun {
+        let mut run = TestRun::with_group(slug);
+        run.group_type(GroupType::Consumer).reconcile("a", 1, &[0], &[]).group_state(GroupState::Stable, 1).wait(1);
+        run
+    }
+
+    pub fn group_type(&mut self, group_type: GroupType) -> &mut TestRun {
+        self.emit_on_coordinator(EventKind::GroupTypeChanged { group: mail(), group_type })
+    }
+
+    /// The coordinator stores a member's epoch and partitions.
+    pub fn reconcile(&mut self, member: &str, epoch: i32, assigned: &[i32], revoking: &[i32]) -> &mut TestRun {
+        let (member, assigned, revoking) = (Name::new(member), partitions(assigned), partitions(revoking));
+        self.emit_on_coordinator(EventKind::MemberReconciled { group: mail(), member, epoch, assigned, revoking })
     }
 
     /// Sets when the members commit.

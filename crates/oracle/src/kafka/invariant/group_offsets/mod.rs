@@ -1,7 +1,7 @@
 //! `group-offsets` (O15): checks the committed offsets of consumer groups.
 //!
 //! - A commit is accepted only from a member of the current generation, as of the request's arrival, or while the group
-//!   is empty.
+//!   is empty. With the consumer protocol the member epoch decides (see `member_epochs`).
 //! - A commit is acknowledged only once it is replicated.
 //! - A coordinator serves the last acknowledged commit, also after a failover.
 //! - An offset is expired or deleted only when no member reads its topic.
@@ -24,10 +24,13 @@
 //! Not checked: that a served offset not known to be accepted was ever sent; when an empty group's offsets may expire;
 //! transactional commits.
 
+mod member_epochs;
+
 use std::collections::VecDeque;
 
 use trace::{EventId, EventKind, Name, Partition};
 
+use self::member_epochs::EpochFencing;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{BatchLookup, Replica};
@@ -93,6 +96,7 @@ pub(crate) struct GroupOffsets {
     committed: Table<(Name, Partition), CommitHistory>,
     /// By client and partition.
     consumers: Table<(Name, Partition), ConsumerProgress>,
+    epoch_fencing: EpochFencing,
 }
 
 impl Oracle for GroupOffsets {
@@ -102,9 +106,14 @@ impl Oracle for GroupOffsets {
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
+        self.epoch_fencing.observe(ctx, findings);
         match &event.kind {
             EventKind::OffsetCommitChecked { group, member, generation } => {
-                check_committer(ctx, *group, *member, *generation, findings);
+                let Some(members) = ctx.world.groups.get(group).and_then(|it| it.member_epochs(event.node)) else {
+                    return check_committer(ctx, *group, *member, *generation, findings);
+                };
+                let log_end = self.coordinator_replica(ctx, *group).map_or(i64::MAX, |replica| replica.log.end);
+                self.epoch_fencing.check_committer(ctx, (*group, *member, *generation), members, log_end, findings);
             }
             EventKind::OffsetCommitted { group, partition, offset, member, generation, at } => {
                 let known = ctx.world.groups.get(group).and_then(|group| group.members.get(member));
@@ -471,8 +480,11 @@ fn check_regression(
     progress: &ConsumerProgress,
     findings: &mut Findings,
 ) {
-    let is_own =
-        before.client == commit.client && before.generation == commit.generation && before.event > progress.assigned;
+    // With the consumer protocol, a member's epoch rises while it keeps the partition.
+    let has_epochs = ctx.world.groups.get(&group).is_some_and(|it| it.member_epochs(ctx.event.node).is_some());
+    let is_same_assignment =
+        before.generation == commit.generation || (has_epochs && before.generation >= progress.assigned_in);
+    let is_own = before.client == commit.client && is_same_assignment && before.event > progress.assigned;
     let is_regression = if is_own {
         // The position has passed the member's own commit, and was not reset since.
         progress.start.is_none_or(|start| start <= before.offset) && before.offset <= progress.next

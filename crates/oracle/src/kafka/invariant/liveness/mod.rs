@@ -4,9 +4,11 @@
 //! - When the clients stop, that still holds, every send has an outcome, every producer has made progress (see
 //!   `progress`), and no consumer lags.
 //! - The group of a program has committed its records (see `programs`).
+//! - No reader is stuck on a record on which it fails (see `stuck`).
+//! - A share group has finished its records (see `shares`).
 //! - Every partition can be read to its end.
 //! - No broker exits by itself after healing.
-//! - Every rebalance completes (see `rebalance`).
+//! - Every rebalance completes (see `rebalance` and `convergence`).
 //! - Before healing, a partition works as soon as its prerequisites are met (see `outage`).
 //!
 //! Sources: the liveness properties of Vanlightly/kafka-tlaplus; KAFKA-13091, KAFKA-12890, KAFKA-9839, KAFKA-10706,
@@ -23,11 +25,14 @@
 //! Not checked: hanging transactions (see `last-stable-offset`); other delayed operations past their deadline.
 
 mod programs;
+mod shares;
+pub(crate) mod stuck;
 
 use scenario::{FaultType, OracleId};
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
+use super::convergence::Convergence;
 use super::exemption::prove_unrecoverable;
 use super::outage::Outages;
 use super::progress::Progress;
@@ -62,6 +67,7 @@ pub(crate) struct Liveness {
     outages: Outages,
     progress: Progress,
     rebalances: Rebalances,
+    convergence: Convergence,
     unassigned: UnassignedPartitions,
 }
 
@@ -106,6 +112,7 @@ impl Liveness {
         let event = ctx.event;
         self.rebalances.observe(event, ctx.context, findings);
         self.unassigned.observe(event);
+        self.convergence.observe(event);
         match event.kind {
             EventKind::ControllerElected { .. } => self.controller = Some(event.node),
             EventKind::FaultBegan { kind, .. }
@@ -275,6 +282,7 @@ impl Liveness {
         if std::mem::replace(&mut self.concluded, true) {
             return;
         }
+        self.convergence.conclude(world, context, event, findings);
         if !self.deadline_passed {
             self.check_deadline(world, context, event, findings);
         } else {
@@ -300,9 +308,13 @@ impl Liveness {
         if self.excused.is_empty() && !context.core.as_ref().is_some_and(cannot_write) {
             self.progress.conclude(world, records, context, event, findings);
         }
-        for (reader, topics) in readers(context) {
+        let stuck = stuck::check(world, records, context, event, findings);
+        // The record on which a reader is stuck explains its lag.
+        let is_stuck = |member: &Name| stuck.contains(&records.group_of(*member).unwrap_or(*member));
+        for (reader, topics) in readers(context).into_iter().filter(|(members, _)| !members.iter().any(is_stuck)) {
             self.check_lag(world, records, context, event, (reader, topics), findings);
         }
+        self.check_share_groups((world, records), context, event, findings);
         for reading in records.programs.readings(context) {
             self.check_commits((world, records), context, event, &reading, findings);
         }
