@@ -33,6 +33,7 @@ mod labels;
 mod observations;
 #[cfg(madsim)]
 mod record_history;
+#[cfg(madsim)]
 mod service;
 #[cfg(madsim)]
 mod sweep;
