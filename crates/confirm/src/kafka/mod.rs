@@ -2,6 +2,8 @@
 
 mod connection;
 pub mod files;
+mod group_rows;
+mod groups;
 mod launcher;
 mod observable;
 mod observer;

@@ -25,6 +25,8 @@ const ORACLES: [&str; 6] =
 /// These oracles must distinguish an aborted record from a missed one, which needs the transaction markers in the
 /// brokers' logs.
 const ORACLES_WITHOUT_TRANSACTIONS: [&str; 3] = ["unseen", "unprocessed", "never-read"];
+/// These oracles need the leaders' acquisitions and settlements to explain why a share group got a record again, or never.
+const ORACLES_WITHOUT_SHARE_GROUPS: [&str; 4] = ["redelivery", "unseen", "unprocessed", "never-read"];
 
 fn has_transactions(plan: &Plan) -> bool {
     let mut outputs = plan.consumers.iter().filter_map(|consumer| consumer.output.as_ref());
@@ -35,16 +37,21 @@ fn has_transactions(plan: &Plan) -> bool {
 pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> {
     let is_known = |comparison: &Comparison| match (comparison.function.name, &comparison.target) {
         ("reached", Target::Name(mark)) => MARKS.contains(&mark.as_str()),
+        // The lag of a share group needs the state of each record, which only the partition's leader has.
+        ("lag", Target::Name(name)) if plan.is_share_group(name) || plan.share_group(name).is_some() => false,
         // Markers and aborted records have offsets, and do not count as lag.
         ("lag", _) => !has_transactions(plan),
         (name, _) => FUNCTIONS.contains(&name),
     };
     let unknown = condition.comparisons().into_iter().find(|comparison| !is_known(comparison))?;
-    let limit = if unknown.function.name == "lag" { " in a run with transactions" } else { "" };
+    let limit = if unknown.function.name == "lag" && has_transactions(plan) { " in a run with transactions" } else { "" };
     Some(format!("`{unknown}` cannot be observed on real Kafka{limit}"))
 }
 
 /// Whether an oracle can judge this plan on real Kafka.
 pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
+    if plan.has_share_groups() && ORACLES_WITHOUT_SHARE_GROUPS.contains(&oracle) {
+        return false;
+    }
     ORACLES.contains(&oracle) || (ORACLES_WITHOUT_TRANSACTIONS.contains(&oracle) && !has_transactions(plan))
 }

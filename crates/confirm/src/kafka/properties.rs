@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 
-use scenario::{OFFSETS_TOPIC, Plan};
+use scenario::{OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC};
 
 use super::release::Kafka;
 use super::version::{self, VERSION};
@@ -107,7 +107,11 @@ fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String
     entries.remove(version::ELR);
     entries.extend(version::protocol_version(plan, kafka, broker).map(|version| (VERSION.to_owned(), version)));
     for topic in plan.topics.iter().filter(|topic| topic.is_internal()) {
-        let prefix = if topic.name == OFFSETS_TOPIC { "offsets.topic" } else { "transaction.state.log" };
+        let prefix = match topic.name.as_str() {
+            OFFSETS_TOPIC => "offsets.topic",
+            SHARE_STATE_TOPIC => "share.coordinator.state.topic",
+            _ => "transaction.state.log",
+        };
         entries.insert(format!("{prefix}.num.partitions"), topic.partitions.to_string());
     }
     if let Some(rack) = plan.cluster.rack(broker) {

@@ -28,6 +28,7 @@ pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
         count_row("of unknown outcome", a.unknown, b.unknown),
     ];
     rows.extend(counts.into_iter().flatten());
+    rows.extend(super::group_rows::rows(plan, ours, theirs));
     rows
 }
 

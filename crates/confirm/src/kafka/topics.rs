@@ -1,6 +1,6 @@
 //! Reads from the simulated run what the real run needs to know about topics: replica assignments, internal topics and compaction.
 
-use scenario::{OFFSETS_TOPIC, Plan, TRANSACTIONS_TOPIC};
+use scenario::{OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 
@@ -29,7 +29,7 @@ fn assignment(events: &[Event], topic: &str) -> Vec<Vec<u32>> {
     replicas_by_index.into_values().collect()
 }
 
-/// A topic that brokers create by themselves. Its assignment decides which broker coordinates a group or a transaction.
+/// A topic that brokers create by themselves. Its assignment decides which broker coordinates a group, a transaction or a share partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct InternalTopic {
     pub name: &'static str,
@@ -49,11 +49,21 @@ pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
         ("min.insync.replicas", number("transaction.state.log.min.isr")),
         ("unclean.leader.election.enable", "false".into()),
     ];
+    let share_state = vec![
+        ("compression.type", "producer".into()),
+        ("segment.bytes", number("share.coordinator.state.topic.segment.bytes")),
+        ("min.insync.replicas", number("share.coordinator.state.topic.min.isr")),
+        ("retention.ms", "-1".into()),
+    ];
     let mut topics = Vec::new();
-    for (name, mut configs) in [(OFFSETS_TOPIC, offsets), (TRANSACTIONS_TOPIC, transactions)] {
+    for (name, policy, mut configs) in [
+        (OFFSETS_TOPIC, "compact", offsets),
+        (TRANSACTIONS_TOPIC, "compact", transactions),
+        (SHARE_STATE_TOPIC, "delete", share_state),
+    ] {
         let assignment = assignment(warmup(events), name);
         if !assignment.is_empty() && plan.topics.iter().all(|declared| declared.name != name) {
-            configs.push(("cleanup.policy", "compact".into()));
+            configs.push(("cleanup.policy", policy.into()));
             topics.push(InternalTopic { name, assignment, configs });
         }
     }
@@ -66,5 +76,5 @@ pub fn compacted_topics(events: &[Event]) -> Set<Name> {
         EventKind::LogCleaned { partition, .. } => Some(partition.topic),
         _ => None,
     });
-    cleaned.filter(|topic| ![OFFSETS_TOPIC, TRANSACTIONS_TOPIC].contains(&topic.as_str())).collect()
+    cleaned.filter(|topic| ![OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC].contains(&topic.as_str())).collect()
 }

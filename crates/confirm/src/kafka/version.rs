@@ -16,6 +16,8 @@ const OLDEST_WITH_ELR: (u32, u32) = (4, 0);
 const OLDEST_KRAFT: (u32, u32) = (3, 3);
 /// From this release on, a `min.insync.replicas` above the replication factor counts as that factor, whatever the metadata version.
 const OLDEST_WITH_MIN_ISR_CAP: (u32, u32) = (3, 7);
+/// The release whose share groups the simulation follows, whatever the metadata version.
+const OLDEST_WITH_MODELLED_SHARE_GROUPS: (u32, u32) = (4, 3);
 
 /// Parses the major and minor number of a version.
 fn parse_version(version: &str) -> (u32, u32) {
@@ -60,7 +62,10 @@ pub fn protocol_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<Strin
 pub fn format_options(plan: &Plan, kafka: &Kafka) -> Vec<String> {
     let Some(version) = supported_version(plan, kafka, 1) else { return Vec::new() };
     let level = elr_level(plan).filter(|_| parse_version(&version) >= OLDEST_WITH_ELR);
-    let feature = level.into_iter().flat_map(|level| ["--feature".to_owned(), format!("{ELR}={level}")]);
+    // Kafka enables share groups by itself only from metadata version 4.2.
+    let share = plan.has_share_groups().then(|| "share.version=1".to_owned());
+    let features = level.map(|level| format!("{ELR}={level}")).into_iter().chain(share);
+    let feature = features.flat_map(|feature| ["--feature".to_owned(), feature]);
     ["--release-version".to_owned(), version].into_iter().chain(feature).collect()
 }
 
@@ -103,6 +108,10 @@ pub fn unsupported_settings(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
     }
     if elr_level(plan).is_some_and(|level| level != "0") && parse_version(&planned_version(plan, 1)) < OLDEST_WITH_ELR {
         obstacles.push(Obstacle::new(format!("setting {ELR}"), "Kafka has this feature from metadata version 4.0"));
+    }
+    if plan.has_share_groups() && parse_version(release) < OLDEST_WITH_MODELLED_SHARE_GROUPS {
+        let reason = format!("they are simulated as in Kafka 4.3, and Kafka {release} hands out records otherwise");
+        obstacles.push(Obstacle::new("share groups", reason));
     }
     let acks = "offsets.commit.required.acks";
     if kafka.major() >= 4 && brokers.into_iter().any(|broker| plan.cluster.broker_config(broker).integer(acks) != -1) {

@@ -4,6 +4,7 @@
 //! Each process is polled by its own task, so a paused process does not delay the others. [`super::observable`] lists
 //! the checks that these events support.
 
+mod groups;
 mod observed;
 
 use std::cell::RefCell;
@@ -14,15 +15,16 @@ use std::time::Duration;
 
 use host::real::RealWorld;
 use scenario::Plan;
-use sorted::Set;
-use trace::{EventId, Name, broker_name};
+use sorted::Map;
+use trace::{EventId, GroupType, Name, broker_name};
 use wire::kafka::messages::describe_quorum_request::{PartitionData, TopicData};
-use wire::kafka::messages::{DescribeGroupsRequest, DescribeQuorumRequest, OffsetFetchRequest};
+use wire::kafka::messages::{DescribeQuorumRequest, OffsetFetchRequest};
 use wire::kafka::{GroupId, Response};
 
 use crate::kafka::connection::{
     CONSUMER_REPLICA_ID, Connection, EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, text, topic_name,
 };
+use crate::kafka::groups::group_types;
 use crate::kafka::properties::CONTROLLER_PORT;
 use crate::machines::Machines;
 use observed::{NodeEvents, ObservedState};
@@ -38,7 +40,7 @@ pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
     let observer = Rc::new(Observer {
         world: world.clone(),
         machines: machines.clone(),
-        groups: plan.consumers.iter().filter_map(|consumer| consumer.group.as_deref().map(Name::new)).collect(),
+        groups: group_types(plan),
         observed: RefCell::new(ObservedState::new(is_kraft)),
     });
     for id in 1..=plan.cluster.brokers as i32 {
@@ -68,7 +70,7 @@ pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
 struct Observer {
     world: RealWorld,
     machines: Arc<Machines>,
-    groups: Set<Name>,
+    groups: Map<Name, GroupType>,
     observed: RefCell<ObservedState>,
 }
 
@@ -108,11 +110,15 @@ impl Observer {
     }
 
     async fn poll_groups(&self, connection: &mut Connection, id: i32) -> Option<()> {
-        for group in self.groups.iter().filter(|group| self.observed.borrow().coordinator(**group) == Some(id)) {
+        let is_coordinator = |group: Name| self.observed.borrow().coordinator(group) == Some(id);
+        for (group, group_type) in self.groups.iter().filter(|(group, _)| is_coordinator(**group)) {
+            if let Some(description) = groups::describe(connection, *group, *group_type).await? {
+                self.record(broker_name(id), |observed| observed.on_group(id, *group, description));
+            }
+            if *group_type == GroupType::Share {
+                continue;
+            }
             let group_id = GroupId(text(group.as_str()));
-            let request = DescribeGroupsRequest::default().with_groups(vec![group_id.clone()]);
-            let Response::DescribeGroups(response) = connection.call(4, request).await? else { return None };
-            self.record(broker_name(id), |observed| observed.on_groups(id, &response));
             let request = OffsetFetchRequest::default().with_group_id(group_id).with_topics(None);
             let Response::OffsetFetch(response) = connection.call(5, request).await? else { return None };
             self.record(broker_name(id), |observed| observed.on_commits(id, *group, &response));

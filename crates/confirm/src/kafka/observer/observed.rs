@@ -3,8 +3,9 @@
 use scenario::OFFSETS_TOPIC;
 use sorted::{Map, Set};
 use trace::{BrokerList, EventKind, GroupState, Name, Partition, QuorumRole, ZabRole, broker_name};
-use wire::kafka::messages::{DescribeGroupsResponse, ListOffsetsResponse, MetadataResponse, OffsetFetchResponse};
+use wire::kafka::messages::{ListOffsetsResponse, MetadataResponse, OffsetFetchResponse};
 
+use super::groups::GroupDescription;
 use crate::kafka::connection::EARLIEST_TIMESTAMP;
 
 /// Events, each with the node that it is about.
@@ -189,24 +190,13 @@ impl ObservedState {
         events
     }
 
-    /// Handles a coordinator's DescribeGroups response, which does not include generations.
-    pub fn on_groups(&mut self, broker: i32, response: &DescribeGroupsResponse) -> NodeEvents {
-        let mut events = Vec::new();
-        for described in response.groups.iter().filter(|described| described.error_code == 0) {
-            let state = match described.group_state.as_str() {
-                "Empty" => GroupState::Empty,
-                "PreparingRebalance" => GroupState::PreparingRebalance,
-                "CompletingRebalance" => GroupState::CompletingRebalance,
-                "Stable" => GroupState::Stable,
-                _ => GroupState::Dead,
-            };
-            let (group, members) = (Name::new(described.group_id.as_str()), described.members.len() as u32);
-            if self.groups.insert(group, (broker, state, members)) != Some((broker, state, members)) {
-                events
-                    .push((broker_name(broker), EventKind::GroupStateChanged { group, state, generation: 0, members }));
-            }
+    /// Handles a coordinator's description of a group, which does not include generations or epochs.
+    pub fn on_group(&mut self, broker: i32, group: Name, description: GroupDescription) -> NodeEvents {
+        let GroupDescription { state, members } = description;
+        if self.groups.insert(group, (broker, state, members)) == Some((broker, state, members)) {
+            return Vec::new();
         }
-        events
+        vec![(broker_name(broker), EventKind::GroupStateChanged { group, state, generation: 0, members })]
     }
 
     /// Handles an OffsetFetch response with a group's committed offsets.

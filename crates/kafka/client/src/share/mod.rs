@@ -35,6 +35,11 @@ use crate::config::{AcknowledgementMode, ShareConfig};
 use crate::network::{Network, timeout_at};
 use crate::origin::{OriginReader, origin_lookup};
 
+thread_local! {
+    /// Distinguishes the member ids of one process's consumers, whose random streams are equal. A run has a thread of its own.
+    static CONSUMERS_CREATED: Cell<u64> = const { Cell::new(0) };
+}
+
 /// The result of a commit for each partition that had acknowledgements.
 pub type AcknowledgeResults = BTreeMap<Partition, Result<(), AcknowledgeError>>;
 
@@ -82,8 +87,8 @@ impl ShareConsumer {
     pub fn new(host: Host, bootstrap: Vec<Address>, config: ShareConfig) -> ShareConsumer {
         let wake = Rc::new(Notify::new());
         let network = Network::new(host.clone(), config.client.clone(), bootstrap, wake.clone());
-        // The time distinguishes the consumers that one process creates in turn.
-        let member = member_id(|| network.random() ^ host.now().since(Time::ZERO).as_nanos() as u64);
+        let number = CONSUMERS_CREATED.replace(CONSUMERS_CREATED.get() + 1);
+        let member = member_id(|| network.random() ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let decoder =
             RecordDecoder { check_crcs: config.check_crcs, origins: OriginReader::default(), origin_lookup: origin_lookup() };
         let shared = Rc::new(Shared {

@@ -1,5 +1,6 @@
 //! The nodes that use a Kafka cluster: producers, consumers and processors, and the setup, operator and auditor nodes.
 
+mod attempts;
 mod auditor;
 mod consumer;
 mod direct;
@@ -8,13 +9,15 @@ mod processor;
 mod producer;
 mod register;
 mod setup;
+mod share_consumer;
 mod transactional;
 
 use std::collections::BTreeMap;
 
 pub use auditor::{AUDITOR, Audit, final_read};
-pub use consumer::CLOSE_TIMEOUT;
+pub use consumer::{CLOSE_TIMEOUT, copier_config};
 pub use operator::operator_name;
+pub use producer::tombstones;
 pub use register::add_services;
 pub use setup::SETUP;
 

@@ -12,6 +12,7 @@ use super::operator::{operate, operator_name};
 use super::processor::process;
 use super::producer::produce;
 use super::setup::{SETUP, create_topics};
+use super::share_consumer::consume_shared;
 use crate::run_state::{RunContext, SharedState};
 
 /// Registers the nodes without starting them. Their order is part of the fingerprint.
@@ -59,9 +60,10 @@ fn add_consumer(run: &RunContext, index: usize, node: Name) {
         let stop = shutdowns.clone().wait_for_request(node);
         Box::pin(async move {
             let consumer = &plan.consumers[index];
-            match &consumer.output {
-                Some(output) => process(host, &plan, (consumer, output), state, stop).await,
-                None => consume(host, &plan, consumer, state, stop).await,
+            match (&consumer.output, plan.share_group(&consumer.name)) {
+                (Some(output), _) => process(host, &plan, (consumer, output), state, stop).await,
+                (None, Some(group)) => consume_shared(host, &plan, (consumer, group), state, stop).await,
+                (None, None) => consume(host, &plan, consumer, state, stop).await,
             }
         })
     });

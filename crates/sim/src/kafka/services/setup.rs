@@ -1,4 +1,4 @@
-//! Creates the scenario's topics, as an operator would before the services start.
+//! Creates the scenario's topics and configures its groups, as an operator would before the services start.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// The delay before a failed admin request is retried.
 pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 
-/// Creates the topics, retrying while the cluster starts up.
+/// Creates the topics and configures the groups, retrying while the cluster starts up.
 pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
     let initial = plan.topics.iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
@@ -25,6 +25,10 @@ pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     let mut ready = EventId::ROOT;
     for chunk in split_into_requests(topics) {
         ready = create(&host, &admin, EventId::ROOT, &chunk, on_error).await;
+    }
+    for group in &plan.groups {
+        let (name, configs) = (Name::new(&group.name), settings(&group.config));
+        ready = retry(&host, on_error, || admin.configure_group(ready, name, &configs, REQUEST_TIMEOUT)).await;
     }
     state.setup_error.borrow_mut().take();
     state.topics_ready.set(Some(ready));
