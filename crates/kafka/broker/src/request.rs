@@ -12,6 +12,8 @@ pub struct Context {
     pub cause: EventId,
     /// The node that sent the request.
     pub peer: Name,
+    /// The id of the connection that carried the request.
+    pub connection: u32,
 }
 
 /// A response and the event that caused it.

@@ -21,6 +21,9 @@ pub trait Service: 'static {
 
     /// Called after a Fetch response was sent to a follower.
     fn on_follower_response_sent(&self, _follower: i32, _sent: EventId) {}
+
+    /// Called after a connection has ended.
+    fn on_connection_closed(&self, _connection: u32, _cause: EventId) {}
 }
 
 impl Service for Services {
@@ -34,6 +37,10 @@ impl Service for Services {
 
     fn on_follower_response_sent(&self, follower: i32, sent: EventId) {
         self.partitions.on_follower_response_sent(follower, sent);
+    }
+
+    fn on_connection_closed(&self, connection: u32, cause: EventId) {
+        self.share_partitions.on_connection_closed(connection, cause);
     }
 }
 
@@ -50,6 +57,11 @@ pub async fn run_server<S: Service>(service: Rc<S>, listener: Listener) {
 const MAX_NON_PRODUCE_REQUEST_BYTES: usize = 8 << 20;
 
 async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
+    handle_requests(&*service, &mut connection).await;
+    service.on_connection_closed(connection.id, connection.receiver.last_event());
+}
+
+async fn handle_requests(service: &impl Service, connection: &mut Connection) {
     while let Ok(frame) = connection.receiver.next().await {
         let carries_records = kafka::describe_request(&frame.bytes).api == Some(Api::Produce.key());
         if frame.bytes.len() > MAX_NON_PRODUCE_REQUEST_BYTES && !carries_records {
@@ -68,7 +80,7 @@ async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
         };
         let follower = follower(&request);
         let client_id = header.client_id.as_deref().unwrap_or_default();
-        let context = Context { version: header.api_version, cause: frame.cause, peer: connection.peer };
+        let context = Context { version: header.api_version, cause: frame.cause, peer: connection.peer, connection: connection.id };
         let (response, cause) = match service.handle(context, client_id, request).await {
             Handled::Respond(reply) => reply,
             Handled::NoResponse(wait) => {
