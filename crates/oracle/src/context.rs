@@ -4,7 +4,7 @@ use scenario::OracleId;
 use sorted::{Map, Set};
 use trace::Name;
 
-use crate::QueueContext;
+use crate::{QueueContext, ShareGroupSpec};
 
 /// The configuration and expectations of a run, taken from its plan.
 #[derive(Clone, Debug, Default)]
@@ -42,9 +42,17 @@ pub struct Context {
     pub queues: Option<QueueContext>,
     /// The nodes that are the user's own programs. Only their frames are known: neither their settings nor their polls.
     pub programs: Set<Name>,
+    /// The share groups of the scenario, by group id.
+    pub share_groups: Map<Name, ShareGroupSpec>,
 }
 
 impl Context {
+    /// Every client that is in a consumer group or a share group, with that group.
+    pub(crate) fn memberships(&self) -> impl Iterator<Item = (Name, Name)> {
+        let sharing = self.share_groups.iter().flat_map(|(group, spec)| spec.members.iter().map(|it| (*it, *group)));
+        self.clients.iter().filter_map(|(name, spec)| Some((*name, spec.group?))).chain(sharing)
+    }
+
     /// Whether a program is a member of this group, or is this consumer without a group. Such a reader is judged by its commits.
     pub(crate) fn is_program_reader(&self, reader: Name) -> bool {
         let group_of = |node: &Name| self.clients.get(node).and_then(|spec| spec.group);
@@ -68,6 +76,12 @@ impl Context {
         let requested = self.is_requested(OracleId::Redelivery.slug());
         let mut members = self.clients.values().filter(|spec| spec.group.is_some());
         members.any(|spec| spec.commits == Commits::BeforeProcessing || requested)
+            || (requested && !self.share_groups.is_empty())
+    }
+
+    /// Whether a producer's record has a null value.
+    pub(crate) fn is_tombstone(&self, producer: Name, sequence: u64) -> bool {
+        self.clients.get(&producer).and_then(|spec| spec.tombstones).is_some_and(|it| it.includes(sequence))
     }
 
     /// Whether retention may delete records of the topic during the run. True for topics that are not listed.
@@ -111,6 +125,8 @@ pub struct TopicSpec {
     pub retention: Option<Name>,
     /// The age below which no record is due for deletion, in nanoseconds; 0 where `retention.bytes` may be reached.
     pub retention_ns: u64,
+    /// The age below which compaction keeps a tombstone (`delete.retention.ms`), in nanoseconds.
+    pub delete_retention_ns: u64,
 }
 
 /// Whether a client writes or reads. A processor does both, and is described as a consumer with an `output`.
@@ -174,6 +190,12 @@ pub struct ClientSpec {
     pub read_committed: bool,
     /// The topic to which a processor writes an output record for each input record.
     pub output: Option<Name>,
+    /// Whether a consumer skips a record after its last failed attempt.
+    pub may_skip: bool,
+    /// Whether a consumer may fail on a record for ever without going on to the next.
+    pub may_block: bool,
+    /// The records of a producer that have a null value.
+    pub tombstones: Option<crate::Tombstones>,
 }
 
 impl ClientSpec {

@@ -12,6 +12,7 @@ use crate::kafka::final_read::PartitionRead;
 use crate::kafka::fold::World;
 use crate::kafka::is_metadata_frame;
 use crate::kafka::records::{Position, Records};
+use crate::kafka::share;
 use crate::queue::QueueJudge;
 use crate::traffic::{Traffic, is_observed};
 use crate::{Context, EndOfRun, Finding, LivenessExemption, OracleReport, Tally, registry};
@@ -156,7 +157,16 @@ impl Judge {
         };
         match traffic {
             Some(traffic) => subscribers[traffic as usize].iter().for_each(|index| observe(&mut slots[*index])),
-            None => slots.iter_mut().for_each(observe),
+            None => {
+                slots.iter_mut().for_each(observe);
+                if let Some(event) = &share::as_consumer_event(event) {
+                    let ctx = EventContext { event, range: EventRange::of(event), ..ctx };
+                    for slot in slots.iter_mut().filter(|slot| share::CONSUMER_ORACLES.contains(&slot.id)) {
+                        let mut findings = Findings { stats: &mut slot.stats, allow: &context.allow, out: findings };
+                        slot.oracle.observe(&ctx, &mut findings);
+                    }
+                }
+            }
         }
         self.world.apply(event, partition_index);
         self.tally.observe_range(range);
@@ -243,7 +253,13 @@ impl Judge {
     }
 
     fn stats(&self) -> impl Iterator<Item = &OracleStats> {
-        self.slots.iter().map(|slot| &slot.stats).chain(self.queues.iter().flat_map(QueueJudge::stats))
+        let is_unused = |slot: &OracleSlot| {
+            share::ORACLES.contains(&slot.id)
+                && slot.stats.facts == 0
+                && self.context.share_groups.is_empty()
+                && !self.context.named.contains(slot.id.slug())
+        };
+        self.slots.iter().filter(move |slot| !is_unused(slot)).map(|slot| &slot.stats).chain(self.queues.iter().flat_map(QueueJudge::stats))
     }
 }
 
@@ -327,7 +343,7 @@ mod tests {
         let judge = Judge::new(Context::default(), &SLUGS);
         assert_eq!(
             judge.report().len(),
-            SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - 2,
+            SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - share::ORACLES.len() - 2,
             "no client is in a group or works in transactions, no topic is cleaned, and there are no controllers"
         );
         assert!(judge.report().iter().all(|report| report.vacuous && report.facts == 0));

@@ -2,6 +2,7 @@
 //!
 //! Oracles read events only and never change behaviour, so one [`Judge`] works online, on a stored trace, and on real sockets.
 
+mod abandonments;
 mod compat;
 mod context;
 mod faults;
@@ -20,9 +21,10 @@ pub use compat::{ClientFacts, Excuse, TopicFacts};
 pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec, program_nodes};
 pub use finding::{EndOfRun, Finding, FreshRead, LivenessExemption, OracleReport, ScannedBatch, ScannedReplica};
 pub use judge::Judge;
-pub use kafka::accounting::AbortReason;
+pub use kafka::accounting::{AbortReason, Tombstones};
 pub use kafka::fates::{Fate, FateCause, FateRow};
 pub use kafka::group_tally::GroupRow;
+pub use kafka::share::ShareGroupSpec;
 pub use kafka::tally::{ClientRow, PartitionRow, ProgramRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
 pub use latency::Latency;
 pub use queue::{

@@ -4,7 +4,7 @@ use scenario::OracleId;
 
 use crate::Context;
 use crate::judge::Oracle;
-use crate::kafka::{history, invariant};
+use crate::kafka::{history, invariant, share};
 
 /// The slug of each of Kafka's oracles, in the order of reports.
 pub const SLUGS: [&str; OracleId::ALL.len()] = {
@@ -95,6 +95,9 @@ pub(crate) fn create(id: OracleId) -> Box<dyn Oracle> {
         OracleId::Liveness => Box::<invariant::liveness::Liveness>::default(),
         OracleId::ClientContract => Box::<invariant::client_contract::ClientContract>::default(),
         OracleId::Quorum => Box::<invariant::quorum::Quorum>::default(),
+        OracleId::OneHolder => Box::<share::one_holder::OneHolder>::default(),
+        OracleId::ShareWindow => Box::<share::window::ShareWindow>::default(),
+        OracleId::Delivery => Box::<share::delivery::Delivery>::default(),
         OracleId::LostWrite => Box::<history::lost_write::LostWrite>::default(),
         OracleId::Duplicate => Box::<history::duplicate::Duplicate>::default(),
         OracleId::InconsistentOffsets => Box::<history::inconsistent_offsets::InconsistentOffsets>::default(),
@@ -105,6 +108,7 @@ pub(crate) fn create(id: OracleId) -> Box<dyn Oracle> {
         OracleId::Unseen => Box::<history::unseen::Unseen>::default(),
         OracleId::Redelivery => Box::<history::redelivery::Redelivery>::default(),
         OracleId::Unprocessed => Box::<history::unprocessed::Unprocessed>::default(),
+        OracleId::Skipped => Box::<history::skipped::Skipped>::default(),
         OracleId::NeverRead => Box::<history::never_read::NeverRead>::default(),
         OracleId::OutOfOrder => Box::<history::out_of_order::OutOfOrder>::default(),
     }
@@ -123,7 +127,11 @@ pub(crate) fn applies(id: OracleId, context: &Context) -> bool {
             user_topics.any(|(_, topic)| topic.compacted || topic.expires)
         }
         OracleId::Ensemble | OracleId::ControlFencing => !context.kraft,
+        // A program may use a share group that no scenario declares. The judge omits their reports if none does.
+        OracleId::OneHolder | OracleId::ShareWindow | OracleId::Delivery => true,
+        OracleId::Unprocessed | OracleId::NeverRead if !context.share_groups.is_empty() => true,
         OracleId::Quorum => context.kraft,
+        OracleId::Skipped => context.clients.values().any(|spec| spec.may_skip),
         OracleId::Redelivery => context.forbids_redelivery(),
         OracleId::ExactlyOnce => context.clients.values().any(|spec| spec.output.is_some()),
         OracleId::TransactionAtomicity

@@ -3,7 +3,7 @@
 /// An oracle, or a check of the client history.
 #[derive(Debug)]
 pub struct Oracle {
-    /// `O1` to `O22` for Kafka and `Q0` to `Q5` for queues; empty for checks of the client history.
+    /// `O1` to `O25` for Kafka and `Q0` to `Q5` for queues; empty for checks of the client history.
     pub number: &'static str,
     /// The stable name in scenarios and reports.
     pub slug: &'static str,
@@ -71,6 +71,9 @@ declare_oracles! {
     ("O20", "liveness", "Within a deadline after healing, partitions have leaders, every live replica is in the ISR, and every request gets a response.") => Liveness,
     ("O21", "client-contract", "A consumer's position moves only by delivery, seek or a declared reset.") => ClientContract,
     ("O22", "quorum", "KRaft's metadata log has one leader per epoch, which has all committed records and elects no fenced broker; every replica commits the same records.") => Quorum,
+    ("O23", "one-holder", "A share group gives a record to one member at a time, and never again after it has stored that the record is finished.") => OneHolder,
+    ("O24", "share-window", "A share group's start offset never goes back or passes an unfinished record, and its records in flight stay within the limit.") => ShareWindow,
+    ("O25", "delivery", "A share group counts a record's deliveries as far as it has stored them, and gives the record up exactly at the delivery limit.") => Delivery,
     ("", "lost-write", "A record that was acked or read is never missing from later reads.") => LostWrite,
     ("", "duplicate", "A record is stored at only one offset.") => Duplicate,
     ("", "inconsistent-offsets", "All readers see the same record at an offset.") => InconsistentOffsets,

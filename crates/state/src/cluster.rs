@@ -6,7 +6,8 @@ use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, StopR
 
 use crate::event_kinds::kafka_events;
 use crate::kafka::{
-    ClientState, ConsumerGroup, MemberState, PartitionState, QuorumMember, SessionState, Transaction, ZxidFilter,
+    ClientState, ConsumerGroup, MemberState, PartitionState, QuorumMember, SessionState, ShareGroup, Transaction,
+    ZxidFilter,
 };
 use crate::queue::QueueCluster;
 use crate::table::{Hints, Table};
@@ -73,6 +74,8 @@ pub struct ClusterState {
     pub(crate) hints: Hints,
     /// Consumer groups by group id.
     pub groups: Map<Name, ConsumerGroup>,
+    /// The records of share groups by group id. Their members are in `groups`.
+    pub share_groups: Map<Name, ShareGroup>,
     /// The last transaction of every `transactional.id`.
     pub transactions: Map<Name, Transaction>,
     /// The queues, routes and Raft groups of a queue broker.

@@ -40,6 +40,7 @@ pub use kafka::{
     LISTED_WHEN_TRUNCATED, MAX_LISTED, MemberState, Membership, PartitionState, QuorumMember, ReplicaRole,
     ReplicaState, Roles, SessionState, Transaction, is_internal, partition_for,
 };
+pub use kafka::{ShareGroup, SharePartition, gives_up};
 pub use key_frames::KeyFrames;
 pub use obstacle::Obstacle;
 pub use program::{describe_program_warning, program_warning_help};

@@ -27,6 +27,8 @@ pub fn is_drawn(kind: &EventKind) -> bool {
         EventKind::SessionView { .. }
             | EventKind::RecordPolled { .. }
             | EventKind::RecordProcessed { .. }
+            | EventKind::ShareRecordReceived { .. }
+            | EventKind::ShareRecordProcessed { .. }
             | EventKind::RaftApplied { .. }
     )
 }

@@ -1,7 +1,8 @@
 //! Computes consumer lag as `lag()` in a scenario's conditions does.
 //!
 //! The lag is the number of records below the high watermark that a group has not committed, or that a consumer without a
-//! group has not processed. Transaction markers do not count, nor do aborted records with `read_committed`.
+//! group has not processed, or that a share group has not finished.
+//! Transaction markers do not count, nor do aborted records with `read_committed`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,8 +39,11 @@ impl Lag {
         for (plan, consumer) in plan.into_iter().flat_map(|plan| plan.consumers.iter().map(move |it| (plan, it))) {
             let is_program = plan.program(&consumer.name).is_some();
             // A program's level is unknown, so aborted records are not held against it.
-            let reads_committed =
-                is_program || consumer.config.text("isolation.level").as_deref() == Some("read_committed");
+            let level = match plan.share_group(&consumer.name) {
+                Some(group) => plan.group_config(group).text("share.isolation.level"),
+                None => consumer.config.text("isolation.level"),
+            };
+            let reads_committed = is_program || level.as_deref() == Some("read_committed");
             let group = consumer.group.as_deref().map(Name::new);
             let spec = ReaderSpec { group, topics: BTreeSet::new(), is_program, reads_committed };
             let nodes = plan.group(&consumer.name).unwrap_or_default();
@@ -111,11 +115,13 @@ impl Lag {
 
     fn count(&self, state: &ClusterState, reader: Name, group: Option<Name>, partition: Partition) -> Option<i64> {
         let spec = self.readers.get(&reader).or_else(|| self.readers.get(&group?));
-        let from = match group {
-            Some(group) => {
+        let share = group.and_then(|group| state.share_groups.get(&group)?.partitions.get(&partition));
+        let from = match (group, share) {
+            (_, Some(share)) => share.next_offset,
+            (Some(group), None) => {
                 state.groups.get(&group).and_then(|it| it.committed.get(&partition)).map_or(0, |it| it.offset)
             }
-            None => {
+            (None, None) => {
                 let own = state.clients.get(&reader).and_then(|client| client.partitions.get(&partition));
                 let processed = own.filter(|it| it.position.is_some()).map(|it| it.processed_to);
                 processed.or(spec.filter(|spec| !spec.is_program).map(|_| 0))?
@@ -131,6 +137,7 @@ impl Lag {
             ranges.filter(|(_, (_, marker))| *marker <= state.last)
         });
         let skipped = overlapping.map(|(first, (end, _))| to.min(*end).saturating_sub(from.max(*first)).max(0));
-        Some(skipped.fold(to.saturating_sub(from), i64::saturating_sub).max(0))
+        let unfinished = share.map_or(to.saturating_sub(from), |share| (share.ready(to) + share.unacked()) as i64);
+        Some(skipped.fold(unfinished, i64::saturating_sub).max(0))
     }
 }

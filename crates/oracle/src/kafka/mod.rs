@@ -3,6 +3,7 @@
 
 pub(crate) mod accounting;
 mod deletions;
+pub(crate) mod failures;
 pub(crate) mod fates;
 pub(crate) mod final_read;
 pub(crate) mod fold;
@@ -13,6 +14,7 @@ mod lineage;
 mod moves;
 pub(crate) mod programs;
 pub(crate) mod records;
+pub(crate) mod share;
 pub(crate) mod tally;
 #[cfg(test)]
 pub(crate) mod testing;

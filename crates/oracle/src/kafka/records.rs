@@ -3,11 +3,13 @@
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase};
 
 use crate::kafka::accounting::Disposition;
+use crate::kafka::failures::Failures;
 use crate::kafka::final_read::ReadStats;
 use crate::kafka::fold::{TransactionStatus, World};
 use crate::kafka::lineage::Lineage;
 use crate::kafka::moves::{MoveReason, ReaderHistory, Skip};
 use crate::kafka::programs::ProgramReads;
+use crate::kafka::share::ShareLedger;
 use crate::readers::{Overflow, ReadState, ReaderBits, bit};
 use crate::sparse::{HintedTable, Sparse, Table};
 use crate::{Context, EndOfRun};
@@ -194,7 +196,9 @@ pub(crate) struct Records {
     /// One entry for each client of the scenario.
     guarantees: Table<Name, Guarantees>,
     pub lineage: Lineage,
+    pub failures: Failures,
     pub programs: ProgramReads,
+    pub shares: ShareLedger,
     /// One per final read, filled at the end of the run.
     pub read_stats: Vec<ReadStats>,
 }
@@ -238,13 +242,12 @@ pub(crate) struct Delivery {
 
 impl Records {
     pub fn new(context: &Context) -> Records {
-        let grouped = context.clients.iter().filter_map(|(name, spec)| Some((*name, spec.group?)));
         let guarantees = context.clients.iter().map(|(name, spec)| {
             let (unique, ordered) = (context.forbids_duplicates(*name), context.forbids_reordering(*name));
             (*name, Guarantees { unique, ordered, replicated: spec.acks == -1 })
         });
         Records {
-            groups: grouped.collect(),
+            groups: context.memberships().collect(),
             guarantees: guarantees.collect(),
             lineage: Lineage::new(context),
             programs: ProgramReads::new(context),
@@ -284,6 +287,12 @@ impl Records {
         let all = if self.is_verifying() { &self.positions_at_verify } else { &*self.positions };
         let positions = reader_consumers.filter_map(|(name, _)| all.get(&(*name, partition)));
         positions.filter(|position| Some(position.event) > since).map(|position| position.next).max()
+    }
+
+    /// The highest log start offset of any replica of the partition.
+    pub fn log_start(&self, partition: Partition) -> i64 {
+        let index = self.partitions.get_index_of(&partition);
+        index.and_then(|index| self.log_starts.get(&(index as u32))).copied().unwrap_or(0)
     }
 
     /// The group that a consumer belongs to.
@@ -352,6 +361,7 @@ impl Records {
     #[inline]
     pub fn on_sent(&mut self, event: &Event, partition: u32, sequence: u64, key: u32) {
         self.lineage.on_sent(event, sequence);
+        self.failures.abandonments.on_sent(event, |(reader, _)| (reader, (event.node, sequence)));
         let sender = self.senders.slot(event.node, Sender::default);
         let record = sender.records.slot(sequence);
         if record.outcome == Outcome::Unsent {
@@ -408,6 +418,10 @@ impl Records {
 
     /// Applies an event that has no dedicated handler.
     pub fn observe(&mut self, event: &Event) {
+        self.shares.observe(event);
+        if !self.is_verifying() {
+            self.failures.observe(event, self.group_of(event.node).unwrap_or(event.node));
+        }
         match &event.kind {
             EventKind::RecordFailed { sequence, .. } => self.on_send_failed(event, *sequence, Outcome::Failed),
             EventKind::RecordUnknown { sequence, .. } => self.on_send_failed(event, *sequence, Outcome::Unknown),

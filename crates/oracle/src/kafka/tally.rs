@@ -8,6 +8,7 @@ use trace::{Event, EventKind, EventRange, Name, Partition};
 use crate::kafka::accounting::{AbortReason, Accounting, Disposition};
 use crate::kafka::group_tally::{GroupRow, GroupTally};
 use crate::kafka::records::{Outcome, Records};
+use crate::kafka::share;
 use crate::latency::Latency;
 use crate::queue::QueueTally;
 use crate::sparse::{HintedTable, Table, recent_entry};
@@ -302,6 +303,9 @@ impl Tally {
     }
 
     fn observe_rare(&mut self, event: &Event) {
+        if let Some(translated) = share::as_consumer_event(event) {
+            self.observe_other(EventRange::of(&translated));
+        }
         self.groups.observe(event);
         self.records.observe(event);
         self.accounting.observe(event);

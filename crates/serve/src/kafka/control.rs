@@ -6,7 +6,7 @@ use scenario::OracleId;
 use crate::Node;
 
 /// The oracles that need no client events. Clients are other programs, which record none.
-const ORACLES: [OracleId; 12] = [
+const ORACLES: [OracleId; 15] = [
     OracleId::CommittedDurability,
     OracleId::LogMatching,
     OracleId::LogShape,
@@ -19,6 +19,9 @@ const ORACLES: [OracleId; 12] = [
     OracleId::Idempotence,
     OracleId::Recovery,
     OracleId::ListOffsets,
+    OracleId::OneHolder,
+    OracleId::ShareWindow,
+    OracleId::Delivery,
 ];
 
 /// Creates the judge for a cluster of these nodes.

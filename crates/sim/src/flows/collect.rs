@@ -116,7 +116,9 @@ impl Sources<'_> {
 
     /// A record is done once the groups of all workers have committed a higher offset.
     fn commit_of(&self, partition: Partition, offset: i64, workers: &[&Consumer]) -> Progress {
-        let groups: Option<Vec<&String>> = workers.iter().map(|worker| worker.group.as_ref()).collect();
+        // A share group commits no offsets.
+        let is_committing = |group: &&String| !self.plan.is_share_group(group);
+        let groups: Option<Vec<&String>> = workers.iter().map(|it| it.group.as_ref().filter(is_committing)).collect();
         let Some(groups) = groups.filter(|groups| !groups.is_empty()) else { return Progress::Unknown };
         let Some(history) = self.history.partitions.get(&partition) else { return Progress::Pending };
         let commit = |group: &String| {

@@ -1,11 +1,11 @@
 //! Derives the oracles' context from a plan: the guarantees that its topics and clients are configured for.
 
 use oracle::{ClientKind, ClientSpec, Commits, Context, TopicSpec};
-use scenario::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, TRANSACTIONS_TOPIC, Topic};
+use scenario::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, Reaction, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::Name;
 
-use super::{retention, services};
+use super::{retention, services, shares};
 
 pub(super) fn context(plan: &Plan) -> Context {
     let topic_entry = |topic: &Topic| {
@@ -22,6 +22,7 @@ pub(super) fn context(plan: &Plan) -> Context {
             expires: versions.iter().any(|it| retention::expires(plan, it)),
             retention: versions.iter().rev().find_map(|it| retention::setting(plan, it)),
             retention_ns: versions.iter().map(|it| retention::min_age(plan, it)).min().unwrap_or(0),
+            delete_retention_ns: configs.iter().map(|it| it.duration("delete.retention.ms").nanos()).min().unwrap_or(0),
         };
         (Name::new(&topic.name), spec)
     };
@@ -33,12 +34,13 @@ pub(super) fn context(plan: &Plan) -> Context {
             ..producer_spec(&producer.config)
         };
         for node in plan.group(&producer.name).unwrap_or_default() {
-            clients.insert(Name::new(&node), spec.clone());
+            let tombstones = services::tombstones(plan, &producer.name, Name::new(&node));
+            clients.insert(Name::new(&node), ClientSpec { tombstones, ..spec.clone() });
         }
     }
     for consumer in &plan.consumers {
         for node in plan.group(&consumer.name).unwrap_or_default() {
-            let topics = consumer.topics.iter().map(|topic| Name::new(topic)).collect();
+            let topics = crate::failing::sources(plan, consumer);
             let group = consumer.group.as_deref().map(Name::new);
             let commits = match consumer.commit {
                 Commit::None => Commits::Never,
@@ -47,6 +49,10 @@ pub(super) fn context(plan: &Plan) -> Context {
                 Commit::Auto => Commits::Automatically,
             };
             let output = consumer.output.as_ref();
+            let policy = plan.failure_policies.get(&consumer.name);
+            let reaction = policy.map(|policy| &policy.on_failure);
+            let copier = policy.and_then(|policy| policy.destinations().next()).map(|_| services::copier_config());
+            let writer = output.map(|output| &output.config).or(copier.as_ref());
             let spec = ClientSpec {
                 kind: ClientKind::Consumer,
                 read_committed: consumer.config.text("isolation.level").as_deref() == Some("read_committed"),
@@ -58,7 +64,10 @@ pub(super) fn context(plan: &Plan) -> Context {
                 commits,
                 revocation_commit_ns: revocation_commit_ns(consumer),
                 max_poll_interval_ns: consumer.config.duration("max.poll.interval.ms").nanos(),
-                ..output.map_or_else(ClientSpec::default, |output| producer_spec(&output.config))
+                may_skip: reaction == Some(&Reaction::Skip),
+                may_block: matches!(reaction, Some(Reaction::Crash | Reaction::Retry))
+                    && plan.share_group(&consumer.name).is_none(),
+                ..writer.map_or_else(ClientSpec::default, producer_spec)
             };
             clients.insert(Name::new(&node), spec);
         }
@@ -109,6 +118,7 @@ pub(super) fn context(plan: &Plan) -> Context {
             .entry(Name::new(name))
             .or_insert(TopicSpec { partitions: if is_needed { spec.partitions } else { 0 }, ..spec });
     }
+    shares::add_to_context(plan, &mut context);
     context.programs = programs;
     context.bounds.settle_ns = plan.phases.settle.nanos();
     if let Core::Nodes(names) = &plan.core {

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use sorted::Map;
 use state::ClusterState;
-use trace::{Event, EventId, EventKind, Name, QuorumRole, ZabRole};
+use trace::{Event, EventId, EventKind, Name, QuorumRole, ShareOutcome, ZabRole};
 
 use crate::queue::marks::QueueMarks;
 
@@ -51,6 +51,13 @@ impl Marks {
             EventKind::SessionEnded { expired: true, .. } | EventKind::BrokerFenced { .. } => Some("session-expired"),
             EventKind::RecordFailed { .. } | EventKind::RecordUnknown { .. } => Some("send-failed"),
             EventKind::Deduplicated { .. } => Some("retried"),
+            EventKind::ShareRecordReceived { delivery_count: 2.., .. } => Some("redelivered"),
+            EventKind::ShareRecordsSettled { outcome, .. } => {
+                if *outcome == ShareOutcome::LockExpired {
+                    self.reach("lock-expired", event.id);
+                }
+                state::gives_up(&event.kind).then_some("delivery-limit")
+            }
             EventKind::Mark { mark } => Some(mark.as_str()),
             EventKind::LogLoaded { clean: false, log_end, .. } if *log_end > 0 => Some("recovered-unclean"),
             trace::queue_events!() => self.queues.observe(event, before),

@@ -87,6 +87,8 @@ impl View<'_> {
             self.plan.program(&reader.name).is_some()
                 || reader.config.text("isolation.level").as_deref() == Some("read_committed")
         });
+        // Kafka's tools count every offset, so the marker behind a transaction's last record remains as a lag of 1.
+        let counts_all = self.plan.options_of(&reader.name).commit_offset == scenario::CommitOffset::LastRecord;
         let mut lag = 0;
         for (partition, state) in &self.state.partitions {
             if topics.contains(partition.topic.as_str()) {
@@ -94,7 +96,7 @@ impl View<'_> {
                 if from < to {
                     let skipped = &self.history.skipped_offsets;
                     let skipped =
-                        if skipped.is_empty() { 0 } else { skipped.count_in(partition, (from, to), *reads_committed) };
+                        if counts_all || skipped.is_empty() { 0 } else { skipped.count_in(partition, (from, to), *reads_committed) };
                     lag += (to - from - skipped).max(0);
                 }
             }
@@ -112,6 +114,9 @@ impl View<'_> {
             let group = self.group(name);
             let committed = |partition: &Partition| group?.committed.get(partition).map(|it| it.offset);
             return self.lag_from(member, &topics, |partition| committed(partition).unwrap_or(0));
+        }
+        if let Some(group) = self.plan.share_group(name) {
+            return self.share_value("lag", group);
         }
         // The position of a program is known only by the commits of its group.
         let consumer = self.plan.consumers.iter().find(|it| it.name == name && self.plan.program(name).is_none())?;
@@ -163,6 +168,10 @@ impl Metrics for View<'_> {
             "hw" => of_partition(|state| Some(state.leading_replica()?.high_watermark)),
             "leo" => of_partition(|state| Some(state.leading_replica()?.log_end)),
             "cleaned" => of_partition(|state| Some(state.leading_replica()?.cleaned)),
+            "lag" if matches!(target, Target::Name(name) if self.plan.is_share_group(name)) => {
+                of_name(&|name| self.share_value("lag", name))
+            }
+            "ready" | "unacked" | "redelivered" => of_name(&|name| self.share_value(function.name, name)),
             "lag" => of_name(&|name| self.lag(name)),
             // A group that no member has joined yet has 0 generations and 0 members.
             "generations" => of_name(&|name| Some(self.group(name).map_or(0, |group| group.generations as i64))),

@@ -8,9 +8,11 @@ mod metrics;
 mod nodes;
 pub(crate) mod observer;
 pub(crate) mod obstacle;
+pub(crate) mod open_transactions;
 mod retention;
 mod scan;
 mod services;
+mod shares;
 pub(crate) mod skipped_offsets;
 mod title;
 

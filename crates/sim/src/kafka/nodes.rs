@@ -113,6 +113,9 @@ fn broker_config(plan: &Plan, id: u32) -> BrokerConfig {
     if let Some(topic) = plan.topics.iter().find(|topic| topic.name == scenario::TRANSACTIONS_TOPIC) {
         settings.insert("transaction.state.log.num.partitions".into(), topic.partitions.to_string());
     }
+    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == scenario::SHARE_STATE_TOPIC) {
+        settings.insert("share.coordinator.state.topic.num.partitions".into(), topic.partitions.to_string());
+    }
     BrokerConfig {
         id: id as i32,
         rack: plan.cluster.rack(id).map(str::to_owned),

@@ -6,9 +6,10 @@ use trace::Partition;
 use crate::view::View;
 
 /// The brokers' internal topics, each with the setting for its replication factor.
-const INTERNAL_TOPICS: [(&str, &str); 2] = [
+const INTERNAL_TOPICS: [(&str, &str); 3] = [
     (scenario::OFFSETS_TOPIC, "offsets.topic.replication.factor"),
     ("__transaction_state", "transaction.state.log.replication.factor"),
+    ("__share_group_state", "share.coordinator.state.topic.replication.factor"),
 ];
 
 /// Appends the replication factor setting if the obstacle is an internal topic that needs more brokers than there are.

@@ -74,7 +74,8 @@ impl Meter {
             EventKind::RecordFailed { sequence, .. } | EventKind::RecordUnknown { sequence, .. } => {
                 self.on_outcome((node, sequence), false, at);
             }
-            EventKind::RecordProcessed { partition, producer, sequence, .. } => {
+            EventKind::RecordProcessed { partition, producer, sequence, .. }
+            | EventKind::ShareRecordProcessed { partition, producer, sequence, succeeded: true, .. } => {
                 let reader = self.groups.get(&node).copied().unwrap_or(node);
                 self.on_processed((partition.topic, reader), (producer, sequence), at);
             }

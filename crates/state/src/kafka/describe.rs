@@ -243,6 +243,15 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::RecordProcessed { partition, offset, sequence, producer, .. } => {
             format!("processed {partition}:{offset} (record {sequence} of {producer})")
         }
+        K::ProcessingFailed { partition, offset, sequence, producer, attempt } => {
+            format!("failed on {partition}:{offset} (record {sequence} of {producer}), attempt {attempt}")
+        }
+        K::RecordAbandoned { partition, offset, action: trace::Abandonment::Skipped, .. } => {
+            format!("gives up on {partition}:{offset}, and skips it")
+        }
+        K::RecordAbandoned { partition, offset, to, .. } => {
+            format!("gives up on {partition}:{offset}, which it has copied to {to}")
+        }
         K::PositionReset { partition, from, to, reason } => format!("{partition} position {from} -> {to} ({reason})"),
         K::TransactionBegan { id } => format!("begins a transaction as {id}"),
         K::TransactionEnded { id, committed } => {
@@ -256,21 +265,71 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             with_error(&format!("cannot read {partition} at offset {offset}"), *reason)
         }
 
-        K::GroupTypeChanged { .. }
-        | K::TargetAssigned { .. }
-        | K::MemberReconciled { .. }
-        | K::SharePartitionLoaded { .. }
-        | K::ShareRecordsAcquired { .. }
-        | K::ShareRecordsSettled { .. }
-        | K::ShareLocksRenewed { .. }
-        | K::ShareStateStored { .. }
-        | K::ShareRecordReceived { .. }
-        | K::ShareRecordProcessed { .. }
-        | K::ShareAcknowledged { .. }
-        | K::ProcessingFailed { .. }
-        | K::RecordAbandoned { .. } => format!("{kind:?}"),
+        K::SharePartitionLoaded { group, partition, start_offset, leader_epoch } => {
+            format!("{partition} loads share group {group} at start offset {start_offset} in epoch {leader_epoch}")
+        }
+        K::ShareRecordsAcquired { group, partition, first, last, client, delivery_count, .. } => {
+            format!("{client} of {group} acquires {partition} offsets {first} to {last} (delivery {delivery_count})")
+        }
+        K::ShareRecordsSettled { group, partition, first, last, outcome, is_finished, .. } => {
+            let outcome = match outcome {
+                trace::ShareOutcome::Accepted => "are accepted",
+                trace::ShareOutcome::Released => "are released",
+                trace::ShareOutcome::Rejected => "are rejected",
+                trace::ShareOutcome::LockExpired => "lose their lock by a timeout",
+                trace::ShareOutcome::SessionClosed => "are released with their session",
+                trace::ShareOutcome::Gap => "have nothing to deliver",
+            };
+            let state = if *is_finished { "finished" } else { "available again" };
+            format!("{group}: {partition} offsets {first} to {last} {outcome} ({state})")
+        }
+        K::ShareLocksRenewed { group, partition, first, last, member } => {
+            format!("{member} of {group} renews its locks on {partition} offsets {first} to {last}")
+        }
+        K::GroupTypeChanged { group, group_type } => {
+            let group_type = match group_type {
+                trace::GroupType::Classic => "classic",
+                trace::GroupType::Consumer => "consumer",
+                trace::GroupType::Share => "share",
+            };
+            format!("group {group} is a {group_type} group")
+        }
+        K::TargetAssigned { group, member, epoch, partitions: all } => {
+            format!("the target of {member} in epoch {epoch} of group {group} is {}", format_partitions(all))
+        }
+        K::MemberReconciled { group, member, epoch, assigned, revoking } => {
+            let revoking =
+                if revoking.is_empty() { String::new() } else { format!(", and must revoke {}", format_partitions(revoking)) };
+            format!("{member} of group {group} has {} in epoch {epoch}{revoking}", format_partitions(assigned))
+        }
+        K::ShareStateStored { group, partition, start_offset, state_epoch } => {
+            format!("group {group}: stores the state of {partition}, start offset {start_offset}, epoch {state_epoch}")
+        }
+        K::ShareRecordReceived { partition, offset, sequence, producer, delivery_count, .. } => {
+            format!("polled {partition}:{offset} (record {sequence} of {producer}), delivery {delivery_count}")
+        }
+        K::ShareRecordProcessed { partition, offset, sequence, producer, succeeded, .. } => {
+            let verb = if *succeeded { "processed" } else { "failed on" };
+            format!("{verb} {partition}:{offset} (record {sequence} of {producer})")
+        }
+        K::ShareAcknowledged { partition, first, last, outcome, error, .. } => {
+            let text = format!("acknowledged {partition}:{first}..{last} as {}", outcome_label(*outcome));
+            if error.as_str().is_empty() { text } else { format!("{text}, which failed with {error}") }
+        }
 
         non_kafka_events!() => unreachable!("not a Kafka event: {kind:?}"),
+    }
+}
+
+fn outcome_label(outcome: trace::ShareOutcome) -> &'static str {
+    use trace::ShareOutcome as O;
+    match outcome {
+        O::Accepted => "accepted",
+        O::Released => "released",
+        O::Rejected => "rejected",
+        O::LockExpired => "released because the lock expired",
+        O::SessionClosed => "released because the share session closed",
+        O::Gap => "passed over as a gap",
     }
 }
 

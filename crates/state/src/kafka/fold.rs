@@ -13,6 +13,7 @@ impl ClusterState {
         if zxid_of(&event.kind).is_some_and(|zxid| !self.zxid_filter.accept(zxid, event.node)) {
             return;
         }
+        self.apply_share(event);
         match &event.kind {
             EventKind::TransactionStored { .. } => transactions::apply(&mut self.transactions, event),
             kind if kind.is_coordinator_event() => groups::apply(&mut self.groups, event),

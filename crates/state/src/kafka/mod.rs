@@ -18,6 +18,7 @@ mod obstacle;
 mod partition;
 mod replica;
 mod selectors;
+mod shares;
 mod transactions;
 
 pub use batches::Batches;
@@ -28,6 +29,7 @@ pub use metadata::{MemberState, QuorumMember, SessionState};
 pub use partition::PartitionState;
 pub use replica::{BatchState, ReplicaRole, ReplicaState};
 pub use selectors::Roles;
+pub use shares::{ShareGroup, SharePartition, gives_up};
 pub use transactions::{Transaction, partition_for};
 
 pub(crate) use causality::is_transport;

@@ -54,6 +54,11 @@ impl ClusterView for Roles<'_> {
         Some(self.state.groups.get(&Name::new(group))?.coordinator.to_string())
     }
 
+    fn share_coordinator(&self, group: &str, topic: &str, partition: u32) -> Option<String> {
+        let partition = Partition::new(topic, i32::try_from(partition).ok()?);
+        Some(self.state.share_groups.get(&Name::new(group))?.partitions.get(&partition)?.coordinator?.to_string())
+    }
+
     fn transaction_coordinator(&self, transactional_id: &str) -> Option<String> {
         self.state.transaction_coordinator(transactional_id).map(|name| name.to_string())
     }

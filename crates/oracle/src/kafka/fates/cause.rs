@@ -7,6 +7,7 @@ use super::{Fate, FateRow, Reason, RecordCount};
 use crate::Commits;
 use crate::judge::FinalContext;
 use crate::kafka::moves::MoveReason;
+use crate::kafka::share;
 
 /// The common cause of a fate for some of a topic's records.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -40,7 +41,11 @@ pub(super) fn causes(
     by_reason: &Map<(Fate, Reason), RecordCount>,
 ) -> Vec<FateCause> {
     let explained = by_reason.iter().filter_map(|((fate, why), record_count)| {
-        let (text, detail) = CauseFormatter::new(ctx, row).explain(*fate, *why, record_count.at)?;
+        let share_group = ctx.context.share_groups.get(&row.reader).filter(|_| *why != Reason::StoredTwice);
+        let (text, detail) = match share_group.and_then(|spec| share::fates::explain(row.reader, spec, *fate)) {
+            Some(text) => (text, String::new()),
+            None => CauseFormatter::new(ctx, row).explain(*fate, *why, record_count.at)?,
+        };
         let (count, first, event) =
             (record_count.count, record_count.first.sent, (record_count.event, record_count.at));
         Some(FateCause { fate: *fate, count, why: text, detail, first, event })
@@ -79,9 +84,15 @@ impl CauseFormatter {
         let time_suffix = format!(" (at {seconds:.1} s)");
         let without_detail = |text: String| Some((text, String::new()));
         match (fate, reason) {
+            (_, Reason::Abandoned(to)) => without_detail(crate::abandonments::explain(fate, reader, to)?),
+            (_, Reason::Stuck) => without_detail(format!("{reader} cannot get past a record on which it fails")),
+            (_, Reason::Tombstone) => {
+                without_detail(format!("compaction removed these tombstones before {reader} read them"))
+            }
+            (Fate::SkippedAfterFailure, _) => None,
             (Fate::DeadLettered | Fate::Dropped | Fate::AckedOnly | Fate::ProcessedAndDeadLettered, _) => None,
             (Fate::Committed | Fate::Uncommitted | Fate::Acknowledged | Fate::Unchecked, _) => None,
-            (Fate::Processed | Fate::TopicDeleted | Fate::Lost, _) => None,
+            (Fate::Processed | Fate::TopicDeleted | Fate::Lost | Fate::Rejected | Fate::GivenUp, _) => None,
             (Fate::ProcessedAgain, Reason::StoredTwice) => {
                 without_detail("a retry had stored them twice, since enable.idempotence=false".to_owned())
             }

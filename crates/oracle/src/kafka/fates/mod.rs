@@ -13,8 +13,10 @@ pub use cause::FateCause;
 
 use crate::judge::FinalContext;
 use crate::kafka::accounting::Disposition;
+use crate::kafka::invariant::liveness::stuck::stuck_partitions;
 use crate::kafka::moves::MoveReason;
 use crate::kafka::records::{Outcome, Record};
+use crate::kafka::share;
 use crate::sparse::{Table, recent_entry};
 use offsets::Offsets;
 
@@ -34,6 +36,8 @@ pub enum Fate {
     Superseded,
     /// An offset reset skipped the record.
     Skipped,
+    /// The reader failed on the record, and went on without keeping a copy.
+    SkippedAfterFailure,
     /// The reader started at a later offset.
     SentBeforeStart,
     /// The group committed past the record without processing it.
@@ -42,7 +46,8 @@ pub enum Fate {
     TopicDeleted,
     /// The record should be in the log, but is not.
     Lost,
-    /// The message left its queue for the dead-letter exchange, and is not lost there.
+    /// A consumer copied the record to a dead-letter topic or queue. Or the message left its queue for the dead-letter
+    /// exchange, and is not lost there.
     DeadLettered,
     /// A rule that the scenario set dropped the message, or deleted its queue.
     Dropped,
@@ -58,6 +63,10 @@ pub enum Fate {
     Acknowledged,
     /// The outcome is unknown, as in a queue that only a program declares.
     Unchecked,
+    /// A member of a share group rejected the record.
+    Rejected,
+    /// A share group gave the record up at its delivery limit.
+    GivenUp,
 }
 
 impl Fate {
@@ -70,6 +79,7 @@ impl Fate {
             Fate::DeletedUnread => "deleted unread",
             Fate::Superseded => "replaced by a newer value of their key",
             Fate::Skipped => "skipped",
+            Fate::SkippedAfterFailure => "skipped after failing",
             Fate::SentBeforeStart => "never read",
             Fate::CommittedOnly => "committed and never processed",
             Fate::TopicDeleted => "deleted with their topic",
@@ -82,6 +92,8 @@ impl Fate {
             Fate::Uncommitted => "fetched and not committed",
             Fate::Acknowledged => "acknowledged",
             Fate::Unchecked => "not checked",
+            Fate::Rejected => "rejected",
+            Fate::GivenUp => "given up",
         }
     }
 }
@@ -126,6 +138,12 @@ enum Reason {
     PassedBeforeStored,
     /// None of the reader's processes is running.
     ReaderDown,
+    /// The reader gave the record up. The name is the topic that has its last copy, or empty.
+    Abandoned(Name),
+    /// The reader cannot get past a record on which it fails.
+    Stuck,
+    /// Compaction removed the record as a tombstone.
+    Tombstone,
     /// The reader never got a partition.
     NeverAssigned,
     /// The reader is behind, or the fate needs no further reason.
@@ -160,18 +178,28 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
         let partition = ctx.records.partition(record.partition);
         let readers = recent_entry(&mut readers, &mut recent, partition.topic, || readers_of(ctx, partition.topic));
         for reader in readers {
-            let fate_if_processed = processed_fate(ctx, reader, record);
+            let abandoned = ctx.records.resolve_abandoned(reader.name, (producer, sequence));
+            let fate_if_processed = abandoned.map(|it| it.fate).or_else(|| processed_fate(ctx, reader, record));
             if fate_if_processed == Some(Fate::Processed) {
                 reader.processed.get_or_insert_with(|| RecordCount::new(record, (EventId::ROOT, 0))).count += 1;
                 continue;
             }
             let by_reason = by_reason.entry((partition.topic, reader.name)).or_default();
             let (fate, reason, (event, at)) = match fate_if_processed {
+                Some(fate) if abandoned.is_some() => {
+                    let last = abandoned.expect("the record was abandoned").last;
+                    (fate, Reason::Abandoned(last.to), (last.event, last.at))
+                }
                 Some(Fate::ProcessedAgain) => reprocessed_fate(ctx, reader, (producer, sequence)),
                 Some(fate) => (fate, Reason::Unspecified, (EventId::ROOT, 0)),
                 None => {
                     let found = offsets.find(ctx.end, partition, (producer, sequence));
-                    unprocessed_fate(ctx, reader, partition, record, found)
+                    match unprocessed_fate(ctx, reader, partition, record, found) {
+                        (Fate::Superseded, _, event) if ctx.context.is_tombstone(producer, sequence) => {
+                            (Fate::DeletedUnread, Reason::Tombstone, event)
+                        }
+                        other => other,
+                    }
                 }
             };
             by_reason.entry((fate, reason)).or_insert(RecordCount::new(record, (event, at))).count += 1;
@@ -191,7 +219,7 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
 }
 
 fn row(ctx: &FinalContext, topic: Name, reader: Name, by_reason: Map<(Fate, Reason), RecordCount>) -> FateRow {
-    let is_group = ctx.context.clients.values().any(|spec| spec.group == Some(reader));
+    let is_group = ctx.context.memberships().any(|(_, group)| group == reader);
     let mut counts: Map<Fate, u64> = Map::new();
     for ((fate, _), record_count) in &by_reason {
         *counts.entry(*fate).or_default() += record_count.count;
@@ -212,6 +240,10 @@ fn readers_of(ctx: &FinalContext, topic: Name) -> Vec<Reader> {
         }
         let reader_index = ctx.records.readers.iter().position(|known| known.name == name);
         readers.push(Reader { name, reader_index, is_group: spec.group.is_some(), processed: None });
+    }
+    for (&name, _) in ctx.context.share_groups.iter().filter(|(_, spec)| spec.topics.contains(&topic)) {
+        let reader_index = ctx.records.readers.iter().position(|known| known.name == name);
+        readers.push(Reader { name, reader_index, is_group: true, processed: None });
     }
     readers
 }
@@ -253,6 +285,10 @@ fn unprocessed_fate(
         _ => {}
     }
     let offset = found.unwrap_or(record.offset);
+    let share = ctx.records.shares.get(reader.name, partition).zip(ctx.context.share_groups.get(&reader.name));
+    if let Some((fate, event)) = share.and_then(|(state, spec)| share::fates::final_fate(state, spec, offset)) {
+        return (fate, Reason::Unspecified, event);
+    }
     let since = ctx.world.partition(partition).and_then(|fold| fold.recreated);
     let skip =
         reader.reader_index.and_then(|reader_index| ctx.records.skipped(reader_index, record.partition, offset, since));
@@ -276,12 +312,13 @@ fn unprocessed_fate(
     let reached =
         reader.reader_index.and_then(|reader_index| ctx.records.max_position(reader_index, record.partition, since));
     let is_polled = reader.reader_index.is_some_and(|reader_index| ctx.records.read_state(record, reader_index).polled);
-    if found.is_some() && reached > found && !is_polled {
+    if found.is_some() && reached > found && !is_polled && share.is_none() {
         return (Fate::Skipped, Reason::PassedBeforeStored, no_event);
     }
     let reason = match reader.reader_index {
         _ if found.is_none() => Reason::Unreadable,
         None => Reason::NeverAssigned,
+        _ if stuck_partitions(ctx.world, ctx.records, ctx.context).any(|it| it.0 == reader.name) => Reason::Stuck,
         Some(reader_index) if !ctx.records.readers[reader_index].alive => Reason::ReaderDown,
         Some(_) => Reason::Unspecified,
     };

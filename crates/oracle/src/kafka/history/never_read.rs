@@ -70,12 +70,12 @@ impl Oracle for NeverRead {
 impl NeverRead {
     /// Whether all processes of a group have stopped, and at least one exited without a fault removing it.
     fn has_exited(&self, ctx: &FinalContext, row: &FateRow) -> bool {
-        let members = ctx.context.clients.iter().filter(|(_, spec)| spec.group == Some(row.reader));
-        let mut nodes = members.filter_map(|(name, _)| Some((name, ctx.world.node(*name)?))).peekable();
+        let members = ctx.context.memberships().filter(|(_, group)| *group == row.reader);
+        let mut nodes = members.filter_map(|(name, _)| Some((name, ctx.world.node(name)?))).peekable();
         let mut exited_by_itself = false;
         nodes.peek().is_some()
             && nodes.all(|(name, node)| {
-                exited_by_itself |= node.last_stop == Some(StopReason::Exit) && !self.removed.contains(name);
+                exited_by_itself |= node.last_stop == Some(StopReason::Exit) && !self.removed.contains(&name);
                 !node.alive
             })
             && exited_by_itself

@@ -2,7 +2,7 @@
 //!
 //! Sources: the delivery semantics in Kafka's documentation.
 //! Legal: redelivery after a crash, a lost partition or a failed commit if the group commits after processing or
-//! automatically (at least once). It is still reported if the scenario expects `redelivery`.
+//! automatically, or is a share group (at least once). It is still reported if the scenario expects `redelivery`.
 //! Not checked: a consumer without a group after a restart.
 
 use scenario::OracleId;
@@ -26,7 +26,10 @@ impl Oracle for Redelivery {
             return;
         };
         let client = ctx.event.node;
-        let Some(spec) = ctx.context.clients.get(&client).filter(|spec| spec.group.is_some()) else { return };
+        let Some(spec) = ctx.context.clients.get(&client) else { return };
+        if ctx.records.group_of(client).is_none() {
+            return;
+        }
         let kind = match spec.commits {
             Commits::BeforeProcessing => "committed-before",
             _ if ctx.context.is_requested(OracleId::Redelivery.slug()) => "processed-again",

@@ -1,11 +1,14 @@
 //! `unprocessed`: reports an acknowledged record below a group's committed offset that no member processed.
 //!
+//! For a share group it reports records that were given up (`delivery-limit`), or accepted without success (`accepted`).
+//!
 //! The signature says if the topic was recreated. Brokers store offsets by topic name, so a late commit for the deleted
 //! topic applies to the new one.
 //!
 //! Sources: the delivery semantics in Kafka's documentation.
 //! Legal: records in progress when a member that commits before processing dies (at most once), unless the scenario
-//! names this oracle; offsets skipped by a declared start or reset; groups without a running member.
+//! names this oracle; offsets skipped by a declared start or reset; groups without a running member;
+//! records that the group gave up on (see `skipped`).
 //! Not checked: offsets that are not committed at the end.
 
 use scenario::OracleId;
@@ -16,12 +19,14 @@ use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
 use crate::kafka::final_read::{PartitionRead, ReadRecord};
 use crate::kafka::records::Outcome;
+use crate::kafka::share;
 
 #[derive(Default)]
 pub(crate) struct Unprocessed;
 
 impl Oracle for Unprocessed {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        share::fates::check_unprocessed(ctx, findings);
         for (reader_index, reader) in ctx.records.readers.iter().enumerate().filter(|(_, it)| it.alive) {
             let mut members = ctx.context.clients.values().filter(|spec| spec.group == Some(reader.name));
             let Some(spec) = members.next().filter(|_| !ctx.context.is_program_reader(reader.name)) else { continue };
@@ -62,6 +67,9 @@ fn check(
     {
         let Some(record) = record.filter(|record| record.outcome == Outcome::Acked) else { continue };
         findings.count_check();
+        if ctx.records.failures.abandoned(group, (*producer, *sequence)).is_some() {
+            continue;
+        }
         if !ctx.records.read_state(record, reader_index).processed && (requested || !is_skipped(*offset)) {
             missed += 1;
             first.get_or_insert((*offset, *producer, *sequence, record));

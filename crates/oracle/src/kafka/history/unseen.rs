@@ -13,6 +13,7 @@ use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
 use crate::kafka::final_read::{PartitionRead, ReadRecord};
 use crate::kafka::records::{Outcome, Reader};
+use crate::kafka::share;
 
 #[derive(Default)]
 pub(crate) struct Unseen;
@@ -44,6 +45,7 @@ fn should_read(ctx: &FinalContext, reader: &Reader, partition: Partition) -> boo
         spec.group.unwrap_or(*name) == reader.name && spec.topics.contains(&partition.topic)
     };
     ctx.context.clients.iter().any(is_subscribed_member)
+        || ctx.context.share_groups.get(&reader.name).is_some_and(|spec| spec.topics.contains(&partition.topic))
 }
 
 fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usize, &Reader), findings: &mut Findings) {
@@ -62,7 +64,10 @@ fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usiz
     for ReadRecord { offset, producer, sequence, record, .. } in read.records() {
         let Some(record) = record.filter(|record| record.outcome == Outcome::Acked) else { continue };
         findings.count_check();
-        if !ctx.records.read_state(record, reader_index).polled && !is_skipped(*offset) {
+        if !ctx.records.read_state(record, reader_index).polled
+            && !is_skipped(*offset)
+            && share::fates::must_receive(ctx, reader.name, read.partition, *offset)
+        {
             unseen += 1;
             first.get_or_insert((*offset, *producer, *sequence, record));
         }

@@ -7,12 +7,14 @@ mod events;
 mod groups;
 mod quorum;
 mod ranges;
+mod shares;
 mod transactions;
 
 use scenario::OracleId;
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition};
 
 use crate::kafka::fold::{Batch, Role, World};
+use crate::kafka::share;
 use crate::{
     Bounds, ClientKind, ClientSpec, Context, EndOfRun, FateRow, Finding, Judge, SLUGS, Summary, Tally, TopicSpec,
 };
@@ -137,7 +139,7 @@ impl TestRun {
     /// Asserts that every oracle except the transactional ones passes. The run needs both ZooKeeper and KRaft events.
     #[track_caller]
     pub fn assert_all_oracles_pass(&mut self) {
-        for id in OracleId::ALL.iter().filter(|id| !TRANSACTION_ORACLES.contains(id)) {
+        for id in OracleId::ALL.iter().filter(|id| !TRANSACTION_ORACLES.contains(id) && !share::ORACLES.contains(id)) {
             self.slug = id.slug();
             self.context.kraft = *id == OracleId::Quorum;
             self.assert_passes();

@@ -66,7 +66,7 @@ fn rabbitmqs_names_in_a_kafka_scenario_say_to_set_the_system() {
         "fault.cut.node=metadata-leader",
         "fault.cut.when=depth(orders) > 0",
         "expect.sometimes=['dead-lettered']",
-        "expect.violation=['one-holder']",
+        "expect.violation=['single-active-consumer']",
     ] {
         let options = Options { set: vec![set.into()], ..Options::default() };
         let error = Scenario::parse_with("f.toml", &System::Kafka.template("t"), &options).expect_err(set).to_string();

@@ -3,9 +3,9 @@
 use sorted::Map;
 use trace::{Name, Partition};
 
-/// Whether a topic is `__consumer_offsets` or `__transaction_state`.
+/// Whether a topic is `__consumer_offsets`, `__transaction_state` or `__share_group_state`.
 pub fn is_internal(topic: Name) -> bool {
-    matches!(topic.as_str(), "__consumer_offsets" | "__transaction_state")
+    matches!(topic.as_str(), "__consumer_offsets" | "__transaction_state" | "__share_group_state")
 }
 
 /// The most partitions of one topic, or the most topics, that are listed in full. More are counted.

@@ -4,7 +4,7 @@ mod labels;
 mod render;
 
 use sorted::{Map, Set};
-use trace::{BrokerList, Event, EventKind, Name, Partition, TransactionState, broker_id, broker_name};
+use trace::{BrokerList, Event, EventKind, Name, Partition, ShareOutcome, TransactionState, broker_id, broker_name};
 
 use super::groups::{self, GroupSummary};
 use super::metadata::{ZxidFilter, zxid_of};
@@ -35,6 +35,8 @@ pub(crate) struct KafkaChanges {
     truncated: Map<Name, Vec<(u64, Partition)>>,
     groups: Map<Name, Timeline<Option<GroupSummary>>>,
     cleaned: Vec<(u64, Partition)>,
+    /// The partitions in which locks expired or records were given up, by share group and description.
+    shares: Map<(Name, &'static str), Vec<(u64, Partition)>>,
     /// Transactions that were aborted after blocking `read_committed` consumers for a long time.
     aborted: Vec<(u64, Name)>,
     /// The rendered steps of each partition's reassignment.
@@ -85,6 +87,13 @@ impl KafkaChanges {
                 let verb = if is_complete { "is on brokers" } else { "is being moved to brokers" };
                 self.reassignments.entry(*partition).or_default().push((at, format!("{partition} {verb} {target}")));
             }
+            EventKind::ShareRecordsSettled { group, partition, outcome, .. } => {
+                let expired = (*outcome == ShareOutcome::LockExpired).then_some("locks expired");
+                let given_up = super::gives_up(&event.kind).then_some("records given up at the delivery limit");
+                for change in expired.into_iter().chain(given_up) {
+                    self.shares.entry((*group, change)).or_default().push((at, *partition));
+                }
+            }
             EventKind::LogCleaned { partition, .. } => self.cleaned.push((at, *partition)),
             EventKind::TransactionStored { id, state: TransactionState::PrepareAbort, .. } => {
                 let began = state.transactions.get(id).map_or(at, |transaction| transaction.began);
@@ -123,6 +132,7 @@ impl KafkaChanges {
         self.fenced.clear();
         self.truncated.clear();
         self.cleaned.clear();
+        self.shares.clear();
         self.aborted.clear();
         self.reassignments.clear();
     }
@@ -161,6 +171,13 @@ impl KafkaChanges {
             lines.extend(render_timeline(group, granularity, |history| {
                 let history: Vec<&Option<GroupSummary>> = history.iter().map(|step| &step.value).collect();
                 Some(format!("group {name}  {}", groups::render_change(&history)?))
+            }));
+        }
+        for ((group, change), partitions) in &self.shares {
+            lines.extend(render_occurrences(partitions, granularity, |it| {
+                // The partition of a record depends on the schedule, so the digest names none.
+                let place = if granularity == Granularity::Net { String::new() } else { format!(" in {}", sizes.label(it)) };
+                format!("group {group}  {change}{place}")
             }));
         }
         lines.extend(render_occurrences(&self.aborted, granularity, |ids| {

@@ -1,0 +1,65 @@
+//! Part of `liveness`: checks that a share group with a running member has no work left at the end.
+//!
+//! Legal: a processed record whose acknowledgement is still on its way; with a live core, a group whose coordinators may be unable to
+//! recover.
+
+use trace::Event;
+
+use super::{Liveness, min_insync};
+use crate::finding::{Findings, ViolationDraft};
+use crate::kafka::fold::{PartitionFold, World};
+use crate::kafka::invariant::exemption::prove_unrecoverable;
+use crate::kafka::records::Records;
+use crate::kafka::share::fates::{is_done, live_member};
+use crate::{Context, LivenessExemption};
+
+impl Liveness {
+    pub(super) fn check_share_groups(
+        &mut self,
+        (world, records): (&World, &Records),
+        context: &Context,
+        event: &Event,
+        findings: &mut Findings,
+    ) {
+        for (&group, spec) in &context.share_groups {
+            let Some(member) = live_member(world, spec) else { continue };
+            for (_, fold) in world.current().filter(|(_, fold)| spec.topics.contains(&fold.partition.topic)) {
+                let (partition, Some(leader)) = (fold.partition, fold.leader()) else { continue };
+                findings.count_check();
+                let state = records.shares.get(group, partition);
+                let start = state.and_then(|it| it.stored_start).map_or(0, |(start, _)| start).max(leader.log.start);
+                let batches = leader.log.range(start, leader.hw).iter();
+                let batches = batches.filter(|it| world.is_delivered_to(partition, it, context.clients.get(&member)));
+                let mut offsets = batches.flat_map(|batch| batch.base.max(start)..batch.end());
+                let Some(offset) = offsets.find(|it| !state.is_some_and(|state| is_done(state, spec, *it))) else {
+                    continue;
+                };
+                if self.try_excuse(world, context, partition, findings) {
+                    continue;
+                }
+                if let Some(proof) = self.prove_uncoordinated(world, context) {
+                    let proof = format!("share group {group} cannot read {partition}: {proof}");
+                    findings.stats.exemptions.push(LivenessExemption { partition, group: Some(group), proof });
+                    continue;
+                }
+                let summary = format!(
+                    "{partition}: share group {group} of {member} has not finished offset {offset}, and the high watermark is {}",
+                    leader.hw
+                );
+                findings.raise(ViolationDraft::at(event, Some(partition), "lag", summary));
+            }
+        }
+    }
+
+    /// The proof that a partition of a topic in which share groups store their members or their state cannot recover.
+    fn prove_uncoordinated(&self, world: &World, context: &Context) -> Option<String> {
+        let core = context.core.as_ref()?;
+        let is_needed =
+            |fold: &&PartitionFold| matches!(fold.partition.topic.as_str(), "__consumer_offsets" | "__share_group_state");
+        world.current().map(|(_, fold)| fold).filter(is_needed).find_map(|fold| {
+            let min_insync = min_insync(context, fold);
+            let proof = prove_unrecoverable((world, context.kraft), core, self.controller, min_insync, fold)?;
+            Some(format!("{} cannot recover: {proof}", fold.partition))
+        })
+    }
+}

@@ -1,0 +1,83 @@
+//! Derives the oracles' view of share groups from a plan, and evaluates their conditions.
+
+use oracle::{Context, ShareGroupSpec, TopicSpec};
+use scenario::{Plan, SHARE_STATE_TOPIC};
+use state::SharePartition;
+use trace::Name;
+
+use crate::view::View;
+
+/// Moves the share consumers of `context` from its consumer groups to its share groups.
+pub(super) fn add_to_context(plan: &Plan, context: &mut Context) {
+    for consumer in &plan.consumers {
+        let Some(group) = plan.share_group(&consumer.name) else { continue };
+        let config = plan.group_config(group);
+        let spec = context.share_groups.entry(Name::new(group)).or_insert_with(|| ShareGroupSpec {
+            members: Vec::new(),
+            topics: Vec::new(),
+            delivery_limit: config.integer("share.delivery.count.limit") as u16,
+            max_record_locks: config.integer("share.partition.max.record.locks"),
+            offset_reset: Name::new(&config.text("share.auto.offset.reset").unwrap_or_default()),
+        });
+        for node in plan.group(&consumer.name).unwrap_or_default().iter().map(|node| Name::new(node)) {
+            let Some(client) = context.clients.get_mut(&node) else { continue };
+            (client.group, client.read_committed) = (None, reads_committed(plan, group));
+            spec.topics.append(&mut client.topics);
+            spec.members.push(node);
+        }
+        spec.topics.sort_unstable();
+        spec.topics.dedup();
+    }
+    if plan.has_share_groups() {
+        context.topics.entry(Name::new(SHARE_STATE_TOPIC)).or_insert_with(|| state_topic(plan));
+    }
+}
+
+fn reads_committed(plan: &Plan, group: &str) -> bool {
+    plan.group_config(group).text("share.isolation.level").as_deref() == Some("read_committed")
+}
+
+/// The `__share_group_state` topic as brokers create it.
+fn state_topic(plan: &Plan) -> TopicSpec {
+    let config = plan.cluster.broker_config(1);
+    TopicSpec {
+        partitions: config.integer("share.coordinator.state.topic.num.partitions") as i32,
+        replication: config.integer("share.coordinator.state.topic.replication.factor") as i32,
+        min_insync: config.integer("share.coordinator.state.topic.min.isr") as i32,
+        // The coordinator deletes the records that later snapshots have replaced.
+        expires: true,
+        ..TopicSpec::default()
+    }
+}
+
+impl View<'_> {
+    /// The value of `lag`, `ready`, `unacked` or `redelivered` for a share group.
+    pub(super) fn share_value(&self, function: &str, name: &str) -> Option<i64> {
+        let group = self.state.share_groups.get(&Name::new(name));
+        let unacked = || group.map_or(0, |it| it.unacked() as i64);
+        match function {
+            "lag" => Some(self.share_ready(name)? + unacked()),
+            "ready" => self.share_ready(name),
+            "unacked" => Some(unacked()),
+            "redelivered" => Some(group.map_or(0, |it| it.redelivered as i64)),
+            _ => None,
+        }
+    }
+
+    /// Counts the records below the high watermarks that wait for a member; `None` while a partition has no leader.
+    fn share_ready(&self, name: &str) -> Option<i64> {
+        let members = || self.plan.consumers.iter().filter(|consumer| consumer.group.as_deref() == Some(name));
+        let is_read = |topic: Name| members().flat_map(|it| &it.topics).any(|read| read == topic.as_str());
+        let (group, unloaded) = (self.state.share_groups.get(&Name::new(name)), SharePartition::default());
+        let skipped = &self.history.skipped_offsets;
+        let reads_committed = !skipped.is_empty() && reads_committed(self.plan, name);
+        let mut ready = 0;
+        for (partition, state) in self.state.partitions.iter().filter(|(partition, _)| is_read(partition.topic)) {
+            let share = group.and_then(|it| it.partitions.get(partition)).unwrap_or(&unloaded);
+            let end = state.leading_replica()?.high_watermark.max(share.next_offset);
+            let skipped = skipped.count_in(partition, (share.next_offset, end), reads_committed);
+            ready += (share.ready(end) as i64 - skipped).max(0);
+        }
+        Some(ready)
+    }
+}
