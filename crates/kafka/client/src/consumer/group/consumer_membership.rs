@@ -428,3 +428,7 @@ impl ConsumerMembership {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "consumer_membership_tests.rs"]
+mod tests;

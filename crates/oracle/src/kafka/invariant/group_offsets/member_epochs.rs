@@ -11,6 +11,9 @@ use crate::judge::EventContext;
 use crate::kafka::fold::MemberEpochs;
 use crate::sparse::Table;
 
+/// The time by which the event of a replicated change may follow that of a later commit, in nanoseconds.
+const REPORT_TOLERANCE: u64 = 500_000_000;
+
 #[derive(Default)]
 pub(super) struct EpochFencing {
     /// Each member's last commit with an older epoch, by coordinator and member id.
@@ -28,7 +31,7 @@ struct StaleCommit {
 }
 
 /// A commit without an epoch, validated while the group had members. The last member's removal may have been waiting
-/// for replication, and is then reported no later than the commit.
+/// for replication, and is then reported together with the commit.
 struct OutsideCommit {
     group: Name,
     coordinator: Name,
@@ -75,7 +78,7 @@ impl EpochFencing {
     /// Completes the checks of validated commits with the events that follow them.
     pub fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
-        for commit in self.outside.extract_if(.., |it| it.accepted_at.is_some_and(|at| at < event.at)) {
+        for commit in self.outside.extract_if(.., |it| it.accepted_at.is_some_and(|at| at + REPORT_TOLERANCE < event.at)) {
             let summary = format!(
                 "group {}: {} took a commit without a member epoch, and the group has members",
                 commit.group, commit.coordinator
