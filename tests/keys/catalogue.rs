@@ -33,6 +33,7 @@ impl Key {
             Scope::Topic => ("topic-config", "topic.config"),
             Scope::Producer => ("producer-config", "producer.config"),
             Scope::Consumer => ("consumer-config", "consumer.config"),
+            Scope::Group => ("group-config", "group.config"),
         };
         Key { group: Group::Setting(setting.scope), section, table, name: setting.name }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use scenario::{Options, Plan, Scenario};
+use scenario::{Options, Plan, Scenario, Scope};
 use sim::RunOptions;
 use toml::{Table, Value};
 
@@ -34,7 +34,10 @@ impl<'a> Checker<'a> {
         let change = |document: &Table| changed(document, key, case.of.as_deref(), &case.to);
         let plan = |document: &Table| resolve(document, case);
         if case.only.is_some_and(|only| only != mode) {
-            let Group::Setting(_) = key.group else { return Ok(()) };
+            // Other keys, and the settings of the newer groups and their members, are errors in the other mode.
+            if !matches!(key.group, Group::Setting(scope) if !matches!(scope, Scope::Consumer | Scope::Group)) {
+                return Ok(());
+            }
             return require_warning(&plan(&change(&self.cases.base(mode)))?, key, true);
         }
         let baseline = self.cases.baseline(key, case, mode);

@@ -74,9 +74,9 @@ fn every_setting_of_brokers_and_zookeeper_has_its_effect() {
 }
 
 #[test]
-fn every_setting_of_topics_and_clients_has_its_effect() {
+fn every_setting_of_topics_clients_and_groups_has_its_effect() {
     assert_effects(System::Kafka, |group| {
-        matches!(group, Group::Setting(Scope::Topic | Scope::Producer | Scope::Consumer))
+        matches!(group, Group::Setting(Scope::Topic | Scope::Producer | Scope::Consumer | Scope::Group))
     });
 }
 

@@ -5,7 +5,7 @@ use crate::FlawInfo;
 impl FlawInfo {
     /// Whether the faulty code runs only in a scenario with a consumer group.
     pub fn needs_group(&self) -> bool {
-        matches!(self.number, 60..=67 | 78..=83) || self.caught_by == "O15"
+        matches!(self.number, 60..=67 | 78..=82) || self.caught_by == "O15"
     }
 
     /// Whether the faulty code runs only in a scenario with transactions.
@@ -15,7 +15,7 @@ impl FlawInfo {
 
     /// Whether the faulty code runs only with KRaft: in a controller, in transactions version 2, or in the newer kinds of group.
     pub fn needs_controllers(&self) -> bool {
-        matches!(self.number, 23 | 24 | 46 | 49 | 72..=83)
+        matches!(self.number, 23 | 24 | 46 | 49 | 72..=82)
     }
 }
 
@@ -122,7 +122,6 @@ declare_flaws! {
     (80, "compacted-group-fails-load", "KAFKA-19862", "A coordinator fails to load if compaction has removed the record in which a member gave up a partition that another now owns.", "O20") => CompactedGroupFailsLoad,
     (81, "share-gaps-skipped", "KAFKA-18494", "A new leader continues after the last record in a share group's stored state, and never delivers the unacknowledged records before it.", "unseen") => ShareGapsSkipped,
     (82, "share-lock-lost-in-rollback", "KAFKA-19476", "An acknowledgement whose write fails returns its records to their member without a lock timeout, so they are never delivered again.", "unseen") => ShareLockLostInRollback,
-    (83, "released-record-passed-over", "KAFKA-19463", "A fetch during the write of a release moves the next fetch offset past the released records, which then wait for a later release.", "unseen") => ReleasedRecordPassedOver,
     // Clients and others
     (68, "reset-on-transient-error", "librdkafka 1.8.0", "A reader that cannot reach the leader three times in a row applies auto.offset.reset.", "O21") => ResetOnTransientError,
     (69, "topic-recreated-same-name", "KAFKA-12257", "A client ignores the lower leader epoch of a recreated topic.", "O20, O21") => TopicRecreatedSameName,

@@ -79,7 +79,7 @@ pub fn table() -> Vec<(String, String)> {
     let row = |label: &str, limit: &dyn ToString| (label.to_owned(), limit.to_string());
     let run_bytes =
         format!("bytes that all producers send in a run: each value, and {RECORD_OVERHEAD_BYTES} for each record");
-    let internal = "partitions of `__consumer_offsets` and `__transaction_state`, and `num.partitions`";
+    let internal = "partitions of an internal topic, and `num.partitions`";
     vec![
         row("size of a scenario, a plan, a properties file or a description of topics", &Size(FILE_BYTES)),
         row("length of a line in a trace", &Size(TRACE_LINE_BYTES)),
@@ -95,6 +95,7 @@ pub fn table() -> Vec<(String, String)> {
         row("stubs", &STUBS),
         row("`routes` of a stub", &ROUTES),
         row("`flows`", &FLOWS),
+        row("`retries` of a consumer", &RETRIES),
         row("partitions of a `[[topic]]`", &PARTITIONS),
         row(internal, &INTERNAL_PARTITIONS),
         row("queues, exchanges or bindings; topics or subscriptions of ActiveMQ", &QUEUES),

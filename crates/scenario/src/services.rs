@@ -42,7 +42,7 @@ pub static SERVICE_KEYS: &[ServiceKey] = &[
     producer("client", "\"librdkafka\"", "The client library: `java`, the default, `java-3`, `java-4` or `librdkafka`. It decides the behaviour, and the defaults of settings that `config` omits."),
     producer("config", "{ acks = \"all\" }", "Settings of Kafka's producer."),
     consumer("name", "\"mail-service\"", "The service's name. Its nodes are NAME-0, NAME-1 and so on."),
-    consumer("count", "2", "The number of nodes; default: 1."),
+    consumer("count", "2", "The number of nodes; default: 1. It may be 0 if an `add-member` fault starts one later."),
     consumer("group", "\"mail\"", "The consumer group whose members share the partitions. Without one, each node reads all partitions."),
     consumer("share_group", "\"jobs\"", "Instead of `group`: the share group whose members share the records, as the consumers of a queue do (KIP-932). Needs `controllers`."),
     consumer("topics", "[\"orders\"]", "The topics to read."),

@@ -16,6 +16,10 @@ pub(super) const REBALANCE: &str = "rebalance";
 const REPLICATION_APIS: &[&str] = &["Fetch", "OffsetForLeaderEpoch"];
 const CONTROL_APIS: &[&str] = &["LeaderAndIsr", "UpdateMetadata", "StopReplica"];
 const GROUP_APIS: &[&str] = &["JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup", "OffsetCommit", "OffsetFetch"];
+const CONSUMER_PROTOCOL_APIS: &[&str] = &["ConsumerGroupHeartbeat", "OffsetCommit", "OffsetFetch"];
+/// Requests of a share group's members, and below, those that brokers send to a share coordinator.
+const SHARE_APIS: &[&str] = &["ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge"];
+const SHARE_STATE_APIS: &[&str] = &["ReadShareGroupState", "WriteShareGroupState"];
 /// Transactional requests from clients, and below, those between brokers.
 const TRANSACTION_APIS: &[&str] = &["Produce", "TxnOffsetCommit", "EndTxn", "InitProducerId"];
 const COORDINATOR_APIS: &[&str] = &["AddPartitionsToTxn", "WriteTxnMarkers"];
@@ -168,6 +172,10 @@ impl<'a> FaultGenerator<'a> {
         let group = plan.consumers.iter().find_map(|consumer| consumer.group.clone());
         match self.stream.below(if self.trigger_partition.is_some() { 3 } else { 4 }) {
             0 => match group {
+                Some(group) if plan.is_share_group(&group) && self.stream.one_in(2) => {
+                    let (topic, partition) = self.partition(plan);
+                    Selector::ShareCoordinator(group, topic, partition)
+                }
                 Some(group) if self.stream.one_in(2) => Selector::GroupCoordinator(group),
                 _ => Selector::Controller,
             },
@@ -337,23 +345,38 @@ impl<'a> FaultGenerator<'a> {
                 (TRANSACTION_APIS, Selector::Any(Box::new(client)), Selector::Group("brokers".into()))
             }
             9 => (COORDINATOR_APIS, self.broker(plan), other("brokers")),
+            // These clusters have neither ZooKeeper nor its controller, so their draws go to the groups.
+            0 if plan.has_share_groups() => (SHARE_STATE_APIS, self.broker(plan), other("brokers")),
+            0 | 1 | 4 if plan.has_share_groups() || plan.consumers.iter().any(|it| it.uses_consumer_protocol()) => {
+                self.group_requests(plan)
+            }
             0..2 => (ENSEMBLE_APIS, self.broker(plan), Selector::Group("zookeepers".into())),
             2..4 if !plan.topics.is_empty() => {
                 let (from, to) = self.follower_and_leader(plan);
                 (REPLICATION_APIS, from, to)
             }
             4 => (CONTROL_APIS, Selector::Controller, other("brokers")),
-            5 if plan.consumers.iter().any(|consumer| consumer.group.is_some()) => {
-                let consumer = self.consumer(plan).expect("a consumer with a group exists");
-                (GROUP_APIS, Selector::Any(Box::new(consumer)), Selector::Group("brokers".into()))
-            }
+            5 if plan.consumers.iter().any(|consumer| consumer.group.is_some()) => self.group_requests(plan),
             _ => (REPLICATION_APIS, self.broker(plan), other("brokers")),
         };
         let api = *self.stream.pick(apis);
         // Fetches and heartbeats are frequent. The tenth request of another API may never be sent.
-        let nth = self.stream.log_uniform(1, if matches!(api, "Fetch" | "Heartbeat") { 20 } else { 3 }) as u32;
+        let is_frequent = matches!(api, "Fetch" | "ShareFetch") || api.ends_with("Heartbeat");
+        let nth = self.stream.log_uniform(1, if is_frequent { 20 } else { 3 }) as u32;
         let until = Until::Elapsed(self.draw_duration());
         FaultKind::Hold { api: api.to_string(), from, to, nth, until, response: self.stream.one_in(2) }
+    }
+
+    /// Draws a consumer that has a group, and returns the APIs of its protocol with their sender and receivers.
+    fn group_requests(&mut self, plan: &Plan) -> (&'static [&'static str], Selector, Selector) {
+        let members: Vec<&crate::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
+        let member = *self.stream.pick(&members);
+        let apis = match plan.share_group(&member.name) {
+            Some(_) => SHARE_APIS,
+            None if member.uses_consumer_protocol() => CONSUMER_PROTOCOL_APIS,
+            None => GROUP_APIS,
+        };
+        (apis, Selector::Any(Box::new(Selector::Group(member.name.clone()))), Selector::Group("brokers".into()))
     }
 
     /// Draws the node whose disk loses data. Always a broker, because an ensemble cannot tolerate a member that forgets

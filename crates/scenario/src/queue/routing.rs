@@ -99,7 +99,8 @@ impl Plan {
     /// The queues that a message of a producer may reach, directly or as a dead letter.
     pub(crate) fn reachable_queues(&self) -> BTreeSet<&str> {
         let queueing = &self.queueing;
-        let mut reachable = BTreeSet::new();
+        let copies = self.failure_policies.values().flat_map(|policy| policy.destinations());
+        let mut reachable: BTreeSet<&str> = copies.collect();
         for producer in &self.producers {
             let Some(publisher) = queueing.publisher(&producer.name) else { continue };
             let keys = publisher.examined_keys(producer.keys);

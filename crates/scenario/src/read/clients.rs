@@ -43,7 +43,9 @@ pub(crate) fn check_name(name: &str) -> Result<(), Problem> {
 pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
     let given = table.required::<Spanned<String>>("name", &mut reader.report);
     let count = table.optional::<Spanned<u32>>("count", &mut reader.report);
-    if let Some(count) = count.as_ref().filter(|count| count.value == 0 || count.value > limits::CLIENT_NODES) {
+    // A consumer may start without nodes if `add-member` faults give it some.
+    let least = u32::from(given.as_ref().is_none_or(|name| !reader.names.added_nodes.contains_key(&name.value)));
+    if let Some(count) = count.as_ref().filter(|count| !(least..=limits::CLIENT_NODES).contains(&count.value)) {
         reader.report.error(count.span, Problem::new(format!("`count` must be from 1 to {}", limits::CLIENT_NODES)));
     }
     let count = count.map_or(1, |count| count.value.min(limits::CLIENT_NODES));

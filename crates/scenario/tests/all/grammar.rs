@@ -21,6 +21,7 @@ config = { min.insync.replicas = 2 }
 
 [[topic]]
 name = "invoices"
+config = { segment.index.bytes = 1000 }
 
 [[producer]]
 name   = "order-service"
@@ -38,7 +39,6 @@ count   = 2
 topics  = ["orders"]
 process = "2ms"
 commit  = "after-processing"
-config  = { group.protocol = "consumer" }
 
 [[processor]]
 name = "billing"
@@ -113,7 +113,7 @@ set = {}
 fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
     let error = Scenario::parse("f.toml", FULL_GRAMMAR).expect_err("one setting is unsupported");
     let messages: Vec<&str> = error.diagnostics.iter().map(|diagnostic| diagnostic.message.as_str()).collect();
-    let expected = ["consumer setting `group.protocol` is not supported yet"];
+    let expected = ["topic setting `segment.index.bytes` is not supported yet"];
     assert_eq!(messages, expected, "{error}");
 }
 

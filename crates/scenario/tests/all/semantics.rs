@@ -215,7 +215,7 @@ fn conflicting_settings_disable_default_idempotence() {
 #[test]
 fn flaws_have_all_numbers_unique_names_and_known_oracles() {
     let numbers: BTreeSet<u32> = scenario::FLAWS.iter().map(|flaw| flaw.number).collect();
-    assert_eq!(numbers, (0..=77).collect(), "0 is ours, the canary");
+    assert_eq!(numbers, (0..=82).collect(), "0 is ours, the canary");
     let names: BTreeSet<&str> = scenario::FLAWS.iter().map(|flaw| flaw.name).collect();
     assert_eq!(names.len(), scenario::FLAWS.len(), "names are unique");
     for flaw in scenario::FLAWS {
@@ -236,7 +236,7 @@ fn every_word_in_the_index_has_an_explanation() {
     }
     assert!(explained("conditions").contains("isr(orders/0) == 1"));
     assert!(explained("hold").contains("nth: a whole number from 1, optional."));
-    assert!(explained("group.protocol").contains("not supported yet"));
+    assert!(explained("segment.index.bytes").contains("not supported yet"));
     assert!(explained("request.timeout.ms").matches("Default: 30000").count() == 3, "of brokers, producers, consumers");
     assert!(explained("O5").contains("high-watermark"));
     for (word, part) in [
@@ -263,7 +263,7 @@ fn every_documented_key_is_known_to_the_reader() {
     let fault = "[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     let processor = "[[topic]]\nname = \"invoices\"\n[[processor]]\nname = \"billing\"\ngroup = \"billing\"\nfrom = [\"orders\"]\n\
                      to = \"invoices\"\n";
-    let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n\
+    let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n[[group]]\nname = \"mail\"\n\
                   [[stub]]\nname = \"payments\"\nroutes = [{}]\n";
     let text = format!("{}{processor}{others}{fault}", template("t"));
     for key in scenario::keys() {
@@ -272,6 +272,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "producer" => "order-service.",
             "consumer" => "mail-service.",
             "processor" => "billing.",
+            "group" => "mail.",
             "fault" => "it.",
             "stub" => "payments.",
             "note" | "reseed" | "expect.eventually" => "0.",

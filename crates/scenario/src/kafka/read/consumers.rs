@@ -126,6 +126,9 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer,
     if consumer.group.is_none() && table.has("retry_topics") {
         report("retry_topics", "only a consumer with a `group` can use retry topics", "give it a `group`");
     }
+    if (consumer.pattern.is_some() || options.regex.is_some()) && table.has("retry_topics") {
+        report("retry_topics", "a consumer that subscribes by pattern cannot use retry topics", "list its `topics`");
+    }
     match options.renew_every {
         Some(_) if !options.is_share => report("renew_every", "`renew_every` requires `share_group`", "leave it out"),
         Some(interval) if interval.millis() < 100 => {

@@ -1,35 +1,63 @@
 //! Warns about settings under which a consumer group cannot work.
 
 use super::{Warnings, cluster_setting_paths};
-use crate::{ClientLibrary, Consumer, Duration, OFFSETS_TOPIC, Plan, Problem};
+use crate::{ClientLibrary, Consumer, Duration, Group, OFFSETS_TOPIC, Plan, Problem, SHARE_STATE_TOPIC};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // A program has settings of its own, and may be in a group that the scenario does not name.
     let is_program = |consumer: &Consumer| plan.program(&consumer.name).is_some();
     if plan.consumers.iter().any(|consumer| consumer.group.is_some() || is_program(consumer)) {
-        check_offsets_topic(plan, warnings);
+        check_internal_topic(plan, OFFSETS_TOPIC, "offsets.topic.replication.factor", "consumer", warnings);
     }
+    if plan.has_share_groups() {
+        let setting = "share.coordinator.state.topic.replication.factor";
+        check_internal_topic(plan, SHARE_STATE_TOPIC, setting, "share", warnings);
+    }
+    plan.groups.iter().for_each(|group| check_group_settings(plan, group, warnings));
     for member in plan.consumers.iter().filter(|consumer| consumer.group.is_some() && !is_program(consumer)) {
-        check_session_timeout(plan, member, warnings);
+        if !member.uses_consumer_protocol() && plan.share_group(&member.name).is_none() {
+            check_session_timeout(plan, member, warnings);
+        }
         if plan.expect.violation.is_empty() {
             check_instance_ids(plan, member, warnings);
-            check_poll_interval(member, warnings);
+            // A share consumer that leaves its group keeps its records.
+            if plan.share_group(&member.name).is_none() {
+                check_poll_interval(member, warnings);
+            }
         }
     }
 }
 
-/// Brokers create `__consumer_offsets` on first use, which fails if there are fewer brokers than replicas.
-fn check_offsets_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let name = "offsets.topic.replication.factor";
+/// A group's setting applies only to the protocol that its name begins with.
+fn check_group_settings(plan: &Plan, group: &Group, warnings: &mut Warnings<'_>) {
+    let members = || plan.consumers.iter().filter(|it| it.group.as_ref() == Some(&group.name));
+    if members().all(|it| plan.program(&it.name).is_some()) {
+        return;
+    }
+    let (prefix, kind) = if plan.is_share_group(&group.name) {
+        (Some("share."), "a share group")
+    } else if members().any(|it| it.uses_consumer_protocol() || plan.program(&it.name).is_some()) {
+        (Some("consumer."), "a consumer group")
+    } else {
+        (None, "a group with the classic protocol")
+    };
+    for (name, _) in group.config.given().filter(|(name, _)| prefix.is_none_or(|prefix| !name.starts_with(prefix))) {
+        let paths = [format!("group.{}.config.{name}", group.name)];
+        warnings.add(&paths, Problem::new(format!("`{name}` has no effect in {kind}")));
+    }
+}
+
+/// Brokers create an internal topic on first use, which fails if there are fewer brokers than the setting `name` needs.
+fn check_internal_topic(plan: &Plan, topic: &str, name: &str, kind: &str, warnings: &mut Warnings<'_>) {
     let (replication_factor, brokers) = (plan.cluster.config.integer(name), plan.cluster.brokers);
-    if replication_factor <= i64::from(brokers) || plan.topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
+    if replication_factor <= i64::from(brokers) || plan.topics.iter().any(|it| it.name == topic) {
         return;
     }
     let by_default = if plan.cluster.config.gives(name) { "" } else { " by default" };
     let broker_count =
         if brokers == 1 { "there is 1 broker".to_owned() } else { format!("there are {brokers} brokers") };
     let message = format!(
-        "{name} is {replication_factor}{by_default}, and {broker_count}: `{OFFSETS_TOPIC}` cannot be created, so no consumer group can consume"
+        "{name} is {replication_factor}{by_default}, and {broker_count}: `{topic}` cannot be created, so no {kind} group can consume"
     );
     warnings.add(
         &cluster_setting_paths(name),

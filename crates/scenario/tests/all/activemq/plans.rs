@@ -102,7 +102,8 @@ fn the_example_of_every_key_is_accepted_and_round_trips() {
             _ => "mailer.",
         };
         let example = format!("{}.{element}{}={}", key.table, key.name, key.example);
-        assert_round_trips(&plan("", &["consumer.mailer.client=jms", &example]));
+        let copies = "[[queue]]\nname = 'mail.retry'\n[[queue]]\nname = 'mail.dlq'\n";
+        assert_round_trips(&plan(copies, &["consumer.mailer.client=jms", "consumer.mailer.fails=[1]", &example]));
     }
 }
 

@@ -210,7 +210,7 @@ fn unsupported_features_are_rejected_by_name() {
     );
     assert_error(
         "topics = [\"orders\"]",
-        "topics = [\"orders\"]\nconfig = { group.protocol = \"consumer\" }",
-        "26:12: consumer setting `group.protocol` is not supported yet",
+        "topics = [\"orders\"]\nconfig = { share.acquire.mode = \"record_limit\" }",
+        "26:33: share.acquire.mode cannot be set outside a share group [write `share_group`, or leave it out]",
     );
 }
