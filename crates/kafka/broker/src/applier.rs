@@ -12,6 +12,7 @@ use wire::kafka::ErrorCode;
 use crate::config::TopicSettings;
 use crate::coordinator::groups::{GroupCoordinator, loading, timers};
 use crate::coordinator::internal_topic::partition_count;
+use crate::coordinator::share_state::ShareCoordinator;
 use crate::coordinator::transactions::{self, TransactionCoordinator};
 use crate::local::LocalNode;
 use crate::metadata::store::{ConfigOverrides, ConfigResource};
@@ -22,7 +23,7 @@ use crate::partitions::fetcher::Fetchers;
 use crate::partitions::fetcher_state::Stage;
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
-use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use crate::util::{OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 
 /// Applies metadata changes to the broker's replicas, fetchers and coordinators.
 pub struct MetadataApplier {
@@ -34,15 +35,18 @@ pub struct MetadataApplier {
     pub groups: Rc<GroupCoordinator>,
     /// The transaction coordinator.
     pub transactions: Rc<TransactionCoordinator>,
+    /// The share coordinator.
+    pub share_state: Rc<ShareCoordinator>,
     fetchers: Fetchers,
     stopping: Cell<bool>,
 }
 
 impl MetadataApplier {
-    /// Also creates the transaction coordinator and the replica fetchers.
+    /// Also creates the transaction coordinator, the share coordinator and the replica fetchers.
     pub fn new(partitions: Rc<Partitions>, groups: Rc<GroupCoordinator>) -> MetadataApplier {
         MetadataApplier {
             transactions: Rc::new(TransactionCoordinator::new(partitions.clone(), groups.clone())),
+            share_state: Rc::new(ShareCoordinator::new(partitions.clone())),
             local: partitions.local.clone(),
             view: partitions.view.clone(),
             fetchers: Fetchers::new(partitions.clone()),
@@ -91,6 +95,7 @@ impl MetadataApplier {
                 self.partitions.become_leader(replica, assignment, cause)?;
                 match replica.partition.topic.as_str() {
                     OFFSETS_TOPIC => loading::on_election(&self.groups, replica, replica.role_event.get()),
+                    SHARE_STATE_TOPIC => self.share_state.on_election(replica, replica.role_event.get()),
                     TRANSACTIONS_TOPIC => {
                         transactions::loading::on_election(&self.transactions, replica, replica.role_event.get())
                     }
@@ -116,6 +121,7 @@ impl MetadataApplier {
     fn resign(&self, partition: Partition, leader_epoch: i32, cause: EventId) {
         match partition.topic.as_str() {
             OFFSETS_TOPIC => loading::on_resignation(&self.groups, partition.index, leader_epoch, cause),
+            SHARE_STATE_TOPIC => self.share_state.on_resignation(partition.index),
             TRANSACTIONS_TOPIC => transactions::loading::on_resignation(&self.transactions, partition.index),
             _ => {}
         }

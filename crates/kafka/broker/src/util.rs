@@ -16,6 +16,8 @@ use crate::request::ApiError;
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The internal topic for transaction state.
 pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
+/// The internal topic for the state of share groups' partitions.
+pub const SHARE_STATE_TOPIC: &str = "__share_group_state";
 
 /// The ListOffsets timestamp that requests the latest offset.
 pub const LATEST: i64 = -1;
@@ -26,6 +28,8 @@ pub const EARLIEST: i64 = -2;
 pub const TOPIC_RESOURCE: i8 = 2;
 /// The config resource type of brokers.
 pub const BROKER_RESOURCE: i8 = 4;
+/// The config resource type of groups.
+pub const GROUP_RESOURCE: i8 = 32;
 
 /// The IncrementalAlterConfigs operation that sets a value.
 pub const SET: i8 = 0;
@@ -126,7 +130,7 @@ pub fn check_topic_name(name: &str) -> Result<(), ApiError> {
 
 /// Whether a topic is internal: clients may read it but not write to it.
 pub fn is_internal(topic: &str) -> bool {
-    matches!(topic, OFFSETS_TOPIC | TRANSACTIONS_TOPIC)
+    matches!(topic, OFFSETS_TOPIC | TRANSACTIONS_TOPIC | SHARE_STATE_TOPIC)
 }
 
 /// A resource whose authorized operations responses can report (KIP-430). There are no ACLs here, so every client may

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use broker::Settings;
+use broker::{ConfigError, GroupSettings, Settings};
 use host::real::Limits;
 use zookeeper::MemberConfig;
 
@@ -40,6 +40,8 @@ impl ClusterSettings {
         settings.brokers.insert("offsets.topic.replication.factor".into(), brokers.min(3).to_string());
         settings.brokers.insert("transaction.state.log.replication.factor".into(), brokers.min(3).to_string());
         settings.brokers.insert("transaction.state.log.min.isr".into(), brokers.min(2).to_string());
+        settings.brokers.insert("share.coordinator.state.topic.replication.factor".into(), brokers.min(3).to_string());
+        settings.brokers.insert("share.coordinator.state.topic.min.isr".into(), brokers.min(2).to_string());
         settings.brokers.insert("controlled.shutdown.retry.backoff.ms".into(), "200".into());
         for given in given {
             let invalid = |reason: String| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason };
@@ -68,6 +70,10 @@ impl ClusterSettings {
                     settings.brokers.extend(single);
                 }
             }
+        }
+        let checked = Settings::parse(&settings.brokers).and_then(|all| GroupSettings::check_defaults(&all));
+        if let Err(error @ ConfigError::Invalid { name, value, .. }) = &checked {
+            return Err(ServeError::Setting { given: format!("{name}={value}"), reason: error.to_string() });
         }
         Ok(settings)
     }
@@ -134,6 +140,7 @@ mod tests {
             ("log.flush", "must be NAME=VALUE"),
             ("log.flush=1", "unknown setting `log.flush`"),
             ("min.insync.replicas=none", "not a whole number"),
+            ("group.share.session.timeout.ms=6000", "between the settings"),
             ("tickTime=1", "must be a whole number of at least 2"),
         ] {
             let error = parse(&[given]).unwrap_err();

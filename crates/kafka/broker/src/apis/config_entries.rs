@@ -18,6 +18,7 @@ const DYNAMIC_DEFAULT_BROKER_CONFIG: i8 = 3;
 const STATIC_BROKER_CONFIG: i8 = 4;
 const DEFAULT_CONFIG: i8 = 5;
 const DYNAMIC_BROKER_LOGGER_CONFIG: i8 = 6;
+const DYNAMIC_GROUP_CONFIG: i8 = 8;
 
 /// The optional fields to include in each entry.
 #[derive(Clone, Copy, Debug)]
@@ -101,6 +102,20 @@ impl BrokerSettings<'_> {
             sources.insert(0, (definition.name.to_owned(), value, DYNAMIC_TOPIC_CONFIG));
         }
         config_entry(definition.name, value, sources, definition.kind, false, describe_options)
+    }
+
+    /// Describes a group's setting, which inherits from the broker's setting with the prefix `group.`.
+    pub fn describe_group_setting(
+        &self,
+        overrides: &ConfigOverrides,
+        definition: &ConfigKey,
+        describe_options: DescribeOptions,
+    ) -> DescribeConfigsResourceResult {
+        let name = definition.name;
+        let own = overrides.get(name).map(|value| (name.to_owned(), value.clone(), DYNAMIC_GROUP_CONFIG));
+        let sources: Vec<Source> = own.into_iter().chain(self.sources(&format!("group.{name}"))).collect();
+        let value = sources.first().map(|(_, value, _)| value.as_str()).or(definition.default).map(str::to_owned);
+        config_entry(name, value, sources, definition.kind, false, describe_options)
     }
 
     /// Describes a broker's setting.

@@ -1,4 +1,4 @@
-//! DescribeConfigs: lists the settings of topics and of this broker with their sources, and this broker's loggers.
+//! DescribeConfigs: lists the settings of topics, groups and this broker with their sources, and this broker's loggers.
 
 use wire::kafka::messages::describe_configs_request::DescribeConfigsResource;
 use wire::kafka::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
@@ -10,7 +10,7 @@ use super::loggers::{LOGGER_RESOURCE, Loggers};
 use super::topics::Topics;
 use crate::metadata::store::ConfigResource;
 use crate::request::{ApiError, Context, Reply};
-use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
+use crate::util::{BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE};
 
 /// Describes each resource. The broker also applies the topic settings that it reads from the store.
 pub async fn handle(topics: &Topics, loggers: &Loggers, context: Context, request: &DescribeConfigsRequest) -> Reply {
@@ -43,12 +43,16 @@ async fn describe(
         return loggers.describe((&resource.resource_name, topics.local.id), is_requested, describe_options);
     }
     let brokers = BrokerSettings::of(topics);
-    let owner = parse_resource(resource.resource_type, &resource.resource_name, Some(topics.local.id))?;
+    let owner = parse_resource(topics, resource.resource_type, &resource.resource_name, Some(topics.local.id))?;
     let overrides = topics.store.settings(owner, context.cause).await?;
     Ok(match owner {
         ConfigResource::Topic(_) => {
             let known = topics.catalogue().topics.values().filter(|known| is_requested(known.name));
             known.map(|known| brokers.describe_topic_setting(&overrides, known, describe_options)).collect()
+        }
+        ConfigResource::Group(_) => {
+            let known = topics.catalogue().groups.values().filter(|known| is_requested(known.name));
+            known.map(|known| brokers.describe_group_setting(&overrides, known, describe_options)).collect()
         }
         ConfigResource::AllBrokers => brokers
             .describe_cluster_defaults(describe_options)
@@ -70,8 +74,17 @@ async fn describe(
 ///
 /// # Errors
 /// `INVALID_REQUEST` for another broker, an invalid id or an unsupported resource type.
-pub(super) fn parse_resource(kind: i8, name: &str, this_broker: Option<i32>) -> Result<ConfigResource<'_>, ApiError> {
+pub(super) fn parse_resource<'a>(
+    topics: &Topics,
+    kind: i8,
+    name: &'a str,
+    this_broker: Option<i32>,
+) -> Result<ConfigResource<'a>, ApiError> {
     match kind {
+        GROUP_RESOURCE if topics.store.has_quorum() && topics.local.settings.has_group_version() => match name {
+            "" => Err(ApiError::new(ErrorCode::InvalidRequest, "Default group resources are not allowed.")),
+            _ => Ok(ConfigResource::Group(name)),
+        },
         TOPIC_RESOURCE => Ok(ConfigResource::Topic(name)),
         BROKER_RESOURCE if name.is_empty() => Ok(ConfigResource::AllBrokers),
         BROKER_RESOURCE => match (name.parse(), this_broker) {

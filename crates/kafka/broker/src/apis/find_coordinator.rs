@@ -1,12 +1,15 @@
-//! FindCoordinator: finds the coordinator of a group or transactional id, which is the leader of its partition of
-//! `__consumer_offsets` or `__transaction_state`.
+//! FindCoordinator: finds the coordinator of a group, a transactional id or a share partition, which is the leader of
+//! its partition of `__consumer_offsets`, `__transaction_state` or `__share_group_state`.
 
 use trace::{EventId, Partition};
 use wire::kafka::messages::find_coordinator_response::Coordinator;
 use wire::kafka::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
+use wire::kafka::versions::FIND_COORDINATOR_MIN_SHARE_VERSION;
 use wire::kafka::{BrokerId, ErrorCode, StrBytes};
 
 use super::topics::Topics;
+use crate::coordinator::share_state::coordinator::state_partition;
+use crate::coordinator::share_state::persister::SHARE_KEY_TYPE;
 use crate::coordinator::transactions::TransactionCoordinator;
 use crate::request::Context;
 
@@ -23,7 +26,7 @@ pub async fn handle(
     request: &FindCoordinatorRequest,
 ) -> FindCoordinatorResponse {
     if context.version < 4 {
-        let found = find(topics, transactions, request.key_type, &request.key, context.cause).await;
+        let found = find(topics, transactions, request.key_type, &request.key, context).await;
         return FindCoordinatorResponse::default()
             .with_error_code(found.error_code)
             .with_node_id(found.node_id)
@@ -32,7 +35,7 @@ pub async fn handle(
     }
     let mut coordinators = Vec::new();
     for key in &request.coordinator_keys {
-        coordinators.push(find(topics, transactions, request.key_type, key, context.cause).await);
+        coordinators.push(find(topics, transactions, request.key_type, key, context).await);
     }
     FindCoordinatorResponse::default().with_coordinators(coordinators)
 }
@@ -42,15 +45,19 @@ async fn find(
     transactions: &TransactionCoordinator,
     key_type: i8,
     key: &StrBytes,
-    cause: EventId,
+    context: Context,
 ) -> Coordinator {
+    let has_share_groups = topics.store.has_quorum() && topics.local.settings.has_share_groups();
     let found = Coordinator::default().with_key(key.clone());
     let partition = match key_type {
         GROUP => transactions.groups.partition_for(key),
         TRANSACTION => transactions.partition_for(key),
+        SHARE_KEY_TYPE if has_share_groups && context.version >= FIND_COORDINATOR_MIN_SHARE_VERSION => {
+            state_partition(&topics.view, key)
+        }
         _ => return found.with_error_code(ErrorCode::InvalidRequest.code()).with_node_id(BrokerId(-1)).with_port(-1),
     };
-    match coordinator(topics, partition, cause).await {
+    match coordinator(topics, partition, context.cause).await {
         Some((id, address)) => found
             .with_node_id(BrokerId(id))
             .with_host(StrBytes::from_static_str(address.host.as_str()))

@@ -9,6 +9,8 @@ mod alter_partition_reassignments;
 mod api_versions;
 mod client_quota;
 mod config_entries;
+mod consumer_group_describe;
+mod consumer_group_heartbeat;
 mod create_partitions;
 mod create_topics;
 mod delete_groups;
@@ -44,6 +46,12 @@ mod offset_delete;
 mod offset_fetch;
 mod offset_for_leader_epoch;
 mod produce;
+mod share_acknowledge;
+mod share_fetch;
+mod share_group_describe;
+mod share_group_heartbeat;
+mod share_group_offsets;
+mod share_group_state;
 mod sync_group;
 mod topics;
 mod transactional;
@@ -62,16 +70,21 @@ use self::loggers::{Loggers, alters_only_loggers};
 pub use self::topics::Topics;
 use crate::applier::MetadataApplier;
 use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::share_state::{Persister, ShareCoordinator};
 use crate::coordinator::transactions::TransactionCoordinator;
 use crate::metadata::store::MetadataStore;
 use crate::partitions::table::Partitions;
 use crate::request::{Context, Reply};
+use crate::share::manager::SharePartitionManager;
 
 /// The parts of a broker that its APIs need.
 pub struct Services {
     pub partitions: Rc<Partitions>,
+    pub share_partitions: Rc<SharePartitionManager>,
     groups: Rc<GroupCoordinator>,
     transactions: Rc<TransactionCoordinator>,
+    share_state: Rc<ShareCoordinator>,
+    persister: Rc<Persister>,
     topics: Topics,
     producer_ids: ProducerIds,
     loggers: Loggers,
@@ -85,10 +98,14 @@ impl Services {
         let (partitions, groups, transactions) =
             (applier.partitions.clone(), applier.groups.clone(), applier.transactions.clone());
         let topics = Topics { local: partitions.local.clone(), view: partitions.view.clone(), store: store.clone() };
+        let persister = Rc::new(Persister::new(partitions.local.clone(), partitions.view.clone()));
         Services {
+            share_partitions: SharePartitionManager::new(partitions.clone(), persister.clone()),
             partitions,
             groups,
             transactions,
+            share_state: applier.share_state.clone(),
+            persister,
             topics,
             producer_ids: ProducerIds::default(),
             loggers: Loggers::default(),
@@ -115,6 +132,9 @@ pub enum Handled {
 /// one with each request.
 pub async fn handle(services: &Services, context: Context, client_id: &str, request: Request) -> Handled {
     let Services { partitions, transactions, quota_manager, fetch_sessions, .. } = services;
+    if api_versions::is_disabled(request.api(), services.store.has_quorum(), &partitions.local.settings) {
+        return Handled::Close;
+    }
     partitions.local.threads.wait_until_free().await;
     let quota = |quota_type| quota_manager.quota(&partitions.view, quota_type, client_id, partitions.local.host.now());
     match request {
@@ -170,6 +190,10 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
         Request::SyncGroup(request) => Some(sync_group::handle(groups, context, request).await),
         Request::Heartbeat(request) => Some(heartbeat::handle(groups, context, &request)),
         Request::LeaveGroup(request) => Some(leave_group::handle(groups, context, &request)),
+        Request::ConsumerGroupHeartbeat(request) => {
+            Some(consumer_group_heartbeat::handle(groups, context, client_id, &request).await)
+        }
+        Request::ConsumerGroupDescribe(request) => reply_now(consumer_group_describe::handle(groups, &request).into()),
         Request::OffsetCommit(request) => Some(offset_commit::handle(groups, context, &request).await),
         Request::OffsetFetch(request) => Some(offset_fetch::handle(groups, context, &request)),
         Request::OffsetDelete(request) => {
@@ -193,7 +217,39 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
             reply_now(describe_groups::handle(groups, context.version, &request).into())
         }
         Request::ListGroups(request) => reply_now(list_groups::handle(groups, &request).into()),
-        Request::DeleteGroups(request) => Some(delete_groups::handle(groups, context, &request).await),
+        Request::DeleteGroups(request) => Some(delete_groups::handle(groups, &services.persister, context, &request).await),
+        Request::ShareFetch(request) => Some(share_fetch::handle(&services.share_partitions, context, &request).await),
+        Request::ShareAcknowledge(request) => {
+            Some(share_acknowledge::handle(&services.share_partitions, context, &request).await)
+        }
+        Request::ShareGroupHeartbeat(request) => {
+            Some(share_group_heartbeat::handle(groups, &services.persister, context, client_id, &request).await)
+        }
+        Request::ShareGroupDescribe(request) => reply_now(share_group_describe::handle(groups, &request).into()),
+        Request::DescribeShareGroupOffsets(request) => {
+            Some(share_group_offsets::describe(groups, &services.persister, context, &request).await)
+        }
+        Request::AlterShareGroupOffsets(request) => {
+            Some(share_group_offsets::alter(groups, &services.persister, context, &request).await)
+        }
+        Request::DeleteShareGroupOffsets(request) => {
+            Some(share_group_offsets::delete(groups, &services.persister, context, &request).await)
+        }
+        Request::InitializeShareGroupState(request) => {
+            Some(share_group_state::initialize(&services.share_state, context, &request).await)
+        }
+        Request::ReadShareGroupState(request) => {
+            Some(share_group_state::read(&services.share_state, context, &request).await)
+        }
+        Request::WriteShareGroupState(request) => {
+            Some(share_group_state::write(&services.share_state, context, &request).await)
+        }
+        Request::DeleteShareGroupState(request) => {
+            Some(share_group_state::delete(&services.share_state, context, &request).await)
+        }
+        Request::ReadShareGroupStateSummary(request) => {
+            Some(share_group_state::read_summary(&services.share_state, context, &request).await)
+        }
         Request::FindCoordinator(request) => {
             reply_now(find_coordinator::handle(topics, transactions, context, &request).await.into())
         }
@@ -235,8 +291,7 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
             Some(init_producer_id::handle(producer_ids, &**store, transactions, context, &request).await)
         }
         Request::ApiVersions(_) => {
-            let has_transactions_v2 = store.has_quorum() && partitions.local.settings.has_transactions_v2();
-            reply_now(api_versions::handle(context, store.has_quorum(), has_transactions_v2).into())
+            reply_now(api_versions::handle(context, store.has_quorum(), &partitions.local.settings).into())
         }
         Request::Produce(_) | Request::Fetch(_) => unreachable!("the caller handles these"),
         control => store.handle_control(context, control).await,

@@ -14,7 +14,7 @@ use crate::metadata::placement;
 use crate::metadata::store::{ConfigOverrides, MetadataStore, NewTopic, ReplicaAssignment, StoreError};
 use crate::metadata::view::MetadataView;
 use crate::request::ApiError;
-use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use crate::util::{OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 
 /// The parts of a broker or controller that the topic APIs need.
 pub struct Topics {
@@ -122,6 +122,7 @@ impl Topics {
         match name {
             OFFSETS_TOPIC => return self.create_offsets_topic(cause).await,
             TRANSACTIONS_TOPIC => return self.create_transactions_topic(cause).await,
+            SHARE_STATE_TOPIC => return self.create_share_state_topic(cause).await,
             _ => {}
         }
         let settings = &self.local.settings;
@@ -154,6 +155,22 @@ impl Topics {
         let (partitions, replication) =
             (settings.transaction_state_log_num_partitions, settings.transaction_state_log_replication_factor);
         self.create_internally(TRANSACTIONS_TOPIC, partitions, replication, overrides, cause).await
+    }
+
+    /// Creates `__share_group_state`. The topic is not compacted, because an update record holds only a part of the state.
+    async fn create_share_state_topic(&self, cause: EventId) -> ErrorCode {
+        let settings = &self.local.settings;
+        let overrides = [
+            ("cleanup.policy", "delete".to_owned()),
+            ("compression.type", "producer".to_owned()),
+            ("segment.bytes", settings.share_coordinator_state_topic_segment_bytes.to_string()),
+            ("min.insync.replicas", settings.share_coordinator_state_topic_min_isr.to_string()),
+            ("retention.ms", "-1".to_owned()),
+        ];
+        let overrides: ConfigOverrides = overrides.map(|(name, value)| (name.to_owned(), value)).into();
+        let partitions = settings.share_coordinator_state_topic_num_partitions;
+        let replication = settings.share_coordinator_state_topic_replication_factor;
+        self.create_internally(SHARE_STATE_TOPIC, partitions, replication, overrides, cause).await
     }
 
     /// Creates a topic without a CreateTopics request. Returns `LEADER_NOT_AVAILABLE` while the creation is in

@@ -60,6 +60,8 @@ pub struct Catalogue {
     pub has_quorum: bool,
     pub topics: Table,
     pub brokers: Table,
+    /// The settings of consumer groups and share groups; empty for ZooKeeper.
+    pub groups: Table,
 }
 
 static ZOOKEEPER_CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(false, ZOOKEEPER_TSV));
@@ -103,7 +105,7 @@ impl Catalogue {
     }
 
     fn read(has_quorum: bool, all: &'static str) -> Catalogue {
-        Catalogue { has_quorum, topics: read(all, "topic"), brokers: read(all, "broker") }
+        Catalogue { has_quorum, topics: read(all, "topic"), brokers: read(all, "broker"), groups: read(all, "group") }
     }
 }
 
@@ -300,6 +302,11 @@ mod tests {
         // The default of `inter.broker.protocol.version` here omits the protocol revision that Kafka appends.
         let is_feature = |name: &&str| *name == "eligible.leader.replicas.version";
         let names: Vec<&str> = Settings::NAMES.iter().copied().filter(|name| !is_feature(name)).collect();
+        let is_new = |name: &&str| {
+            ["group.consumer.", "group.share.", "group.coordinator.", "share."].iter().any(|it| name.starts_with(it))
+        };
+        let (new_names, names): (Vec<&str>, Vec<&str>) = names.into_iter().partition(is_new);
+        assert_eq!(differing(&new_names, &catalogue(true).brokers, &|name| brokers.get(name)), Vec::<String>::new());
         let differing_broker_settings = differing(&names, &catalogue(false).brokers, &|name| brokers.get(name));
         assert_eq!(differing_broker_settings, ["replica.selector.class", "inter.broker.protocol.version"]);
     }

@@ -2,9 +2,10 @@
 //!
 //! [`settings`] declares the settings that take effect, [`value`] parses their values and [`ranges`] checks them.
 //! [`definitions`] lists every setting that Kafka has. [`static_config`] gives the settings that DescribeConfigs
-//! reports as static.
+//! reports as static. [`group`] resolves the settings of a group.
 
 pub mod definitions;
+mod group;
 mod ranges;
 mod settings;
 pub mod static_config;
@@ -15,6 +16,7 @@ use std::time::Duration;
 
 use host::Address;
 
+pub use self::group::{GroupSettings, ShareOffsetReset};
 pub use self::settings::{Settings, TopicSettings};
 pub use self::value::{ConfigError, milliseconds};
 use crate::Flaws;

@@ -55,6 +55,12 @@ pub fn check_range(name: &str, value: &str) -> Result<(), ConfigError> {
     if name == "compression.type" {
         return definitions::catalogue(false).brokers[name].check(value);
     }
+    if name.starts_with("group.consumer.") || name.starts_with("group.share.") || name.starts_with("share.") {
+        return check_group_setting(name, value);
+    }
+    if name == "group.coordinator.rebalance.protocols" {
+        return definitions::catalogue(true).brokers[name].check(value);
+    }
     let Some(number) = <i64 as Value>::parse(value) else { return Ok(()) };
     let floor = if ALLOWS_MINUS_ONE.contains(&name) { -1 } else { 0 };
     let minimum = MINIMA.iter().find(|(limited, _)| *limited == name).map_or(floor, |(_, minimum)| *minimum);
@@ -63,4 +69,20 @@ pub fn check_range(name: &str, value: &str) -> Result<(), ConfigError> {
         return Err(ConfigError::Invalid { name, value, wanted: "large enough" });
     }
     Ok(())
+}
+
+/// Checks a setting of consumer groups, share groups or the share coordinator against its definition in Kafka 4.
+fn check_group_setting(name: &str, value: &str) -> Result<(), ConfigError> {
+    let lists_only = |choices: &[&str]| value.split(',').all(|it| choices.contains(&it.trim()));
+    let is_policy = |policy: &&str| value.trim().eq_ignore_ascii_case(policy);
+    let (is_valid, wanted) = match name {
+        "group.consumer.assignors" => (lists_only(&["uniform", "range"]), "a list of uniform and range"),
+        "group.share.assignors" => (value.trim() == "simple", "simple"),
+        "group.consumer.migration.policy" => (
+            ["bidirectional", "upgrade", "downgrade", "disabled"].iter().any(is_policy),
+            "bidirectional, upgrade, downgrade or disabled",
+        ),
+        _ => return definitions::catalogue(true).brokers.get(name).map_or(Ok(()), |known| known.check(value)),
+    };
+    if is_valid { Ok(()) } else { Err(ConfigError::Invalid { name: name.to_owned(), value: value.to_owned(), wanted }) }
 }

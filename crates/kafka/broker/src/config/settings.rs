@@ -56,6 +56,10 @@ const PRODUCER_COMPRESSION: &str = "producer";
 const UNCOMPRESSED: &str = "uncompressed";
 const LEADER_SELECTOR: &str = "org.apache.kafka.common.replica.LeaderSelector";
 
+fn list(items: &[&str]) -> Vec<String> {
+    items.iter().map(|item| (*item).to_owned()).collect()
+}
+
 settings! {
     /// A broker's settings. Times are in the unit that their name gives, sizes in bytes.
     Settings {
@@ -113,6 +117,47 @@ settings! {
         group_max_session_timeout_ms: i64 = 1_800_000, "group.max.session.timeout.ms";
         group_initial_rebalance_delay_ms: i64 = 3_000, "group.initial.rebalance.delay.ms";
         group_max_size: i64 = i32::MAX as i64, "group.max.size";
+        group_consumer_assignment_interval_ms: i64 = 1_000, "group.consumer.assignment.interval.ms";
+        group_consumer_assignors: Vec<String> = list(&["uniform", "range"]), "group.consumer.assignors";
+        group_consumer_heartbeat_interval_ms: i64 = 5_000, "group.consumer.heartbeat.interval.ms";
+        group_consumer_max_assignment_interval_ms: i64 = 15_000, "group.consumer.max.assignment.interval.ms";
+        group_consumer_max_heartbeat_interval_ms: i64 = 15_000, "group.consumer.max.heartbeat.interval.ms";
+        group_consumer_max_session_timeout_ms: i64 = 60_000, "group.consumer.max.session.timeout.ms";
+        group_consumer_max_size: i64 = i32::MAX as i64, "group.consumer.max.size";
+        group_consumer_migration_policy: String = "bidirectional".to_owned(), "group.consumer.migration.policy";
+        group_consumer_min_assignment_interval_ms: i64 = 0, "group.consumer.min.assignment.interval.ms";
+        group_consumer_min_heartbeat_interval_ms: i64 = 5_000, "group.consumer.min.heartbeat.interval.ms";
+        group_consumer_min_session_timeout_ms: i64 = 45_000, "group.consumer.min.session.timeout.ms";
+        group_consumer_session_timeout_ms: i64 = 45_000, "group.consumer.session.timeout.ms";
+        group_coordinator_rebalance_protocols: Vec<String> = list(&["classic", "consumer", "streams"]), "group.coordinator.rebalance.protocols";
+        group_share_assignment_interval_ms: i64 = 1_000, "group.share.assignment.interval.ms";
+        group_share_assignors: Vec<String> = list(&["simple"]), "group.share.assignors";
+        group_share_delivery_count_limit: i64 = 5, "group.share.delivery.count.limit";
+        group_share_heartbeat_interval_ms: i64 = 5_000, "group.share.heartbeat.interval.ms";
+        group_share_max_assignment_interval_ms: i64 = 15_000, "group.share.max.assignment.interval.ms";
+        group_share_max_delivery_count_limit: i64 = 10, "group.share.max.delivery.count.limit";
+        group_share_max_heartbeat_interval_ms: i64 = 15_000, "group.share.max.heartbeat.interval.ms";
+        group_share_max_partition_max_record_locks: i64 = 4_000, "group.share.max.partition.max.record.locks";
+        group_share_max_record_lock_duration_ms: i64 = 60_000, "group.share.max.record.lock.duration.ms";
+        group_share_max_session_timeout_ms: i64 = 60_000, "group.share.max.session.timeout.ms";
+        group_share_max_share_sessions: i64 = 2_000, "group.share.max.share.sessions";
+        group_share_max_size: i64 = 200, "group.share.max.size";
+        group_share_min_assignment_interval_ms: i64 = 0, "group.share.min.assignment.interval.ms";
+        group_share_min_delivery_count_limit: i64 = 2, "group.share.min.delivery.count.limit";
+        group_share_min_heartbeat_interval_ms: i64 = 5_000, "group.share.min.heartbeat.interval.ms";
+        group_share_min_partition_max_record_locks: i64 = 100, "group.share.min.partition.max.record.locks";
+        group_share_min_record_lock_duration_ms: i64 = 15_000, "group.share.min.record.lock.duration.ms";
+        group_share_min_session_timeout_ms: i64 = 45_000, "group.share.min.session.timeout.ms";
+        group_share_partition_max_record_locks: i64 = 2_000, "group.share.partition.max.record.locks";
+        group_share_record_lock_duration_ms: i64 = 30_000, "group.share.record.lock.duration.ms";
+        group_share_session_timeout_ms: i64 = 45_000, "group.share.session.timeout.ms";
+        share_coordinator_load_buffer_size: i64 = 5 << 20, "share.coordinator.load.buffer.size";
+        share_coordinator_snapshot_update_records_per_snapshot: i64 = 500, "share.coordinator.snapshot.update.records.per.snapshot";
+        share_coordinator_state_topic_min_isr: i64 = 2, "share.coordinator.state.topic.min.isr";
+        share_coordinator_state_topic_num_partitions: i64 = 50, "share.coordinator.state.topic.num.partitions";
+        share_coordinator_state_topic_replication_factor: i64 = 3, "share.coordinator.state.topic.replication.factor";
+        share_coordinator_state_topic_segment_bytes: i64 = 100 << 20, "share.coordinator.state.topic.segment.bytes";
+        share_coordinator_write_timeout_ms: i64 = 5_000, "share.coordinator.write.timeout.ms";
         offset_metadata_max_bytes: i64 = 4_096, "offset.metadata.max.bytes";
         offsets_load_buffer_size: i64 = 5 << 20, "offsets.load.buffer.size";
         offsets_retention_minutes: i64 = 7 * 24 * 60, "offsets.retention.minutes";
@@ -218,6 +263,21 @@ impl Settings {
     /// Whether a KRaft cluster has `transaction.version` 2 (KIP-890), as clusters created with Kafka 4.0 or later do.
     pub fn has_transactions_v2(&self) -> bool {
         self.is_at_least(4, 0)
+    }
+
+    /// Whether a KRaft cluster has `group.version` 1 (KIP-848), as clusters created with Kafka 4.0 or later do.
+    pub fn has_group_version(&self) -> bool {
+        self.is_at_least(4, 0)
+    }
+
+    /// Whether the coordinators of a KRaft cluster accept members with `group.protocol=consumer`.
+    pub fn has_consumer_protocol(&self) -> bool {
+        self.has_group_version() && self.group_coordinator_rebalance_protocols.iter().any(|it| it == "consumer")
+    }
+
+    /// Whether a KRaft cluster has `share.version` 1 (KIP-932).
+    pub fn has_share_groups(&self) -> bool {
+        self.is_at_least(4, 1)
     }
 
     /// Whether the KRaft controller tracks eligible leader replicas (KIP-966): the default in clusters created with

@@ -12,9 +12,9 @@ use wire::kafka::{ErrorCode, Request};
 use super::quotas::{Changes, Entity, Quotas};
 use super::reassignment::Placement;
 use crate::config::definitions::{Catalogue, find_topic_key, is_listener, is_per_broker};
-use crate::config::{Settings, TopicSettings};
+use crate::config::{GroupSettings, Settings, TopicSettings};
 use crate::request::{ApiError, Context, Reply};
-use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
+use crate::util::{BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE};
 
 /// Dynamic settings of a topic or of brokers, by name.
 pub type ConfigOverrides = BTreeMap<String, String>;
@@ -30,6 +30,8 @@ pub enum ConfigResource<'a> {
     AllBrokers,
     /// One broker.
     Broker(i32),
+    /// A consumer group or a share group, which need not exist. KRaft only.
+    Group(&'a str),
 }
 
 impl ConfigResource<'_> {
@@ -39,19 +41,23 @@ impl ConfigResource<'_> {
             ConfigResource::Topic(name) => (TOPIC_RESOURCE, name.to_owned()),
             ConfigResource::AllBrokers => (BROKER_RESOURCE, String::new()),
             ConfigResource::Broker(id) => (BROKER_RESOURCE, id.to_string()),
+            ConfigResource::Group(name) => (GROUP_RESOURCE, name.to_owned()),
         }
     }
 
     /// Validates overrides for this resource against a Kafka release's `catalogue`. Topics inherit from `brokers`.
     ///
     /// # Errors
-    /// `INVALID_CONFIG` for a topic and `INVALID_REQUEST` for brokers, with Kafka's message.
+    /// `INVALID_CONFIG` for a topic or a group and `INVALID_REQUEST` for brokers, with Kafka's message.
     pub fn validate(
         self,
         overrides: &ConfigOverrides,
         brokers: &Settings,
         catalogue: &Catalogue,
     ) -> Result<(), ApiError> {
+        if let ConfigResource::Group(_) = self {
+            return GroupSettings::validate(brokers, overrides).map_err(|it| ApiError::new(ErrorCode::InvalidConfig, it));
+        }
         let is_topic = matches!(self, ConfigResource::Topic(_));
         let (all, error) = match is_topic {
             true => (&catalogue.topics, ErrorCode::InvalidConfig),

@@ -10,7 +10,7 @@ use trace::EventId;
 use super::cache::MetadataCache;
 use super::quotas::Quotas;
 use super::store::{ConfigOverrides, ConfigResource};
-use crate::config::{Settings, TopicSettings};
+use crate::config::{GroupSettings, Settings, TopicSettings};
 
 /// One node's copy of the cluster metadata.
 pub struct MetadataView {
@@ -24,6 +24,9 @@ pub struct MetadataView {
     cause: Cell<EventId>,
     topics: RefCell<Map<String, Rc<TopicSettings>>>,
     overrides: RefCell<Map<String, ConfigOverrides>>,
+    group_overrides: RefCell<Map<String, ConfigOverrides>>,
+    /// The resolved settings of the groups with overrides, and under `None` those of all other groups.
+    groups: RefCell<Map<Option<String>, GroupSettings>>,
     quotas: RefCell<Quotas>,
     cluster_id: RefCell<Option<String>>,
 }
@@ -40,6 +43,8 @@ impl MetadataView {
             cause: Cell::new(EventId::ROOT),
             topics: RefCell::default(),
             overrides: RefCell::default(),
+            group_overrides: RefCell::default(),
+            groups: RefCell::default(),
             quotas: RefCell::default(),
             cluster_id: RefCell::default(),
         }
@@ -102,6 +107,7 @@ impl MetadataView {
             self.configured.with_overrides(&dynamic_overrides.0).with_overrides(&dynamic_overrides.1),
         ));
         drop(dynamic_overrides);
+        self.groups.take();
         let known: Vec<String> = self.topics.borrow().keys().cloned().collect();
         for topic in known {
             self.set_topic_settings(&topic, Rc::new(self.resolve_topic_settings(&self.topic_overrides(&topic))));
@@ -138,6 +144,23 @@ impl MetadataView {
     pub fn remove_topic_settings(&self, topic: &str) {
         self.topics.borrow_mut().remove(topic);
         self.overrides.borrow_mut().remove(topic);
+    }
+
+    /// A group's effective settings.
+    pub fn group_settings(&self, group: &str) -> GroupSettings {
+        let key = self.group_overrides.borrow().contains_key(group).then(|| group.to_owned());
+        let resolve = || GroupSettings::resolve(&self.settings(), &self.group_overrides(group));
+        *self.groups.borrow_mut().entry(key).or_insert_with(resolve)
+    }
+
+    /// A group's overrides, unparsed.
+    pub fn group_overrides(&self, group: &str) -> ConfigOverrides {
+        self.group_overrides.borrow().get(group).cloned().unwrap_or_default()
+    }
+
+    pub fn set_group_overrides(&self, group: &str, overrides: ConfigOverrides) {
+        self.group_overrides.borrow_mut().insert(group.to_owned(), overrides);
+        self.groups.take();
     }
 
     pub fn quotas(&self) -> Ref<'_, Quotas> {

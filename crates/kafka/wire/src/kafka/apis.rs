@@ -7,6 +7,7 @@ use kafka_protocol::messages::*;
 use super::body::Body;
 use super::codec::EncodeError;
 use super::share::{ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest, ShareFetchResponse};
+use super::share_offsets::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse};
 use super::versions::{Audience, Range};
 use crate::codec::{Malformed, Writer};
 use crate::control::*;
@@ -190,7 +191,7 @@ apis! {
     85 WriteShareGroupState(WriteShareGroupStateRequest, WriteShareGroupStateResponse) Broker 0..=0;
     86 DeleteShareGroupState(DeleteShareGroupStateRequest, DeleteShareGroupStateResponse) Broker 0..=0;
     87 ReadShareGroupStateSummary(ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse) Broker 0..=0;
-    90 DescribeShareGroupOffsets(DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse) Broker 0..=0;
+    90 DescribeShareGroupOffsets(DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse) Broker 0..=1;
     91 AlterShareGroupOffsets(AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse) Broker 0..=0;
     92 DeleteShareGroupOffsets(DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse) Broker 0..=0;
 }

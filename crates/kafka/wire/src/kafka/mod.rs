@@ -12,6 +12,7 @@ mod frame;
 mod guard;
 mod names;
 pub mod share;
+pub mod share_offsets;
 pub mod versions;
 
 pub use apis::{Api, Request, Response};

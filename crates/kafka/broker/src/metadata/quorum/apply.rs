@@ -16,7 +16,7 @@ use crate::fatal::FatalError;
 use crate::metadata::store::ConfigResource;
 use crate::partitions::assignment::Assignment;
 use crate::partitions::cleaner::start_cleaner;
-use crate::util::TOPIC_RESOURCE;
+use crate::util::{GROUP_RESOURCE, TOPIC_RESOURCE};
 
 /// Applies committed records for as long as the broker runs.
 pub async fn run_applier(broker: Rc<KRaftBroker>) {
@@ -97,6 +97,9 @@ fn apply_change(
             let parsed = broker.view.resolve_topic_settings(&overrides);
             broker.view.set_topic_overrides(&topic, overrides);
             broker.applier.apply_topic_settings(&topic, parsed, cause);
+        }
+        Delta::Settings(GROUP_RESOURCE, group) => {
+            broker.view.set_group_overrides(&group, image.overrides(ConfigResource::Group(&group)));
         }
         Delta::Settings(..) => {
             for owner in [ConfigResource::AllBrokers, ConfigResource::Broker(broker.local.id)] {

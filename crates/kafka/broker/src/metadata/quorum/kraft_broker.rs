@@ -189,6 +189,7 @@ impl MetadataStore for KRaftBroker {
                     Err(ErrorCode::UnknownTopicOrPartition.into())
                 }
                 ConfigResource::Topic(topic) => Ok(self.view.topic_overrides(topic)),
+                ConfigResource::Group(group) => Ok(self.view.group_overrides(group)),
                 ConfigResource::AllBrokers => Ok(self.view.broker_overrides().0.clone()),
                 ConfigResource::Broker(_) => Ok(self.view.broker_overrides().1.clone()),
             }

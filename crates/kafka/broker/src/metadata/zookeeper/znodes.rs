@@ -89,6 +89,7 @@ pub fn config(owner: ConfigResource<'_>) -> String {
         ConfigResource::Topic(topic) => topic_config(topic),
         ConfigResource::AllBrokers => format!("{BROKER_CONFIGS}/{ALL_BROKERS}"),
         ConfigResource::Broker(id) => format!("{BROKER_CONFIGS}/{id}"),
+        ConfigResource::Group(_) => unreachable!("only KRaft clusters accept the settings of groups"),
     }
 }
 
