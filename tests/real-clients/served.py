@@ -1,4 +1,4 @@
-"""Starts and stops `odradek serve` for a queue broker, and calls its control API."""
+"""Starts and stops `odradek serve` in one process, and calls its control API."""
 
 import json
 import subprocess

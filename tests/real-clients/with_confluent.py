@@ -9,7 +9,7 @@ from confluent_kafka.admin import (
     AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec, ResourceType,
 )
 
-from checks import check, equal, finish, skip, until
+from checks import check, equal, finish, until
 
 bootstrap = sys.argv[1]
 admin = AdminClient({"bootstrap.servers": bootstrap})
@@ -216,5 +216,4 @@ check("committed offsets are kept, listed, and where the next member begins", co
 check("topics: created with settings, described, given more partitions, deleted", topics)
 check("a topic's settings are altered", alter)
 check("groups are listed and deleted", groups)
-skip("the consumer protocol of KIP-848", "not built yet")
 finish()
