@@ -17,6 +17,7 @@ mod control;
 mod data_directory;
 mod determinism;
 mod evidence;
+mod failing_records;
 mod fates;
 mod faults;
 mod flows;

@@ -154,6 +154,7 @@ fn remarks(record: &RunRecord, system: System) -> Vec<String> {
             if system != System::Kafka { row.topic.clone() } else { format!("{} for {}", row.topic, row.reader) };
         lines.extend(row.causes.iter().map(|cause| format!("{subject}: {cause}")));
     }
+    lines.extend(record.read_outage_lines());
     lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
     let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();
     lines.extend(signatures.into_iter().map(|signature| format!("signature: {signature}")));

@@ -52,6 +52,7 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
         oracles: run_data.results.reports.iter().map(oracle_record).collect(),
         unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
         blocked_seconds: by_topic(&summary, |row| row.longest_ns),
+        read_blocked_seconds: run_data.results.read_blocked_seconds.clone(),
         fates: fates::records(&run_data.results.fates),
         errors: errors(&summary),
         groups: summary.groups.iter().map(group_record).collect(),

@@ -6,6 +6,7 @@ use trace::{Event, EventId, EventKind, Name, Partition};
 
 use crate::kafka::client_errors::ClientErrors;
 use crate::kafka::marks::Marks;
+use crate::kafka::open_transactions::OpenTransactions;
 use crate::kafka::skipped_offsets::SkippedOffsets;
 use crate::queue::client_errors::QueueClientErrors;
 
@@ -14,6 +15,7 @@ use crate::queue::client_errors::QueueClientErrors;
 pub struct ConditionHistory {
     pub marks: Marks,
     pub skipped_offsets: SkippedOffsets,
+    pub open_transactions: OpenTransactions,
     pub client_errors: ClientErrors,
     pub queue_client_errors: QueueClientErrors,
     /// Records that a client gave up on, by client, partition and error.
@@ -29,6 +31,7 @@ impl ConditionHistory {
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         self.marks.observe(event, before);
         self.skipped_offsets.observe(event);
+        self.open_transactions.observe(event);
         self.client_errors.observe(event, before);
         match &event.kind {
             EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {

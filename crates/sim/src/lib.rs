@@ -8,6 +8,7 @@ mod assemble;
 mod compat;
 mod conclude;
 mod expectation;
+mod failing;
 mod fates;
 mod faults;
 mod flows;

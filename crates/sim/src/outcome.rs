@@ -183,6 +183,10 @@ pub struct RunRecord {
     /// The longest time without a successful write, in seconds, for the worst partition of each topic.
     #[serde(default)]
     pub blocked_seconds: BTreeMap<String, f64>,
+    /// The longest time that `read_committed` consumers waited behind an open transaction, in seconds, by topic. Waits of up to
+    /// a second are left out.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub read_blocked_seconds: BTreeMap<String, f64>,
     /// The fates of acknowledged records, by topic and reader.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fates: Vec<FateRecord>,
@@ -225,6 +229,13 @@ impl RunRecord {
         }
         let oracles = expected.into_iter().collect::<Vec<_>>().join(", ");
         format!("PASS: {lost} of {acked} acknowledged records lost, as the scenario expects ({oracles})")
+    }
+
+    /// One sentence for each entry of [`RunRecord::read_blocked_seconds`].
+    pub fn read_outage_lines(&self) -> impl Iterator<Item = String> {
+        self.read_blocked_seconds.iter().map(|(topic, seconds)| {
+            format!("{topic}: read_committed consumers waited up to {seconds:.1} s behind an open transaction")
+        })
     }
 
     /// The signature by which a failed run is grouped: that of its first unexpected violation, if it has one. `None` if

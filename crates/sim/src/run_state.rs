@@ -101,6 +101,8 @@ pub struct RunState {
     pub created_topics: RefCell<Set<String>>,
     /// The records that programs have sent to Kafka.
     pub origins: Rc<RefCell<crate::kafka::observer::Origins>>,
+    /// The records on which consumers have failed, and their copies.
+    pub failing_records: crate::failing::FailingRecords,
     /// The keys and values that flows compare.
     pub contents: crate::flows::Contents,
     /// The state of the programs and their output.

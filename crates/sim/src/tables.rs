@@ -22,6 +22,7 @@ pub(crate) fn tables_on(system: System, record: &RunRecord, summary: &Summary) -
     let mut text =
         [counts(summary, terms) + &queue::results::table(&summary.queues, terms), latencies(summary, terms)].join("\n");
     text += &consumers(summary, terms);
+    text.extend(record.read_outage_lines().map(|line| format!("\n{line}\n")));
     text += &error_lines(&record.errors, system);
     text += &groups(summary);
     text += &fates::table(record, terms);

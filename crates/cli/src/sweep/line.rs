@@ -161,6 +161,7 @@ pub fn error_record(plan: &Plan, job: &Job, error: &WorkerError) -> RunRecord {
         oracles: Vec::new(),
         unavailable_seconds: BTreeMap::new(),
         blocked_seconds: BTreeMap::new(),
+        read_blocked_seconds: BTreeMap::new(),
         fates: Vec::new(),
         errors: BTreeMap::new(),
         groups: BTreeMap::new(),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use scenario::{Ack, Core, Payload, Plan, Publisher, Queue, QueueOracleId, Subscriber, System};
+use scenario::{Ack, Core, Payload, Plan, Publisher, Queue, QueueOracleId, Reaction, Subscriber, System};
 use sorted::Map;
 use state::Router;
 use trace::Name;
@@ -29,6 +29,10 @@ pub struct QueueContext {
     pub activemq: Option<ActiveMqSettings>,
     /// The nodes that are the user's own programs.
     pub programs: Map<Name, ProgramOptions>,
+    /// Whether a consumer skips a message after its last failed attempt.
+    pub may_skip: bool,
+    /// The consumers that never give a message up, with whether they crash on it.
+    pub blocking_consumers: Map<Name, bool>,
 }
 
 /// The nodes whose events the judge gets.
@@ -57,6 +61,7 @@ impl Visibility {
             | O::Unseen
             | O::Redelivery
             | O::Unprocessed
+            | O::Skipped
             | O::OutOfOrder => Visibility::Clients,
         };
         self == Visibility::All || self == needed
@@ -68,7 +73,8 @@ impl Context {
     pub fn for_queues(plan: &Plan, visibility: Visibility) -> Context {
         let mut consumers: Map<Name, Vec<Name>> = Map::new();
         for consumer in &plan.consumers {
-            for queue in &consumer.topics {
+            let stages = plan.failure_policies.get(&consumer.name).into_iter().flat_map(|it| &it.retry_stages);
+            for queue in consumer.topics.iter().chain(stages.map(|stage| &stage.to)) {
                 consumers.entry(Name::new(queue)).or_default().push(Name::new(&consumer.name));
             }
         }
@@ -83,6 +89,11 @@ impl Context {
         let router = Arc::new(Router::of(plan));
         let (largest_body, nodes) = (largest_body.filter(|_| plan.programs.is_empty()), program_nodes(plan));
         let programs = initial_options(&nodes);
+        let reactions = plan.consumers.iter().map(|it| (Name::new(&it.name), plan.failure_policy(&it.name).on_failure));
+        let blocking = reactions.filter(|(_, reaction)| matches!(reaction, Reaction::Crash | Reaction::Retry));
+        // A consumer with only `fails` and `on_failure = "crash"` is judged by the messages that wait (`unseen`).
+        let blocking = blocking.filter(|(name, _)| plan.failure_policies.contains_key(name.as_str()));
+        let blocking_consumers = blocking.map(|(name, reaction)| (name, reaction == Reaction::Crash)).collect();
         Context {
             queues: Some(QueueContext {
                 router,
@@ -92,6 +103,8 @@ impl Context {
                 visibility,
                 activemq,
                 programs,
+                may_skip: plan.failure_policies.values().any(|it| it.on_failure == Reaction::Skip),
+                blocking_consumers,
             }),
             programs: nodes,
             allow: plan.expect.allow.iter().cloned().collect(),

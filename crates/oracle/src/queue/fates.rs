@@ -9,6 +9,7 @@ use super::accounting::{Account, Disposition, copies, is_acknowledgement};
 use super::context::service_of;
 use super::rules::is_delay_queue;
 use super::{MessageStep, QueueTally, StepKind, activemq};
+use crate::abandonments::{self, Resolution};
 use crate::{Fate, FateCause, FateRow};
 
 /// The fate of one confirmed message in one queue.
@@ -66,6 +67,11 @@ impl QueueTally {
         let (ledger, queue) = (&self.ledger, account.queue);
         let life = &ledger.messages[account.message];
         let mut event = (EventId::ROOT, 0);
+        let is_kept = !matches!(account.disposition.as_ref()?, Disposition::Lost(_) | Disposition::Unreadable(_));
+        if let Some(Resolution { fate, last }) = ledger.resolve_abandoned(queue, life.id).filter(|_| is_kept) {
+            let why = abandonments::explain(fate, service_of(last.node), last.to).unwrap_or_default();
+            return Some(MessageFate { queue, fate, why, event: (last.event, last.at) });
+        }
         if let Some((fate, why)) = ledger.context.activemq.and_then(|_| activemq::fates::fate(ledger, account)) {
             return Some(MessageFate { queue, fate, why, event });
         }

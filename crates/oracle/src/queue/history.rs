@@ -103,7 +103,8 @@ fn replay(system: System, plan: Option<&Plan>, events: &[Event], is_whole: bool)
 }
 
 fn is_bad(fate: Fate) -> bool {
-    matches!(fate, Fate::Lost | Fate::AckedOnly | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered)
+    matches!(fate, Fate::Lost | Fate::AckedOnly | Fate::SkippedAfterFailure)
+        || matches!(fate, Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered)
 }
 
 fn outcome(MessageFate { queue, fate, why, .. }: &MessageFate) -> MessageOutcome {
@@ -124,7 +125,7 @@ fn without_fate(system: System, life: &MessageLife) -> MessageOutcome {
 fn history_step(system: System, life: &MessageLife, step: &MessageStep) -> HistoryStep {
     let is_failure = match step.kind {
         StepKind::Failed(..) | StepKind::Refused(_) | StepKind::Requeued | StepKind::ProcessingFailed => true,
-        StepKind::Suppressed => true,
+        StepKind::Suppressed | StepKind::Abandoned(..) => true,
         StepKind::Removed(reason, _) => reason != RemovalReason::Acked,
         _ => false,
     };
@@ -163,6 +164,8 @@ fn describe(life: &MessageLife, step: &MessageStep) -> String {
         StepKind::Settled(Settlement::Reject) => "rejected it".into(),
         StepKind::Drained => format!("found it in {queue} in the final read"),
         StepKind::Recovered => format!("recovered it from the store into {queue}"),
+        StepKind::Abandoned(trace::Abandonment::Skipped, _) => "skipped it".into(),
+        StepKind::Abandoned(_, to) => format!("copied it to {to}"),
         StepKind::Suppressed => "took it for a duplicate".into(),
     }
 }

@@ -8,6 +8,7 @@ use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
 
 use super::activemq::async_sends::AsyncSends;
 use super::{MessageLife, MessageStep, QueueContext, StepKind, Visibility, programs};
+use crate::abandonments::Abandonments;
 
 /// The folded state, and the history of messages, queues and nodes.
 pub(super) struct Ledger {
@@ -32,6 +33,8 @@ pub(super) struct Ledger {
     pub auto_acked: Set<Name>,
     /// Each node of a program with a queue from which it has got a message.
     pub program_receipts: Set<(Name, Name)>,
+    /// The messages that consumers gave up on, by queue and id.
+    pub abandonments: Abandonments<(Name, u64)>,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
     reported_entries: BTreeSet<(Name, u64)>,
     /// The state when the final read began.
@@ -91,6 +94,7 @@ impl Ledger {
             async_sends: AsyncSends::default(),
             auto_acked: Set::new(),
             program_receipts: Set::new(),
+            abandonments: Abandonments::default(),
             reported_entries: BTreeSet::new(),
             before_verify: None,
         }
@@ -103,6 +107,7 @@ impl Ledger {
         if !self.context.programs.is_empty() {
             self.observe_program(event);
         }
+        self.observe_failures(event);
         match MessageStep::of(event) {
             Some(_) if self.context.visibility == Visibility::Brokers => {}
             Some((message, step)) => self.record_step(message, step, event),

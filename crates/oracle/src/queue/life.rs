@@ -1,6 +1,6 @@
 //! Defines the life of one message: every event about it, from its publisher to the final read.
 
-use trace::{DeadLetter, Event, EventId, EventKind, Name, PublishFailure, RemovalReason, Settlement};
+use trace::{Abandonment, DeadLetter, Event, EventId, EventKind, Name, PublishFailure, RemovalReason, Settlement};
 
 /// The events of one message.
 #[derive(Clone, Debug)]
@@ -82,6 +82,8 @@ pub enum StepKind {
     Recovered,
     /// A broker or client took a repeat of the message for a duplicate.
     Suppressed,
+    /// A service gave up on the message. The name is the queue that has its copy, or empty.
+    Abandoned(Abandonment, Name),
 }
 
 impl MessageStep {
@@ -110,6 +112,7 @@ impl MessageStep {
                 (message, Some(queue), if succeeded { S::Processed } else { S::ProcessingFailed })
             }
             K::MessageSettled { queue, message, outcome, .. } => (message, Some(queue), S::Settled(outcome)),
+            K::MessageAbandoned { queue, message, action, to } => (message, Some(queue), S::Abandoned(action, to)),
             K::MessageDrained { queue, message } => (message, Some(queue), S::Drained),
             // A broker names the destination, which may be a topic.
             K::DuplicateSuppressed { queue, message, .. } => {

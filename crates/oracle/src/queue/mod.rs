@@ -5,6 +5,7 @@ mod accounting;
 mod activemq;
 mod checks;
 mod context;
+mod failures;
 mod fates;
 mod history;
 mod judge;

@@ -12,6 +12,7 @@ use scenario::{Ack, ClientKind, Plan, Receiver};
 use trace::{EventId, EventKind, Name};
 
 use super::consumer_audit::ConsumerAudit;
+use super::copies;
 use super::delivery::{AmqpDelivery, JmsDelivery, Subscription};
 use super::link::{Link, process_id};
 use super::message::{self, OpenWireId};
@@ -30,7 +31,9 @@ pub async fn consume(
     stop: BoxFuture<'_, EventId>,
 ) {
     let process = &Consumer::new(&host, plan, consumer, state);
-    let sources = plan.sources_of(&consumer.name, instance).into_iter();
+    let stages = process.worker.failures.policy.retry_stages.iter();
+    let retry_queues = stages.map(|stage| scenario::Source { queue: &stage.to, topic: None });
+    let sources = plan.sources_of(&consumer.name, instance).into_iter().chain(retry_queues);
     let service = Service {
         process,
         kind: plan.queueing.client_kind(&consumer.name),
@@ -99,7 +102,9 @@ impl Service<'_> {
         cause: EventId,
     ) -> Result<Rc<Subscription>, Error> {
         let Consumer { host, state, subscriber, worker, .. } = self.process;
-        let (name, terminus) = (source.topic.unwrap_or(source.queue), message::source(*source, self.options));
+        let (name, mut terminus) = (source.topic.unwrap_or(source.queue), message::source(*source, self.options));
+        // The copies in a retry queue were selected as originals.
+        terminus.filter.take_if(|_| worker.failures.stage(*queue) > 0);
         let snd_settle_mode =
             if subscriber.ack == Ack::Auto { SenderSettleMode::Settled } else { SenderSettleMode::Unsettled };
         let attach = attach_request(name, Role::Receiver, Some(terminus), Some(Target::default()));
@@ -113,7 +118,7 @@ impl Service<'_> {
         }
         let started = EventKind::SubscriptionStarted { queue: *queue, broker: connection.peer() };
         receiver.set_credit(host.emit(receiver.attached(), started), subscriber.prefetch.into());
-        Ok(Subscription::new(receiver))
+        Ok(Subscription::new(receiver, worker.failures.makes_copies().then(|| connection.clone())))
     }
 
     /// Passes deliveries to the worker until the link ends. Cancel-safe.
@@ -141,9 +146,10 @@ impl Service<'_> {
     fn on_delivery(&self, subscription: &Rc<Subscription>, input: &Input, delivery: Delivery, cause: EventId) {
         let (Consumer { host, worker, .. }, Delivery { id, is_settled, message }) = (self.process, delivery);
         let (queue, info) = (input.queue, message::info(&message, input.source.queue));
+        let original = subscription.connection.as_ref().map(|connection| copies::original(&message, connection));
         let transfer = AmqpDelivery { subscription: subscription.clone(), id, is_settled };
         if self.kind == ClientKind::Amqp {
-            return worker.add(queue, info, info.delivery_count > 0, Box::new(transfer), cause);
+            return worker.add(queue, info, info.delivery_count > 0, (Box::new(transfer), original), cause);
         }
         let message_id = OpenWireId::of(&message);
         if message_id.as_ref().is_some_and(|it| !input.audit.borrow_mut().insert(it)) {
@@ -162,7 +168,7 @@ impl Service<'_> {
             failures: info.delivery_count,
             expires: message.header().ttl.map_or(Time::NEVER, |ttl| host.now() + Duration::from_millis(ttl.into())),
         };
-        worker.add(queue, info, info.delivery_count > 0, Box::new(delivery), cause);
+        worker.add(queue, info, info.delivery_count > 0, (Box::new(delivery), original), cause);
     }
 
     /// Returns the `SubscriptionEnded` event.

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use activemq_broker::EXPIRED_CONDITION;
-use amqp_client::Receiver;
 use amqp_client::v10::{self, ErrorCondition};
+use amqp_client::{Connection, Receiver};
 use host::{Host, Time};
 use scenario::RedeliveryPolicy;
 use trace::{EventId, Settlement};
@@ -19,6 +19,8 @@ use crate::queue::worker::{Delivery, Rollback};
 /// A consumer's link, which its deliveries share.
 pub struct Subscription {
     pub receiver: Receiver,
+    /// The link's connection, if the consumer sends copies of failed messages on it.
+    pub connection: Option<Connection>,
     /// Whether a settled delivery is replaced with new credit. False during a shutdown.
     pub wants_more: Cell<bool>,
     /// The ids of the deliveries that a JMS client has not passed to its service yet.
@@ -26,8 +28,8 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    pub fn new(receiver: Receiver) -> Rc<Subscription> {
-        Rc::new(Subscription { receiver, wants_more: Cell::new(true), prefetched: RefCell::default() })
+    pub fn new(receiver: Receiver, connection: Option<Connection>) -> Rc<Subscription> {
+        Rc::new(Subscription { receiver, connection, wants_more: Cell::new(true), prefetched: RefCell::default() })
     }
 
     fn add_credit(&self, cause: EventId) {

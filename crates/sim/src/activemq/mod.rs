@@ -3,6 +3,7 @@
 mod auditor;
 mod consumer;
 mod consumer_audit;
+mod copies;
 mod delivery;
 mod link;
 mod message;

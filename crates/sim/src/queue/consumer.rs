@@ -26,7 +26,7 @@ pub struct Consumer<'a> {
 impl<'a> Consumer<'a> {
     pub fn new(host: &'a Host, plan: &'a Plan, consumer: &scenario::Consumer, state: &'a RunState) -> Consumer<'a> {
         let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
-        let worker = Worker::new(host, state, subscriber, Duration::from_nanos(consumer.process.nanos()));
+        let worker = Worker::new(host, plan, state, subscriber, Duration::from_nanos(consumer.process.nanos()));
         Consumer { host, state, subscriber, worker, stopped: SetOnce::new() }
     }
 

@@ -1,15 +1,19 @@
-//! Processes a consumer's deliveries one at a time, and settles them as `handling` decides.
+//! Processes a consumer's deliveries one at a time, and settles them as `handling` decides. The deliveries of a retry queue
+//! stay unacknowledged until they are due, while others go ahead.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use host::{Entropy, Host, Notify};
-use scenario::{Ack, Subscriber};
+use host::{Host, Notify, Time};
+use scenario::{Ack, Plan, Subscriber};
 use trace::{EventId, EventKind, Name, Settlement};
 
-use super::handling::Handling;
+use super::copies::Original;
+use super::handling::{settlement_after, settlement_before};
 use super::message::MessageInfo;
+use super::services::REOPEN_DELAY;
+use crate::failing::{FailureHandler, Reaction, RecordId};
 use crate::run_state::RunState;
 
 /// The time that a crashing process takes to exit. Its earlier acknowledgements reach the socket meanwhile, as they would have with
@@ -50,6 +54,10 @@ struct Job {
     queue: Name,
     message: MessageInfo,
     delivery: Box<dyn Delivery>,
+    /// Present if the consumer makes copies.
+    original: Option<Original>,
+    /// The earliest time of the first attempt.
+    due: Time,
     /// The receipt, or the last failure to process the message.
     cause: EventId,
 }
@@ -64,8 +72,10 @@ pub enum Exit {
 
 pub struct Worker<'a> {
     host: &'a Host,
+    plan: &'a Plan,
     state: &'a RunState,
     subscriber: &'a Subscriber,
+    pub failures: FailureHandler<'a>,
     processing_time: Duration,
     jobs: RefCell<VecDeque<Job>>,
     is_finishing: Cell<bool>,
@@ -78,12 +88,14 @@ pub struct Worker<'a> {
 impl<'a> Worker<'a> {
     pub fn new(
         host: &'a Host,
+        plan: &'a Plan,
         state: &'a RunState,
         subscriber: &'a Subscriber,
         processing_time: Duration,
     ) -> Worker<'a> {
         let (jobs, is_finishing, is_busy, changed, job_ended) = Default::default();
-        Worker { host, state, subscriber, processing_time, jobs, is_finishing, is_busy, changed, job_ended }
+        let failures = FailureHandler::new(host, plan, &subscriber.name, state);
+        Worker { host, plan, state, subscriber, failures, processing_time, jobs, is_finishing, is_busy, changed, job_ended }
     }
 
     /// Records a delivery, and queues it for processing.
@@ -92,7 +104,7 @@ impl<'a> Worker<'a> {
         queue: Name,
         message: MessageInfo,
         redelivered: bool,
-        delivery: Box<dyn Delivery>,
+        (delivery, original): (Box<dyn Delivery>, Option<Original>),
         cause: EventId,
     ) {
         let received = EventKind::MessageReceived {
@@ -104,7 +116,8 @@ impl<'a> Worker<'a> {
             deaths: message.deaths,
         };
         let cause = self.host.emit(cause, received);
-        self.jobs.borrow_mut().push_back(Job { queue, message, delivery, cause });
+        let due = self.host.now() + self.failures.remaining_delay(queue, record_id(message));
+        self.jobs.borrow_mut().push_back(Job { queue, message, delivery, original, due, cause });
         self.changed.notify_one();
     }
 
@@ -122,10 +135,9 @@ impl<'a> Worker<'a> {
     }
 
     pub async fn run(&self) -> Exit {
-        let mut entropy = self.host.entropy("failures");
         while let Some(job) = self.next_job().await {
             self.is_busy.set(true);
-            if let Some(failure) = self.process(job, &mut entropy).await {
+            if let Some(failure) = self.process(job).await {
                 self.host.sleep(EXIT_TIME).await;
                 return Exit::Crashed(failure);
             }
@@ -136,29 +148,67 @@ impl<'a> Worker<'a> {
     }
 
     /// Processes a delivery until the client lets go of it. Returns the failure at which the process must exit, if there is one.
-    async fn process(&self, mut job: Job, entropy: &mut Entropy) -> Option<EventId> {
+    async fn process(&self, mut job: Job) -> Option<EventId> {
         while job.delivery.begin(job.cause) {
-            let handling = Handling::of(self.subscriber, job.message.number, entropy);
-            self.settle(&mut job, handling.before);
-            self.state.simulate_processing(self.host, self.processing_time).await;
-            let (queue, message, delivery_tag) = (job.queue, job.message.id, job.delivery.tag());
-            let processed = EventKind::MessageProcessed { queue, message, delivery_tag, succeeded: handling.succeeds };
-            job.cause = self.host.emit(job.cause, processed);
-            let mut outcome = handling.after;
+            self.settle(&mut job, settlement_before(self.subscriber.ack));
+            let reaction = self.attempt(&mut job).await?;
+            let mut outcome = settlement_after(self.subscriber.ack, reaction);
             if outcome == Some(Settlement::Requeue) {
                 match job.delivery.roll_back() {
                     Rollback::Settle(settlement) => outcome = Some(settlement),
                     Rollback::RedeliverAfter(delay) => {
-                        if self.host.timeout(delay, self.wait_for_finish()).await.is_err() && self.is_wanted(&job) {
+                        if self.wait_for_retry(&job, delay).await {
                             continue;
                         }
                     }
                 }
             }
             self.settle(&mut job, outcome);
-            return handling.crashes.then_some(job.cause);
+            return (reaction == Some(Reaction::Crash)).then_some(job.cause);
         }
         None
+    }
+
+    /// Makes the attempts in place. Returns `Some(None)` after a success, the reaction to the last failure, or `None` if the
+    /// consumer must let go of the delivery before that.
+    async fn attempt(&self, job: &mut Job) -> Option<Option<Reaction>> {
+        let (queue, message, delivery_tag) = (job.queue, job.message.id, job.delivery.tag());
+        for attempt in 1.. {
+            let succeeded = !self.failures.fails(record_id(job.message));
+            self.state.simulate_processing(self.host, self.processing_time).await;
+            let processed = EventKind::MessageProcessed { queue, message, delivery_tag, succeeded };
+            job.cause = self.host.emit(job.cause, processed);
+            let backoff = match (!succeeded).then(|| self.failures.reaction(attempt, self.failures.stage(queue))) {
+                Some(Reaction::RetryAfter(backoff)) => backoff,
+                Some(reaction) if self.abandon(job, reaction).await.is_none() => {
+                    job.delivery.is_open().then_some(REOPEN_DELAY)?
+                }
+                reaction => return Some(reaction),
+            };
+            if !backoff.is_zero() && !self.wait_for_retry(job, backoff).await {
+                break;
+            }
+        }
+        None
+    }
+
+    /// Gives the message up if the reaction says so. Returns `None` if it needs a copy, and that was not confirmed.
+    async fn abandon(&self, job: &mut Job, reaction: Reaction) -> Option<()> {
+        let Some((action, to)) = reaction.abandonment() else { return Some(()) };
+        if let Some(to) = to {
+            let original = job.original.as_ref().expect("a consumer that makes copies keeps the originals");
+            let number = self.state.take_number(self.host);
+            self.failures.on_copied(record_id(job.message), number);
+            job.cause = original.copy_to((self.host, self.plan, self.state), to, number, job.cause).await?;
+        }
+        let (queue, message, to) = (job.queue, job.message.id, to.unwrap_or(Name::new("")));
+        job.cause = self.host.emit(job.cause, EventKind::MessageAbandoned { queue, message, action, to });
+        Some(())
+    }
+
+    /// Returns whether the consumer still has the delivery after the delay.
+    async fn wait_for_retry(&self, job: &Job, delay: Duration) -> bool {
+        self.host.timeout(delay, self.wait_for_finish()).await.is_err() && self.is_wanted(job)
     }
 
     async fn wait_for_finish(&self) {
@@ -174,12 +224,23 @@ impl<'a> Worker<'a> {
 
     async fn next_job(&self) -> Option<Job> {
         loop {
-            let job = std::iter::from_fn(|| self.jobs.borrow_mut().pop_front()).find(|job| self.is_wanted(job));
+            let job = std::iter::from_fn(|| self.take_due_job()).find(|job| self.is_wanted(job));
             if job.is_some() || self.is_finishing.get() {
                 return job;
             }
-            self.changed.notified().await;
+            let next_due = self.jobs.borrow().iter().map(|job| job.due).min();
+            match next_due {
+                Some(due) => _ = self.host.timeout(due - self.host.now(), self.changed.notified()).await,
+                None => self.changed.notified().await,
+            }
         }
+    }
+
+    /// At a shutdown every job is due.
+    fn take_due_job(&self) -> Option<Job> {
+        let (mut jobs, now) = (self.jobs.borrow_mut(), self.host.now());
+        let index = jobs.iter().position(|job| job.due <= now || self.is_finishing.get())?;
+        jobs.remove(index)
     }
 
     fn settle(&self, job: &mut Job, outcome: Option<Settlement>) {
@@ -188,4 +249,8 @@ impl<'a> Worker<'a> {
         let settled = self.host.emit(job.cause, EventKind::MessageSettled { queue, message, delivery_tag, outcome });
         job.delivery.settle(outcome, settled);
     }
+}
+
+fn record_id(message: MessageInfo) -> RecordId {
+    RecordId { hash: message.id, number: message.number }
 }

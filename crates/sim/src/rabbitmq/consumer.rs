@@ -8,7 +8,8 @@ use scenario::{Ack, Plan};
 use trace::{EventId, EventKind, Name, Settlement};
 
 use super::link::Link;
-use super::{declare, message};
+use super::{copies, declare, message};
+use crate::failing;
 use crate::queue::consumer::{CLOSE_TIMEOUT, Consumer};
 use crate::queue::join::join_all;
 use crate::queue::services::{REOPEN_DELAY, wait_for_setup};
@@ -46,8 +47,8 @@ impl Service<'_> {
         };
         while let Some(connection) = self.process.unless_stopped(link.connect(cause)).await {
             let subscription =
-                |queue: &String| Box::pin(self.stay_subscribed(&connection, Name::new(queue))) as BoxFuture<'_, ()>;
-            join_all(self.consumer.topics.iter().map(subscription).collect()).await;
+                |queue| Box::pin(self.stay_subscribed(&connection, queue)) as BoxFuture<'_, ()>;
+            join_all(failing::sources(self.plan, self.consumer).into_iter().map(subscription).collect()).await;
             let Some(error) = self.process.unless_stopped(connection.closed()).await else { return };
             cause = error.cause;
         }
@@ -141,8 +142,10 @@ impl Service<'_> {
     }
 
     fn on_delivery(&self, queue: Name, delivery: &Delivery, channel: Sender, cause: EventId) {
+        let worker = &self.process.worker;
+        let original = worker.failures.makes_copies().then(|| copies::original(&delivery.content, channel.connection()));
         let handle = Box::new(Unsettled { channel, tag: delivery.delivery_tag });
-        self.process.worker.add(queue, message::info(&delivery.content), delivery.redelivered, handle, cause);
+        worker.add(queue, message::info(&delivery.content), delivery.redelivered, (handle, original), cause);
     }
 
     async fn close(&self) {

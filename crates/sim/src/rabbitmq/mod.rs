@@ -2,6 +2,7 @@
 
 mod auditor;
 mod consumer;
+mod copies;
 mod declare;
 mod link;
 mod message;

@@ -152,7 +152,12 @@ fn describe_broker(kind: &EventKind) -> String {
         K::StoreWritten { writer, bytes } => format!("{writer} writes {bytes} bytes"),
         K::PrimaryChanged { is_primary: true } => "becomes the primary".into(),
         K::PrimaryChanged { is_primary: false } => "is no longer the primary".into(),
-        K::MessageAbandoned { .. } => format!("{kind:?}"),
+        K::MessageAbandoned { queue, message, action: trace::Abandonment::Skipped, .. } => {
+            format!("gives up on message {message} of {queue}, and skips it")
+        }
+        K::MessageAbandoned { queue, message, to, .. } => {
+            format!("gives up on message {message} of {queue}, which it has copied to {to}")
+        }
         K::DuplicateSuppressed { queue, message, by } => {
             format!("{queue}: suppresses a duplicate of message {message} ({by})")
         }

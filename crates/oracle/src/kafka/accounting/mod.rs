@@ -4,17 +4,20 @@
 //! the default, and each other disposition needs evidence. The counts, the fates and the oracle `lost-write` all read this one decision.
 
 mod removals;
+mod tombstones;
 mod transactions;
 
-use sorted::Set;
+use sorted::{Map, Set};
 use trace::{Event, Name, Partition};
 
+pub use tombstones::Tombstones;
 pub use transactions::AbortReason;
 
 use crate::kafka::records::{Outcome, Record, Records};
 use crate::sparse::Table;
 use crate::{Context, EndOfRun, FreshRead};
 use removals::{Expiry, Removals};
+use tombstones::DeletedKeys;
 use transactions::Transactions;
 
 /// The state of an acknowledged record at the end of the run.
@@ -26,7 +29,8 @@ pub(crate) enum Disposition {
     Aborted,
     /// Retention deleted the record when it was due.
     Expired,
-    /// Compaction removed the record, and the final read returned a later one with its key.
+    /// Compaction removed the record, and the final read returned a later one with its key. Or the key was deleted by a
+    /// tombstone, which compaction has removed too.
     Compacted,
     /// The scenario deleted the record's topic.
     Deleted,
@@ -59,6 +63,7 @@ impl Disposition {
 pub(crate) struct Accounting {
     removals: Removals,
     transactions: Transactions,
+    tombstones: Map<Name, Tombstones>,
 }
 
 /// The final read of one partition.
@@ -71,7 +76,8 @@ struct FinalRead {
 
 impl Accounting {
     pub fn new(context: &Context) -> Accounting {
-        Accounting { removals: Removals::new(context), transactions: Transactions::new(context) }
+        let tombstones = tombstones::of_clients(context);
+        Accounting { removals: Removals::new(context), transactions: Transactions::new(context), tombstones }
     }
 
     /// Folds in an event that is not traffic.
@@ -94,6 +100,7 @@ impl Accounting {
     pub fn assign_dispositions(&self, records: &mut Records, end: &EndOfRun, excused: Option<&Set<Partition>>) {
         let reads: Table<Partition, FinalRead> =
             end.reads.iter().map(|read| (read.partition, self.final_read(read, records))).collect();
+        let deleted_keys = DeletedKeys::find(&self.tombstones, records, &self.removals);
         let mut dispositions: Vec<(Name, u64, Disposition)> = Vec::new();
         let needs_no_decision =
             |record: &Record| record.disposition == Disposition::Readable && self.transactions.is_empty();
@@ -103,7 +110,10 @@ impl Accounting {
                 Some(disposition) => disposition,
                 None if record.disposition == Disposition::Readable => continue,
                 None if reads.is_empty() => Disposition::Unchecked,
-                None => self.missing_disposition(partition, record, reads.get(&partition), excused),
+                None => match self.missing_disposition(partition, record, reads.get(&partition), excused) {
+                    Disposition::Lost if deleted_keys.covers(record) => Disposition::Compacted,
+                    disposition => disposition,
+                },
             };
             dispositions.push((producer, sequence, disposition));
         }

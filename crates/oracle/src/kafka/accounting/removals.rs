@@ -29,6 +29,8 @@ struct Generation {
     log_starts: Map<Name, Vec<(i64, u64)>>,
     /// The first offset that compaction has not reached.
     cleaned: i64,
+    /// The time of the last compaction, in nanoseconds.
+    cleaned_at: u64,
 }
 
 /// Deletions, retention and compaction of all partitions.
@@ -91,8 +93,8 @@ impl Removals {
                 }
             }
             EventKind::LogCleaned { partition, upto, .. } => {
-                let cleaned = &mut self.current_generation(*partition).cleaned;
-                *cleaned = (*upto).max(*cleaned);
+                let generation = self.current_generation(*partition);
+                (generation.cleaned, generation.cleaned_at) = (generation.cleaned.max(*upto), event.at);
             }
             _ => {}
         }
@@ -150,6 +152,15 @@ impl Removals {
     /// Whether compaction has run in the partition's current log.
     pub fn was_compacted(&self, partition: Partition) -> bool {
         self.all(partition).last().is_some_and(|it| it.cleaned > 0)
+    }
+
+    /// Whether compaction has passed a tombstone, and has run after the tombstone's `delete.retention.ms`.
+    pub fn may_remove_tombstone(&self, partition: Partition, tombstone: &Record) -> bool {
+        let retention = self.topics.get(&partition.topic).map_or(0, |topic| topic.delete_retention_ns);
+        let due = tombstone.sent_at.saturating_add(retention.saturating_sub(RETENTION_TOLERANCE));
+        let has_passed = |it: &Generation| tombstone.offset < it.cleaned && due <= it.cleaned_at;
+        self.topics.get(&partition.topic).is_none_or(|topic| topic.compacted)
+            && self.all(partition).last().is_some_and(has_passed)
     }
 
     /// Whether the topic is compacted, and compaction has passed the record in the partition's current log.

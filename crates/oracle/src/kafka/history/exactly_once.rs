@@ -3,7 +3,7 @@
 //!
 //! Sources: KIP-98, KIP-129, KIP-447; KAFKA-8587 (a previous owner commits after the next one has started).
 //! Legal: several outputs if the processor is not transactional (at least once); offsets that its start or a reset
-//! skipped.
+//! skipped; no output for a record that the processor gave up on.
 //! Not checked: the content of the output; topics that cannot be read to the end; commits during the final read.
 
 use sorted::Map;
@@ -130,7 +130,7 @@ fn check(
         let (committed_copies, max_outputs) = (input.committed_copies, input.committed_copies + input.late_copies);
         let outputs = outputs.get(&id).copied().unwrap_or_default();
         let kind = match (max_outputs, input.uncommitted_copies) {
-            _ if outputs.all < committed_copies => "lost",
+            _ if outputs.all < committed_copies && ctx.records.failures.abandoned(group, id).is_none() => "lost",
             _ if outputs.before_verify <= max_outputs || !spec.transactional => continue,
             (0, 1..) => "offset-not-committed",
             _ => "twice",

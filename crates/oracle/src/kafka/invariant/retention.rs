@@ -8,13 +8,14 @@
 //! Sources: KAFKA-5634 (retention beyond the high watermark), KAFKA-3330 (a stale cleaner checkpoint), KIP-58.
 //! Legal: disks that a fault replaced or corrupted; a log start offset that a power loss reverted; a record lost by an
 //! unclean election or to a leader that lacked it (`lost-write` and `committed-durability` report that).
-//! Not checked: that a deleted key stays deleted (no scenario's service writes tombstones); that compaction removes all
-//! that it may.
+//! So is a key whose tombstone is older than `delete.retention.ms`.
+//! Not checked: that a deleted key stays deleted; that compaction removes all that it may.
 
 use trace::{EventKind, Name};
 
 use crate::finding::{Findings, FreshRead, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
+use crate::kafka::accounting::Disposition;
 use crate::kafka::fold::{PartitionFold, Replica};
 use crate::kafka::records::{Outcome, Record};
 use crate::sparse::Table;
@@ -93,7 +94,8 @@ fn check_keys(ctx: &FinalContext, fold: &PartitionFold, read: &FreshRead, findin
             continue;
         }
         findings.count_check();
-        if last_read(ctx, read, record.key).is_none_or(|offset| offset < record.offset) {
+        let is_gone = last_read(ctx, read, record.key).is_none_or(|offset| offset < record.offset);
+        if is_gone && record.disposition != Disposition::Compacted {
             let summary = format!(
                 "{}: {producer}'s record {sequence} at offset {}, the latest acknowledged of its key, is gone from the cleaned log",
                 fold.partition, record.offset

@@ -39,7 +39,9 @@ impl QueueContext {
         {
             return false;
         }
-        receiver.zip(life.publisher).is_none_or(|(it, from)| it.selects(&self.router.headers(from, life.sequence)))
+        // A consumer receives its own copies without a selector.
+        let publisher = life.publisher.filter(|from| service_of(*from) != service_of(node));
+        receiver.zip(publisher).is_none_or(|(it, from)| it.selects(&self.router.headers(from, life.sequence)))
     }
 
     /// Whether the broker must recognise the message when its producer sends it again.

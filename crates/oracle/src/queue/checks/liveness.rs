@@ -2,6 +2,7 @@
 //!
 //! - Every queue has a leader, and the final read reaches its end.
 //! - Every running consumer is subscribed, by its own account and by its broker's, and gets the messages that wait.
+//! - No consumer is stuck on a message on which it fails.
 //! - Every message of a running publisher has an outcome, and the last one that it sent during settle was not nacked.
 //! - Every at-least-once dead letter is released or published again, if half of settle is long enough for two retries.
 //!
@@ -47,7 +48,8 @@ impl QueueOracle for Liveness {
             }
             findings.count_check();
             let problem = check_queue(ctx, queue).inspect(|_| _ = unavailable.insert(queue));
-            if let Some((kind, problem, evidence)) = problem.or_else(|| check_consumers(ctx, queue)) {
+            let problem = problem.or_else(|| check_poison(ctx, queue)).or_else(|| check_consumers(ctx, queue));
+            if let Some((kind, problem, evidence)) = problem {
                 let draft = draft(ctx, kind, format!("{queue}: {problem}"));
                 findings.raise(draft.with_evidence([evidence]));
             }
@@ -130,6 +132,16 @@ fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let read = ctx.ledger.final_read(name).map_or(EventId::ROOT, |(_, event)| event);
     (!is_readable(ctx.ledger, name))
         .then(|| ("unreadable", "the final read could not reach the end of the queue".into(), read))
+}
+
+fn check_poison(ctx: &FinalContext, name: Name) -> Option<Problem> {
+    let (life, failure) = ctx.find_poison(name)?;
+    let (consumer, message) = (Name::new(crate::context::service_of(failure.node)), life.label());
+    let (kind, problem) = match ctx.ledger.context.blocking_consumers[&consumer] {
+        true => ("crash-loop", format!("is in a crash loop: it crashes on {message}, and gets it again after a restart")),
+        false => ("poison-record", format!("is stuck on {message}: every attempt fails, and later messages wait")),
+    };
+    Some((kind, format!("{consumer} {problem}"), failure.event))
 }
 
 fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {

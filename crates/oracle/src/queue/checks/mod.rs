@@ -11,6 +11,7 @@ mod prefetch;
 mod raft;
 mod redelivery;
 mod single_active_consumer;
+mod skipped;
 mod unprocessed;
 mod unseen;
 
@@ -35,6 +36,7 @@ pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
         Id::Unseen => Box::new(unseen::Unseen),
         Id::Redelivery => Box::new(redelivery::Redelivery),
         Id::Unprocessed => Box::new(unprocessed::Unprocessed),
+        Id::Skipped => Box::new(skipped::Skipped),
         Id::OutOfOrder => Box::new(out_of_order::OutOfOrder),
     }
 }
@@ -62,6 +64,7 @@ pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool 
                 !topology.is_rabbitmq_3()
                     || topology.queues.iter().any(|it| it.queue_type == scenario::QueueType::Quorum)
             }
+            Id::Skipped => queues.may_skip,
             Id::OnePrimary => queues.is_activemq(),
             Id::Redelivery => context.is_requested(id.slug()),
             Id::Unseen | Id::Unprocessed | Id::OutOfOrder => !queues.consumers.is_empty(),

@@ -2,7 +2,7 @@
 //!
 //! Sources: RabbitMQ's guide on acknowledgements.
 //! Legal: messages in progress when a consumer that acknowledges automatically or before processing stops or fails (at
-//! most once), unless the scenario names this oracle. The fates count them.
+//! most once), unless the scenario names this oracle. The fates count them. Messages that a consumer gave up on (see `skipped`).
 //! On ActiveMQ, a `jms` client must not reject a message as a duplicate that its service has not processed (AMQ-7298).
 //! Not checked: the acknowledgements of programs; automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
 
@@ -24,7 +24,8 @@ impl QueueOracle for Unprocessed {
             let suppression = life.steps_in(account.queue).find(|step| step.kind == StepKind::Suppressed);
             if let Some(step) = suppression.filter(|it| ctx.ledger.context.ack_mode(it.node) == Ack::AfterProcessing) {
                 findings.count_check();
-                if life.count(account.queue, StepKind::Processed) == 0 {
+                let is_abandoned = ctx.ledger.abandonments.get((account.queue, life.id)).is_some();
+                if life.count(account.queue, StepKind::Processed) == 0 && !is_abandoned {
                     violations.add(account.queue, "taken-for-duplicate", &|kind| {
                         let summary = format!(
                             "{} never processed {}: its jms client rejected it as a duplicate",
@@ -47,7 +48,8 @@ impl QueueOracle for Unprocessed {
                 continue;
             }
             findings.count_check();
-            if life.count(account.queue, StepKind::Processed) == 0 {
+            let is_abandoned = ctx.ledger.abandonments.get((account.queue, life.id)).is_some();
+            if life.count(account.queue, StepKind::Processed) == 0 && !is_abandoned {
                 violations.add(account.queue, mode.name(), &|kind| {
                     let summary =
                         format!("{} never processed {}: {}", ack.node, life.label(), unprocessed_reason(mode));

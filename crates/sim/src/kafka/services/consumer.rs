@@ -6,12 +6,16 @@ use std::pin::pin;
 use std::time::Duration;
 
 use broker::Flaw;
-use client::{Consumer, ConsumerConfig, ConsumerFlaws, GroupError, Polled, PolledRecord, Receipt};
+use client::{Consumer, ConsumerConfig, ConsumerFlaws, GroupError, Polled, PolledRecord, Producer, Receipt};
 use host::Host;
-use scenario::{Commit, Plan};
-use trace::{EventId, EventKind, Name, Partition};
+use scenario::{Commit, CommitOffset, Config, Plan, Scope};
+use trace::{EventId, EventKind, Partition};
 
+use super::attempts::{Attempts, Progress};
+use super::producer::new_producer;
 use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
+use crate::failing;
+use crate::run_state::RunState;
 
 pub(super) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The time that a closing member waits for its coordinator.
@@ -33,18 +37,38 @@ pub async fn consume(
         let processing_time = Duration::from_nanos(consumer.process.nanos());
         host.spawn("calls", direct::serve(host.clone(), consumer.name.clone(), processing_time, state.clone()));
     }
-    let kafka = Consumer::new(host.clone(), bootstrap(plan), config(&host, plan, consumer)).without_values();
-    let service = Service { host, plan: consumer, state, kafka };
+    let attempts = Attempts::new(&host, plan, consumer, &state);
+    let kafka = Consumer::new(host.clone(), bootstrap(plan), config(&host, plan, consumer));
+    let (kafka, producer) = match attempts.handler.makes_copies() {
+        true => (kafka, Some(new_producer(&host, plan, &consumer.name, &copier_config(), None))),
+        false => (kafka.without_values(), None),
+    };
+    let service = Service { host: &host, plan, consumer, state: &state, kafka, producer, attempts };
     match &consumer.group {
         None => service.consume_standalone().await,
         Some(_) => {
             let exit_reason = service.consume_in_group(stop).await;
             service.kafka.close(CLOSE_TIMEOUT).await;
             if exit_reason == ExitReason::Failed {
-                service.state.report_failure(&service.host);
+                state.report_failure(&host);
             }
         }
     }
+}
+
+/// The settings of the producer with which a consumer copies failed records: the defaults.
+pub fn copier_config() -> Config {
+    Config::new(Scope::Producer)
+}
+
+/// Subscribes a member to the service's topics and its retry topics.
+pub(super) fn subscribe(kafka: &Consumer, plan: &Plan, consumer: &scenario::Consumer) {
+    let subscribed = match (&plan.options_of(&consumer.name).regex, &consumer.pattern) {
+        (Some(regex), _) => kafka.subscribe_regex(regex),
+        (None, Some(pattern)) => kafka.subscribe_pattern(pattern),
+        (None, None) => kafka.subscribe(&failing::sources(plan, consumer)),
+    };
+    subscribed.expect("the consumer has a group.id, and a protocol that supports its subscription");
 }
 
 pub(super) fn config(host: &Host, plan: &Plan, consumer: &scenario::Consumer) -> ConsumerConfig {
@@ -85,73 +109,105 @@ pub(super) fn report_group_error(host: &Host, error: GroupError) -> ExitReason {
 }
 
 struct Service<'a> {
-    host: Host,
-    plan: &'a scenario::Consumer,
-    state: SharedState,
+    host: &'a Host,
+    plan: &'a Plan,
+    consumer: &'a scenario::Consumer,
+    state: &'a RunState,
     kafka: Consumer,
+    /// Sends the copies of failed records.
+    producer: Option<Producer>,
+    attempts: Attempts<'a>,
 }
 
 impl Service<'_> {
     async fn consume_standalone(&self) {
-        let topics: Vec<Name> = self.plan.topics.iter().map(|topic| Name::new(topic)).collect();
-        self.kafka.assign(&topics);
+        self.kafka.assign(&failing::sources(self.plan, self.consumer));
+        while !self.attempts.handler.is_active() {
+            self.process_receipts(self.kafka.poll_receipts(POLL_TIMEOUT).await).await;
+        }
         loop {
-            self.process_records(self.kafka.poll_receipts(POLL_TIMEOUT).await).await;
+            let records = self.kafka.poll(self.attempts.prepare_poll(&self.kafka)).await;
+            let backoff = self.attempt(&records).await.backoff;
+            if !backoff.is_zero() {
+                self.host.sleep(backoff).await;
+            }
         }
     }
 
     /// Runs until `stop` or a fatal group error, such as being fenced.
     async fn consume_in_group(&self, stop: impl Future<Output = EventId>) -> ExitReason {
-        let topics: Vec<Name> = self.plan.topics.iter().map(|topic| Name::new(topic)).collect();
-        let subscribed = match &self.plan.pattern {
-            Some(pattern) => self.kafka.subscribe_pattern(pattern),
-            None => self.kafka.subscribe(&topics),
-        };
-        subscribed.expect("the consumer has a group.id");
+        subscribe(&self.kafka, self.plan, self.consumer);
+        let commits_last_record = self.plan.options_of(&self.consumer.name).commit_offset == CommitOffset::LastRecord;
         let mut stop = pin!(stop);
         loop {
             let polled = tokio::select! {
                 biased;
                 _ = &mut stop => return ExitReason::ShutdownRequested,
-                polled = self.kafka.poll_group(POLL_TIMEOUT) => polled,
+                polled = self.kafka.poll_group(self.attempts.prepare_poll(&self.kafka)) => polled,
             };
             let records = match polled {
                 Ok(Polled::Records(records)) => records,
                 Ok(_) => continue,
-                Err(error) => return report_group_error(&self.host, error),
+                Err(error) => return report_group_error(self.host, error),
             };
-            if self.plan.commit == Commit::BeforeProcessing && !self.commit().await {
+            let polled_offsets = || commits_last_record.then(|| records.iter().map(PolledRecord::next).collect());
+            if self.consumer.commit == Commit::BeforeProcessing && !self.commit(polled_offsets()).await {
                 // At most once: if the commit may have failed, read the records again instead of processing them.
                 rewind(&self.kafka, &records);
                 continue;
             }
-            self.process_records(records.iter().map(PolledRecord::receipt)).await;
-            if self.plan.commit == Commit::AfterProcessing {
-                self.commit().await;
+            let (offsets, backoff) = if self.attempts.handler.is_active() {
+                let progress = self.attempt(&records).await;
+                (commits_last_record.then_some(progress.done), progress.backoff)
+            } else {
+                self.process_receipts(records.iter().map(PolledRecord::receipt)).await;
+                (polled_offsets(), Duration::ZERO)
+            };
+            if self.consumer.commit == Commit::AfterProcessing {
+                self.commit(offsets).await;
+            }
+            if !backoff.is_zero() && self.host.timeout(backoff, &mut stop).await.is_ok() {
+                return ExitReason::ShutdownRequested;
             }
         }
     }
 
-    async fn process_records(&self, records: impl IntoIterator<Item = Receipt>) {
-        let configured = Duration::from_nanos(self.plan.process.nanos());
+    /// Processes records of which some may fail. Does not return if the process crashes.
+    async fn attempt(&self, records: &[PolledRecord]) -> Progress {
+        let process = async |record: &PolledRecord| {
+            self.process_receipts([record.receipt()]).await;
+            true
+        };
+        let progress = self.attempts.work((&self.kafka, self.producer.as_ref()), records, process).await;
+        match progress.expect("processing is never refused") {
+            Progress { crash: Some(failure), .. } => self.attempts.crash(failure).await,
+            progress => progress,
+        }
+    }
+
+    async fn process_receipts(&self, records: impl IntoIterator<Item = Receipt>) {
+        let configured = Duration::from_nanos(self.consumer.process.nanos());
         for record in records {
-            if !self.state.time_per_record(&self.host, configured).is_zero() {
-                self.state.simulate_processing(&self.host, configured).await;
+            if !self.state.time_per_record(self.host, configured).is_zero() {
+                self.state.simulate_processing(self.host, configured).await;
             }
             self.kafka.processed_by_receipt(&record);
         }
     }
 
-    /// Commits the offsets of all polled records and returns whether that certainly succeeded. Otherwise they may be
-    /// redelivered to any member.
-    async fn commit(&self) -> bool {
-        let timeout = Duration::from_nanos(self.plan.config.duration("default.api.timeout.ms").nanos());
-        self.kafka.commit_sync(None, timeout).await.is_ok()
+    /// Commits these offsets, or else the positions, and returns whether that certainly succeeded. Otherwise the records may
+    /// be redelivered to any member.
+    async fn commit(&self, offsets: Option<BTreeMap<Partition, client::CommitOffset>>) -> bool {
+        let timeout = Duration::from_nanos(self.consumer.config.duration("default.api.timeout.ms").nanos());
+        offsets.as_ref().is_some_and(BTreeMap::is_empty) || self.kafka.commit_sync(offsets, timeout).await.is_ok()
     }
 }
 
 /// Seeks back so that the next polls return these records again.
-pub(super) fn rewind(kafka: &Consumer, records: &[PolledRecord]) {
-    let first: BTreeMap<Partition, &PolledRecord> = records.iter().rev().map(|it| (it.partition, it)).collect();
+pub(super) fn rewind<'a>(
+    kafka: &Consumer,
+    records: impl IntoIterator<Item = &'a PolledRecord, IntoIter: DoubleEndedIterator>,
+) {
+    let first: BTreeMap<Partition, &PolledRecord> = records.into_iter().rev().map(|it| (it.partition, it)).collect();
     first.into_values().for_each(|record| kafka.seek(record.cause, record.partition, record.offset));
 }

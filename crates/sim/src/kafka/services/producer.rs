@@ -6,6 +6,7 @@ use std::time::Duration;
 use broker::Flaw;
 use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record};
 use host::Host;
+use oracle::Tombstones;
 use scenario::{ClientLibrary, Config, Plan, Renderer};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::{EventId, EventKind, Name};
@@ -38,7 +39,11 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
         _ => None,
     };
     let interval = Duration::from_nanos(producer.rate.interval().nanos());
-    let mut source = RecordSource { topic: Name::new(&producer.topic), renderer: producer.renderer(plan.seed, index) };
+    let mut source = RecordSource {
+        topic: Name::new(&producer.topic),
+        renderer: producer.renderer(plan.seed, index),
+        tombstones: tombstones(plan, &producer.name, host.name()),
+    };
     let next = state.next_number(&host);
     let delay = plan.producer_delays.get(&producer.name).filter(|_| next.get() == 0);
     let mut due = host.now() + Duration::from_nanos(delay.map_or(0, |delay| delay.nanos()));
@@ -161,25 +166,38 @@ pub(super) fn new_producer(host: &Host, plan: &Plan, name: &str, config: &Config
     Producer::new(host.clone(), bootstrap(plan), config)
 }
 
+/// The records with a null value that this node of a producer sends.
+pub fn tombstones(plan: &Plan, producer: &str, node: Name) -> Option<Tombstones> {
+    plan.tombstones.get(producer).map(|share| Tombstones::new(plan.seed, node, share.0))
+}
+
 /// Generates and sends a service's records.
 struct RecordSource {
     topic: Name,
     renderer: Renderer,
+    tombstones: Option<Tombstones>,
 }
 
 impl RecordSource {
     /// Sends record `n` if that is possible without waiting. The client adds the record's identity as a header.
     fn try_send(&mut self, kafka: &Producer, n: u64) -> bool {
+        let is_tombstone = self.is_tombstone(n);
         let (key, value) = self.renderer.render(n);
-        kafka.try_send(self.topic, n, key, value)
+        !is_tombstone && kafka.try_send(self.topic, n, key, value)
+    }
+
+    fn is_tombstone(&self, n: u64) -> bool {
+        self.tombstones.is_some_and(|tombstones| tombstones.includes(n))
     }
 
     /// Sends record `n`, waiting if necessary.
     async fn send(&mut self, kafka: &Producer, n: u64) {
         if !self.try_send(kafka, n) {
+            let has_value = !self.is_tombstone(n);
             let (key, value) = self.renderer.render(n);
+            let value = has_value.then(|| value.to_vec().into());
             // A failure is recorded as an event, and the service continues with the next record.
-            let _ = Box::pin(kafka.send(Record::new(self.topic, n).key(key.to_vec()).value(value.to_vec()))).await;
+            let _ = Box::pin(kafka.send(Record { value, ..Record::new(self.topic, n).key(key.to_vec()) })).await;
         }
     }
 }

@@ -1,0 +1,50 @@
+//! Follows the messages on which consumers failed.
+
+use trace::{Event, EventKind, Name};
+
+use super::accounting::Disposition;
+use super::context::service_of;
+use super::judge::FinalContext;
+use super::ledger::Ledger;
+use super::{MessageLife, MessageStep, StepKind};
+use crate::abandonments::Resolution;
+
+impl Ledger {
+    pub(super) fn observe_failures(&mut self, event: &Event) {
+        match event.kind {
+            EventKind::MessageProcessed { queue, message, succeeded: false, .. } => {
+                self.abandonments.on_failed(event, (queue, message));
+            }
+            EventKind::MessagePublished { message, routing_key, .. } => {
+                self.abandonments.on_sent(event, |_| (routing_key, message));
+            }
+            EventKind::MessageAbandoned { queue, message, action, to } => {
+                self.abandonments.on_abandoned(event, (queue, message), action, to);
+            }
+            _ => {}
+        }
+    }
+
+    /// The result of the attempts on a message and its copies; `None` unless a consumer of the queue gave it up.
+    pub(super) fn resolve_abandoned(&self, queue: Name, id: u64) -> Option<Resolution> {
+        let successes = |(queue, id)| self.messages.get(&id).map_or(0, |life| life.count(queue, StepKind::Processed));
+        self.abandonments.resolve((queue, id), &successes)
+    }
+}
+
+impl FinalContext<'_> {
+    /// A message that is still in the queue after repeated failures of a consumer that never gives up, and the last of them.
+    pub(super) fn find_poison(&self, queue: Name) -> Option<(&MessageLife, &MessageStep)> {
+        let blocking = &self.ledger.context.blocking_consumers;
+        let is_failure = |step: &&MessageStep| {
+            step.kind == StepKind::ProcessingFailed && blocking.keys().any(|it| it.as_str() == service_of(step.node))
+        };
+        let left = self.accounts().filter(|(it, _)| it.queue == queue);
+        let mut left = left.filter(|(it, _)| matches!(it.disposition, Some(Disposition::Left)));
+        left.find_map(|(_, life)| {
+            let failures = life.steps_in(queue).filter(is_failure);
+            let is_stuck = failures.clone().count() > 1 && life.count(queue, StepKind::Processed) == 0;
+            Some((life, failures.last().filter(|_| is_stuck)?))
+        })
+    }
+}
