@@ -1,5 +1,5 @@
 //! Partition assignors for Kafka consumer groups: pure functions from members' subscriptions to an assignment. The
-//! group leader calls [`assign`] during a rebalance.
+//! group leader calls [`assign`] during a rebalance; with the consumer protocol (KIP-848), the coordinator does.
 
 mod cooperative;
 mod range;

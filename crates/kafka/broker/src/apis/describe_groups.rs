@@ -13,10 +13,10 @@ use crate::coordinator::groups::classic::Group;
 use crate::coordinator::groups::member::Member;
 use crate::util::AclResource;
 
-/// Describes each group. An unknown group has the state `Dead`.
+/// Describes each group. An unknown group, like one that is not classic, has the state `Dead`.
 pub fn handle(groups: &GroupCoordinator, version: i16, request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
     let groups = request.groups.iter().map(|name| {
-        let described = groups.with_group(name, |group| describe(name, group));
+        let described = groups.with_group(name, |group| describe(name, group.filter(|it| it.consumer.is_none())));
         match described {
             Ok(group)
                 if version >= GROUP_NOT_FOUND_VERSION && group.group_state.as_str() == state_name(GroupState::Dead) =>
@@ -62,7 +62,7 @@ fn describe(name: &GroupId, group: Option<&Group>) -> DescribedGroup {
 }
 
 /// Formats a host as Java's `InetAddress` does: an IP address gets a leading slash.
-fn format_host(host: &str) -> String {
+pub(super) fn format_host(host: &str) -> String {
     if host.parse::<IpAddr>().is_ok() { format!("/{host}") } else { host.to_owned() }
 }
 

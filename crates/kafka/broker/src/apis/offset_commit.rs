@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use trace::{EventId, EventKind, Name, Partition};
+use trace::{EventId, EventKind, GroupState, Name, Partition};
 use wire::kafka::ErrorCode;
 use wire::kafka::messages::offset_commit_request::OffsetCommitRequestPartition;
 use wire::kafka::messages::offset_commit_response::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
@@ -11,6 +11,7 @@ use wire::kafka::messages::{OffsetCommitRequest, OffsetCommitResponse};
 
 use crate::Flaw;
 use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::consumer::commits::CommitKind;
 use crate::coordinator::groups::offsets::{CommittedOffset, StagedOffset};
 use crate::coordinator::groups::records::{MAX_STRING_BYTES, OffsetValue};
 use crate::coordinator::groups::runtime::update_group;
@@ -43,7 +44,7 @@ pub(super) async fn commit_all(
     let mut parts = parts(groups, request);
     let accepted: Vec<(Partition, OffsetValue)> =
         parts.iter().filter_map(|part| Some((part.partition?, part.result.clone().ok()?))).collect();
-    if let Err(error) = commit(groups, request, &accepted, producer, &mut cause).await {
+    if let Err(error) = commit(groups, request, context.version, &accepted, producer, &mut cause).await {
         parts.iter_mut().filter(|part| part.result.is_ok()).for_each(|part| part.result = Err(error));
     }
     for part in &parts {
@@ -96,6 +97,7 @@ fn value(
 async fn commit(
     groups: &Rc<GroupCoordinator>,
     request: &OffsetCommitRequest,
+    version: i16,
     accepted: &[(Partition, OffsetValue)],
     producer: Option<(i64, i16)>,
     cause: &mut EventId,
@@ -107,6 +109,9 @@ async fn commit(
         return Err(ErrorCode::InvalidGroupId);
     }
     let index = groups.shard_of(group)?;
+    if groups.is_share_group(group) {
+        return Err(ErrorCode::GroupIdNotFound);
+    }
     if generation < 0 {
         // The group may use Kafka only to store offsets, without group membership.
         groups.create_if_absent(index, group);
@@ -118,11 +123,17 @@ async fn commit(
         let skips_generation_check = groups.local.flaws.has(Flaw::StaleGenerationCommit);
         let has_no_member = generation < 0 && member.is_empty() && instance.is_none();
         let is_anonymous = producer.is_some() && (has_no_member || skips_generation_check);
-        if !is_anonymous {
-            group.check_commit(member, instance, generation, group_context)?;
+        match &group.consumer {
+            _ if is_anonymous => {}
+            Some(consumer) => {
+                let kind = if producer.is_some() { CommitKind::Transactional } else { CommitKind::Plain(version) };
+                consumer.check_commit(member, generation, accepted.iter().map(|(partition, _)| *partition), kind)?;
+            }
+            None => group.check_commit(member, instance, generation, group_context)?,
         }
         // Such a producer may commit for any member, so the event would misreport it as a commit from outside the group.
-        let commits_for_a_member = is_anonymous && has_no_member && group.members().next().is_some();
+        let has_consumers = group.consumer.is_some() && group.state() != GroupState::Empty;
+        let commits_for_a_member = is_anonymous && has_no_member && (has_consumers || group.members().next().is_some());
         if !accepted.is_empty() && !commits_for_a_member {
             group_context.emit(EventKind::OffsetCommitChecked {
                 group: group.name,

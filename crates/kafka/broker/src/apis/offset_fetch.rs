@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition};
+use wire::kafka::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use wire::kafka::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartition, OffsetFetchResponsePartitions, OffsetFetchResponseTopic,
     OffsetFetchResponseTopics,
@@ -37,7 +38,8 @@ pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetF
                 topics.iter().map(|it| (it.name.to_string(), it.partition_indexes.clone())).collect::<Vec<_>>()
             });
             let group = OffsetFetchResponseGroup::default().with_group_id(requested.group_id.clone());
-            match fetch(groups, context, (&requested.group_id, request.require_stable), requested_topics, &mut cause) {
+            let options = (requested.group_id.as_str(), request.require_stable);
+            match check_member(groups, requested).and_then(|()| fetch(groups, context, options, requested_topics, &mut cause)) {
                 Ok(found) => group.with_topics(found.into_iter().map(group_topic_response).collect()),
                 Err(error) => group.with_error_code(error.code()),
             }
@@ -62,6 +64,14 @@ pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetF
         Err(error) => response.with_error_code(error.code()),
     };
     (response.into(), cause)
+}
+
+/// Checks the member id and epoch that members of a consumer group send from version 9 (KIP-848).
+fn check_member(groups: &GroupCoordinator, request: &OffsetFetchRequestGroup) -> Result<(), ErrorCode> {
+    groups.with_group(&request.group_id, |group| match group.and_then(|it| it.consumer.as_ref()) {
+        Some(group) => group.check_fetch(request.member_id.as_deref().unwrap_or_default(), request.member_epoch),
+        None => Ok(()),
+    })?
 }
 
 fn fetch(

@@ -9,6 +9,7 @@ mod admin;
 mod admin_samples;
 mod chaos;
 mod cleaning;
+mod consumer_groups;
 mod delete_records;
 mod flaws;
 #[path = "../../../wire/tests/wire/group_samples.rs"]
@@ -25,6 +26,10 @@ mod retention;
 #[path = "../../../wire/tests/wire/samples.rs"]
 #[allow(dead_code, reason = "shared with the tests of wire")]
 mod samples;
+mod share_fetch;
+#[path = "../../../wire/tests/wire/share_samples.rs"]
+#[allow(dead_code, reason = "shared with the tests of wire")]
+mod share_samples;
 mod shutdown;
 mod structure;
 mod support;

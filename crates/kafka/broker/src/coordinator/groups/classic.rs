@@ -9,6 +9,7 @@ use sorted::{Map, Set};
 use trace::{EventId, EventKind, GroupState, Name, Partition};
 use wire::kafka::ErrorCode;
 
+use super::consumer::group::ConsumerGroup;
 use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, JoinedMember, Replacement, SyncGroupResult};
 use super::member::Member;
 use super::offsets::Offsets;
@@ -16,7 +17,7 @@ use super::protocol::{self, CONSUMER};
 use super::records::{GroupValue, OffsetValue};
 use crate::Flaw;
 
-/// A classic group, like Kafka's `ClassicGroup`.
+/// A group with its offsets. Classic, like Kafka's `ClassicGroup`, unless `consumer` is set.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Group {
     pub name: Name,
@@ -38,6 +39,8 @@ pub struct Group {
     /// Members that got their JoinGroup response and have not sent SyncGroup yet.
     pub(super) pending_sync_members: Set<String>,
     pub(super) sync_deadline: Option<Time>,
+    /// The members and epochs of a consumer group (KIP-848), whose classic fields are those of a new group.
+    pub consumer: Option<Box<ConsumerGroup>>,
     pub offsets: Offsets,
     /// The group's last event, which is the cause of its timeouts.
     pub last_event: EventId,
@@ -71,6 +74,7 @@ impl Group {
             new_member_added: false,
             pending_sync_members: Set::new(),
             sync_deadline: None,
+            consumer: None,
             offsets: Offsets::default(),
             last_event: EventId::ROOT,
         }
@@ -99,7 +103,7 @@ impl Group {
     }
 
     pub fn state(&self) -> GroupState {
-        self.state
+        self.consumer.as_ref().map_or(self.state, |group| group.state())
     }
 
     /// The generation id; 0 if the group never had members.
@@ -108,7 +112,7 @@ impl Group {
     }
 
     pub fn protocol_type(&self) -> Option<&str> {
-        self.protocol_type.as_deref()
+        if self.consumer.is_some() { Some(CONSUMER) } else { self.protocol_type.as_deref() }
     }
 
     /// The selected protocol, such as `range`.
@@ -122,6 +126,9 @@ impl Group {
 
     /// A `GroupStateChanged` event with the current state.
     pub fn state_event(&self) -> EventKind {
+        if let Some(group) = &self.consumer {
+            return group.state_event();
+        }
         EventKind::GroupStateChanged {
             group: self.name,
             state: self.state,
@@ -138,6 +145,9 @@ impl Group {
 
     /// The time of the group's next timeout.
     pub fn deadline(&self) -> Option<Time> {
+        if let Some(group) = &self.consumer {
+            return group.deadline();
+        }
         let sessions = self.members.values().filter_map(Member::deadline);
         let rebalance = self.rebalance.map(|it| it.due);
         sessions.chain(self.pending_members.values().copied()).chain(self.sync_deadline).chain(rebalance).min()
@@ -145,6 +155,9 @@ impl Group {
 
     /// Handles the session, sync and rebalance timeouts that are due.
     pub fn expire(&mut self, context: &mut GroupContext) {
+        if self.consumer.is_some() {
+            return self.expire_consumer_members(context);
+        }
         let now = context.now;
         self.pending_members.retain(|_, due| *due > now);
         self.try_complete_join(context);
@@ -418,7 +431,7 @@ impl Group {
     }
 
     /// Emits `MemberAssigned` for a consumer.
-    fn emit_member_assigned(&self, id: &str, context: &mut GroupContext) {
+    pub(super) fn emit_member_assigned(&self, id: &str, context: &mut GroupContext) {
         let Some(member) = self.members.get(id).filter(|_| self.protocol_type() == Some(CONSUMER)) else { return };
         if let Ok(partitions) = protocol::assigned_partitions(&member.assignment) {
             context.emit(EventKind::MemberAssigned {
@@ -515,6 +528,9 @@ impl Group {
 
     /// Whether any member subscribes to this topic. True if the subscriptions cannot be decoded.
     pub(super) fn is_subscribed_to(&self, topic: &str) -> bool {
+        if let Some(group) = &self.consumer {
+            return group.subscribed_topics().contains(topic);
+        }
         let (Some(protocol), Some(CONSUMER)) = (&self.protocol, self.protocol_type()) else {
             return !self.members.is_empty();
         };
@@ -524,12 +540,16 @@ impl Group {
     }
 
     /// The offsets unused for `offsets.retention.minutes` (KIP-211). The time counts from when an empty group became
-    /// empty, and otherwise from each commit. A stable group's offsets expire only in topics without a subscriber.
+    /// empty, and otherwise from each commit. A stable group's offsets expire only in topics without a subscriber,
+    /// and so do those of a consumer group in any state.
     pub(super) fn expired_offsets(&self, context: &GroupContext) -> Vec<Partition> {
         let (wall, retention) = (context.wall, context.config.offsets_retention_ms);
         let committed = |it: &OffsetValue| it.commit_timestamp;
         let is_managed = self.protocol_type.is_some() && !context.config.flaws.has(Flaw::OffsetsExpireWhileLive);
         match self.state {
+            _ if self.consumer.is_some() => {
+                self.offsets.expired(wall, retention, committed, |it| self.is_subscribed_to(it.topic.as_str()))
+            }
             _ if !is_managed => self.offsets.expired(wall, retention, committed, |_| false),
             GroupState::Empty => {
                 let since = self.state_since;

@@ -61,6 +61,10 @@ pub enum Effect {
     Synced(RequestId, SyncGroupResult),
     /// Writes the group's record, and then calls `Group::on_stored` with the result.
     Store(GroupValue, AfterStore),
+    /// Writes a consumer group's changed records. The operation's other effects wait until those are replicated.
+    Write,
+    /// Like `Write`, for a change of the group's type. Has the classic group before the upgrade or after the downgrade.
+    Converted(GroupValue),
 }
 
 /// The step that follows the write of a group's record.

@@ -10,9 +10,12 @@ use trace::{EventId, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
+use super::consumer::config::ConsumerConfig;
+use super::consumer::pending::WriteState;
 use super::context::{GroupConfig, JoinGroupResult, RequestId, SyncGroupResult};
 use super::offsets::CommittedOffset;
 use crate::coordinator::internal_topic::partition_for;
+use crate::coordinator::share_groups::registry::ShareGroups;
 use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
 use crate::util::OFFSETS_TOPIC;
@@ -26,6 +29,8 @@ pub(super) struct Shard {
     /// Whether loading has finished.
     pub loaded: bool,
     pub groups: Map<String, Group>,
+    /// The writes of the consumer groups, by group id.
+    pub writes: Map<String, Rc<RefCell<WriteState>>>,
 }
 
 /// A committed offset with its group and partition.
@@ -39,6 +44,7 @@ pub struct GroupCoordinator {
     pub local: Rc<LocalNode>,
     /// The broker's replicas, including those of `__consumer_offsets`.
     pub partitions: Rc<Partitions>,
+    pub share_groups: ShareGroups,
     pub(super) config: GroupConfig,
     /// How many partitions `__consumer_offsets` has.
     partition_count: Cell<i32>,
@@ -62,6 +68,7 @@ impl GroupCoordinator {
             partition_count: Cell::new(i32::try_from(local.settings.offsets_topic_num_partitions).unwrap_or(i32::MAX)),
             local,
             partitions,
+            share_groups: ShareGroups::default(),
             shards: RefCell::default(),
             stale_offsets: RefCell::default(),
             pending_joins: PendingResponses::default(),
@@ -95,6 +102,17 @@ impl GroupCoordinator {
             Some(shard) if !shard.loaded => Err(ErrorCode::CoordinatorLoadInProgress),
             Some(_) => Ok(index),
         }
+    }
+
+    /// The settings that apply to a consumer group.
+    pub fn consumer_config(&self, group: &str) -> ConsumerConfig {
+        ConsumerConfig::new(&self.local.settings, self.partitions.view.group_settings(group))
+    }
+
+    /// Whether a share group has this id.
+    pub fn is_share_group(&self, group: &str) -> bool {
+        let shard = self.share_groups.shard(partition_for(group, self.partition_count.get()));
+        shard.is_some_and(|shard| shard.groups.entries().contains_key(group))
     }
 
     /// Whether a partition is being loaded.

@@ -10,14 +10,16 @@ use wire::batch::{Batch, EndTransactionMarker, MarkerKind, Record, records};
 use wire::codec::Malformed;
 
 use super::classic::Group;
+use super::consumer::loading::LoadedConsumerGroups;
 use super::context::GroupContext;
 use super::coordinator::{GroupCoordinator, Shard};
 use super::offsets::{CommittedOffset, StagedOffset};
 use super::records::{GroupValue, Key, OffsetValue};
-use super::runtime::perform_effects;
+use super::runtime::{perform_effects, resume_consumer_group};
 use super::timers::{run_group_timers, run_offset_expiration};
 use crate::Flaw;
 use crate::coordinator::internal_topic;
+use crate::coordinator::share_groups::{self, group::ShareGroup};
 use crate::partitions::replica::Replica;
 use crate::util::{OFFSETS_TOPIC, is_legal_topic};
 
@@ -25,6 +27,8 @@ use crate::util::{OFFSETS_TOPIC, is_legal_topic};
 #[derive(Default)]
 struct LoadedState {
     groups: Map<String, GroupValue>,
+    consumer_groups: LoadedConsumerGroups,
+    share_groups: Map<String, ShareGroup>,
     offsets: Map<(String, Partition), CommittedOffset>,
     /// Offsets committed within open transactions, by producer.
     staged: Map<i64, Map<(String, Partition), CommittedOffset>>,
@@ -42,6 +46,8 @@ impl LoadedState {
             }
             return;
         }
+        self.consumer_groups.replay(&found);
+        share_groups::records::replay_all(&mut self.share_groups, &found);
         // Transactional batches contain only offsets.
         let before = header.is_transactional().then(|| std::mem::take(&mut self.offsets));
         for record in found {
@@ -122,13 +128,14 @@ pub fn on_election(groups: &Rc<GroupCoordinator>, replica: &Rc<Replica>, cause: 
         groups.local.host.spawn("group-timers", run_group_timers(groups.clone()));
         groups.local.host.spawn("offset-expiration", run_offset_expiration(groups.clone()));
     }
-    shards.insert(index, Shard { leader_epoch, load, loaded: false, groups: Map::new() });
+    shards.insert(index, Shard { leader_epoch, load, loaded: false, groups: Map::new(), writes: Map::new() });
     groups.local.host.spawn("group-load", run_load(groups.clone(), replica.clone(), load, cause));
 }
 
 /// Unloads a partition of `__consumer_offsets` that this broker no longer leads, and fails its waiting requests.
 pub fn on_resignation(groups: &Rc<GroupCoordinator>, index: i32, leader_epoch: i32, cause: EventId) {
     let Some(shard) = groups.shards.borrow_mut().remove(&index) else { return };
+    groups.share_groups.unload(index);
     if !shard.loaded {
         return;
     }
@@ -150,9 +157,14 @@ pub fn on_resignation(groups: &Rc<GroupCoordinator>, index: i32, leader_epoch: i
 async fn run_load(groups: Rc<GroupCoordinator>, replica: Rc<Replica>, load: u64, cause: EventId) {
     let host = &groups.local.host;
     host.buggify_delay("broker/coordinator-loads-late", Duration::from_secs(2), cause).await;
-    let Some(state) = read(&groups, &replica, load, cause).await else { return };
+    let Some(mut state) = read(&groups, &replica, load, cause).await else { return };
     let index = replica.partition.index;
+    let consumer_groups = std::mem::take(&mut state.consumer_groups).into_groups(&groups);
+    let share_groups = std::mem::take(&mut state.share_groups);
     let mut restored = state.into_groups(host.now());
+    for (name, consumer) in &consumer_groups {
+        restored.entry(name.clone()).or_insert_with_key(|name| Group::new(name)).become_consumer_group(consumer.clone());
+    }
     for (name, partition, committed) in groups.stale_offsets.borrow_mut().remove(&index).unwrap_or_default() {
         let group = restored.entry(name).or_insert_with_key(|name| Group::new(name));
         group.offsets.remove(partition);
@@ -168,11 +180,14 @@ async fn run_load(groups: Rc<GroupCoordinator>, replica: Rc<Replica>, load: u64,
     };
     let loaded = host.emit(cause, loaded);
     for group in restored.values_mut() {
-        group.last_event = host.emit(loaded, group.state_event());
+        let announcement = group.consumer.iter().flat_map(|it| it.announcement());
+        group.last_event = announcement.chain([group.state_event()]).fold(loaded, |cause, kind| host.emit(cause, kind));
     }
     if let Some(shard) = groups.shards.borrow_mut().get_mut(&index) {
         (shard.groups, shard.loaded) = (restored, true);
     }
+    consumer_groups.into_iter().for_each(|(name, group)| resume_consumer_group(&groups, index, &name, group, loaded));
+    groups.share_groups.on_loaded(&groups.partitions, &replica, share_groups, loaded);
     groups.deadline_moved.notify_one();
 }
 

@@ -3,9 +3,11 @@
 //!
 //! [`classic`], [`requests`], [`member`], [`offsets`] and [`context`] are the state machine, without I/O. [`records`]
 //! and [`protocol`] are formats. [`coordinator`] holds the groups, and [`runtime`] runs their operations and effects.
-//! [`loading`], [`store`] and [`timers`] read the log, write it and handle timeouts.
+//! [`loading`], [`store`] and [`timers`] read the log, write it and handle timeouts. [`consumer`] has the groups of the
+//! consumer protocol (KIP-848).
 
 pub mod classic;
+pub mod consumer;
 pub mod context;
 pub mod coordinator;
 pub mod loading;

@@ -273,6 +273,10 @@ impl Group {
 
     /// Handles a SyncGroup.
     pub fn sync(&mut self, sync: SyncRequest, context: &mut GroupContext) {
+        if let Some(group) = &mut self.consumer {
+            let result = group.classic_sync(&sync, context).unwrap_or_else(SyncGroupResult::from_error);
+            return context.complete_sync(sync.request_id, result);
+        }
         match self.check_sync(&sync) {
             Err(error) => context.complete_sync(sync.request_id, SyncGroupResult::from_error(error)),
             Ok(()) if self.state == GroupState::CompletingRebalance => self.sync_completing(sync, context),
@@ -323,6 +327,9 @@ impl Group {
         generation: i32,
         context: &mut GroupContext,
     ) -> Result<(), ErrorCode> {
+        if let Some(group) = &mut self.consumer {
+            return group.classic_heartbeat(member, instance, generation, context);
+        }
         self.check_generation(member, instance, generation)?;
         self.renew_session(member, context);
         match self.state {
@@ -343,6 +350,9 @@ impl Group {
     pub fn leave(&mut self, leave: &LeavingMember, context: &mut GroupContext) -> Result<(), ErrorCode> {
         if self.state == GroupState::Dead {
             return Err(ErrorCode::CoordinatorNotAvailable);
+        }
+        if self.consumer.is_some() {
+            return self.leave_consumer_group(leave, context);
         }
         let instance = leave.instance.as_deref();
         if leave.member.is_empty() {
@@ -408,7 +418,7 @@ impl Group {
         }
         let mut results = Vec::new();
         for partition in partitions {
-            let is_subscribed = self.state != GroupState::Empty && self.is_subscribed_to(partition.topic.as_str());
+            let is_subscribed = self.state() != GroupState::Empty && self.is_subscribed_to(partition.topic.as_str());
             if !is_subscribed {
                 self.remove_offset(*partition, "deleted", context);
             }
@@ -429,7 +439,7 @@ impl Group {
 
     /// Deletes an empty group with all its offsets. Returns the partitions that had offsets.
     pub fn delete(&mut self, context: &mut GroupContext) -> Result<Vec<Partition>, ErrorCode> {
-        match self.state {
+        match self.state() {
             GroupState::Empty => {}
             GroupState::Dead => return Err(ErrorCode::GroupIdNotFound),
             _ => return Err(ErrorCode::NonEmptyGroup),
@@ -439,6 +449,7 @@ impl Group {
         for partition in &partitions {
             self.remove_offset(*partition, "deleted", context);
         }
+        self.dissolve_consumer_group(context);
         self.transition_to(GroupState::Dead, context);
         Ok(partitions)
     }
@@ -455,7 +466,8 @@ impl Group {
 
     /// Marks the group as dead if it has no members and no offsets.
     pub fn mark_dead_if_unused(&mut self, context: &mut GroupContext) {
-        if self.state == GroupState::Empty && self.pending_members.is_empty() && self.offsets.is_empty() {
+        if self.state() == GroupState::Empty && self.pending_members.is_empty() && self.offsets.is_empty() {
+            self.dissolve_consumer_group(context);
             self.transition_to(GroupState::Dead, context);
         }
     }

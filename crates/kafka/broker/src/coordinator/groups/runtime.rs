@@ -1,5 +1,6 @@
 //! Runs operations on groups and performs their effects: events, responses and writes.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use tokio::sync::oneshot;
@@ -7,6 +8,9 @@ use trace::{EventId, GroupState, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
+use super::consumer::group::ConsumerGroup;
+use super::consumer::pending::{PendingWrite, WriteState};
+use super::consumer::writer::{GroupWriter, defer_effects};
 use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, RequestId, SyncGroupResult};
 use super::coordinator::{GroupCoordinator, PendingResponses};
 use super::records::GroupValue;
@@ -22,7 +26,7 @@ pub fn update_group<T>(
     cause: EventId,
     operation: impl FnOnce(&mut Group, &mut GroupContext) -> T,
 ) -> Option<(T, EventId)> {
-    let (result, effects, load) = {
+    let (result, mut effects, load) = {
         let mut shards = groups.shards.borrow_mut();
         let shard = shards.get_mut(&index)?;
         let group = shard.groups.get_mut(name)?;
@@ -33,6 +37,9 @@ pub fn update_group<T>(
         }
         (result, context.effects, shard.load)
     };
+    if let Some(writer) = defer_effects(groups, index, name, &mut effects, cause) {
+        groups.local.host.spawn("group-write", run_writer(writer, cause));
+    }
     let has_events = effects.iter().any(|effect| matches!(effect, Effect::Emit(_)));
     let event = perform_effects(groups, index, load, name, effects, cause);
     let mut shards = groups.shards.borrow_mut();
@@ -65,6 +72,8 @@ pub(super) fn perform_effects(
                 let write = store_group(groups.clone(), index, load, name.to_owned(), value, then, cause);
                 groups.local.host.spawn("group-store", write);
             }
+            // The group's writer has performed these.
+            Effect::Write | Effect::Converted(_) => {}
         }
     }
     cause
@@ -95,6 +104,59 @@ async fn store_group(
     }
 }
 
+/// Registers a loaded consumer group. Its responses wait until the loaded log is replicated.
+pub(super) fn resume_consumer_group(
+    groups: &Rc<GroupCoordinator>,
+    index: i32,
+    name: &str,
+    group: Box<ConsumerGroup>,
+    cause: EventId,
+) {
+    if let Some(shard) = groups.shards.borrow_mut().get_mut(&index) {
+        shard.writes.insert(name.to_owned(), Rc::new(RefCell::new(WriteState { stored: Some(group), next: None })));
+    }
+    update_group(groups, index, name, cause, |_, context| context.effects.push(Effect::Write));
+}
+
+/// Writes a consumer group's changes, and performs the effects that waited for them.
+async fn run_writer(writer: GroupWriter, mut cause: EventId) {
+    let mut is_first = true;
+    while let Some(pending) = writer.take_pending() {
+        cause = pending.cause.unwrap_or(cause);
+        match writer.write(&pending, std::mem::take(&mut is_first), cause).await {
+            Ok(replicated) => cause = complete_write(&writer, pending, replicated),
+            Err(error) => fail_write(&writer, pending, error, cause),
+        }
+    }
+}
+
+/// Performs the deferred effects and releases the waiting heartbeats. Returns the last event.
+fn complete_write(writer: &GroupWriter, mut pending: PendingWrite, replicated: EventId) -> EventId {
+    let GroupWriter { groups, index, load, name, .. } = writer;
+    // A classic record must not follow an upgrade in the log.
+    if groups.with_group(name, |group| group.is_some_and(|it| it.consumer.is_some())) == Ok(true) {
+        pending.effects.retain(|effect| !matches!(effect, Effect::Store(..)));
+    }
+    let event = perform_effects(groups, *index, *load, name, pending.effects, replicated);
+    if let Some(group) = groups.shards.borrow_mut().get_mut(index).and_then(|shard| shard.groups.get_mut(name)) {
+        group.last_event = event;
+    }
+    pending.waiters.into_iter().for_each(|waiter| _ = waiter.send(Ok(event)));
+    event
+}
+
+/// Returns the group to its state in the log, and fails the operations of this write and those that have built on them.
+fn fail_write(writer: &GroupWriter, pending: PendingWrite, error: ErrorCode, cause: EventId) {
+    let GroupWriter { groups, index, load, name, state } = writer;
+    if writer.is_current() {
+        let stored = state.borrow().stored.clone();
+        groups.create_if_absent(*index, name);
+        update_group(groups, *index, name, cause, |group, it| group.revert(stored, pending.classic_record(), it));
+    }
+    let later = state.borrow_mut().next.replace(PendingWrite::default()).unwrap_or_default();
+    perform_effects(groups, *index, *load, name, pending.fail(error).chain(later.fail(error)).collect(), cause);
+}
+
 /// Handles JoinGroup, and waits until the join phase of its rebalance completes.
 pub async fn join(
     groups: &Rc<GroupCoordinator>,
@@ -107,6 +169,9 @@ pub async fn join(
         Ok(index) => index,
         Err(error) => return refused(error, &join.member),
     };
+    if groups.is_share_group(name) {
+        return refused(ErrorCode::InconsistentGroupProtocol, &join.member);
+    }
     if join.member.is_empty() {
         groups.create_if_absent(index, name);
     }
@@ -114,7 +179,8 @@ pub async fn join(
     let (request_id, member) = (groups.next_request_id(), join.member.clone());
     groups.pending_joins.borrow_mut().insert(request_id, sender);
     join.request_id = request_id;
-    if update_group(groups, index, name, cause, |group, context| group.join(join, context)).is_none() {
+    let view = &groups.partitions.view;
+    if update_group(groups, index, name, cause, |group, context| group.join_any(join, &view.cache(), context)).is_none() {
         groups.pending_joins.borrow_mut().remove(&request_id);
         return refused(ErrorCode::UnknownMemberId, &member);
     }

@@ -27,6 +27,20 @@ async fn append(
     internal_topic::append(&groups.partitions, to, batch, cause).await
 }
 
+/// Appends a consumer group's records without waiting for replication.
+///
+/// # Errors
+/// The error code for the client's response.
+pub(super) async fn append_to_leader(
+    groups: &GroupCoordinator,
+    index: i32,
+    batch: Bytes,
+    cause: EventId,
+) -> Result<AppendInfo, ErrorCode> {
+    let written = append(groups, index, batch, 1, cause).await;
+    written.map(|(written, _)| written).map_err(|error| group_error(error, ErrorCode::UnknownServerError))
+}
+
 fn required_acks(groups: &GroupCoordinator) -> i16 {
     i16::try_from(groups.local.settings.offsets_commit_required_acks).unwrap_or(-1)
 }

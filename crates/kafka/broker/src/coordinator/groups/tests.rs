@@ -136,7 +136,7 @@ impl Script {
                 Effect::Emit(EventKind::MemberJoined { member, .. }) => format!("+{member}"),
                 Effect::Emit(EventKind::MemberLeft { member, reason, .. }) => format!("-{member} {reason}"),
                 Effect::Emit(EventKind::MemberSynced { .. }) => continue, // implied by the `sync` command
-                Effect::Emit(other) => panic!("{other:?}"),
+                other @ (Effect::Emit(_) | Effect::Write | Effect::Converted(_)) => panic!("{other:?}"),
                 Effect::Joined(request_id, result) => {
                     format!("{}: {}", self.senders[request_id as usize], render_join(&result))
                 }
