@@ -121,6 +121,32 @@ fn a_kraft_directory_of_a98499a_opens_with_its_records_offsets_and_transactions(
 }
 
 #[test]
+fn a_group_of_a98499a_keeps_its_offsets_when_it_converts_to_the_consumer_protocol() {
+    let folder = unpack("a98499a-kraft", "conversion");
+    let (serving, bootstrap) = start(&folder, &format!("{KRAFT} --brokers 2"));
+    let settings = [("group.id", "mail"), ("group.protocol", "consumer"), ("enable.auto.commit", "false")];
+    let (servers, config) = (addresses(&bootstrap), consumer_config(&settings));
+    let member = Client::start("converted", move |host| {
+        Box::pin(async move {
+            let consumer = Consumer::new(host, servers, config);
+            consumer.subscribe(&[Name::new("orders")]).unwrap();
+            loop {
+                if let Some(record) = consumer.poll(Duration::from_millis(20)).await.first() {
+                    return (record.partition.index, record.offset);
+                }
+            }
+        })
+    });
+    let (index, first_offset) = member.result();
+    assert_eq!(first_offset, i64::from(index) + 1);
+    assert_offsets_are_kept(&bootstrap);
+    stop(serving);
+    let (serving, bootstrap) = start(&folder, &format!("{KRAFT} --brokers 2"));
+    assert_offsets_are_kept(&bootstrap);
+    stop(serving);
+}
+
+#[test]
 fn a_zookeeper_directory_of_a98499a_opens_with_its_records_offsets_and_transactions() {
     assert_opens_with_all_data("a98499a-zookeeper", ZOOKEEPER);
 }

@@ -40,8 +40,10 @@ impl ClusterSettings {
         settings.brokers.insert("offsets.topic.replication.factor".into(), brokers.min(3).to_string());
         settings.brokers.insert("transaction.state.log.replication.factor".into(), brokers.min(3).to_string());
         settings.brokers.insert("transaction.state.log.min.isr".into(), brokers.min(2).to_string());
-        settings.brokers.insert("share.coordinator.state.topic.replication.factor".into(), brokers.min(3).to_string());
-        settings.brokers.insert("share.coordinator.state.topic.min.isr".into(), brokers.min(2).to_string());
+        if brokers < 3 {
+            settings.brokers.insert("share.coordinator.state.topic.replication.factor".into(), brokers.to_string());
+            settings.brokers.insert("share.coordinator.state.topic.min.isr".into(), brokers.to_string());
+        }
         settings.brokers.insert("controlled.shutdown.retry.backoff.ms".into(), "200".into());
         for given in given {
             let invalid = |reason: String| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason };

@@ -67,6 +67,12 @@ impl<K: Ord + Clone, V: Clone> ReplicatedMap<K, V> {
         self.entries.borrow()
     }
 
+    /// The keys of all entries, including the one that an append in progress creates.
+    pub async fn keys(&self) -> Vec<K> {
+        let _guard = self.append_lock.lock().await;
+        self.entries().keys().cloned().collect()
+    }
+
     /// Drops the entries and fails all later changes, because this broker is no longer the coordinator.
     pub fn unload(&self) {
         self.is_unloaded.set(true);

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::time::Duration;
 
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition};
@@ -16,6 +17,9 @@ use crate::metadata::view::MetadataView;
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 use crate::util::SHARE_STATE_TOPIC;
+
+/// The time between two prunings of a partition (`share.coordinator.state.topic.prune.interval.ms`).
+const PRUNE_INTERVAL: Duration = Duration::from_secs(300);
 
 type States = ReplicatedMap<SharePartitionKey, StoredState>;
 
@@ -49,7 +53,7 @@ impl ShareCoordinator {
         let (index, leader_epoch) = (replica.partition.index, replica.leader_epoch());
         self.on_resignation(index);
         self.shards.borrow_mut().insert(index, Shard { leader_epoch, states: None });
-        self.partitions.local.host.spawn("share-state-load", self.clone().load(replica.clone(), leader_epoch, cause));
+        self.partitions.local.host.spawn("share-state", self.clone().run_shard(replica.clone(), leader_epoch, cause));
     }
 
     /// Unloads a partition that this broker no longer leads.
@@ -59,7 +63,8 @@ impl ShareCoordinator {
         }
     }
 
-    async fn load(self: Rc<Self>, replica: Rc<Replica>, leader_epoch: i32, cause: EventId) {
+    /// Loads a partition, and then prunes it for as long as this broker leads it.
+    async fn run_shard(self: Rc<Self>, replica: Rc<Replica>, leader_epoch: i32, cause: EventId) {
         let (index, settings) = (replica.partition.index, &self.partitions.local.settings);
         let is_current = || self.shards.borrow().get(&index).is_some_and(|shard| shard.leader_epoch == leader_epoch);
         let max_bytes = usize::try_from(settings.share_coordinator_load_buffer_size).unwrap_or(usize::MAX);
@@ -70,11 +75,43 @@ impl ShareCoordinator {
                 let _ = records::replay(&mut states, record.key.unwrap_or_default(), record.value);
             }
         });
-        if read.await {
-            let timeout = milliseconds(settings.share_coordinator_write_timeout_ms);
-            let states = Some(Rc::new(States::new(self.partitions.clone(), replica, timeout, states)));
-            self.shards.borrow_mut().insert(index, Shard { leader_epoch, states });
+        if !read.await {
+            return;
         }
+        let timeout = milliseconds(settings.share_coordinator_write_timeout_ms);
+        let states = Rc::new(States::new(self.partitions.clone(), replica.clone(), timeout, states));
+        self.shards.borrow_mut().insert(index, Shard { leader_epoch, states: Some(states.clone()) });
+        let mut pruned_end = replica.log_start();
+        loop {
+            self.partitions.local.host.sleep(PRUNE_INTERVAL).await;
+            if !is_current() {
+                return;
+            }
+            if replica.log_end() > pruned_end {
+                pruned_end = self.prune(&states, &replica, cause).await.unwrap_or(pruned_end);
+            }
+        }
+    }
+
+    /// Writes a snapshot of each state, or a tombstone if its topic is deleted, and deletes the records before them.
+    /// Returns the offset after the snapshots.
+    async fn prune(&self, states: &States, replica: &Replica, mut cause: EventId) -> Result<i64, ErrorCode> {
+        let first_kept = replica.high_watermark();
+        let keys = states.keys().await;
+        let count = keys.len() as i64;
+        for key in keys {
+            let rewrite = |entry: &mut Option<StoredState>, change: &mut Change| {
+                if self.find_partition(&key).is_err() {
+                    change.records.extend(entry.take().map(|_| records::tombstone(&key)));
+                } else if let Some(stored) = entry {
+                    self.snapshot(&key, stored, change);
+                }
+                Ok(())
+            };
+            states.append(&key, &mut cause, rewrite).await?;
+        }
+        states.replicate(&mut cause).await?;
+        self.partitions.delete_records(replica, first_kept, cause).map(|start| start + count)
     }
 
     fn states_of(&self, key: &SharePartitionKey) -> Result<Rc<States>, ErrorCode> {
@@ -181,14 +218,17 @@ impl ShareCoordinator {
     }
 
     fn apply(&self, key: &SharePartitionKey, stored: &mut StoredState, update: &StateUpdate, change: &mut Change) {
-        let local = &self.partitions.local;
         stored.apply(update);
-        if stored.updates > local.settings.share_coordinator_snapshot_update_records_per_snapshot {
-            (stored.snapshot_epoch, stored.updates) = (stored.snapshot_epoch.wrapping_add(1), 0);
-            change.records.push(records::snapshot(key, stored, local.host.wall()));
+        if stored.updates > self.partitions.local.settings.share_coordinator_snapshot_update_records_per_snapshot {
+            self.snapshot(key, stored, change);
         } else {
             change.records.push(records::update(key, stored, &update.batches));
         }
+    }
+
+    fn snapshot(&self, key: &SharePartitionKey, stored: &mut StoredState, change: &mut Change) {
+        (stored.snapshot_epoch, stored.updates) = (stored.snapshot_epoch.wrapping_add(1), 0);
+        change.records.push(records::snapshot(key, stored, self.partitions.local.host.wall()));
     }
 
     /// Reads the state without fencing anyone; `None` if it is not initialised.
