@@ -165,6 +165,10 @@ fn partition_and_offset(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
         | K::RecordAcked { offset, .. }
         | K::RecordPolled { offset, .. }
         | K::RecordProcessed { offset, .. }
+        | K::ShareRecordReceived { offset, .. }
+        | K::ShareRecordProcessed { offset, .. }
+        | K::ShareRecordsAcquired { first: offset, .. }
+        | K::ShareRecordsSettled { first: offset, .. }
         | K::OffsetCommitted { offset, .. }
         | K::OffsetForgotten { offset, .. }
         | K::OffsetServed { offset, .. }

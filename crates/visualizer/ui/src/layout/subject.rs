@@ -103,7 +103,10 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
     });
     if let Some(client) = state.clients.get(&node) {
         facts.extend(counts(model, service_of(node), std::iter::once(client)));
-        if let Some(group) = client.membership.group {
+        if let Some((group, share)) = client.membership.group.and_then(|it| Some((it, state.share_groups.get(&it)?))) {
+            facts.push(fact("share group", group.as_str()));
+            facts.push(fact("unacknowledged", super::grouped(share.held_by(node))));
+        } else if let Some(group) = client.membership.group {
             facts.push(fact("group", format!("{group}, generation {}", client.membership.generation)));
             facts.push(fact("owns", format_list(client.membership.owned.iter())));
         }

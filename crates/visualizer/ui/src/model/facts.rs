@@ -187,6 +187,10 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
         K::PositionReset { .. } | K::RequestTimedOut { .. } | K::RecordUnknown { .. } => (Class::Client, S::Warning),
         K::RecordFailed { .. } | K::ClientFailed { .. } | K::FetchStopped { .. } => (Class::Client, S::Error),
         K::TransactionTimedOut { .. } => (Class::Group, S::Warning),
+        K::ShareRecordsSettled { outcome: trace::ShareOutcome::LockExpired, .. } => (Class::Group, S::Warning),
+        K::ShareRecordsSettled { .. } if state::gives_up(kind) => (Class::Group, S::Warning),
+        K::ShareRecordProcessed { succeeded: false, .. } => (Class::Client, S::Warning),
+        K::ShareAcknowledged { error, .. } if !error.as_str().is_empty() => (Class::Client, S::Warning),
         K::GroupTypeChanged { .. }
         | K::TargetAssigned { .. }
         | K::MemberReconciled { .. }
@@ -227,6 +231,11 @@ pub(crate) fn offsets_of(kind: &EventKind) -> Option<(i64, i64)> {
         K::RecordAcked { offset, .. } | K::RecordPolled { offset, .. } | K::RecordProcessed { offset, .. } => {
             batch(*offset, 1)
         }
+        K::ShareRecordReceived { offset, .. } | K::ShareRecordProcessed { offset, .. } => batch(*offset, 1),
+        K::ShareRecordsAcquired { first, last, .. }
+        | K::ShareRecordsSettled { first, last, .. }
+        | K::ShareLocksRenewed { first, last, .. }
+        | K::ShareAcknowledged { first, last, .. } => Some((*first, last.saturating_add(1))),
         K::Truncated { to, from, .. } => Some((*to, *from)),
         K::OffsetListed { offset, .. } if *offset >= 0 => batch(*offset, 1),
         K::TransactionMarked { offset, .. } => batch(*offset, 1),

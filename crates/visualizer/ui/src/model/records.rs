@@ -33,7 +33,9 @@ impl RecordId {
             | EventKind::RecordFailed { sequence, .. }
             | EventKind::RecordUnknown { sequence, .. } => Some(RecordId { producer: event.node, sequence: *sequence }),
             EventKind::RecordPolled { producer, sequence, .. }
-            | EventKind::RecordProcessed { producer, sequence, .. } => {
+            | EventKind::RecordProcessed { producer, sequence, .. }
+            | EventKind::ShareRecordReceived { producer, sequence, .. }
+            | EventKind::ShareRecordProcessed { producer, sequence, .. } => {
                 Some(RecordId { producer: *producer, sequence: *sequence })
             }
             _ => None,

@@ -212,7 +212,7 @@ impl Services {
             EventKind::PositionReset { partition, to, .. } => {
                 self.move_position(event, *partition, *to, (state, transactions));
             }
-            EventKind::RecordPolled { partition, offset, .. } => {
+            EventKind::RecordPolled { partition, offset, .. } | EventKind::ShareRecordReceived { partition, offset, .. } => {
                 if let Some(service) = service_of(event.node) {
                     self.work.entry(service).or_default().got.push(index as u32);
                 }
@@ -238,9 +238,11 @@ impl Services {
         (state, transactions): (&ClusterState, &Transactions),
     ) {
         let Some(reader) = reader(&mut self.readers, event.node, state) else { return };
-        let polled = matches!(event.kind, EventKind::RecordPolled { .. });
+        let is_shared = matches!(event.kind, EventKind::ShareRecordReceived { .. });
+        let polled = is_shared || matches!(event.kind, EventKind::RecordPolled { .. });
         let progress = reader.partitions.entry(partition).or_default();
-        progress.position = position;
+        // A share group gets a released record again after later ones.
+        progress.position = if is_shared { progress.position.max(position) } else { position };
         let since = if polled { progress.since.take() } else { None };
         if has_unread_records(state, transactions, partition, progress) {
             progress.since.get_or_insert(event.at);

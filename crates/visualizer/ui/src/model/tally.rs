@@ -36,8 +36,10 @@ impl Counted {
             EventKind::RecordAcked { .. } => Counted::Acknowledged,
             EventKind::RecordFailed { .. } => Counted::Failed,
             EventKind::RecordUnknown { .. } => Counted::Unknown,
-            EventKind::RecordPolled { .. } => Counted::Polled,
-            EventKind::RecordProcessed { .. } => Counted::Processed,
+            EventKind::RecordPolled { .. } | EventKind::ShareRecordReceived { .. } => Counted::Polled,
+            EventKind::RecordProcessed { .. } | EventKind::ShareRecordProcessed { succeeded: true, .. } => {
+                Counted::Processed
+            }
             EventKind::MessagePublished { attempt: 0, .. } => Counted::Sent,
             EventKind::MessageConfirmed { .. } => Counted::Acknowledged,
             EventKind::PublishFailed { reason, will_retry: false, .. } => match reason {

@@ -89,11 +89,18 @@ fn health_with_lag(state: &ClusterState, partition: Partition, lag: impl Fn(Name
                 || group.members.values().any(|member| member.assigned.contains(&partition))
         })
         .map(|(name, group)| {
-            let owner = group.members.values().find(|member| member.assigned.contains(&partition));
+            let owners = || group.members.values().filter(|member| member.assigned.contains(&partition));
+            // One working member of a share group is enough.
+            let is_shared = state.share_groups.contains_key(name);
+            let working = owners().find(|member| is_shared && state.obstacle_of_node(member.client).is_none());
+            let owner = working.or_else(|| owners().next());
             let owner_obstacle = owner.and_then(|owner| describe_node_problem(state, owner.client));
             let unread = owner.is_none() || owner_obstacle.is_some();
             let owner = match (owner, owner_obstacle) {
                 (None, _) => "no member owns it".to_owned(),
+                (Some(_), None) if is_shared => {
+                    format!("read by {}", owners().map(|it| it.client.as_str()).collect::<Vec<_>>().join(", "))
+                }
                 (Some(owner), None) => format!("{} owns it", owner.client),
                 (Some(_), Some(owner_obstacle)) => format!("its owner {owner_obstacle}"),
             };

@@ -56,7 +56,8 @@ pub fn describe_partition(model: &Model, state: &ClusterState, partition: Partit
 }
 
 pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
-    let title = format!("group {group}");
+    let share = state.share_groups.get(&group);
+    let title = format!("{}group {group}", if share.is_some() { "share " } else { "" });
     let Some(group_state) = state.groups.get(&group) else {
         return Subject { title, facts: vec![fact("members", "none yet")], ..Subject::default() };
     };
@@ -64,9 +65,25 @@ pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subje
         fact("state", format!("{}, generation {}", state_name(group_state.state), group_state.generation)),
         fact("coordinator", group_state.coordinator.as_str()),
     ];
+    if let Some(share) = share {
+        facts.extend([
+            fact("ready", grouped(state.share_ready(share))),
+            fact("unacknowledged", grouped(share.unacked())),
+            fact("consumers", format_list(group_state.members.values().map(|member| member.client))),
+        ]);
+        let totals = [
+            ("accepted", share.accepted),
+            ("redelivered", share.redelivered),
+            ("expired locks", share.expired_locks),
+            ("rejected", share.rejected),
+            ("given up", share.given_up),
+        ];
+        facts.extend(totals.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| fact(name, grouped(count))));
+    }
     for member in group_state.members.values() {
+        let verb = if share.is_some() { "reads" } else { "owns" };
         let down = state.obstacle_of_node(member.client).map_or(String::new(), |it| format!(" ({})", it.words));
-        facts.push((member.client.to_string(), format!("owns {}{down}", member.describe_assignment())));
+        facts.push((member.client.to_string(), format!("{verb} {}{down}", member.describe_assignment())));
     }
     Subject { title, trouble: trouble(model, state.obstacle_of_group(group)), facts }
 }

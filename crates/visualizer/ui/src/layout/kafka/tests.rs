@@ -225,3 +225,27 @@ fn isr_segments_are_contiguous() {
     }
     assert!((lane.steps.last().map_or(0.0, |step| step.x + step.width) - 900.0).abs() < 0.01);
 }
+
+#[test]
+fn share_group_shows_ready_and_unacknowledged_records_like_a_queue() {
+    let (group, partition, member) = (Name::new("mail"), orders(), Name::new("m"));
+    let (client, instance) = (Name::new("mail-0"), Name::new(""));
+    let mut builder = TraceBuilder::new();
+    builder.decide(1, 0, &[1]);
+    builder.lead(1, 0);
+    builder.append(1, 0, 10, 0, 40);
+    for kind in [
+        EventKind::HighWatermarkMoved { partition, to: 10, leader_epoch: 0, leading: true },
+        EventKind::MemberJoined { group, member, instance, client, generation: 1 },
+        EventKind::SharePartitionLoaded { group, partition, start_offset: 2, leader_epoch: 0 },
+        EventKind::ShareRecordsAcquired { group, partition, first: 2, last: 4, member, client, delivery_count: 1 },
+    ] {
+        builder.emit("broker-1", 0, kind);
+    }
+    let model = builder.model();
+    let subject = super::subject::describe_group(&model, model.last_state(), group);
+    let facts: Vec<(&str, &str)> = subject.facts.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    assert_eq!(subject.title, "share group mail");
+    assert_eq!(facts[2..5], [("ready", "5"), ("unacknowledged", "3"), ("consumers", "mail-0")]);
+    assert_eq!(model.lag(model.last_state(), group, partition), Some(8));
+}

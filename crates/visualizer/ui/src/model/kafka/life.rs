@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use oracle::Fate;
-use trace::{Event, EventKind, Name, Partition, broker_name};
+use trace::{Abandonment, Event, EventKind, Name, Partition, ShareOutcome, broker_name};
 
 use crate::model::{Life, LifeEvent, LifeStep, Model, ReaderFate, RecordId, service_of};
 
@@ -17,6 +17,11 @@ const STEP_KINDS: &[&str] = &[
     "RecordUnknown",
     "RecordPolled",
     "RecordProcessed",
+    "RecordAbandoned",
+    "ShareRecordReceived",
+    "ShareRecordProcessed",
+    "ShareRecordsSettled",
+    "SharePartitionLoaded",
     "OffsetCommitted",
     "PositionReset",
     "BecameLeader",
@@ -32,6 +37,8 @@ const STEP_KINDS: &[&str] = &[
 struct ReaderProgress {
     processed: u32,
     skipped: Option<Name>,
+    /// The fate that a share group or a failing consumer gave the record, unless a member processed it.
+    settled: Option<Fate>,
 }
 
 /// Follows a record through the events.
@@ -141,6 +148,34 @@ impl Tracker<'_> {
                     (*from..*to).contains(&offset) && reason.as_str() != "committed" && reader.processed == 0;
                 skips_record.then(|| LifeEvent::Skipped(*reader.skipped.insert(*reason)))
             }
+            EventKind::RecordAbandoned { partition, offset, action, .. }
+                if self.locations.iter().any(|(of, at, _)| (of, at) == (partition, offset)) =>
+            {
+                self.readers.get_mut(&self.model.reader(event.node))?.settled = Some(match action {
+                    Abandonment::Skipped => Fate::SkippedAfterFailure,
+                    Abandonment::DeadLettered => Fate::DeadLettered,
+                    // The copy in the retry topic has a life of its own.
+                    Abandonment::Deferred => Fate::Unchecked,
+                });
+                None
+            }
+            EventKind::SharePartitionLoaded { group, partition, start_offset, .. }
+                if self.holds_below(event, *partition, *start_offset) =>
+            {
+                self.readers.get_mut(group)?.settled.get_or_insert(Fate::SentBeforeStart);
+                None
+            }
+            EventKind::ShareRecordsSettled { group, partition, first, last, outcome, is_finished: true, .. }
+                if self.holds_below(event, *partition, last.saturating_add(1))
+                    && !self.holds_below(event, *partition, *first) =>
+            {
+                self.readers.get_mut(group)?.settled = match outcome {
+                    ShareOutcome::Accepted => self.readers.get(group)?.settled.or(Some(Fate::AckedOnly)),
+                    ShareOutcome::Rejected => Some(Fate::Rejected),
+                    _ => state::gives_up(&event.kind).then_some(Fate::GivenUp),
+                };
+                None
+            }
             EventKind::BecameLeader { partition, .. } if self.is_in_partition(*partition) => {
                 self.leader = Some(event.node);
                 let lacks_record = !self.holders.is_empty() && !self.holders.contains_key(&event.node);
@@ -176,7 +211,8 @@ impl Tracker<'_> {
             }
             EventKind::RecordFailed { error, .. } => LifeEvent::Failed(*error),
             EventKind::RecordUnknown { error, .. } => LifeEvent::Unknown(*error),
-            EventKind::RecordPolled { .. } => reader.map(|_| LifeEvent::Polled)?,
+            EventKind::RecordPolled { .. } | EventKind::ShareRecordReceived { .. } => reader.map(|_| LifeEvent::Polled)?,
+            EventKind::ShareRecordProcessed { succeeded: false, .. } => return None,
             _ => {
                 self.readers.entry(reader?).or_default().processed += 1;
                 LifeEvent::Processed
@@ -229,6 +265,7 @@ impl Tracker<'_> {
             _ if is_deleted => Fate::TopicDeleted,
             _ if !is_in_log && self.expired => Fate::DeletedUnread,
             _ if !is_in_log => Fate::Lost,
+            ReaderProgress { settled: Some(fate), .. } => *fate,
             ReaderProgress { skipped: Some(reason), .. } if reason.as_str() == "initial" => Fate::SentBeforeStart,
             ReaderProgress { skipped: Some(_), .. } => Fate::Skipped,
             _ if is_superseded => Fate::Superseded,

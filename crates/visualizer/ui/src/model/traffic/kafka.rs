@@ -56,7 +56,7 @@ impl Traffic {
             EventKind::RecordPolled { partition, producer, .. } if !state.partitions.contains_key(&partition) => {
                 self.push_call(producer, index, event);
             }
-            EventKind::RecordPolled { partition, .. } => {
+            EventKind::RecordPolled { partition, .. } | EventKind::ShareRecordReceived { partition, .. } => {
                 self.reads.entry(key(partition)).or_default().passed.add(event.at, 1);
                 self.open_unless_assigned(key(partition), index);
             }
@@ -66,6 +66,23 @@ impl Traffic {
                 let member = state.groups.get(&group).and_then(|group| group.members.get(&member));
                 if let Some(member) = member.filter(|member| !is_built_in(member.client, state)) {
                     self.assign(group, member.client, partitions, index);
+                }
+            }
+            EventKind::MemberReconciled { group, member, ref assigned, .. } => {
+                let Some(member) = state.groups.get(&group).and_then(|group| group.members.get(&member)) else { return };
+                if state.share_groups.contains_key(&group) {
+                    self.share(group, member.client, assigned, index);
+                } else if !is_built_in(member.client, state) {
+                    self.assign(group, member.client, assigned, index);
+                }
+            }
+            EventKind::ShareRecordsAcquired { group, partition, first, last, client: peer, .. } => {
+                let client = self.client_name(peer, index, || format!("group {group}"));
+                let via = self.via(Channel::Partition(partition), node);
+                let route = self.reads.entry((client, Channel::Partition(partition))).or_default();
+                route.via.set(index, via);
+                if is_address(peer) {
+                    route.passed.add(event.at, (first..=last).count() as u32);
                 }
             }
             EventKind::Served { partition, base_offset, records, client, .. } => {
@@ -140,6 +157,20 @@ impl Traffic {
                 self.reads.entry((previous.client, channel)).or_default().is_open.set(index, false);
             }
             open(&mut self.reads, (client, channel), index).group = Some(group);
+        }
+    }
+
+    /// Opens the routes of a share group's member to these partitions, and closes its others. Other members keep theirs.
+    fn share(&mut self, group: Name, peer: Name, partitions: &[Partition], index: usize) {
+        let client = self.client_name(peer, index, || format!("group {group}"));
+        let is_former = |(reader, channel): &(Name, Channel)| {
+            *reader == peer && !partitions.iter().any(|partition| Channel::Partition(*partition) == *channel)
+        };
+        for (_, route) in self.reads.iter_mut().filter(|(key, _)| is_former(key)) {
+            route.is_open.set(index, false);
+        }
+        for partition in partitions {
+            open(&mut self.reads, (client, Channel::Partition(*partition)), index).group = Some(group);
         }
     }
 

@@ -4,11 +4,13 @@ use figures::text::{broker_ids, counted};
 use state::Change;
 use trace::{BrokerList, EventKind, GroupState};
 
-const GROUP_STATES: [GroupState; 5] = [
+const GROUP_STATES: [GroupState; 7] = [
     GroupState::Empty,
     GroupState::PreparingRebalance,
     GroupState::CompletingRebalance,
     GroupState::Stable,
+    GroupState::Assigning,
+    GroupState::Reconciling,
     GroupState::Dead,
 ];
 
@@ -70,8 +72,8 @@ pub(crate) fn group_state(state: GroupState) -> &'static str {
         GroupState::PreparingRebalance => "preparing a rebalance",
         GroupState::CompletingRebalance => "completing a rebalance",
         GroupState::Stable => "stable",
-        GroupState::Assigning => "assigning",
-        GroupState::Reconciling => "reconciling",
+        GroupState::Assigning => "computing an assignment",
+        GroupState::Reconciling => "moving partitions",
         GroupState::Dead => "dead",
     }
 }

@@ -6,7 +6,7 @@ use state::is_internal;
 use trace::{GroupState, Partition};
 
 use crate::app::command::Command;
-use crate::layout::{Health, Thing, format_time, worst_first};
+use crate::layout::{Health, Thing, format_time, grouped, worst_first};
 use crate::model::Severity;
 use crate::model::wording::kafka::group_state;
 use crate::panels::outline::{first_that_fits, marked_line, matches_filter, section};
@@ -82,11 +82,18 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     section(ui, "Groups", groups.len(), true, |ui| {
         for (name, group) in groups.iter().filter(|(name, _)| matches_filter(scene, name.as_str())) {
             let state = group_state(group.state);
-            let is_rebalancing =
-                matches!(group.state, GroupState::PreparingRebalance | GroupState::CompletingRebalance);
-            let right = format!("{state}, generation {}", group.generation);
-            let shown =
-                first_that_fits(ui, name.as_str(), [&right, if is_rebalancing { "rebalancing" } else { state }]);
+            let is_rebalancing = !matches!(group.state, GroupState::Empty | GroupState::Stable | GroupState::Dead);
+            let [right, short] = match scene.state.share_groups.get(name) {
+                Some(share) => {
+                    let ready = format!("{} ready", grouped(scene.state.share_ready(share)));
+                    [format!("{ready}, {} unacknowledged", grouped(share.unacked())), ready]
+                }
+                None => {
+                    let short = if is_rebalancing { "rebalancing" } else { state };
+                    [format!("{state}, generation {}", group.generation), short.to_owned()]
+                }
+            };
+            let shown = first_that_fits(ui, name.as_str(), [&right, &short]);
             let label = format!("group {name}: {right}");
             let text = RichText::new(name.as_str()).color(scene.tokens.text);
             let tip = format!("coordinated by {}", group.coordinator);
