@@ -2,7 +2,7 @@
 //! same outcome, within the times measured there. Each case under tests/cases/as-kafka describes what the real cluster
 //! did.
 
-use scenario::{Options, Scenario};
+use scenario::{Options, Plan, Scenario};
 use sim::{Outcome, RunOptions};
 use trace::Mode;
 
@@ -10,15 +10,21 @@ use crate::support::file;
 
 mod by_source;
 mod clients;
+mod consumer_protocol;
 mod faults;
 mod kraft;
+mod share_groups;
 
-fn run_with_seed(name: &str, set: &[&str], seed: u64) -> Outcome {
+fn plan(name: &str, set: &[&str], seed: u64) -> Plan {
     let path = file(&format!("tests/cases/as-kafka/{name}.toml"));
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
     let scenario = Scenario::parse_with(name, &text, &options).unwrap_or_else(|error| panic!("{error}"));
-    let plan = scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"));
+    scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))
+}
+
+fn run_with_seed(name: &str, set: &[&str], seed: u64) -> Outcome {
+    let plan = plan(name, set, seed);
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
 }
