@@ -253,6 +253,8 @@ fn expected_reply(frame: &Bytes) -> ExpectedReply {
         Ok((_, Request::Produce(request))) if request.acks == 0 => ExpectedReply::NoResponse,
         // Only KRaft controllers serve these APIs.
         Ok((header, _)) if matches!(header.api_key, 52..=55 | 59 | 62 | 63 | 67 | 73) => ExpectedReply::Disconnect,
+        // Consumer groups and share groups need KRaft.
+        Ok((header, _)) if matches!(header.api_key, 68 | 69 | 76..=92) => ExpectedReply::Disconnect,
         Ok((header, _)) => ExpectedReply::Response(header),
         Err(RequestError::UnsupportedVersion(header)) if header.api_key == Api::ApiVersions.key() => {
             ExpectedReply::Response(header)

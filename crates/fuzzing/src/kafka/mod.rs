@@ -18,6 +18,8 @@ mod quorum_samples;
 mod samples;
 pub mod seeds;
 mod segment;
+#[path = "../../../kafka/wire/tests/wire/share_samples.rs"]
+mod share_samples;
 #[path = "../../../kafka/wire/tests/wire/transaction_samples.rs"]
 mod transaction_samples;
 

@@ -87,6 +87,33 @@ impl Cluster {
             let boot = move |host| broker::run_broker(host, broker_config(id, settings, flaws));
             add_node(&world, name(id).as_str(), boot);
         }
+        Cluster::boot(world, brokers).await
+    }
+
+    /// Like [`Cluster::start_with`], with one KRaft controller in place of ZooKeeper.
+    pub async fn start_with_controller(
+        world: World,
+        brokers: i32,
+        settings: &'static [(&'static str, &'static str)],
+        flaws: Flaws,
+    ) -> Cluster {
+        let (id, advertised) = (broker::CONTROLLER_ID_BASE + 1, Address::new("controller-1", 9093));
+        let controllers = BTreeMap::from([(id, advertised)]);
+        let config = |id| BrokerConfig {
+            zookeeper: Vec::new(),
+            controllers: controllers.clone(),
+            ..broker_config(id, settings, flaws)
+        };
+        let controller = BrokerConfig { port: advertised.port, advertised, rack: None, ..config(id) };
+        add_node(&world, "controller-1", move |host| broker::run_controller_node(host, controller.clone()));
+        for config in (1..=brokers).map(config) {
+            add_node(&world, name(config.id).as_str(), move |host| broker::run_broker(host, config.clone()));
+        }
+        Cluster::boot(world, brokers).await
+    }
+
+    /// Adds the client, and starts all nodes.
+    async fn boot(world: World, brokers: i32) -> Cluster {
         let found: Rc<RefCell<Option<Host>>> = Rc::default();
         let slot = found.clone();
         add_node(&world, "client", move |host| {

@@ -34,6 +34,15 @@ const SETTINGS: &[(&str, &str)] = &[
     ("group.initial.rebalance.delay.ms", "0"),
 ];
 
+const KRAFT_SETTINGS: &[(&str, &str)] = &[
+    ("inter.broker.protocol.version", "4.1"),
+    ("offsets.topic.num.partitions", "1"),
+    ("offsets.topic.replication.factor", "1"),
+    ("share.coordinator.state.topic.num.partitions", "1"),
+    ("share.coordinator.state.topic.replication.factor", "1"),
+    ("share.coordinator.state.topic.min.isr", "1"),
+];
+
 #[test]
 fn every_request_with_every_field_set_gets_a_response_at_every_version() {
     simulate(70, async |world| {
@@ -44,6 +53,27 @@ fn every_request_with_every_field_set_gets_a_response_at_every_version() {
         // Only KRaft controllers handle these. A broker closes the connection, as in Kafka.
         let is_controller_api = |api: Api| matches!(api.key(), 52..=55 | 59 | 62 | 63 | 67 | 73);
         for (api, version) in client_apis.into_iter().chain(control).filter(|(api, _)| !is_controller_api(*api)) {
+            if needs_kraft(api) {
+                assert_eq!(cluster.call(1, version, samples::request(api, version)).await, None, "{api:?}");
+            } else {
+                cluster.assert_responds(version, samples::request(api, version)).await;
+            }
+        }
+    });
+}
+
+/// Whether the API belongs to the consumer protocol or to share groups.
+fn needs_kraft(api: Api) -> bool {
+    matches!(api.key(), 68 | 69 | 76..=92)
+}
+
+#[test]
+fn with_kraft_the_requests_of_consumer_groups_and_share_groups_get_a_response_at_every_version() {
+    simulate(74, async |world| {
+        let mut cluster = Cluster::start_with_controller(world, 1, KRAFT_SETTINGS, broker::Flaws::NONE).await;
+        cluster.create_topic(4, 1, &[]).await;
+        cluster.await_coordinator().await;
+        for (api, version) in samples::all_versions().filter(|(api, _)| needs_kraft(*api)) {
             cluster.assert_responds(version, samples::request(api, version)).await;
         }
     });
@@ -98,8 +128,13 @@ async fn start_with_topic_and_coordinator(world: host::sim::World) -> Cluster {
     let mut cluster = Cluster::start(world, 1, SETTINGS).await;
     cluster.create_topic(4, 1, &[]).await;
     cluster.produce(1, -1, &["a", "b"]).await.unwrap();
+    cluster.await_coordinator().await;
     cluster
-        .wait_until("a coordinator", async |cluster| {
+}
+
+impl Cluster {
+    async fn await_coordinator(&mut self) {
+        self.wait_until("a coordinator", async |cluster| {
             let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![text("mail")]);
             match cluster.call(1, 4, request).await {
                 Some(Response::FindCoordinator(response)) => response.coordinators[0].error_code == 0,
@@ -107,10 +142,8 @@ async fn start_with_topic_and_coordinator(world: host::sim::World) -> Cluster {
             }
         })
         .await;
-    cluster
-}
+    }
 
-impl Cluster {
     async fn assert_responds(&mut self, version: i16, request: impl Into<Request>) -> Response {
         let request = request.into();
         let description = format!("{:?} version {version}: {request:?}", request.api());

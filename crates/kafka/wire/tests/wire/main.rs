@@ -12,6 +12,7 @@ mod jute_samples;
 mod quorum_samples;
 mod round_trip;
 mod samples;
+mod share_samples;
 mod transaction_samples;
 
 use proptest::prelude::ProptestConfig;

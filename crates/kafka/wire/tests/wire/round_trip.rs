@@ -64,3 +64,18 @@ fn negotiation_fails_without_a_common_served_version() {
     assert_eq!(versions::highest_common(Api::Metadata, &old), Some(0));
     assert_eq!(versions::highest_common(Api::LeaderAndIsr, &old), None);
 }
+
+#[test]
+fn version_2_of_the_share_apis_inserts_its_fields_where_kafkas_schemas_have_them() {
+    let encode = |api, version| encode_request(&RequestHeader::new(api, version, 1, None), &request(api, 2)).unwrap();
+    let encode_reply = |version| encode_response(79, version, 1, &response(Api::ShareAcknowledge, 2)).unwrap();
+    // Each case has the end of the preceding field: the batch size, the session epoch, the error message.
+    for (old, new, before, inserted) in [
+        (encode(Api::ShareFetch, 1), encode(Api::ShareFetch, 2), [0, 0, 0, 11], &[1, 0][..]),
+        (encode(Api::ShareAcknowledge, 1), encode(Api::ShareAcknowledge, 2), [0, 0, 0, 3], &[1]),
+        (encode_reply(1), encode_reply(2), *b"late", &30_000_i32.to_be_bytes()),
+    ] {
+        let at = old.windows(4).position(|bytes| bytes == before).unwrap() + 4;
+        assert_eq!(new[at..], [inserted, &old[at..]].concat());
+    }
+}

@@ -4,6 +4,7 @@ use odradek_wire::kafka::messages::*;
 use odradek_wire::kafka::{Api, Request, Response, versions};
 
 use super::samples::{When, text};
+use super::share_samples;
 
 fn id() -> TransactionalId {
     TransactionalId(text("payments"))
@@ -82,7 +83,7 @@ pub fn request(api: Api, version: i16) -> Request {
             .with_state_filters(vec![text("Ongoing")])
             .with_producer_id_filters(vec![ProducerId(7)])
             .into(),
-        other => panic!("no sample of {other:?}"),
+        other => share_samples::request(other, version),
     }
 }
 
@@ -155,6 +156,6 @@ pub fn response(api: Api, version: i16) -> Response {
                 .with_transaction_states(vec![state])
                 .into()
         }
-        other => panic!("no sample of {other:?}"),
+        other => share_samples::response(other, version),
     }
 }
