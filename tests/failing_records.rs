@@ -45,10 +45,6 @@ fn run_consumer(system: &str, keys: &str) -> Outcome {
     run(&format!("[cluster]\nsystem = \"{system}\"\nbrokers = 1\n{services}"))
 }
 
-fn count(outcome: &Outcome, topic: &str, fate: Fate) -> u64 {
-    outcome.record.fates.iter().filter(|row| row.topic == topic).filter_map(|row| row.fates.get(&fate)).sum()
-}
-
 /// Asserts a pass in which each record of `mail` was processed once, except for `others`.
 #[track_caller]
 fn assert_passes_with(outcome: &Outcome, others: &[(Fate, u64)]) {
@@ -129,7 +125,8 @@ fn a_record_that_succeeds_from_a_retry_topic_counts_as_processed() {
             dead_letter = "dead""#;
         let outcome = run_consumer(system, keys);
         assert_passes_with(&outcome, &[]);
-        assert_eq!(count(&outcome, "retry", Fate::Processed), 2, "{}", outcome.tables);
+        let originals = outcome.record.fates.iter().map(|row| row.acked).sum::<u64>();
+        assert_eq!(outcome.record.records.acked, originals + 2, "{}", outcome.tables);
     }
 }
 

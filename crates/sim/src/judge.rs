@@ -390,7 +390,7 @@ impl Judge {
             reports: folds.oracles.report().into_iter().chain(flows::report(&folds.flows)).collect(),
             flows: std::mem::take(&mut folds.flows),
             not_applicable: folds.oracles.not_applicable(),
-            fates: folds.oracles.fates().to_vec(),
+            fates: crate::fates::without_retry_stages(&self.0.plan, folds.oracles.fates()),
             exemptions: folds.oracles.exemptions().cloned().collect(),
             tally: folds.oracles.take_tally(),
             digest: std::mem::replace(&mut folds.digest, DigestBuilder::new(String::new(), Vec::new())),
