@@ -25,8 +25,8 @@ const ORACLES: [&str; 6] =
 /// These oracles must distinguish an aborted record from a missed one, which needs the transaction markers in the
 /// brokers' logs.
 const ORACLES_WITHOUT_TRANSACTIONS: [&str; 3] = ["unseen", "unprocessed", "never-read"];
-/// These oracles need the leaders' acquisitions and settlements to explain why a share group got a record again, or never.
-const ORACLES_WITHOUT_SHARE_GROUPS: [&str; 4] = ["redelivery", "unseen", "unprocessed", "never-read"];
+/// These oracles check a share group in part from its members' events, and in part from the leaders'.
+const SHARE_ORACLES: [&str; 2] = ["one-holder", "delivery"];
 
 fn has_transactions(plan: &Plan) -> bool {
     let mut outputs = plan.consumers.iter().filter_map(|consumer| consumer.output.as_ref());
@@ -50,8 +50,8 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
 
 /// Whether an oracle can judge this plan on real Kafka.
 pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
-    if plan.has_share_groups() && ORACLES_WITHOUT_SHARE_GROUPS.contains(&oracle) {
-        return false;
+    if SHARE_ORACLES.contains(&oracle) {
+        return plan.has_share_groups();
     }
     ORACLES.contains(&oracle) || (ORACLES_WITHOUT_TRANSACTIONS.contains(&oracle) && !has_transactions(plan))
 }
