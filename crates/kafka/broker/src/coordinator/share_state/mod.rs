@@ -11,4 +11,4 @@ pub mod state;
 
 pub use coordinator::ShareCoordinator;
 pub use persister::Persister;
-pub use state::{PartitionState, SharePartitionKey, StateBatch, StateUpdate};
+pub use state::{SharePartitionKey, StateBatch, StateUpdate};
