@@ -95,7 +95,11 @@ fn assert_digest_matches_snapshot(name: &str, digest: &str) {
 }
 
 /// Scenarios that already use KRaft in at least one variant, or that are about ZooKeeper.
-const NOT_RERUN_WITH_KRAFT: [&str; 7] = [
+const NOT_RERUN_WITH_KRAFT: [&str; 11] = [
+    "migrate-to-consumer-protocol",
+    "static-member-killed",
+    "poison-record",
+    "share-group-or-queue",
     "flows",
     "mail-on-three-brokers",
     "zookeeper-quorum-lost",
@@ -199,6 +203,10 @@ scenarios! {
     direct_call: "direct-call",
     offset_jumped_back: "offset-jumped-back",
     rebalance_storm: "rebalance-storm",
+    migrate_to_consumer_protocol: "migrate-to-consumer-protocol",
+    static_member_killed: "static-member-killed",
+    poison_record: "poison-record",
+    share_group_or_queue: "share-group-or-queue",
     compaction: "compaction",
     commit_modes: "commit-modes",
     nearest_replica: "nearest-replica",
@@ -269,6 +277,11 @@ caught! {
     sync_never_arrives: "flaws/sync-never-arrives",
     fetch_during_revocation_commit: "flaws/fetch-during-revocation-commit",
     store_offset_after_revoke: "flaws/store-offset-after-revoke",
+    assignment_not_resent: "flaws/assignment-not-resent",
+    rejoin_refused: "flaws/rejoin-refused",
+    static_upgrade_refused: "flaws/static-upgrade-refused",
+    share_gaps_skipped: "flaws/share-gaps-skipped",
+    share_lock_lost_in_rollback: "flaws/share-lock-lost-in-rollback",
     reset_on_transient_error: "flaws/reset-on-transient-error",
     topic_recreated_same_name: "flaws/topic-recreated-same-name",
     commit_acked_unreplicated: "flaws/commit-acked-unreplicated",

@@ -5,7 +5,7 @@ use crate::FlawInfo;
 impl FlawInfo {
     /// Whether the faulty code runs only in a scenario with a consumer group.
     pub fn needs_group(&self) -> bool {
-        matches!(self.number, 60..=67 | 78..=82) || self.caught_by == "O15"
+        matches!(self.number, 60..=67 | 78..=82) || self.caught_by == "O15" || self.name == "assignment-not-resent"
     }
 
     /// Whether the faulty code runs only in a scenario with transactions.
@@ -15,7 +15,7 @@ impl FlawInfo {
 
     /// Whether the faulty code runs only with KRaft: in a controller, in transactions version 2, or in the newer kinds of group.
     pub fn needs_controllers(&self) -> bool {
-        matches!(self.number, 23 | 24 | 46 | 49 | 72..=82)
+        matches!(self.number, 23 | 24 | 46 | 49 | 72..=82) || self.name == "assignment-not-resent"
     }
 }
 
@@ -29,6 +29,7 @@ declare_flaws! {
     (0, "keeps-former-leader", "ours", "A producer does not refresh its metadata when a broker responds that it is not the leader.", "O20") => KeepsFormerLeader,
     (0, "controller-blind-write", "ours", "The controller writes a partition's state without checking its version, and overwrites an ISR that changed after it was read.", "O6, O1, O4, O5, lost-write") => ControllerBlindWrite,
     (0, "torn-batch-kept", "ours", "Recovery checks only batch headers, so a batch that a power loss tore in the middle stays in the log.", "O18, O3, O20") => TornBatchKept,
+    (0, "assignment-not-resent", "ours", "A heartbeat response has the assignment only if it has just changed, so a member whose response was lost never learns of its partitions.", "O20") => AssignmentNotResent,
     (0, "snapshot-ahead-of-its-tree", "ZOOKEEPER-3127", "A snapshot of an ensemble member lacks the changes of the transaction that it is named after.", "O9") => SnapshotAheadOfItsTree,
     // Replication and leader epochs
     (1, "hw-truncation-loss", "KIP-101, KAFKA-1211", "A new follower truncates to its own high watermark, which lags one fetch behind.", "O1, lost-write") => HwTruncationLoss,
@@ -117,11 +118,11 @@ declare_flaws! {
     (66, "fetch-during-revocation-commit", "KAFKA-14196, KAFKA-14024", "Poll returns records while a revocation's commit is pending.", "O15, O16") => FetchDuringRevocationCommit,
     (67, "store-offset-after-revoke", "librdkafka 1.9.0", "An old stored offset is committed after the partition is assigned again.", "O15") => StoreOffsetAfterRevoke,
     // The consumer protocol and share groups
-    (78, "assignment-not-resent", "KAFKA-16367", "A heartbeat response has the assignment only if it has just changed, so a member whose response was lost never learns of its partitions.", "O20") => AssignmentNotResent,
-    (79, "static-upgrade-refused", "KAFKA-17228", "A static member that restarts with the consumer protocol is refused, because its classic predecessor has not left the group.", "O20") => StaticUpgradeRefused,
-    (80, "compacted-group-fails-load", "KAFKA-19862", "A coordinator fails to load if compaction has removed the record in which a member gave up a partition that another now owns.", "O20") => CompactedGroupFailsLoad,
+    (78, "rejoin-refused", "KAFKA-19233", "A member that rejoins with epoch 0 is fenced if the coordinator still has it at a higher epoch, until its session ends.", "O20") => RejoinRefused,
+    (79, "static-upgrade-refused", "KAFKA-17228", "A static member that restarts with the consumer protocol is refused, because its classic predecessor has not left the group.", "never-read") => StaticUpgradeRefused,
+    (80, "compacted-group-fails-load", "KAFKA-19862", "A coordinator fails to load a group if the cleaner meanwhile removes the record in which a member gave up a partition.", "O20"),
     (81, "share-gaps-skipped", "KAFKA-18494", "A new leader continues after the last record in a share group's stored state, and never delivers the unacknowledged records before it.", "unseen") => ShareGapsSkipped,
-    (82, "share-lock-lost-in-rollback", "KAFKA-19476", "An acknowledgement whose write fails returns its records to their member without a lock timeout, so they are never delivered again.", "unseen") => ShareLockLostInRollback,
+    (82, "share-lock-lost-in-rollback", "KAFKA-19476", "An acknowledgement whose write fails returns its records to their member without a lock timeout, so they are never delivered again.", "O20") => ShareLockLostInRollback,
     // Clients and others
     (68, "reset-on-transient-error", "librdkafka 1.8.0", "A reader that cannot reach the leader three times in a row applies auto.offset.reset.", "O21") => ResetOnTransientError,
     (69, "topic-recreated-same-name", "KAFKA-12257", "A client ignores the lower leader epoch of a recreated topic.", "O20, O21") => TopicRecreatedSameName,
