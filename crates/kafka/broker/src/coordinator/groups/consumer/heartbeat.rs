@@ -123,7 +123,7 @@ impl ConsumerGroup {
         self.resolve_regexes(cache, context);
         self.report_state(context);
         let current = &self.members[id].current;
-        // A full request may follow a lost response (KAFKA-16367).
+        // A full request may follow a lost response.
         let resends = request.is_full() && !context.config.flaws.has(Flaw::AssignmentNotResent);
         let sends_assignment = request.epoch == 0 || resends || current.assigned != before;
         let assignment = sends_assignment.then(|| current.assigned.keys().copied().collect());
