@@ -106,7 +106,11 @@ pub(super) fn new_topic(topic: &scenario::Topic) -> NewTopic {
         .as_ref()
         .map(|partitions| partitions.iter().map(|replicas| replicas.iter().map(|id| *id as i32).collect()).collect());
     let mut configs = settings(&topic.config);
-    if topic.is_internal() {
+    if topic.name == scenario::SHARE_STATE_TOPIC {
+        // Compaction would lose state, because an update record holds only a part of it.
+        configs.entry("cleanup.policy".into()).or_insert_with(|| "delete".into());
+        configs.entry("retention.ms".into()).or_insert_with(|| "-1".into());
+    } else if topic.is_internal() {
         configs.entry("cleanup.policy".into()).or_insert_with(|| "compact".into());
     }
     NewTopic {
