@@ -283,6 +283,9 @@ fn print_partitions(out: &mut impl Write, state: &ClusterState) -> Result<(), Cl
     }
     for (name, group) in &state.groups {
         print_group(out, *name, group)?;
+        if let Some(share) = state.share_groups.get(name) {
+            writeln!(out, "   share group: {} ready, {} unacknowledged", state.share_ready(share), share.unacked())?;
+        }
     }
     writeln!(out)?;
     for (name, client) in &state.clients {

@@ -305,6 +305,9 @@ fn unprocessed_fate(
         Disposition::Compacted => return (Fate::Superseded, Reason::Unspecified, no_event),
         _ => {}
     }
+    if let Some(fate) = share.zip(found).and_then(|((state, _), offset)| share::fates::passed_fate(state, offset)) {
+        return (fate, Reason::Unspecified, no_event);
+    }
     let committed = ctx.records.committed(reader.name, partition).filter(|it| Some(it.event) > since);
     if let Some(committed) = committed.filter(|committed| reader.is_group && committed.offset > offset) {
         return (Fate::CommittedOnly, Reason::Unspecified, (committed.event, 0));

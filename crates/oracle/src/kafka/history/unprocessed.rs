@@ -1,6 +1,7 @@
 //! `unprocessed`: reports an acknowledged record below a group's committed offset that no member processed.
 //!
-//! For a share group it reports records that were given up (`delivery-limit`), or accepted without success (`accepted`).
+//! For a share group it reports records that were given up (`delivery-limit`), passed by the start offset
+//! (`passed-over`), or accepted without success (`accepted`).
 //!
 //! The signature says if the topic was recreated. Brokers store offsets by topic name, so a late commit for the deleted
 //! topic applies to the new one.

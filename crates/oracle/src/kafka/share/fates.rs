@@ -1,5 +1,6 @@
 //! Decides the fate of a record that a share group did not process, and reports the fates that are violations.
 
+use scenario::OracleId;
 use trace::{EventId, Name, Partition, ShareOutcome};
 
 use super::{ShareGroupSpec, SharePartition};
@@ -36,6 +37,14 @@ pub(crate) fn final_fate(state: &SharePartition, spec: &ShareGroupSpec, offset: 
     (offset < origin).then_some((Fate::SentBeforeStart, (event, at)))
 }
 
+/// The fate of a readable record without a [`final_fate`], if the stored start offset has passed it. A member that failed on the record
+/// may have rejected it, and died before the response.
+pub(crate) fn passed_fate(state: &SharePartition, offset: i64) -> Option<Fate> {
+    let history = state.history(offset);
+    let is_passed = !history.is_processed && state.stored_start.is_some_and(|(start, _)| offset < start);
+    is_passed.then_some(if history.has_open_failure { Fate::Rejected } else { Fate::Skipped })
+}
+
 /// The lowest offset that a client received, at which a group began unless it starts at the earliest offset.
 fn first_receipt(state: &SharePartition, spec: &ShareGroupSpec) -> Option<(i64, EventId, u64)> {
     let (offset, (event, at)) = state.offsets.iter().find_map(|(offset, it)| Some((*offset, it.received?)))?;
@@ -53,7 +62,7 @@ pub(crate) fn live_member(world: &World, spec: &ShareGroupSpec) -> Option<Name> 
     spec.members.iter().copied().find(|name| world.node(*name).is_none_or(|node| node.alive))
 }
 
-/// Part of `unprocessed`: reports records that a share group gave up, or that a member accepted without processing them.
+/// Part of `unprocessed`: reports records that a share group gave up or passed over, or that a member accepted without processing them.
 pub(crate) fn check_unprocessed(ctx: &FinalContext, findings: &mut Findings) {
     let is_share_group = |row: &&FateRow| ctx.context.share_groups.contains_key(&row.reader);
     for row in ctx.fates.iter().filter(is_share_group) {
@@ -62,6 +71,7 @@ pub(crate) fn check_unprocessed(ctx: &FinalContext, findings: &mut Findings) {
             let kind = match cause.fate {
                 Fate::GivenUp => "delivery-limit",
                 Fate::AckedOnly => "accepted",
+                Fate::Skipped if !ctx.reported.contains(&OracleId::Unseen) => "passed-over",
                 _ => continue,
             };
             let draft = ViolationDraft::at_end(ctx.end, None, kind, format!("{}: {}", row.topic, cause.line()));
@@ -78,6 +88,7 @@ pub(crate) fn explain(group: Name, spec: &ShareGroupSpec, fate: Fate) -> Option<
             format!("share group {group} had not stored their acceptance when a lock expired, a member left or a leader changed")
         }
         Fate::GivenUp => format!("share group {group} reached share.delivery.count.limit={}", spec.delivery_limit),
+        Fate::Skipped => format!("the start offset of share group {group} passed them"),
         Fate::Rejected => format!("a member of share group {group} failed on them"),
         Fate::AckedOnly => format!("a member of share group {group} accepted them without success"),
         Fate::SentBeforeStart => format!("share group {group} starts at share.auto.offset.reset={}", spec.offset_reset),

@@ -31,6 +31,8 @@ pub(crate) struct OffsetHistory {
     pub received: Option<(EventId, u64)>,
     /// Whether a service processed the record, even during the verify phase.
     pub is_processed: bool,
+    /// Whether a service failed on the record, and has not learned the result of an acknowledgement since.
+    pub has_open_failure: bool,
     /// A client's last acceptance or rejection, whatever its result. A failed one may have been stored.
     pub acknowledgement: Option<ShareOutcome>,
 }
@@ -111,10 +113,16 @@ impl SharePartition {
                 history.received = Some((event.id, event.at));
             }
             EventKind::ShareRecordProcessed { offset, succeeded, .. } => {
-                self.offsets.entry(offset).or_default().is_processed |= succeeded;
+                let history = self.offsets.entry(offset).or_default();
+                history.is_processed |= succeeded;
+                history.has_open_failure = !succeeded;
             }
-            EventKind::ShareAcknowledged { first, last, outcome, .. } if is_final(outcome) => {
-                (first..=last).for_each(|it| self.offsets.entry(it).or_default().acknowledgement = Some(outcome));
+            EventKind::ShareAcknowledged { first, last, outcome, .. } => {
+                for offset in first..=last {
+                    let history = self.offsets.entry(offset).or_default();
+                    history.has_open_failure = false;
+                    history.acknowledgement = is_final(outcome).then_some(outcome).or(history.acknowledgement);
+                }
             }
             _ => {}
         }

@@ -137,6 +137,18 @@ fn missed_records_are_violations_unless_allowed() {
 }
 
 #[test]
+fn record_of_an_earlier_leader_that_the_start_offset_passes_must_be_processed_or_rejected() {
+    let passed = || {
+        let mut run = first_acquired("unprocessed");
+        run.receive("a", 0, 1).elect(2, &[2, 3]).load_share(2, 1).store_start(1, 1);
+        run
+    };
+    passed().assert_violations(&["passed-over"]);
+    passed().work("a", 0, true).assert_passes();
+    passed().work("a", 0, false).assert_passes().acknowledge("a", 0, Released).assert_violations(&["passed-over"]);
+}
+
+#[test]
 fn redelivery_is_reported_only_if_expected() {
     one_of_each_fate("redelivery").assert_vacuous().expect("redelivery").assert_violations(&["processed-again"]);
 }
