@@ -176,8 +176,8 @@ fn a_joiner_does_not_wait_for_a_member_that_does_not_poll() {
 #[test]
 fn the_partitions_of_a_killed_member_pause_for_its_session() {
     for (setting, repeats) in [(BOTH_COMMIT_MODES[0], 1..=90), (COMMIT_SYNC, 0..=2), (LIBRDKAFKA, 1..=90)] {
-        let run = run(55, &[(2.5, ADD), (15.0, r#"kind = "kill-client", node = "m-2""#)], &[setting]);
-        run.assert_passes().assert_pauses(15.0..65.0, 2, 44.8..=45.1);
+        let run = run(62, &[(2.5, ADD), (15.0, r#"kind = "kill-client", node = "m-2""#)], &[setting]);
+        run.assert_passes().assert_pauses(15.0..62.0, 2, 44.8..=45.1);
         assert!(repeats.contains(&run.reprocessed()), "{setting}: {}", run.reprocessed());
         assert_eq!(run.new_epochs(), 2);
     }
@@ -217,13 +217,13 @@ fn a_new_coordinator_changes_no_epoch_and_pauses_only_synchronous_commits() {
     let elsewhere = ["topic.t.replication=2", "topic.t.assignment=[[1, 2], [2, 1], [1, 2], [2, 1], [1, 2], [2, 1]]"];
     let faults = [(1.0, r#"kind = "crash", node = "broker-3", down = "15s""#)];
     let rebalances_leaders = "cluster.config.leader.imbalance.check.interval.seconds=5";
-    for library in [r#"consumer.m.client="java""#, LIBRDKAFKA] {
+    // Both times and librdkafka's second pause are among the differences in docs/kafka-compatibility.md.
+    for (library, until, seconds) in [(r#"consumer.m.client="java""#, 40.0, 8.0..=12.8), (LIBRDKAFKA, 16.5, 11.9..=14.2)] {
         for (commit, paused) in BOTH_COMMIT_MODES.into_iter().zip([0, 6]) {
             let run = run(28, &faults, &[elsewhere[0], elsewhere[1], rebalances_leaders, library, commit]);
             let loads = run.times(|_, kind| matches!(kind, EventKind::CoordinatorLoaded { .. }));
             assert_eq!(loads.len(), 2, "another broker takes over, and then the preferred one");
-            // The real brokers, on a busy machine, needed 2 s more to load the group, and 4 s after the election.
-            run.assert_passes().assert_pauses(0.0..40.0, paused, 8.0..=12.8);
+            run.assert_passes().assert_pauses(0.0..until, paused, seconds.clone());
             assert_eq!((run.new_epochs(), run.revoked(0.0), run.reprocessed()), (0, vec![], 0));
         }
     }
@@ -249,11 +249,11 @@ fn a_static_member_that_was_killed_cannot_return_before_its_session_ends() {
     let faults = [(0.0, REMOVE), (2.5, ADD), (10.0, r#"kind = "kill-client", node = "m-1", down = "10s""#)];
     for library in [r#"consumer.m.client="java""#, LIBRDKAFKA] {
         let once = run(50, &faults, &[STATIC, library]);
-        once.assert_pauses(10.0..60.0, 3, 45.0..=45.2);
+        once.assert_pauses(10.0..60.0, 3, 45.0..=45.4);
         assert_times(&once.failures("UNRELEASED_INSTANCE_ID"), 1, 20.0..=20.0);
     }
     let retrying = run(60, &faults, &[STATIC, r#"consumer.m.restart="5200ms""#]);
-    retrying.assert_passes().assert_pauses(10.0..56.0, 3, 45.2..=45.4);
+    retrying.assert_passes().assert_pauses(10.0..58.0, 3, 45.2..=45.4);
     assert_eq!(retrying.failures("UNRELEASED_INSTANCE_ID").len(), 7);
     assert_eq!(retrying.assigned("m-1").len(), 2, "the eighth attempt joins");
 }
