@@ -1,9 +1,7 @@
 //! Compares share groups with Apache Kafka 4.3.2 and its `KafkaShareConsumer`.
 
-mod failures;
 mod flows;
-mod records;
-mod script;
+mod kafka;
 
 use std::ops::RangeInclusive;
 

@@ -16,7 +16,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs `script` on each node of the consumer, and asserts that it ends on all. The case's producer sends nothing.
 pub fn run(set: &[&str], script: impl AsyncFn(Clients) + Copy + Send + Sync + 'static) -> Outcome {
-    let plan = super::super::plan(super::CASE, set, 1);
+    let plan = crate::as_kafka::plan(super::CASE, set, 1);
     let finished = Arc::new(AtomicUsize::new(0));
     let (mut services, counter) = (UserServices::default(), finished.clone());
     services.services.insert("p".into(), Arc::new(|_| Box::pin(std::future::pending())));
