@@ -63,6 +63,7 @@ pub(crate) fn max(name: &str) -> Option<i64> {
         "share.delivery.count.limit" => Some(10),
         "share.partition.max.record.locks" => Some(4_000),
         "share.max.size" => Some(1_000),
+        "share.coordinator.state.topic.min.isr" => Some(i16::MAX.into()),
         "share.min.record.lock.duration.ms" => Some(30 * SECOND),
         "share.record.lock.duration.ms" | "share.max.record.lock.duration.ms" => Some(3_600 * SECOND),
         name if name.starts_with("consumer.") || name.starts_with("share.") => Some(i32::MAX.into()),

@@ -31,7 +31,7 @@ fn the_defaults_are_a_quorum_queue_confirms_and_acks_after_processing() {
 fn the_example_of_every_key_is_accepted_and_round_trips() {
     let direct = "[[producer]]\nname = 'till'\nqueue = 'mail'\nrate = '1/s'\n\
                   [[binding]]\nexchange = 'amq.headers'\nto_exchange = 'orders'\n\
-                  [[queue]]\nname = 'mail.retry'\n[[queue]]\nname = 'mail.dlq'\n";
+                  [[queue]]\nname = 'mail.dlq'\n";
     let own_tables = ["cluster", "queue", "exchange", "binding", "producer", "consumer"];
     for key in System::RabbitMq.keys().filter(|key| own_tables.contains(&key.table)) {
         let element = match (key.table, key.name) {
