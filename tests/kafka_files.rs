@@ -261,7 +261,9 @@ fn only_settings_that_are_known_to_be_harmless_get_no_warning() {
     }
     cases.with_text("", "# nothing").assert_warnings(&["no settings found"]);
     cases.with_text("", "KAFKA_MIN_INSYNC_REPLICAS=2").assert_warnings(&["did you mean `min.insync.replicas`?"]);
-    cases.with_text("consumer.r=", "interceptor.classes=a.B").assert_warnings(&["`interceptor.classes` is not applied"]);
+    cases
+        .with_text("consumer.r=", "interceptor.classes=a.B")
+        .assert_warnings(&["`interceptor.classes` is not applied"]);
     cases
         .with_text("producer.w=", "\nacks=1\nenable.idempotence=true")
         .assert_refused("it:2: acks: enable.idempotence = true needs");

@@ -32,7 +32,8 @@ struct Run {
 /// Runs the case with `chaos` seconds of chaos and these faults, each a time in seconds with the fault's other keys.
 #[track_caller]
 fn run(chaos: u32, faults: &[(f64, &str)], set: &[&str]) -> Run {
-    let faults: Vec<String> = faults.iter().map(|(at, keys)| format!(r#"{{ at = "{}ms", {keys} }}"#, at * 1e3)).collect();
+    let faults: Vec<String> =
+        faults.iter().map(|(at, keys)| format!(r#"{{ at = "{}ms", {keys} }}"#, at * 1e3)).collect();
     let (faults, chaos) = (format!("fault=[{}]", faults.join(", ")), format!(r#"phases.chaos="{chaos}s""#));
     let outcome = super::outcome("consumer-protocol", &[set, &[faults.as_str(), chaos.as_str()]].concat());
     let began = outcome.events.iter().find(|it| matches!(it.kind, EventKind::PhaseBegan { phase: Phase::Chaos }));
@@ -86,10 +87,11 @@ impl Run {
     /// The number of new group epochs in chaos. Settle restarts the members that are down.
     fn new_epochs(&self) -> i32 {
         let is_before_settle = |kind: &EventKind| !matches!(kind, EventKind::PhaseBegan { phase: Phase::Settle });
-        let epochs = self.events().take_while(|(.., kind)| is_before_settle(kind)).filter_map(|(at, _, kind)| match kind {
-            EventKind::GroupStateChanged { generation, .. } => Some((at, *generation)),
-            _ => None,
-        });
+        let epochs =
+            self.events().take_while(|(.., kind)| is_before_settle(kind)).filter_map(|(at, _, kind)| match kind {
+                EventKind::GroupStateChanged { generation, .. } => Some((at, *generation)),
+                _ => None,
+            });
         let (before, after): (Vec<_>, Vec<_>) = epochs.partition(|(at, _)| *at < 0.0);
         after.last().zip(before.last()).map_or(0, |(last, first)| last.1 - first.1)
     }
@@ -218,7 +220,9 @@ fn a_new_coordinator_changes_no_epoch_and_pauses_only_synchronous_commits() {
     let faults = [(1.0, r#"kind = "crash", node = "broker-3", down = "15s""#)];
     let rebalances_leaders = "cluster.config.leader.imbalance.check.interval.seconds=5";
     // Both times and librdkafka's second pause are among the differences in docs/kafka-compatibility.md.
-    for (library, until, seconds) in [(r#"consumer.m.client="java""#, 40.0, 8.0..=12.8), (LIBRDKAFKA, 16.5, 11.9..=14.2)] {
+    for (library, until, seconds) in
+        [(r#"consumer.m.client="java""#, 40.0, 8.0..=12.8), (LIBRDKAFKA, 16.5, 11.9..=14.2)]
+    {
         for (commit, paused) in BOTH_COMMIT_MODES.into_iter().zip([0, 6]) {
             let run = run(28, &faults, &[elsewhere[0], elsewhere[1], rebalances_leaders, library, commit]);
             let loads = run.times(|_, kind| matches!(kind, EventKind::CoordinatorLoaded { .. }));
@@ -295,13 +299,15 @@ fn the_range_assignor_moves_equal_partition_numbers_together() {
     let range = r#"consumer.m.config.group.remote.assignor="range""#;
     let run = run(15, &[(2.5, ADD)], &[TWO_TOPICS, range, "consumer.m.count=3", r#"consumer.m.topics=["t", "t2"]"#]);
     let revoked = run.assert_passes().revoked(0.0);
-    let of = |topic: &str| revoked.iter().filter(|it| it.topic.as_str() == topic).map(|it| it.index).collect::<Vec<_>>();
+    let of =
+        |topic: &str| revoked.iter().filter(|it| it.topic.as_str() == topic).map(|it| it.index).collect::<Vec<_>>();
     assert!(!revoked.is_empty() && of("t") == of("t2"), "{revoked:?}");
 }
 
 #[test]
 fn a_running_group_migrates_to_the_consumer_protocol_and_back_without_repeating_records() {
-    let (add_old, remove_old) = (r#"kind = "add-member", consumer = "old""#, r#"kind = "remove-member", consumer = "old""#);
+    let (add_old, remove_old) =
+        (r#"kind = "add-member", consumer = "old""#, r#"kind = "remove-member", consumer = "old""#);
     // The first fault leaves the classic members alone.
     let faults = [(0.0, REMOVE), (10.0, ADD), (24.9, remove_old), (31.0, remove_old), (42.0, add_old), (55.0, REMOVE)];
     for strategy in ["range", "cooperative-sticky"] {

@@ -7,7 +7,8 @@ use scenario::{Kind, Scope, Setting, Value};
 /// Whether a value is valid whatever the other settings are. The scenario parser compares the times of the newer groups with their bounds.
 fn is_checked_alone(setting: &Setting) -> bool {
     let of_groups = ["group.consumer.", "group.share."].iter().any(|prefix| setting.name.starts_with(prefix));
-    let is_bounded = ["timeout.ms", "heartbeat.interval.ms", "duration.ms"].iter().any(|end| setting.name.ends_with(end));
+    let is_bounded =
+        ["timeout.ms", "heartbeat.interval.ms", "duration.ms"].iter().any(|end| setting.name.ends_with(end));
     setting.implemented() && !(of_groups && is_bounded)
 }
 
@@ -36,7 +37,8 @@ fn nodes_accept_the_largest_value_of_every_setting() {
 #[test]
 fn brokers_accept_the_smallest_value_of_every_setting() {
     use scenario::Kind::{Bytes, Count, Milliseconds};
-    let numbers = scenario::settings().filter(|it| is_checked_alone(it) && matches!(it.kind, Bytes | Count | Milliseconds));
+    let numbers =
+        scenario::settings().filter(|it| is_checked_alone(it) && matches!(it.kind, Bytes | Count | Milliseconds));
     let failures = numbers.filter_map(|setting| {
         let given = BTreeMap::from([(setting.name.to_owned(), setting.least.to_string())]);
         let error = match setting.scope {

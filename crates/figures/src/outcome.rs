@@ -9,8 +9,16 @@ use serde::Deserialize;
 use crate::text::{counted, grouped};
 
 /// The fates, other than loss, in which a reader has missed a record for good.
-const MISSED: [Fate; 8] =
-    [Fate::DeletedUnread, Fate::Skipped, Fate::SkippedAfterFailure, Fate::CommittedOnly, Fate::AckedOnly, Fate::Dropped, Fate::Rejected, Fate::GivenUp];
+const MISSED: [Fate; 8] = [
+    Fate::DeletedUnread,
+    Fate::Skipped,
+    Fate::SkippedAfterFailure,
+    Fate::CommittedOnly,
+    Fate::AckedOnly,
+    Fate::Dropped,
+    Fate::Rejected,
+    Fate::GivenUp,
+];
 
 /// The counts and the verdict of a run. Fields that another version of `verdict.json` lacks get their defaults.
 #[derive(Clone, Default, Debug, Deserialize)]

@@ -259,7 +259,11 @@ impl Judge {
                 && self.context.share_groups.is_empty()
                 && !self.context.named.contains(slot.id.slug())
         };
-        self.slots.iter().filter(move |slot| !is_unused(slot)).map(|slot| &slot.stats).chain(self.queues.iter().flat_map(QueueJudge::stats))
+        self.slots
+            .iter()
+            .filter(move |slot| !is_unused(slot))
+            .map(|slot| &slot.stats)
+            .chain(self.queues.iter().flat_map(QueueJudge::stats))
     }
 }
 

@@ -197,7 +197,9 @@ impl Plan {
         }
         let mut outputs = self.consumers.iter().filter_map(|it| it.output.as_ref());
         let mut copies = self.failure_policies.values().flat_map(|policy| policy.destinations());
-        self.producers.iter().any(|it| it.topic == topic) || outputs.any(|it| it.to == topic) || copies.any(|to| to == topic)
+        self.producers.iter().any(|it| it.topic == topic)
+            || outputs.any(|it| it.to == topic)
+            || copies.any(|to| to == topic)
     }
 
     /// Whether a producer calls this service directly.

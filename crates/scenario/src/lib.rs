@@ -76,14 +76,14 @@ pub use functions::{Argument, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};
 pub use kafka::{
-    APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, DescribedCluster, DescribedTopic, Destination, FLAWS, FUNCTIONS, Group, MARKS, Properties,
-    Property, SELECTORS, Topology, WRITE_ERRORS, WriteError, flaw, is_harmless, parse_properties, scenario_of,
-    template,
+    APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, DescribedCluster, DescribedTopic, Destination, FLAWS,
+    FUNCTIONS, Group, MARKS, Properties, Property, SELECTORS, Topology, WRITE_ERRORS, WriteError, flaw, is_harmless,
+    parse_properties, scenario_of, template,
 };
 pub use model::{
     BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,
-    OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
-    is_idempotent,
+    OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic,
+    Transactions, Variant, is_idempotent,
 };
 pub use oracles::{
     ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, QUEUE_ALLOWANCES, QUEUE_ORACLES, QueueOracleId, oracle,

@@ -4,8 +4,10 @@ use crate::grammar::Key;
 
 pub(crate) const FAILS: &str = "The records on which processing fails: a share such as \"5%\", drawn for each attempt, or the numbers of records that always fail. Each producer node counts from 0.";
 pub(crate) const FAILS_FOR: &str = "The time for which a record keeps failing after its first failure, or \"ever\". With this key, a share in `fails` is drawn once for each record.";
-pub(crate) const RETRIES: &str = "The number of further attempts in place, during which later records wait; default: 0.";
-pub(crate) const BACKOFF: &str = "The pause before each attempt in place; default: 0s, and 1s with on_failure = \"retry\".";
+pub(crate) const RETRIES: &str =
+    "The number of further attempts in place, during which later records wait; default: 0.";
+pub(crate) const BACKOFF: &str =
+    "The pause before each attempt in place; default: 0s, and 1s with on_failure = \"retry\".";
 pub(crate) const RETRY_TOPICS: &str = "The topics to which a record is copied in turn after its attempts in place. The service reads each, and tries the record again after the `delay`.";
 pub(crate) const RETRY_QUEUES: &str = "The queues to which a message is copied in turn after its attempts in place. The service reads each, and tries the message again after the `delay`.";
 pub(crate) const DEAD_LETTER: &str = "With on_failure = \"dead-letter\", which is then the default: the topic or queue to which the service copies the record.";

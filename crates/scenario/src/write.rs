@@ -7,8 +7,8 @@ use crate::document::{Item, Node};
 use crate::fault::ParameterValue;
 use crate::read::failures::Source;
 use crate::{
-    ClientLibrary, Cluster, Commit, CommitOffset, Config, Consumer, Core, Duration, FailurePolicy, Failures, Fault, Latency, Output, Payload, Plan, Producer, Reaction,
-    SCHEMA, Selector, System, Trigger, Value,
+    ClientLibrary, Cluster, Commit, CommitOffset, Config, Consumer, Core, Duration, FailurePolicy, Failures, Fault,
+    Latency, Output, Payload, Plan, Producer, Reaction, SCHEMA, Selector, System, Trigger, Value,
 };
 
 pub(crate) fn plan(plan: &Plan) -> String {

@@ -69,7 +69,9 @@ fn pauses(outcome: &Outcome) -> Vec<f64> {
 /// The number of partitions from which each member got records after the warm-up, in ascending order.
 fn partitions_per_member(outcome: &Outcome) -> Vec<usize> {
     let mut members: BTreeMap<Name, BTreeSet<Partition>> = BTreeMap::new();
-    deliveries(outcome).filter(|it| it.seconds > 15.0).for_each(|it| _ = members.entry(it.node).or_default().insert(it.partition));
+    deliveries(outcome)
+        .filter(|it| it.seconds > 15.0)
+        .for_each(|it| _ = members.entry(it.node).or_default().insert(it.partition));
     let mut counts: Vec<usize> = members.values().map(BTreeSet::len).collect();
     counts.sort_unstable();
     counts

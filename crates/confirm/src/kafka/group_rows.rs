@@ -14,14 +14,23 @@ pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
     let mut rows = Vec::new();
     for (group, _) in group_types(plan).into_iter().filter(|(_, group_type)| *group_type != GroupType::Classic) {
         let (a, b) = (measure(plan, group, &ours.events), measure(plan, group, &theirs.events));
-        rows.push(outage_row(format!("{group}: longest pause of a partition"), a.longest_pause, b.longest_pause, 0.0, ""));
+        rows.push(outage_row(
+            format!("{group}: longest pause of a partition"),
+            a.longest_pause,
+            b.longest_pause,
+            0.0,
+            "",
+        ));
         let counts = [
             strict_count_row(&format!("{group}: records processed"), a.processed, b.processed),
             count_row(&format!("{group}: processed again"), a.reprocessed, b.reprocessed),
         ];
         rows.extend(counts.into_iter().flatten());
         // The delivery limit is exact for a record that always fails. Other counts depend on the records in flight.
-        let exact = [("failed and never processed", a.failed, b.failed), ("most deliveries of such a record", a.most_deliveries, b.most_deliveries)];
+        let exact = [
+            ("failed and never processed", a.failed, b.failed),
+            ("most deliveries of such a record", a.most_deliveries, b.most_deliveries),
+        ];
         for (what, ours, theirs) in exact.into_iter().filter(|(_, ours, theirs)| ours + theirs > 0) {
             let (what, agrees) = (format!("{group}: {what}"), ours == theirs);
             rows.push(Row { what, ours: ours.to_string(), theirs: theirs.to_string(), agrees });
@@ -43,7 +52,8 @@ struct GroupMeasures {
 
 fn measure(plan: &Plan, group: Name, events: &[Event]) -> GroupMeasures {
     let services = plan.consumers.iter().filter(|it| group_of(plan, it).is_some_and(|(id, _)| id == group));
-    let members: Set<Name> = services.flat_map(|it| plan.group(&it.name).unwrap_or_default()).map(|it| Name::new(&it)).collect();
+    let members: Set<Name> =
+        services.flat_map(|it| plan.group(&it.name).unwrap_or_default()).map(|it| Name::new(&it)).collect();
     let warmup_end = warmup(events).last().map_or(0, |event| event.at);
     let mut measures = GroupMeasures::default();
     let mut last_delivery: Map<Partition, u64> = Map::new();
@@ -61,8 +71,11 @@ fn measure(plan: &Plan, group: Name, events: &[Event]) -> GroupMeasures {
                     *highest = delivery_count.max(*highest);
                 }
             }
-            EventKind::ShareRecordProcessed { partition, offset, succeeded: false, .. } => _ = failed.insert((partition, offset)),
-            EventKind::RecordProcessed { partition, offset, .. } | EventKind::ShareRecordProcessed { partition, offset, .. } => {
+            EventKind::ShareRecordProcessed { partition, offset, succeeded: false, .. } => {
+                _ = failed.insert((partition, offset))
+            }
+            EventKind::RecordProcessed { partition, offset, .. }
+            | EventKind::ShareRecordProcessed { partition, offset, .. } => {
                 measures.reprocessed += u64::from(!processed.insert((partition, offset)));
             }
             _ => {}
@@ -71,7 +84,8 @@ fn measure(plan: &Plan, group: Name, events: &[Event]) -> GroupMeasures {
     measures.processed = processed.len() as u64;
     for record in failed.iter().filter(|record| !processed.contains(*record)) {
         measures.failed += 1;
-        measures.most_deliveries = measures.most_deliveries.max(delivery_counts.get(record).copied().unwrap_or(0).into());
+        measures.most_deliveries =
+            measures.most_deliveries.max(delivery_counts.get(record).copied().unwrap_or(0).into());
     }
     measures
 }

@@ -44,7 +44,8 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
         (name, _) => FUNCTIONS.contains(&name),
     };
     let unknown = condition.comparisons().into_iter().find(|comparison| !is_known(comparison))?;
-    let limit = if unknown.function.name == "lag" && has_transactions(plan) { " in a run with transactions" } else { "" };
+    let limit =
+        if unknown.function.name == "lag" && has_transactions(plan) { " in a run with transactions" } else { "" };
     Some(format!("`{unknown}` cannot be observed on real Kafka{limit}"))
 }
 

@@ -25,7 +25,10 @@ mod util;
 pub use broker::{run_broker, run_broker_until};
 #[allow(deprecated)]
 pub use compat::BEFORE_CONTROLLERS;
-pub use config::{BrokerConfig, CONTROLLER_ID_BASE, ConfigError, GroupSettings, Settings, ShareOffsetReset, TopicSettings, milliseconds};
+pub use config::{
+    BrokerConfig, CONTROLLER_ID_BASE, ConfigError, GroupSettings, Settings, ShareOffsetReset, TopicSettings,
+    milliseconds,
+};
 pub use controller::run_controller_node;
 pub use flaws::UnknownFlaw;
 pub use flaws::kafka::{Flaw, Flaws};

@@ -80,7 +80,12 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) {
         };
         let follower = follower(&request);
         let client_id = header.client_id.as_deref().unwrap_or_default();
-        let context = Context { version: header.api_version, cause: frame.cause, peer: connection.peer, connection: connection.id };
+        let context = Context {
+            version: header.api_version,
+            cause: frame.cause,
+            peer: connection.peer,
+            connection: connection.id,
+        };
         let (response, cause) = match service.handle(context, client_id, request).await {
             Handled::Respond(reply) => reply,
             Handled::NoResponse(wait) => {

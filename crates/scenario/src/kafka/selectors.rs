@@ -38,7 +38,11 @@ pub static SELECTORS: &[SelectorForm] = &[
         "zk-leader",
         "The leader of the ZooKeeper ensemble. In a KRaft cluster: the same as quorum-leader.",
     ),
-    form("group-coordinator", "group-coordinator(GROUP)", "The broker that coordinates the consumer group or share group."),
+    form(
+        "group-coordinator",
+        "group-coordinator(GROUP)",
+        "The broker that coordinates the consumer group or share group.",
+    ),
     form(
         "share-coordinator",
         "share-coordinator(GROUP, TOPIC/PARTITION)",

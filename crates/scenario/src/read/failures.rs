@@ -44,7 +44,12 @@ pub(crate) fn of_kafka(
 }
 
 /// Reads the policy of a queue's consumer, and returns the fields of its `Subscriber`. Keeps a policy that says more.
-pub(crate) fn of_queues(reader: &mut Reader, table: &mut Table<'_>, name: &str, inputs: &[String]) -> (Failures, OnFailure) {
+pub(crate) fn of_queues(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    name: &str,
+    inputs: &[String],
+) -> (Failures, OnFailure) {
     let policy = policy(reader, table, Source::Queues, inputs);
     let found = OnFailure::NAMES.into_iter().find(|(name, _)| *name == policy.on_failure.name());
     let (fails, on_failure) = (policy.fails.clone(), found.map(|(_, it)| it).unwrap_or_default());
@@ -62,7 +67,9 @@ fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[
     let retries = table.optional("retries", &mut reader.report).unwrap_or(if is_spring { SPRING_RETRIES } else { 0 });
     if retries > limits::RETRIES {
         let message = format!("`retries` must be at most {}", limits::RETRIES);
-        reader.report.error(table.value_span("retries"), Problem::with_help(message, "on_failure = \"retry\" has no limit"));
+        reader
+            .report
+            .error(table.value_span("retries"), Problem::with_help(message, "on_failure = \"retry\" has no limit"));
     }
     // Each destination is used once, and is no input: a record would otherwise circle for ever.
     let mut used = inputs.to_vec();
@@ -79,7 +86,8 @@ fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[
     let dependent = ["fails_for", "retries", "backoff", source.stage_keys().0, "dead_letter"].into_iter();
     let mut dependent = dependent.chain((source != Source::Queues).then_some("on_failure"));
     if let Some(key) = dependent.find(|key| table.has(key)).filter(|_| !table.has("fails")) {
-        let problem = Problem::with_help(format!("`{key}` requires `fails`"), "write fails = \"5%\" or fails = [17, 40]");
+        let problem =
+            Problem::with_help(format!("`{key}` requires `fails`"), "write fails = \"5%\" or fails = [17, 40]");
         reader.report.error(table.key_span(key), problem);
     }
     FailurePolicy { fails, fails_for, retries, backoff, retry_stages, on_failure }

@@ -50,8 +50,19 @@ pub(crate) struct Deployment {
 
 impl Reader {
     fn new(report: Report) -> Reader {
-        let (names, locations, programs, producer_delays, tombstones, consumer_options, failure_policies, groups) = Default::default();
-        Reader { report, names, locations, programs, producer_delays, tombstones, consumer_options, failure_policies, groups }
+        let (names, locations, programs, producer_delays, tombstones, consumer_options, failure_policies, groups) =
+            Default::default();
+        Reader {
+            report,
+            names,
+            locations,
+            programs,
+            producer_delays,
+            tombstones,
+            consumer_options,
+            failure_policies,
+            groups,
+        }
     }
 
     /// The program of a service that has been read, if it has one.

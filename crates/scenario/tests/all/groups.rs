@@ -35,7 +35,10 @@ fn a_plan_keeps_the_options_and_settings_of_its_groups() {
     assert_eq!((plan.share_group("worker"), plan.share_group("modern")), (Some("jobs"), None));
     assert_eq!(plan.consumers[1].config.text("share.acknowledgement.mode").as_deref(), Some("explicit"));
     let config = plan.group_config("jobs");
-    assert_eq!((config.integer("share.record.lock.duration.ms"), config.integer("share.delivery.count.limit")), (15_000, 3));
+    assert_eq!(
+        (config.integer("share.record.lock.duration.ms"), config.integer("share.delivery.count.limit")),
+        (15_000, 3)
+    );
     assert_eq!(*plan.faults[0].kind.selectors().0, Selector::ShareCoordinator("jobs".into(), "orders".into(), 0));
 }
 
@@ -49,8 +52,14 @@ fn librdkafka_has_no_default_assignor_with_the_consumer_protocol() {
 fn settings_that_real_clients_or_brokers_refuse_are_errors() {
     for (set, expected) in [
         ("cluster.zookeepers=1", "the consumer protocol needs a cluster with controllers"),
-        ("cluster.config.inter.broker.protocol.version=4.0", "a share group needs a cluster with controllers, of Kafka 4.1"),
-        ("cluster.config.group.consumer.session.timeout.ms=10s", "write group.consumer.min.session.timeout.ms = \"10s\""),
+        (
+            "cluster.config.inter.broker.protocol.version=4.0",
+            "a share group needs a cluster with controllers, of Kafka 4.1",
+        ),
+        (
+            "cluster.config.group.consumer.session.timeout.ms=10s",
+            "write group.consumer.min.session.timeout.ms = \"10s\"",
+        ),
         ("group.jobs.config.share.record.lock.duration.ms=2s", "is 2s, and brokers accept 15s to "),
         ("group.jobs.name=job", "unknown group `job`"),
         ("consumer.modern.config.session.timeout.ms=10s", "session.timeout.ms cannot be set with group.protocol"),

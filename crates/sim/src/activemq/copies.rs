@@ -17,7 +17,13 @@ pub fn original(message: &Message, connection: &Connection) -> Original {
 }
 
 impl CopySender for Connection {
-    fn send<'a>(&'a self, original: &'a Original, id: String, queue: Name, cause: EventId) -> BoxFuture<'a, CopyResult> {
+    fn send<'a>(
+        &'a self,
+        original: &'a Original,
+        id: String,
+        queue: Name,
+        cause: EventId,
+    ) -> BoxFuture<'a, CopyResult> {
         let message = Message::new(Sections {
             header: Header { durable: true, ..Header::default() },
             annotations: Default::default(),

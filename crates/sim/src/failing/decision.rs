@@ -54,7 +54,13 @@ impl Reaction {
 
 /// Whether an attempt fails. `failing_for` is the time since the record's first failure. `entropy` is drawn from only for a
 /// share of attempts. A share of records depends on the seed and the record alone, so all consumers fail on the same ones.
-pub fn fails(policy: &FailurePolicy, seed: u64, record: RecordId, failing_for: Duration, entropy: &mut Entropy) -> bool {
+pub fn fails(
+    policy: &FailurePolicy,
+    seed: u64,
+    record: RecordId,
+    failing_for: Duration,
+    entropy: &mut Entropy,
+) -> bool {
     let is_chosen = match (&policy.fails, policy.fails_for) {
         (Failures::Never, _) => false,
         (Failures::Share(Ratio(ppm)), None) => entropy.chance(*ppm),

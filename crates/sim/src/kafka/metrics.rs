@@ -95,8 +95,11 @@ impl View<'_> {
                 let (from, to) = (position(partition), state.leading_replica()?.high_watermark);
                 if from < to {
                     let skipped = &self.history.skipped_offsets;
-                    let skipped =
-                        if counts_all || skipped.is_empty() { 0 } else { skipped.count_in(partition, (from, to), *reads_committed) };
+                    let skipped = if counts_all || skipped.is_empty() {
+                        0
+                    } else {
+                        skipped.count_in(partition, (from, to), *reads_committed)
+                    };
                     lag += (to - from - skipped).max(0);
                 }
             }

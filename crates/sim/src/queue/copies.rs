@@ -24,7 +24,8 @@ pub type CopyResult = Result<EventId, (PublishFailure, EventId)>;
 /// Sends copies in one protocol.
 pub trait CopySender {
     /// Sends a copy with the `message-id` `id`, and waits for the broker's confirm.
-    fn send<'a>(&'a self, original: &'a Original, id: String, queue: Name, cause: EventId) -> BoxFuture<'a, CopyResult>;
+    fn send<'a>(&'a self, original: &'a Original, id: String, queue: Name, cause: EventId)
+    -> BoxFuture<'a, CopyResult>;
 }
 
 impl Original {

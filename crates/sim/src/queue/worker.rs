@@ -95,7 +95,19 @@ impl<'a> Worker<'a> {
     ) -> Worker<'a> {
         let (jobs, is_finishing, is_busy, changed, job_ended) = Default::default();
         let failures = FailureHandler::new(host, plan, &subscriber.name, state);
-        Worker { host, plan, state, subscriber, failures, processing_time, jobs, is_finishing, is_busy, changed, job_ended }
+        Worker {
+            host,
+            plan,
+            state,
+            subscriber,
+            failures,
+            processing_time,
+            jobs,
+            is_finishing,
+            is_busy,
+            changed,
+            job_ended,
+        }
     }
 
     /// Records a delivery, and queues it for processing.

@@ -46,8 +46,7 @@ impl Service<'_> {
             return;
         };
         while let Some(connection) = self.process.unless_stopped(link.connect(cause)).await {
-            let subscription =
-                |queue| Box::pin(self.stay_subscribed(&connection, queue)) as BoxFuture<'_, ()>;
+            let subscription = |queue| Box::pin(self.stay_subscribed(&connection, queue)) as BoxFuture<'_, ()>;
             join_all(failing::sources(self.plan, self.consumer).into_iter().map(subscription).collect()).await;
             let Some(error) = self.process.unless_stopped(connection.closed()).await else { return };
             cause = error.cause;
@@ -143,7 +142,8 @@ impl Service<'_> {
 
     fn on_delivery(&self, queue: Name, delivery: &Delivery, channel: Sender, cause: EventId) {
         let worker = &self.process.worker;
-        let original = worker.failures.makes_copies().then(|| copies::original(&delivery.content, channel.connection()));
+        let original =
+            worker.failures.makes_copies().then(|| copies::original(&delivery.content, channel.connection()));
         let handle = Box::new(Unsettled { channel, tag: delivery.delivery_tag });
         worker.add(queue, message::info(&delivery.content), delivery.redelivered, (handle, original), cause);
     }

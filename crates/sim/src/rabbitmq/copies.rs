@@ -13,7 +13,13 @@ pub fn original(content: &Content, connection: &Connection) -> Original {
 }
 
 impl CopySender for Connection {
-    fn send<'a>(&'a self, original: &'a Original, id: String, queue: Name, cause: EventId) -> BoxFuture<'a, CopyResult> {
+    fn send<'a>(
+        &'a self,
+        original: &'a Original,
+        id: String,
+        queue: Name,
+        cause: EventId,
+    ) -> BoxFuture<'a, CopyResult> {
         let properties = Properties {
             message_id: Some(id.into()),
             correlation_id: original.identity.clone().map(Into::into),

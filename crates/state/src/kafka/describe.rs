@@ -298,8 +298,11 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("the target of {member} in epoch {epoch} of group {group} is {}", format_partitions(all))
         }
         K::MemberReconciled { group, member, epoch, assigned, revoking } => {
-            let revoking =
-                if revoking.is_empty() { String::new() } else { format!(", and must revoke {}", format_partitions(revoking)) };
+            let revoking = if revoking.is_empty() {
+                String::new()
+            } else {
+                format!(", and must revoke {}", format_partitions(revoking))
+            };
             format!("{member} of group {group} has {} in epoch {epoch}{revoking}", format_partitions(assigned))
         }
         K::ShareStateStored { group, partition, start_offset, state_epoch } => {

@@ -87,7 +87,8 @@ impl ShareGroup {
 
     /// The number of records that a node holds.
     pub fn held_by(&self, client: Name) -> u64 {
-        self.partitions.values().flat_map(|it| it.in_flight.values()).filter(|holder| **holder == Some(client)).count() as u64
+        self.partitions.values().flat_map(|it| it.in_flight.values()).filter(|holder| **holder == Some(client)).count()
+            as u64
     }
 
     fn apply(&mut self, event: &Event, partition: Partition) {
@@ -100,7 +101,8 @@ impl ShareGroup {
             }
             EventKind::ShareStateStored { start_offset, state_epoch, .. } => {
                 if std::mem::replace(&mut state.state_epoch, state_epoch) < state_epoch {
-                    *state = SharePartition { state_epoch, next_offset: start_offset.max(0), ..SharePartition::default() };
+                    *state =
+                        SharePartition { state_epoch, next_offset: start_offset.max(0), ..SharePartition::default() };
                 }
                 state.coordinator = Some(event.node);
                 state.finished.retain(|offset| *offset >= start_offset);
@@ -193,11 +195,23 @@ mod tests {
             (share.start_offset(), share.ready(10), share.unacked())
         };
         let loaded = |leader_epoch| EventKind::SharePartitionLoaded { group, partition, start_offset: 0, leader_epoch };
-        let acquired = |first, last| {
-            EventKind::ShareRecordsAcquired { group, partition, first, last, member, client: member, delivery_count: 1 }
+        let acquired = |first, last| EventKind::ShareRecordsAcquired {
+            group,
+            partition,
+            first,
+            last,
+            member,
+            client: member,
+            delivery_count: 1,
         };
-        let settled = |first, last, outcome, is_finished| {
-            EventKind::ShareRecordsSettled { group, partition, first, last, member, outcome, is_finished }
+        let settled = |first, last, outcome, is_finished| EventKind::ShareRecordsSettled {
+            group,
+            partition,
+            first,
+            last,
+            member,
+            outcome,
+            is_finished,
         };
         assert_eq!(apply("broker-1", loaded(0)), (0, 10, 0));
         assert_eq!(apply("broker-1", acquired(0, 5)), (0, 4, 6));

@@ -132,6 +132,7 @@ fn a_new_leader_forgets_an_acquisition_but_no_release() {
 
 #[test]
 fn after_the_share_coordinator_is_killed_records_stay_with_their_holder() {
-    let outcome = run(&[KILL_SHARE_COORDINATOR], async |it| assert_eq!(hold_third_delivery(&it).await, ["3 x4", "3 x5"]));
+    let outcome =
+        run(&[KILL_SHARE_COORDINATOR], async |it| assert_eq!(hold_third_delivery(&it).await, ["3 x4", "3 x5"]));
     assert_eq!(errors(&outcome), [""; 0]);
 }

@@ -143,7 +143,8 @@ fn one_by_one(offsets: std::ops::Range<i64>) -> String {
 #[test]
 fn near_the_delivery_limit_a_poison_record_comes_in_half_a_batch_and_then_alone() {
     run(&[], async |it| {
-        let expected = format!("0..99 x1; 40..99 x2; 40..99 x3; 40..69 x4; {}; 70..84 x4; 85..99 x4", one_by_one(40..70));
+        let expected =
+            format!("0..99 x1; 40..99 x2; 40..99 x3; 40..69 x4; {}; 70..84 x4; 85..99 x4", one_by_one(40..70));
         assert_eq!(restart_at_poison_record(&it, true).await.join("; "), expected);
     });
 }

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use client::{AcknowledgeError, AcknowledgeType, Producer, ProducerConfig, Record, ShareConfig, ShareConsumer, ShareRecord};
+use client::{
+    AcknowledgeError, AcknowledgeType, Producer, ProducerConfig, Record, ShareConfig, ShareConsumer, ShareRecord,
+};
 use host::{Address, Host, Time};
 use sim::{Outcome, RunOptions, UserServices};
 use trace::{Mode, Name};

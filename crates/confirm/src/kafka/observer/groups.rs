@@ -16,7 +16,11 @@ pub struct GroupDescription {
 /// Describes a group whose members use `group_type`. A consumer group may still, or again, be a classic one.
 ///
 /// Returns `None` if the connection failed, and `Some(None)` if the coordinator returned an error.
-pub async fn describe(connection: &mut Connection, group: Name, group_type: GroupType) -> Option<Option<GroupDescription>> {
+pub async fn describe(
+    connection: &mut Connection,
+    group: Name,
+    group_type: GroupType,
+) -> Option<Option<GroupDescription>> {
     let ids = vec![GroupId(text(group.as_str()))];
     if group_type == GroupType::Share {
         let request = ShareGroupDescribeRequest::default().with_group_ids(ids);

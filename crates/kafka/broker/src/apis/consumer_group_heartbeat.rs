@@ -27,10 +27,11 @@ pub async fn handle(
     request: &ConsumerGroupHeartbeatRequest,
 ) -> Reply {
     let mut cause = context.cause;
-    let response = heartbeat(groups, context, client_id, request, &mut cause).await.unwrap_or_else(|(error, message)| {
-        let message = Some(message).filter(|it| !it.is_empty()).map(StrBytes::from_string);
-        ConsumerGroupHeartbeatResponse::default().with_error_code(error.code()).with_error_message(message)
-    });
+    let response =
+        heartbeat(groups, context, client_id, request, &mut cause).await.unwrap_or_else(|(error, message)| {
+            let message = Some(message).filter(|it| !it.is_empty()).map(StrBytes::from_string);
+            ConsumerGroupHeartbeatResponse::default().with_error_code(error.code()).with_error_message(message)
+        });
     (response.into(), cause)
 }
 

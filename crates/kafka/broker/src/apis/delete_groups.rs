@@ -15,7 +15,12 @@ use crate::coordinator::share_state::Persister;
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-pub async fn handle(groups: &Rc<GroupCoordinator>, persister: &Persister, context: Context, request: &DeleteGroupsRequest) -> Reply {
+pub async fn handle(
+    groups: &Rc<GroupCoordinator>,
+    persister: &Persister,
+    context: Context,
+    request: &DeleteGroupsRequest,
+) -> Reply {
     let mut cause = context.cause;
     let mut results = Vec::new();
     for group in &request.groups_names {
@@ -26,7 +31,12 @@ pub async fn handle(groups: &Rc<GroupCoordinator>, persister: &Persister, contex
     (DeleteGroupsResponse::default().with_results(results).into(), cause)
 }
 
-async fn delete(groups: &Rc<GroupCoordinator>, persister: &Persister, group: &str, cause: &mut EventId) -> Result<(), ErrorCode> {
+async fn delete(
+    groups: &Rc<GroupCoordinator>,
+    persister: &Persister,
+    group: &str,
+    cause: &mut EventId,
+) -> Result<(), ErrorCode> {
     let index = groups.shard_of(group)?;
     if groups.is_share_group(group) {
         return delete_group(&*shard_of(groups, group)?, persister, group, cause).await;

@@ -43,5 +43,7 @@ pub fn handle(groups: &GroupCoordinator, request: &ListGroupsRequest) -> ListGro
     });
     // Groups that are still loading are missing from the list.
     let error = if groups.is_loading() { ErrorCode::CoordinatorLoadInProgress } else { ErrorCode::None };
-    ListGroupsResponse::default().with_error_code(error.code()).with_groups(listed.into_iter().chain(shared).flatten().collect())
+    ListGroupsResponse::default()
+        .with_error_code(error.code())
+        .with_groups(listed.into_iter().chain(shared).flatten().collect())
 }

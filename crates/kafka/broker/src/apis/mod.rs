@@ -217,7 +217,9 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
             reply_now(describe_groups::handle(groups, context.version, &request).into())
         }
         Request::ListGroups(request) => reply_now(list_groups::handle(groups, &request).into()),
-        Request::DeleteGroups(request) => Some(delete_groups::handle(groups, &services.persister, context, &request).await),
+        Request::DeleteGroups(request) => {
+            Some(delete_groups::handle(groups, &services.persister, context, &request).await)
+        }
         Request::ShareFetch(request) => Some(share_fetch::handle(&services.share_partitions, context, &request).await),
         Request::ShareAcknowledge(request) => {
             Some(share_acknowledge::handle(&services.share_partitions, context, &request).await)

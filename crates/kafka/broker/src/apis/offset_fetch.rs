@@ -39,7 +39,9 @@ pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetF
             });
             let group = OffsetFetchResponseGroup::default().with_group_id(requested.group_id.clone());
             let options = (requested.group_id.as_str(), request.require_stable);
-            match check_member(groups, requested).and_then(|()| fetch(groups, context, options, requested_topics, &mut cause)) {
+            match check_member(groups, requested)
+                .and_then(|()| fetch(groups, context, options, requested_topics, &mut cause))
+            {
                 Ok(found) => group.with_topics(found.into_iter().map(group_topic_response).collect()),
                 Err(error) => group.with_error_code(error.code()),
             }

@@ -25,10 +25,11 @@ pub(super) type Batch<'a> = (i64, i64, &'a [i8]);
 pub async fn handle(manager: &Rc<SharePartitionManager>, context: Context, request: &ShareAcknowledgeRequest) -> Reply {
     let (mut response, mut cause) = (ShareAcknowledgeResponse::default(), context.cause);
     let epoch = request.base.share_session_epoch;
-    let key = session_key(request.base.group_id.as_ref(), request.base.member_id.as_ref()).and_then(|key| match epoch {
-        share::INITIAL_EPOCH => Err(ErrorCode::InvalidShareSessionEpoch),
-        _ => manager.sessions.borrow_mut().advance(&key, epoch).map(drop).map(|()| key),
-    });
+    let key =
+        session_key(request.base.group_id.as_ref(), request.base.member_id.as_ref()).and_then(|key| match epoch {
+            share::INITIAL_EPOCH => Err(ErrorCode::InvalidShareSessionEpoch),
+            _ => manager.sessions.borrow_mut().advance(&key, epoch).map(drop).map(|()| key),
+        });
     response.base.error_code = code(&key);
     let Ok(key) = key else { return (response.into(), cause) };
     let mut batches: BTreeMap<TopicIdPartition, Vec<Batch>> = BTreeMap::new();
@@ -105,7 +106,8 @@ fn parse(batches: &[Batch], may_renew: bool) -> Option<Vec<Acknowledgement>> {
         }
         let mut start = first;
         for run in types.chunk_by(i8::eq) {
-            let kind = AcknowledgeType::from_code(run[0]).filter(|kind| may_renew || *kind != AcknowledgeType::Renew)?;
+            let kind =
+                AcknowledgeType::from_code(run[0]).filter(|kind| may_renew || *kind != AcknowledgeType::Renew)?;
             let offsets = start..if types.len() == 1 { end } else { start + run.len() as i64 };
             start = offsets.end;
             parsed.push((offsets, kind));

@@ -19,8 +19,11 @@ pub fn handle(groups: &GroupCoordinator, request: &ShareGroupDescribeRequest) ->
             }
             Ok(described) => described,
             Err(error) => {
-                let message = (error == ErrorCode::GroupIdNotFound).then(|| format!("Group {} not found.", name.as_str()));
-                DescribedGroup::default().with_error_code(error.code()).with_error_message(message.map(StrBytes::from_string))
+                let message =
+                    (error == ErrorCode::GroupIdNotFound).then(|| format!("Group {} not found.", name.as_str()));
+                DescribedGroup::default()
+                    .with_error_code(error.code())
+                    .with_error_message(message.map(StrBytes::from_string))
             }
         };
         described.with_group_id(name.clone())

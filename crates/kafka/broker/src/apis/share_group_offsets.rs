@@ -61,8 +61,10 @@ async fn describe_group(
     cause: &mut EventId,
 ) -> Result<Vec<DescribedTopic>, ErrorCode> {
     let name = request.group_id.as_str();
-    let initialized = shard_of(groups, name)?.groups.entries().get(name).map(|it| it.initialized.clone()).unwrap_or_default();
-    let named = |(id, indexes)| Some((topic_name(groups.partitions.view.cache().topic_by_id(id)?.name.as_str()), indexes));
+    let initialized =
+        shard_of(groups, name)?.groups.entries().get(name).map(|it| it.initialized.clone()).unwrap_or_default();
+    let named =
+        |(id, indexes)| Some((topic_name(groups.partitions.view.cache().topic_by_id(id)?.name.as_str()), indexes));
     let requested: Vec<(TopicName, Vec<i32>)> = match &request.topics {
         Some(topics) => topics.iter().map(|topic| (topic.topic_name.clone(), topic.partitions.clone())).collect(),
         None => by_topic_id(&initialized).into_iter().filter_map(named).collect(),

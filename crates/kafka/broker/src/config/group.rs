@@ -135,7 +135,9 @@ impl GroupSettings {
             known.check(value).map_err(|_| known.error_message(value))?;
             if name == OFFSET_RESET && ShareOffsetReset::parse(value).is_none() {
                 let choices = "'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS.>'";
-                return Err(format!("Invalid value {value} for configuration {name}: The value must be either {choices}."));
+                return Err(format!(
+                    "Invalid value {value} for configuration {name}: The value must be either {choices}."
+                ));
             }
             let (Ok(number), Some([min, max])) = (value.trim().parse::<i64>(), bounds(broker, name)) else { continue };
             if number < min {

@@ -56,7 +56,8 @@ impl ConfigResource<'_> {
         catalogue: &Catalogue,
     ) -> Result<(), ApiError> {
         if let ConfigResource::Group(_) = self {
-            return GroupSettings::validate(brokers, overrides).map_err(|it| ApiError::new(ErrorCode::InvalidConfig, it));
+            return GroupSettings::validate(brokers, overrides)
+                .map_err(|it| ApiError::new(ErrorCode::InvalidConfig, it));
         }
         let is_topic = matches!(self, ConfigResource::Topic(_));
         let (all, error) = match is_topic {

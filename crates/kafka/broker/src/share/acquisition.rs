@@ -104,7 +104,8 @@ impl SharePartition {
                 }
             }
             // Records that have failed often share a response with no other batch.
-            let is_throttled = available.iter().any(|at| self.record(*at).delivery_count >= limits.throttle_threshold());
+            let is_throttled =
+                available.iter().any(|at| self.record(*at).delivery_count >= limits.throttle_threshold());
             if !is_throttled || acquisition.count == 0 {
                 self.acquire_in_batch(&available, lock, limits, &mut acquisition);
             }

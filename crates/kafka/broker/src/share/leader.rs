@@ -125,7 +125,8 @@ impl ShareLeader {
                 offset => offset,
             };
             self.state_epoch.set(stored.state_epoch);
-            let mut state = SharePartition::new(start_offset, &stored.batches.iter().map(from_stored).collect::<Vec<_>>());
+            let mut state =
+                SharePartition::new(start_offset, &stored.batches.iter().map(from_stored).collect::<Vec<_>>());
             if self.partitions.local.flaws.has(Flaw::ShareGapsSkipped) {
                 state.skip_undelivered();
             }
@@ -134,7 +135,8 @@ impl ShareLeader {
         match loaded {
             Ok(state) => {
                 let (group, partition, start_offset) = (self.group, self.replica.partition, state.start_offset());
-                cause = self.emit(cause, EventKind::SharePartitionLoaded { group, partition, start_offset, leader_epoch });
+                cause =
+                    self.emit(cause, EventKind::SharePartitionLoaded { group, partition, start_offset, leader_epoch });
                 self.state.replace(Some(state));
             }
             Err(error) => self.failure.set(Some(error)),
@@ -219,7 +221,9 @@ impl ShareLeader {
         let renews = all.iter().any(|(_, kind)| *kind == AcknowledgeType::Renew);
         let is_allowed = !renews || self.settings().share_renew_acknowledge_enable;
         let acknowledged = match self.state() {
-            Some(mut state) if is_allowed => state.acknowledge(&self.new_lock(member, cause), all, self.delivery_limit()),
+            Some(mut state) if is_allowed => {
+                state.acknowledge(&self.new_lock(member, cause), all, self.delivery_limit())
+            }
             _ => Err(ErrorCode::InvalidRecordState),
         };
         let acknowledged = match acknowledged {

@@ -24,7 +24,12 @@ pub struct SharePartitionManager {
 
 impl SharePartitionManager {
     pub fn new(partitions: Rc<Partitions>, persister: Rc<Persister>) -> Rc<SharePartitionManager> {
-        Rc::new(SharePartitionManager { partitions, persister, sessions: RefCell::default(), leaders: RefCell::default() })
+        Rc::new(SharePartitionManager {
+            partitions,
+            persister,
+            sessions: RefCell::default(),
+            leaders: RefCell::default(),
+        })
     }
 
     fn led_replica(&self, (topic_id, index): TopicIdPartition) -> Result<Rc<Replica>, ErrorCode> {

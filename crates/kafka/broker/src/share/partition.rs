@@ -78,7 +78,9 @@ pub struct Settlement {
 /// Appends a settlement, or extends the last one if only the offsets differ.
 pub(super) fn push_merged(all: &mut Vec<Settlement>, next: Settlement) {
     match all.last_mut() {
-        Some(last) if last.range.is_continued_by(&next.range) && (&last.lock, last.outcome) == (&next.lock, next.outcome) => {
+        Some(last)
+            if last.range.is_continued_by(&next.range) && (&last.lock, last.outcome) == (&next.lock, next.outcome) =>
+        {
             last.range.offsets.end = next.range.offsets.end;
         }
         _ => all.push(next),
@@ -185,7 +187,8 @@ impl SharePartition {
                     continue;
                 }
             };
-            offsets.for_each(|offset| push_merged(&mut acknowledged.pending, self.begin(offset, outcome, delivery_limit)));
+            offsets
+                .for_each(|offset| push_merged(&mut acknowledged.pending, self.begin(offset, outcome, delivery_limit)));
         }
         Ok(acknowledged)
     }
@@ -226,7 +229,9 @@ impl SharePartition {
             ShareOutcome::Accepted => DeliveryState::Acknowledged,
             ShareOutcome::Rejected | ShareOutcome::Gap => DeliveryState::Archived,
             _ if record.delivery_count >= delivery_limit => DeliveryState::Archived,
-            ShareOutcome::Released | ShareOutcome::LockExpired | ShareOutcome::SessionClosed => DeliveryState::Available,
+            ShareOutcome::Released | ShareOutcome::LockExpired | ShareOutcome::SessionClosed => {
+                DeliveryState::Available
+            }
         };
         let range = StateRange { offsets: offset..offset + 1, state, delivery_count: record.delivery_count };
         Settlement { range, lock: record.lock.clone(), outcome }

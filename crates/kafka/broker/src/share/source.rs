@@ -67,7 +67,8 @@ impl Fetched {
         for batch in &self.read.batches {
             let bytes;
             (bytes, rest) = rest.split_at(batch.bytes as usize);
-            if acquired.iter().any(|(offsets, _)| offsets.start <= batch.last_offset && batch.base_offset < offsets.end) {
+            if acquired.iter().any(|(offsets, _)| offsets.start <= batch.last_offset && batch.base_offset < offsets.end)
+            {
                 records.extend_from_slice(bytes);
             }
         }

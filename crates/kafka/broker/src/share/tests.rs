@@ -47,7 +47,12 @@ impl Fixture {
         describe(&self.acquire(member))
     }
 
-    fn begin(&mut self, member: &str, offsets: Range<i64>, kind: AcknowledgeType) -> Result<Vec<Settlement>, ErrorCode> {
+    fn begin(
+        &mut self,
+        member: &str,
+        offsets: Range<i64>,
+        kind: AcknowledgeType,
+    ) -> Result<Vec<Settlement>, ErrorCode> {
         Ok(self.partition.acknowledge(&self.lock(member), &[(offsets, kind)], self.limits.delivery_limit)?.pending)
     }
 
@@ -292,7 +297,8 @@ fn under_random_operations_no_offset_is_held_twice_finished_twice_or_passed() {
             let member = ["a", "b", "c"][below(3) as usize];
             match below(20) {
                 0..6 => {
-                    (fixture.limits.max_records, fixture.limits.is_record_limit) = (1 + below(12) as usize, below(2) == 0);
+                    (fixture.limits.max_records, fixture.limits.is_record_limit) =
+                        (1 + below(12) as usize, below(2) == 0);
                     let acquisition = fixture.acquire(member);
                     model.settle(&acquisition.gaps);
                     for (offsets, count) in acquisition.acquired {
@@ -332,7 +338,10 @@ fn under_random_operations_no_offset_is_held_twice_finished_twice_or_passed() {
         while fixture.partition.start_offset() < end {
             let acquisition = fixture.acquire("a");
             assert_ne!(acquisition, Acquisition::default(), "seed {seed}: no progress");
-            acquisition.acquired.into_iter().for_each(|(offsets, _)| fixture.acknowledge("a", offsets, Accept).unwrap());
+            acquisition
+                .acquired
+                .into_iter()
+                .for_each(|(offsets, _)| fixture.acknowledge("a", offsets, Accept).unwrap());
         }
     }
 }

@@ -149,10 +149,12 @@ fn a_change_that_is_too_large_for_the_log_is_undone() {
 fn a_deleted_group_stays_deleted_after_a_restart() {
     simulate(4, async |world| {
         let (cluster, _) = start(world, 1).await;
-        let delete = async || match cluster.call(1, 2, DeleteGroupsRequest::default().with_groups_names(vec![group_id()])).await {
-            Some(Response::DeleteGroups(response)) => ErrorCode::from_code(response.results[0].error_code),
-            other => panic!("{other:?}"),
-        };
+        let delete =
+            async || match cluster.call(1, 2, DeleteGroupsRequest::default().with_groups_names(vec![group_id()])).await
+            {
+                Some(Response::DeleteGroups(response)) => ErrorCode::from_code(response.results[0].error_code),
+                other => panic!("{other:?}"),
+            };
         assert_eq!(delete().await, ErrorCode::NonEmptyGroup);
         assert_eq!(send(&cluster, 1, heartbeat("a", -1)).await, Ok((-1, vec![])));
         assert_eq!(delete().await, ErrorCode::None);

@@ -119,9 +119,10 @@ fn a_closed_connection_frees_records_at_once_and_a_silent_member_when_its_lock_e
 
 #[test]
 fn a_restarted_leader_delivers_all_unfinished_records_unless_it_skips_gaps() {
-    for (flaws, expected) in
-        [(Flaws::NONE, vec![(0, 0, 1), (2, 2, 2), (3, 3, 1)]), (Flaws::NONE.with(Flaw::ShareGapsSkipped), vec![(2, 2, 2), (3, 3, 1)])]
-    {
+    for (flaws, expected) in [
+        (Flaws::NONE, vec![(0, 0, 1), (2, 2, 2), (3, 3, 1)]),
+        (Flaws::NONE.with(Flaw::ShareGapsSkipped), vec![(2, 2, 2), (3, 3, 1)]),
+    ] {
         simulate(81, async move |world| {
             let mut cluster = start(world, flaws).await;
             let mut a = Member::connect(&cluster, 2, "a").await;
@@ -137,7 +138,8 @@ fn a_restarted_leader_delivers_all_unfinished_records_unless_it_skips_gaps() {
 
 #[test]
 fn records_whose_acknowledgement_is_not_stored_come_again_unless_their_lock_is_lost() {
-    for (flaws, expected) in [(Flaws::NONE, vec![(0, 3, 2)]), (Flaws::NONE.with(Flaw::ShareLockLostInRollback), vec![])] {
+    for (flaws, expected) in [(Flaws::NONE, vec![(0, 3, 2)]), (Flaws::NONE.with(Flaw::ShareLockLostInRollback), vec![])]
+    {
         simulate(82, async move |world| {
             let cluster = start(world, flaws).await;
             let mut a = Member::connect(&cluster, 2, "a").await;

@@ -105,7 +105,10 @@ impl GroupProtocol {
         const CLASSIC_ONLY: [(&str, &str); 3] = [
             ("session.timeout.ms", "session.timeout.ms cannot be set when group.protocol=consumer"),
             ("heartbeat.interval.ms", "heartbeat.interval.ms cannot be set when group.protocol=consumer"),
-            ("partition.assignment.strategy", "partition.assignment.strategy cannot be set when group.protocol=consumer"),
+            (
+                "partition.assignment.strategy",
+                "partition.assignment.strategy cannot be set when group.protocol=consumer",
+            ),
         ];
         let protocol: String = settings.get("group.protocol", "classic".to_owned(), "")?;
         let assignor: String = settings.get("group.remote.assignor", String::new(), "")?;

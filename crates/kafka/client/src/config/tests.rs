@@ -64,7 +64,9 @@ fn invalid_group_settings_are_rejected() {
     }
     assert!(read(&[("group.protocol", "consumer"), ("group.remote.assignor", "range")]).is_ok());
     assert!(read(&[("group.remote.assignor", "range")]).is_err());
-    for setting in [("session.timeout.ms", "45000"), ("heartbeat.interval.ms", "1"), ("partition.assignment.strategy", "range")] {
+    for setting in
+        [("session.timeout.ms", "45000"), ("heartbeat.interval.ms", "1"), ("partition.assignment.strategy", "range")]
+    {
         let error = read(&[("group.protocol", "consumer"), setting]).unwrap_err();
         assert_eq!(error.to_string(), format!("{} cannot be set when group.protocol=consumer", setting.0));
     }

@@ -81,7 +81,11 @@ impl Membership {
         self.sent_topics = None;
     }
 
-    pub(super) fn on_heartbeat_response(&mut self, response: &ShareGroupHeartbeatResponse, now: Time) -> HeartbeatResult {
+    pub(super) fn on_heartbeat_response(
+        &mut self,
+        response: &ShareGroupHeartbeatResponse,
+        now: Time,
+    ) -> HeartbeatResult {
         let error = ErrorCode::from_code(response.error_code);
         if !error.is_none() {
             self.on_heartbeat_failure();
@@ -92,8 +96,9 @@ impl Membership {
                 self.next_heartbeat = now + Duration::from_millis(response.heartbeat_interval_ms.max(1) as u64);
                 if let Some(assignment) = &response.assignment {
                     let topics = assignment.topic_partitions.iter();
-                    self.assignment =
-                        topics.flat_map(|topic| topic.partitions.iter().map(|index| (topic.topic_id, *index))).collect();
+                    self.assignment = topics
+                        .flat_map(|topic| topic.partitions.iter().map(|index| (topic.topic_id, *index)))
+                        .collect();
                 }
             }
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => return HeartbeatResult::FindCoordinator,

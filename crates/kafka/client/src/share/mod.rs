@@ -89,8 +89,11 @@ impl ShareConsumer {
         let network = Network::new(host.clone(), config.client.clone(), bootstrap, wake.clone());
         let number = CONSUMERS_CREATED.replace(CONSUMERS_CREATED.get() + 1);
         let member = member_id(|| network.random() ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-        let decoder =
-            RecordDecoder { check_crcs: config.check_crcs, origins: OriginReader::default(), origin_lookup: origin_lookup() };
+        let decoder = RecordDecoder {
+            check_crcs: config.check_crcs,
+            origins: OriginReader::default(),
+            origin_lookup: origin_lookup(),
+        };
         let shared = Rc::new(Shared {
             host: host.clone(),
             config,
@@ -145,7 +148,8 @@ impl ShareConsumer {
 
     /// Emits a `ShareRecordProcessed` event: the service has finished its work for this record, or failed on it.
     pub fn processed(&self, record: &ShareRecord, succeeded: bool) -> EventId {
-        let (group, &ShareRecord { partition, offset, sequence, producer, cause, .. }) = (self.shared.config.group, record);
+        let (group, &ShareRecord { partition, offset, sequence, producer, cause, .. }) =
+            (self.shared.config.group, record);
         let kind = EventKind::ShareRecordProcessed { group, partition, offset, sequence, producer, succeeded };
         let event = self.shared.host.emit(cause, kind);
         self.shared.observe(event);
@@ -245,7 +249,9 @@ impl Shared {
     /// Lets `max.poll.interval.ms` run from `start`. A consumer that is not a member joins.
     fn restart_poll_timer(&self, start: Time) {
         let mut membership = self.membership.borrow_mut();
-        if membership.failure.is_none() && membership.poll_deadline.replace(start + self.config.max_poll_interval).is_none() {
+        if membership.failure.is_none()
+            && membership.poll_deadline.replace(start + self.config.max_poll_interval).is_none()
+        {
             self.joined.notify_one();
         }
     }

@@ -44,7 +44,8 @@ impl Shared {
             session.commit_deadline = None;
             let acknowledgements = self.take_unsent(node, session, ErrorCode::ShareSessionNotFound);
             if session.is_open() && (is_closing || !acknowledgements.is_empty()) {
-                let request = session.acknowledge_request((&self.config, self.membership.borrow().id), kind, &acknowledgements);
+                let request =
+                    session.acknowledge_request((&self.config, self.membership.borrow().id), kind, &acknowledgements);
                 self.send(node, session, kind, request, acknowledgements);
             }
         }
@@ -72,7 +73,8 @@ impl Shared {
             } else {
                 continue;
             };
-            let request = session.fetch_request((&self.config, self.membership.borrow().id), kind, partitions, &acknowledgements);
+            let request =
+                session.fetch_request((&self.config, self.membership.borrow().id), kind, partitions, &acknowledgements);
             self.send(node, session, kind, request, acknowledgements);
         }
     }

@@ -22,7 +22,13 @@ fn is_leader_error(error: ErrorCode) -> bool {
 }
 
 impl Shared {
-    pub(super) fn handle_reply(&self, node: i32, kind: RequestKind, sent: Acknowledgements, reply: Result<Reply, Failure>) {
+    pub(super) fn handle_reply(
+        &self,
+        node: i32,
+        kind: RequestKind,
+        sent: Acknowledgements,
+        reply: Result<Reply, Failure>,
+    ) {
         if matches!(reply, Err(Failure { reason: FailureReason::Closed, .. })) {
             return;
         }
@@ -71,7 +77,9 @@ impl Shared {
         cause: EventId,
     ) -> (AcknowledgeErrors, bool) {
         let (mut errors, mut has_error, mut has_acquired) = (AcknowledgeErrors::new(), response.error_code != 0, false);
-        for (topic_id, data) in response.responses.iter().flat_map(|it| it.partitions.iter().map(|data| (it.topic_id, data))) {
+        for (topic_id, data) in
+            response.responses.iter().flat_map(|it| it.partitions.iter().map(|data| (it.topic_id, data)))
+        {
             errors.insert((topic_id, data.partition_index), ErrorCode::from_code(data.acknowledge_error_code));
             let Some(topic) = self.topic_of(topic_id) else { continue };
             let partition = Partition { topic, index: data.partition_index };
@@ -102,7 +110,9 @@ impl Shared {
 
     fn handle_acknowledge_response(&self, response: &ShareAcknowledgeResponse, cause: EventId) -> AcknowledgeErrors {
         let mut errors = AcknowledgeErrors::new();
-        for (topic_id, data) in response.responses.iter().flat_map(|it| it.partitions.iter().map(|data| (it.topic_id, data))) {
+        for (topic_id, data) in
+            response.responses.iter().flat_map(|it| it.partitions.iter().map(|data| (it.topic_id, data)))
+        {
             let error = ErrorCode::from_code(data.error_code);
             errors.insert((topic_id, data.partition_index), error);
             if let Some(topic) = self.topic_of(topic_id).filter(|_| is_leader_error(error)) {
@@ -172,7 +182,8 @@ impl Shared {
         for AcknowledgedRange { first, last, kind } in ranges(decisions) {
             match kind.map(|kind| kind.outcome()) {
                 Some(Some(outcome)) => {
-                    self.host.emit(cause, EventKind::ShareAcknowledged { group, partition, first, last, outcome, error });
+                    self.host
+                        .emit(cause, EventKind::ShareAcknowledged { group, partition, first, last, outcome, error });
                 }
                 Some(None) => self.deliveries.borrow_mut().on_renewal_result(partition, first, last, result.is_ok()),
                 None => {}

@@ -99,7 +99,9 @@ impl ShareSession {
         };
         let added = partitions.difference(&self.partitions).copied();
         let topics = by_topic(added, acknowledgements).into_iter().map(|(id, partitions)| {
-            fetch::FetchTopic::default().with_topic_id(id).with_partitions(partitions.into_iter().map(partition).collect())
+            fetch::FetchTopic::default()
+                .with_topic_id(id)
+                .with_partitions(partitions.into_iter().map(partition).collect())
         });
         let limit = |value: i32| if kind == RequestKind::Fetch { value } else { 0 };
         let base = ShareFetchRequest::default()

@@ -89,7 +89,8 @@ pub fn request(api: Api, version: i16) -> Request {
         Api::AlterShareGroupOffsets => {
             use alter_share_group_offsets_request::*;
             let partition = sample!(AlterShareGroupOffsetsRequestPartition { start_offset: 1 });
-            let topic = sample!(AlterShareGroupOffsetsRequestTopic { topic_name: topic(), partitions: vec![partition] });
+            let topic =
+                sample!(AlterShareGroupOffsetsRequestTopic { topic_name: topic(), partitions: vec![partition] });
             sample!(AlterShareGroupOffsetsRequest { group_id: group(), topics: vec![topic] }).into()
         }
         Api::DeleteShareGroupOffsets => {
@@ -178,7 +179,9 @@ pub fn response(api: Api, version: i16) -> Response {
         Api::InitializeShareGroupState => {
             state!(initialize_share_group_state_response, InitializeShareGroupStateResponse, InitializeStateResult)
         }
-        Api::ReadShareGroupState => state!(read_share_group_state_response, ReadShareGroupStateResponse, ReadStateResult),
+        Api::ReadShareGroupState => {
+            state!(read_share_group_state_response, ReadShareGroupStateResponse, ReadStateResult)
+        }
         Api::WriteShareGroupState => {
             state!(write_share_group_state_response, WriteShareGroupStateResponse, WriteStateResult)
         }

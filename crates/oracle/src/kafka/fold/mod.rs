@@ -15,8 +15,8 @@ use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 pub(crate) use compare::{Difference, MatchedOffsets};
 pub(crate) use group::{Group, Member};
-pub(crate) use member_epochs::MemberEpochs;
 pub(crate) use log::{Batch, BatchLookup};
+pub(crate) use member_epochs::MemberEpochs;
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
 pub(crate) use transactions::{TransactionStatus, Transactions};
 

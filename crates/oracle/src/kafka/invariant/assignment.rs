@@ -117,7 +117,8 @@ impl Oracle for Assignment {
                 for partition in partitions {
                     let new_ownership = Ownership { member: *member, generation: *generation, event: event.id };
                     let is_accountable = |member| {
-                        !self.may_have_lost_state && self.reconciliations.is_accountable(ctx, *group, member, *partition)
+                        !self.may_have_lost_state
+                            && self.reconciliations.is_accountable(ctx, *group, member, *partition)
                     };
                     assigned.take_over(ctx, *group, *partition, new_ownership, is_accountable, findings);
                 }
@@ -272,7 +273,8 @@ impl GroupAssignments {
             }
             let newest = ownership.generation.max(new_ownership.generation);
             let is_participant = |client: Name, member: Name| self.is_in_generation(known, newest, client, member);
-            let are_participants = is_participant(*other, ownership.member) && is_participant(client, new_ownership.member);
+            let are_participants =
+                is_participant(*other, ownership.member) && is_participant(client, new_ownership.member);
             if are_participants || (is_accountable(ownership.member) && is_accountable(new_ownership.member)) {
                 let summary = format!(
                     "{group}: {client} takes {partition} over in generation {}, and {other}, a member of generation \

@@ -118,8 +118,11 @@ fn check_one_owner(
 ) {
     for partition in assigned.iter().filter(|partition| !ctx.world.was_ever_deleted(**partition)) {
         findings.count_check();
-        if let Some((owner, it)) = members.iter().find(|(id, it)| *id != member && it.partitions.contains_key(partition)) {
-            let summary = format!("{group}: {partition} is given to {member}, and {owner} has it in epoch {}", it.epoch);
+        if let Some((owner, it)) =
+            members.iter().find(|(id, it)| *id != member && it.partitions.contains_key(partition))
+        {
+            let summary =
+                format!("{group}: {partition} is given to {member}, and {owner} has it in epoch {}", it.epoch);
             let draft = ViolationDraft::at(ctx.event, Some(*partition), "two-owners", summary);
             findings.raise(draft.with_evidence([it.event]));
         }
@@ -146,7 +149,11 @@ mod tests {
         acknowledged.revoke("a", 1, &[0]).reconcile("a", 2, &[], &[]);
         acknowledged.reconcile("b", 2, &[0], &[]).acquire("b", 2, &[0]).assert_passes();
         let mut removed = revoking();
-        removed.leave_group("a", "rebalance-timeout").reconcile("b", 3, &[0], &[]).acquire("b", 3, &[0]).assert_passes();
+        removed
+            .leave_group("a", "rebalance-timeout")
+            .reconcile("b", 3, &[0], &[])
+            .acquire("b", 3, &[0])
+            .assert_passes();
     }
 
     #[test]

@@ -91,5 +91,10 @@ fn is_count_possible(state: &SharePartition, broker: Name, offset: i64, count: u
 }
 
 fn draft(event: &Event, (group, partition, offset): (Name, Partition, i64), kind: &str, text: &str) -> ViolationDraft {
-    ViolationDraft::at(event, Some(partition), kind, format!("{partition}: in share group {group}, offset {offset} {text}"))
+    ViolationDraft::at(
+        event,
+        Some(partition),
+        kind,
+        format!("{partition}: in share group {group}, offset {offset} {text}"),
+    )
 }

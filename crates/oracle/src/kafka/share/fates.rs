@@ -85,7 +85,9 @@ pub(crate) fn check_unprocessed(ctx: &FinalContext, findings: &mut Findings) {
 pub(crate) fn explain(group: Name, spec: &ShareGroupSpec, fate: Fate) -> Option<String> {
     Some(match fate {
         Fate::ProcessedAgain => {
-            format!("share group {group} had not stored their acceptance when a lock expired, a member left or a leader changed")
+            format!(
+                "share group {group} had not stored their acceptance when a lock expired, a member left or a leader changed"
+            )
         }
         Fate::GivenUp => format!("share group {group} reached share.delivery.count.limit={}", spec.delivery_limit),
         Fate::Skipped => format!("the start offset of share group {group} passed them"),

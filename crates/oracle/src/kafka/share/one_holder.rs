@@ -44,7 +44,8 @@ impl Oracle for OneHolder {
                 if let Some((offset, (kind, text, evidence))) = problems.next() {
                     let summary =
                         format!("{partition}: share group {group} gives offset {offset} to {client}, although {text}");
-                    findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary).with_evidence([evidence]));
+                    findings
+                        .raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary).with_evidence([evidence]));
                 }
             }
             EventKind::ShareAcknowledged { group, partition, first, last, outcome, error }

@@ -64,7 +64,10 @@ fn new_leader_repeats_the_count_of_an_acquisition_but_not_of_a_release() {
     let mut released = first_acquired("delivery");
     released.settle_share(1, 0, Released, false).elect(2, &[2, 3]).load_share(2, 0).share(2, "b", 0, 1);
     released.assert_violations(&["miscounted"]);
-    first_acquired("delivery").settle_share(1, 0, Released, false).share(1, "b", 0, 1).assert_violations(&["miscounted"]);
+    first_acquired("delivery")
+        .settle_share(1, 0, Released, false)
+        .share(1, "b", 0, 1)
+        .assert_violations(&["miscounted"]);
 }
 
 #[test]
@@ -100,7 +103,11 @@ fn start_offset_goes_back_only_with_a_new_state_epoch() {
 
 #[test]
 fn only_a_batch_that_begins_within_the_limit_may_exceed_it() {
-    first_acquired("share-window").share(1, "b", 2, 1).assert_passes().share(1, "b", 3, 1).assert_violations(&["too-wide"]);
+    first_acquired("share-window")
+        .share(1, "b", 2, 1)
+        .assert_passes()
+        .share(1, "b", 3, 1)
+        .assert_violations(&["too-wide"]);
     let mut run = TestRun::with_share_group("share-window");
     run.commit(9).load_share(1, 0).share(1, "a", 0, 1).share(1, "a", 8, 1).assert_passes();
 }
@@ -129,7 +136,10 @@ fn clients_events_give_every_record_a_fate() {
 
 #[test]
 fn missed_records_are_violations_unless_allowed() {
-    one_of_each_fate("never-read").assert_violations(&["before-start"]).allow("never-read/before-start").assert_passes();
+    one_of_each_fate("never-read")
+        .assert_violations(&["before-start"])
+        .allow("never-read/before-start")
+        .assert_passes();
     let mut given_up = one_of_each_fate("unprocessed");
     given_up.assert_violations(&["delivery-limit"]).allow("unprocessed/delivery-limit").assert_passes();
     one_of_each_fate("unseen").assert_violations(&["acked"]).receive("a", 4, 1).assert_passes();

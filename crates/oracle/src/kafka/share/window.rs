@@ -63,7 +63,8 @@ fn check_start(
     } else {
         return;
     };
-    let summary = format!("{partition}: the start offset of share group {group} moves from {previous} to {start}{problem}");
+    let summary =
+        format!("{partition}: the start offset of share group {group} moves from {previous} to {start}{problem}");
     findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary).with_evidence([stored]));
 }
 
@@ -84,7 +85,9 @@ fn check_width(
             "{partition}: share group {group} gives out offset {last} while offset {oldest} is not finished, and \
              share.partition.max.record.locks is {limit}"
         );
-        findings.raise(ViolationDraft::at(ctx.event, Some(partition), "too-wide", summary).with_evidence([acquisition.event]));
+        findings.raise(
+            ViolationDraft::at(ctx.event, Some(partition), "too-wide", summary).with_evidence([acquisition.event]),
+        );
     }
 }
 

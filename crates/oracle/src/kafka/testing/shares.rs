@@ -30,7 +30,10 @@ impl TestRun {
     }
 
     pub fn store_start(&mut self, start_offset: i64, state_epoch: i32) -> &mut TestRun {
-        self.emit_on_broker(3, EventKind::ShareStateStored { group: mail(), partition: email(), start_offset, state_epoch })
+        self.emit_on_broker(
+            3,
+            EventKind::ShareStateStored { group: mail(), partition: email(), start_offset, state_epoch },
+        )
     }
 
     pub fn load_share(&mut self, id: i32, start_offset: i64) -> &mut TestRun {
@@ -41,18 +44,25 @@ impl TestRun {
     /// Broker `id` gives an offset to a member.
     pub fn share(&mut self, id: i32, member: &str, offset: i64, delivery_count: u16) -> &mut TestRun {
         let (group, partition, member, first, last) = (mail(), email(), Name::new(member), offset, offset);
-        let kind = EventKind::ShareRecordsAcquired { group, partition, first, last, member, client: member, delivery_count };
+        let kind =
+            EventKind::ShareRecordsAcquired { group, partition, first, last, member, client: member, delivery_count };
         self.emit_on_broker(id, kind)
     }
 
     pub fn settle_share(&mut self, id: i32, offset: i64, outcome: ShareOutcome, is_finished: bool) -> &mut TestRun {
         let (group, partition, member, first, last) = (mail(), email(), Name::new("a"), offset, offset);
-        self.emit_on_broker(id, EventKind::ShareRecordsSettled { group, partition, first, last, member, outcome, is_finished })
+        self.emit_on_broker(
+            id,
+            EventKind::ShareRecordsSettled { group, partition, first, last, member, outcome, is_finished },
+        )
     }
 
     pub fn receive(&mut self, member: &str, offset: i64, delivery_count: u16) -> &mut TestRun {
         let (group, partition, producer, sequence) = (mail(), email(), Name::new(PRODUCER), offset as u64);
-        self.emit(member, EventKind::ShareRecordReceived { group, partition, offset, sequence, producer, delivery_count })
+        self.emit(
+            member,
+            EventKind::ShareRecordReceived { group, partition, offset, sequence, producer, delivery_count },
+        )
     }
 
     pub fn work(&mut self, member: &str, offset: i64, succeeded: bool) -> &mut TestRun {

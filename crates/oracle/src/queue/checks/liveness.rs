@@ -138,7 +138,9 @@ fn check_poison(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let (life, failure) = ctx.find_poison(name)?;
     let (consumer, message) = (Name::new(crate::context::service_of(failure.node)), life.label());
     let (kind, problem) = match ctx.ledger.context.blocking_consumers[&consumer] {
-        true => ("crash-loop", format!("is in a crash loop: it crashes on {message}, and gets it again after a restart")),
+        true => {
+            ("crash-loop", format!("is in a crash loop: it crashes on {message}, and gets it again after a restart"))
+        }
         false => ("poison-record", format!("is stuck on {message}: every attempt fails, and later messages wait")),
     };
     Some((kind, format!("{consumer} {problem}"), failure.event))

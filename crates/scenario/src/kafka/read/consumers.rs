@@ -111,13 +111,18 @@ fn require_explicit_mode(reader: &mut Reader, table: &Table<'_>, config: &mut Co
 
 /// Reports the keys that the consumer's kind of group does not have.
 fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer, options: &ConsumerOptions) {
-    let mut report = |key, message: &str, help| reader.report.error(table.value_span(key), Problem::with_help(message, help));
+    let mut report =
+        |key, message: &str, help| reader.report.error(table.value_span(key), Problem::with_help(message, help));
     if options.is_share {
         for key in ["pattern", "regex"].into_iter().filter(|key| table.has(key)) {
             report(key, "a share consumer cannot subscribe by pattern", "list its `topics`");
         }
         if matches!(consumer.commit, Commit::None | Commit::BeforeProcessing) {
-            report("commit", "a share consumer acknowledges after processing", "write \"after-processing\" or \"auto\"");
+            report(
+                "commit",
+                "a share consumer acknowledges after processing",
+                "write \"after-processing\" or \"auto\"",
+            );
         }
     } else if options.regex.is_some() && !has_consumer_protocol(&consumer.config) && !table.has("command") {
         let help = "write group.protocol = \"consumer\" in `config`, or `pattern`, which the client matches";
@@ -136,7 +141,8 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer,
         }
         _ => {}
     }
-    let commits_offsets = !options.is_share && matches!(consumer.commit, Commit::AfterProcessing | Commit::BeforeProcessing);
+    let commits_offsets =
+        !options.is_share && matches!(consumer.commit, Commit::AfterProcessing | Commit::BeforeProcessing);
     if options.commit_offset != CommitOffset::Position && !commits_offsets {
         let help = "write a `group`, and commit = \"after-processing\" or \"before-processing\"";
         report("commit_offset", "the service does not commit offsets itself", help);

@@ -49,7 +49,11 @@ pub(crate) fn membership(reader: &mut Reader, table: &mut Table<'_>) -> (Option<
 }
 
 /// Declares a group, which cannot be a consumer group and a share group at once.
-pub(crate) fn declare_group(reader: &mut Reader, Spanned { value: id, span }: Spanned<String>, is_share: bool) -> String {
+pub(crate) fn declare_group(
+    reader: &mut Reader,
+    Spanned { value: id, span }: Spanned<String>,
+    is_share: bool,
+) -> String {
     let names = &mut reader.names;
     if names.groups.contains(&id) && names.share_groups.contains(&id) != is_share {
         let message = format!("`{id}` is both a consumer group and a share group");
@@ -76,13 +80,16 @@ pub(crate) fn protocol_conflicts(
 ) -> Vec<(&'static str, Problem)> {
     let refuse = |settings: &[(&'static str, &str)], context: &str| -> Vec<(&'static str, Problem)> {
         let given = settings.iter().filter(|(name, _)| config.gives(name));
-        given.map(|(name, help)| (*name, Problem::with_help(format!("{name} cannot be set {context}"), *help))).collect()
+        given
+            .map(|(name, help)| (*name, Problem::with_help(format!("{name} cannot be set {context}"), *help)))
+            .collect()
     };
     if group.is_some_and(|group| reader.names.share_groups.contains(group)) {
         return refuse(&NOT_IN_SHARE_GROUPS, "in a share group");
     }
     let share_only = ["share.acknowledgement.mode", "share.acquire.mode"];
-    let mut found = refuse(&share_only.map(|name| (name, "write `share_group`, or leave it out")), "outside a share group");
+    let mut found =
+        refuse(&share_only.map(|name| (name, "write `share_group`, or leave it out")), "outside a share group");
     if !has_consumer_protocol(config) {
         let remote = [("group.remote.assignor", "write group.protocol = \"consumer\" as well")];
         found.extend(refuse(&remote, "with the classic protocol"));

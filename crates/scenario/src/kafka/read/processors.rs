@@ -80,7 +80,9 @@ fn input_config(
     apply_library(library, &mut config, false);
     apply_version_defaults(reader, &mut config);
     reader.record_config_locations(&format!("consumer.{name}"), table, "consumer", &config);
-    for (setting, problem) in group_conflicts(&config, true).into_iter().chain(protocol_conflicts(reader, &config, group)) {
+    for (setting, problem) in
+        group_conflicts(&config, true).into_iter().chain(protocol_conflicts(reader, &config, group))
+    {
         reader.report.error(config::setting_span(table, "consumer", setting), problem);
     }
     config

@@ -111,7 +111,11 @@ impl<'a> Attempts<'a> {
 
     /// Makes an attempt that fails. Unless the record is then given up, the error has the back-off, or `None` for a crash, and
     /// the failure.
-    async fn fail(&self, producer: Option<&Producer>, record: &PolledRecord) -> Result<(), (Option<Duration>, EventId)> {
+    async fn fail(
+        &self,
+        producer: Option<&Producer>,
+        record: &PolledRecord,
+    ) -> Result<(), (Option<Duration>, EventId)> {
         self.state.simulate_processing(self.host, self.processing_time).await;
         let PolledRecord { partition, offset, sequence, producer: origin, .. } = *record;
         let earlier = self.failed.borrow_mut().remove(&partition).filter(|(failed, _)| *failed == offset);
@@ -144,7 +148,8 @@ impl<'a> Attempts<'a> {
         let headers = record.headers.iter().map(|(name, value)| (name.to_string(), value.clone()));
         copy.headers = headers.collect();
         if copy.headers.iter().all(|(name, _)| name != ORIGINAL_HEADER) {
-            copy.headers.push((ORIGINAL_HEADER.into(), Some(format!("{}:{}", record.producer, record.sequence).into())));
+            copy.headers
+                .push((ORIGINAL_HEADER.into(), Some(format!("{}:{}", record.producer, record.sequence).into())));
         }
         let delivery = producer.send_reported(copy).await.ok()?.await.ok()?;
         matches!(delivery.outcome, Outcome::Acked { .. }).then_some(delivery.cause)

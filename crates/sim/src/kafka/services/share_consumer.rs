@@ -122,7 +122,10 @@ impl Service<'_> {
                 Reaction::Crash => return Err(ExitReason::Failed),
                 Reaction::Skip => {
                     let (action, to) = (Abandonment::Skipped, Name::new(""));
-                    self.host.emit(processed, EventKind::RecordAbandoned { partition, offset, sequence, producer, action, to });
+                    self.host.emit(
+                        processed,
+                        EventKind::RecordAbandoned { partition, offset, sequence, producer, action, to },
+                    );
                     break AcknowledgeType::Accept;
                 }
                 Reaction::Defer(_) | Reaction::DeadLetter(_) => unreachable!("a share consumer copies no records"),

@@ -176,7 +176,8 @@ impl KafkaChanges {
         for ((group, change), partitions) in &self.shares {
             lines.extend(render_occurrences(partitions, granularity, |it| {
                 // The partition of a record depends on the schedule, so the digest names none.
-                let place = if granularity == Granularity::Net { String::new() } else { format!(" in {}", sizes.label(it)) };
+                let place =
+                    if granularity == Granularity::Net { String::new() } else { format!(" in {}", sizes.label(it)) };
                 format!("group {group}  {change}{place}")
             }));
         }

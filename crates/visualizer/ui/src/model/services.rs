@@ -212,7 +212,8 @@ impl Services {
             EventKind::PositionReset { partition, to, .. } => {
                 self.move_position(event, *partition, *to, (state, transactions));
             }
-            EventKind::RecordPolled { partition, offset, .. } | EventKind::ShareRecordReceived { partition, offset, .. } => {
+            EventKind::RecordPolled { partition, offset, .. }
+            | EventKind::ShareRecordReceived { partition, offset, .. } => {
                 if let Some(service) = service_of(event.node) {
                     self.work.entry(service).or_default().got.push(index as u32);
                 }

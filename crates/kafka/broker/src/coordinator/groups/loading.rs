@@ -163,7 +163,10 @@ async fn run_load(groups: Rc<GroupCoordinator>, replica: Rc<Replica>, load: u64,
     let share_groups = std::mem::take(&mut state.share_groups);
     let mut restored = state.into_groups(host.now());
     for (name, consumer) in &consumer_groups {
-        restored.entry(name.clone()).or_insert_with_key(|name| Group::new(name)).become_consumer_group(consumer.clone());
+        restored
+            .entry(name.clone())
+            .or_insert_with_key(|name| Group::new(name))
+            .become_consumer_group(consumer.clone());
     }
     for (name, partition, committed) in groups.stale_offsets.borrow_mut().remove(&index).unwrap_or_default() {
         let group = restored.entry(name).or_insert_with_key(|name| Group::new(name));

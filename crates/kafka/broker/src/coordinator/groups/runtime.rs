@@ -180,7 +180,8 @@ pub async fn join(
     groups.pending_joins.borrow_mut().insert(request_id, sender);
     join.request_id = request_id;
     let view = &groups.partitions.view;
-    if update_group(groups, index, name, cause, |group, context| group.join_any(join, &view.cache(), context)).is_none() {
+    if update_group(groups, index, name, cause, |group, context| group.join_any(join, &view.cache(), context)).is_none()
+    {
         groups.pending_joins.borrow_mut().remove(&request_id);
         return refused(ErrorCode::UnknownMemberId, &member);
     }

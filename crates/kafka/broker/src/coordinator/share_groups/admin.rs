@@ -85,7 +85,12 @@ pub async fn delete_offsets(
 ///
 /// # Errors
 /// As [`delete_offsets`].
-pub async fn delete_group(shard: &Shard, persister: &Persister, name: &str, cause: &mut EventId) -> Result<(), ErrorCode> {
+pub async fn delete_group(
+    shard: &Shard,
+    persister: &Persister,
+    name: &str,
+    cause: &mut EventId,
+) -> Result<(), ErrorCode> {
     for topic in shard.update(name, cause, |group, _| group.check_empty().map(|()| group.topics_with_state())).await? {
         delete_offsets(shard, persister, name, topic, cause).await?;
     }

@@ -33,7 +33,8 @@ pub fn assign(partitions: &Assignment, current: &[&Assignment]) -> Vec<Assignmen
     }
     for level in 0..sharing {
         for (partition, count) in holders.iter_mut().filter(|(_, count)| **count <= level) {
-            let has_room = |member: &usize| assigned[*member].len() < quotas[*member] && !assigned[*member].contains(partition);
+            let has_room =
+                |member: &usize| assigned[*member].len() < quotas[*member] && !assigned[*member].contains(partition);
             if let Some(member) = (0..current.len()).filter(has_room).min_by_key(|member| assigned[*member].len()) {
                 assigned[member].insert(*partition);
                 *count += 1;
@@ -61,7 +62,9 @@ mod tests {
     /// The expected sizes are those of Kafka 4.3.2.
     #[test]
     fn partitions_are_shared_only_among_more_members_than_partitions() {
-        for (members, partitions, expected) in [(6, 2, vec![1; 6]), (5, 2, vec![1, 1, 1, 1, 2]), (4, 6, vec![1, 1, 2, 2])] {
+        for (members, partitions, expected) in
+            [(6, 2, vec![1; 6]), (5, 2, vec![1, 1, 1, 1, 2]), (4, 6, vec![1, 1, 2, 2])]
+        {
             let mut sizes: Vec<usize> = grow(members, partitions).1.iter().map(|it| it.len()).collect();
             sizes.sort_unstable();
             assert_eq!(sizes, expected);

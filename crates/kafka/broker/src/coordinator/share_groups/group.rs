@@ -37,7 +37,8 @@ pub struct ShareGroupContext<'a> {
 
 impl ShareGroupContext<'_> {
     fn named(&self, assignment: &Assignment) -> Box<[Partition]> {
-        let named = |(id, index): &(Uuid, i32)| Some(Partition { topic: self.metadata.topic_by_id(*id)?.name, index: *index });
+        let named =
+            |(id, index): &(Uuid, i32)| Some(Partition { topic: self.metadata.topic_by_id(*id)?.name, index: *index });
         assignment.iter().filter_map(named).collect::<Set<_>>().iter().copied().collect()
     }
 }
@@ -107,7 +108,9 @@ pub struct ShareGroup {
 impl ShareGroup {
     /// Creates an empty group. As in Kafka, its first member gets epoch 2.
     pub fn create(context: &mut ShareGroupContext) -> ShareGroup {
-        context.events.push(EventKind::GroupTypeChanged { group: Name::bounded(context.group), group_type: GroupType::Share });
+        context
+            .events
+            .push(EventKind::GroupTypeChanged { group: Name::bounded(context.group), group_type: GroupType::Share });
         ShareGroup { epoch: 1, assignment_epoch: 1, ..ShareGroup::default() }
     }
 
@@ -131,7 +134,11 @@ impl ShareGroup {
     ///
     /// # Errors
     /// `UNKNOWN_MEMBER_ID`, `FENCED_MEMBER_EPOCH`, `GROUP_MAX_SIZE_REACHED`.
-    pub fn heartbeat(&mut self, request: Heartbeat, context: &mut ShareGroupContext) -> Result<HeartbeatResult, ErrorCode> {
+    pub fn heartbeat(
+        &mut self,
+        request: Heartbeat,
+        context: &mut ShareGroupContext,
+    ) -> Result<HeartbeatResult, ErrorCode> {
         let is_new_member = self.check_member(&request, context.max_size)?;
         if request.epoch == LEAVE_EPOCH {
             self.remove_member(&request.member, "left", context);
@@ -140,7 +147,13 @@ impl ShareGroup {
         let (group, name) = (Name::bounded(context.group), Name::bounded(&request.member));
         if is_new_member {
             let (instance, client) = (Name::new(""), Name::new(&request.client_host));
-            context.events.push(EventKind::MemberJoined { group, member: name, instance, client, generation: self.epoch });
+            context.events.push(EventKind::MemberJoined {
+                group,
+                member: name,
+                instance,
+                client,
+                generation: self.epoch,
+            });
         }
         let is_full_request = request.topics.is_some();
         let member = self.members.entry(request.member.clone()).or_default();
@@ -148,7 +161,8 @@ impl ShareGroup {
         let topics = request.topics.unwrap_or_else(|| member.metadata.topics.clone());
         let has_new_topics = topics != member.metadata.topics;
         let rack = request.rack.or(member.metadata.rack.take());
-        member.metadata = MemberMetadata { rack, client_id: request.client_id, client_host: request.client_host, topics };
+        member.metadata =
+            MemberMetadata { rack, client_id: request.client_id, client_host: request.client_host, topics };
 
         let subscribed = self.subscribed_topics(context.metadata);
         let hash = metadata_hash(&subscribed);
@@ -180,7 +194,9 @@ impl ShareGroup {
             None if request.epoch != JOIN_EPOCH => Err(ErrorCode::UnknownMemberId),
             None if self.members.len() >= max_size => Err(ErrorCode::GroupMaxSizeReached),
             None => Ok(true),
-            Some(member) if [JOIN_EPOCH, LEAVE_EPOCH, member.epoch, member.previous_epoch].contains(&request.epoch) => Ok(false),
+            Some(member) if [JOIN_EPOCH, LEAVE_EPOCH, member.epoch, member.previous_epoch].contains(&request.epoch) => {
+                Ok(false)
+            }
             Some(_) => Err(ErrorCode::FencedMemberEpoch),
         }
     }
@@ -241,7 +257,12 @@ impl ShareGroup {
         for (id, member) in self.members.iter_mut() {
             member.target = targets.remove(id).unwrap_or_default();
             let (group, partitions) = (Name::bounded(context.group), context.named(&member.target));
-            context.events.push(EventKind::TargetAssigned { group, member: Name::bounded(id), epoch: self.epoch, partitions });
+            context.events.push(EventKind::TargetAssigned {
+                group,
+                member: Name::bounded(id),
+                epoch: self.epoch,
+                partitions,
+            });
         }
     }
 
@@ -269,6 +290,7 @@ impl ShareGroup {
 
 /// FNV-1a over the topics' ids and partition counts; 0 without topics.
 fn metadata_hash(topics: &[&TopicView]) -> i64 {
-    let bytes = topics.iter().flat_map(|it| it.id.into_bytes().into_iter().chain((it.partitions.len() as u32).to_be_bytes()));
+    let bytes =
+        topics.iter().flat_map(|it| it.id.into_bytes().into_iter().chain((it.partitions.len() as u32).to_be_bytes()));
     bytes.fold(0, |hash, byte| (hash ^ i64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }

@@ -38,7 +38,11 @@ pub fn diff(
     let mut removed: Vec<&Key> = before.keys().filter(|it| !after.contains_key(*it)).collect();
     removed.sort_by_key(|(kind, _)| order.iter().position(|other| other == kind));
     let changed = after.iter().filter(|(it, value)| before.get(*it) != Some(*value));
-    removed.into_iter().map(|it| (key(it), None)).chain(changed.map(|(it, value)| (key(it), Some(value.clone())))).collect()
+    removed
+        .into_iter()
+        .map(|it| (key(it), None))
+        .chain(changed.map(|(it, value)| (key(it), Some(value.clone()))))
+        .collect()
 }
 
 /// The values of all of a group's records.
@@ -147,7 +151,8 @@ pub(super) fn replay(groups: &mut Map<String, ShareGroup>, key: Bytes, value: Op
         STATE_PARTITIONS => {
             group.initializing = read_topics(reader, true)?.iter().map(|it| (*it, Time::ZERO)).collect();
             group.initialized = read_topics(reader, true)?;
-            let read_id = |reader: &mut Reader| Ok((reader.uuid()?, reader.compact_string()?, reader.tagged_fields()?).0);
+            let read_id =
+                |reader: &mut Reader| Ok((reader.uuid()?, reader.compact_string()?, reader.tagged_fields()?).0);
             group.deleting = reader.compact_array(read_id)?.into_iter().collect();
         }
         _ => read_member(kind, group.members.entry(next_id()?).or_default(), reader)?,

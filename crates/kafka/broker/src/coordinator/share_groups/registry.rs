@@ -116,7 +116,8 @@ impl ShareGroups {
     ) {
         let host = &partitions.local.host;
         for (name, group) in groups.iter_mut() {
-            let typed = host.emit(cause, EventKind::GroupTypeChanged { group: Name::bounded(name), group_type: GroupType::Share });
+            let typed = host
+                .emit(cause, EventKind::GroupTypeChanged { group: Name::bounded(name), group_type: GroupType::Share });
             let loaded = host.emit(typed, group.state_event(name));
             let end = host.now() + partitions.view.group_settings(name).share_session_timeout;
             group.members.values_mut().for_each(|member| member.session = Some((end, loaded)));

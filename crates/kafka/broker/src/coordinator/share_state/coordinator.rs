@@ -142,7 +142,8 @@ impl ShareCoordinator {
             Ok(entry.as_ref().map(|stored| (stored.state.start_offset, stored.state.state_epoch)))
         });
         if let Some((start_offset, state_epoch)) = stored.await? {
-            let event = EventKind::ShareStateStored { group: Name::bounded(&key.group), partition, start_offset, state_epoch };
+            let event =
+                EventKind::ShareStateStored { group: Name::bounded(&key.group), partition, start_offset, state_epoch };
             *cause = self.partitions.local.host.emit(*cause, event);
         }
         Ok(())
@@ -194,7 +195,8 @@ impl ShareCoordinator {
             let stored = entry.as_mut().ok_or(ErrorCode::InvalidRequest)?;
             stored.check_epochs(leader_epoch, -1)?;
             if leader_epoch > stored.leader_epoch {
-                let update = StateUpdate { state_epoch: -1, leader_epoch, start_offset: UNSET_OFFSET, batches: Vec::new() };
+                let update =
+                    StateUpdate { state_epoch: -1, leader_epoch, start_offset: UNSET_OFFSET, batches: Vec::new() };
                 self.apply(key, stored, &update, change);
             }
             Ok(stored.state.clone())
@@ -207,7 +209,12 @@ impl ShareCoordinator {
     /// # Errors
     /// `INVALID_REQUEST` if the state is not initialised, `FENCED_LEADER_EPOCH`, `FENCED_STATE_EPOCH`,
     /// `UNKNOWN_TOPIC_OR_PARTITION`, or an error of the coordinator.
-    pub async fn write(&self, key: &SharePartitionKey, update: &StateUpdate, cause: &mut EventId) -> Result<(), ErrorCode> {
+    pub async fn write(
+        &self,
+        key: &SharePartitionKey,
+        update: &StateUpdate,
+        cause: &mut EventId,
+    ) -> Result<(), ErrorCode> {
         let write = |entry: &mut Option<StoredState>, change: &mut Change| {
             let stored = entry.as_mut().ok_or(ErrorCode::InvalidRequest)?;
             stored.check_epochs(update.leader_epoch, update.state_epoch)?;
@@ -235,7 +242,11 @@ impl ShareCoordinator {
     ///
     /// # Errors
     /// An error of the coordinator.
-    pub async fn summary(&self, key: &SharePartitionKey, cause: &mut EventId) -> Result<Option<StoredState>, ErrorCode> {
+    pub async fn summary(
+        &self,
+        key: &SharePartitionKey,
+        cause: &mut EventId,
+    ) -> Result<Option<StoredState>, ErrorCode> {
         self.states_of(key)?.update(key, cause, |entry, _| Ok(entry.clone())).await
     }
 

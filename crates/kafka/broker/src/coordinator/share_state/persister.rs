@@ -112,8 +112,10 @@ impl Persister {
     /// Reads the start offset and the leader epoch. Both are -1 if there is no state.
     pub async fn summary(&self, key: &SharePartitionKey, cause: EventId) -> (Result<(i64, i32), ErrorCode>, EventId) {
         let partition = summary::PartitionData::default().with_partition(key.partition).with_leader_epoch(-1);
-        let topic = summary::ReadStateSummaryData::default().with_topic_id(key.topic_id).with_partitions(vec![partition]);
-        let request = ReadShareGroupStateSummaryRequest::default().with_group_id(group_id(key)).with_topics(vec![topic]);
+        let topic =
+            summary::ReadStateSummaryData::default().with_topic_id(key.topic_id).with_partitions(vec![partition]);
+        let request =
+            ReadShareGroupStateSummaryRequest::default().with_group_id(group_id(key)).with_topics(vec![topic]);
         let parse: Parser<_> = only_partition!(ReadShareGroupStateSummary, it => (it.start_offset, it.leader_epoch));
         self.call(key, request.into(), parse, cause).await
     }
@@ -180,7 +182,8 @@ impl Persister {
             Some(index) => self.idle.borrow_mut().remove(index).1,
             None => Rpc::new(self.local.host.clone(), format!("persister-{}", self.local.id), peer),
         };
-        match rpc.call_at_version(*cause, request, version, milliseconds(self.local.settings.request_timeout_ms)).await {
+        match rpc.call_at_version(*cause, request, version, milliseconds(self.local.settings.request_timeout_ms)).await
+        {
             Ok(received) => {
                 self.idle.borrow_mut().push((peer, rpc));
                 *cause = received.cause;

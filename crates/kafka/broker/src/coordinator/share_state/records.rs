@@ -63,7 +63,8 @@ fn write_batches(writer: &mut Writer, batches: &[StateBatch]) {
 fn read_batches(reader: &mut Reader) -> Result<Vec<StateBatch>, Malformed> {
     reader.compact_array(|reader| {
         let (first_offset, last_offset) = (reader.i64()?, reader.i64()?);
-        let batch = StateBatch { first_offset, last_offset, delivery_state: reader.i8()?, delivery_count: reader.i16()? };
+        let batch =
+            StateBatch { first_offset, last_offset, delivery_state: reader.i8()?, delivery_count: reader.i16()? };
         reader.tagged_fields().map(|()| batch)
     })
 }

@@ -126,7 +126,9 @@ fn combine(batches: &[StateBatch], start_offset: i64) -> Vec<StateBatch> {
             };
             match combined.last_mut().filter(continues) {
                 Some(last) => last.last_offset = offset - 1,
-                None => combined.push(StateBatch { first_offset, last_offset: offset - 1, delivery_state, delivery_count }),
+                None => {
+                    combined.push(StateBatch { first_offset, last_offset: offset - 1, delivery_state, delivery_count })
+                }
             }
         }
         first_offset = offset;

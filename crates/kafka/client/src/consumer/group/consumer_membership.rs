@@ -82,7 +82,9 @@ impl Reconciliation {
 
     fn with_names(&self, resolved: &PartitionsById) -> Set<Partition> {
         let topics = resolved.iter().filter_map(|(id, indexes)| Some((*self.names.get(id)?, indexes)));
-        topics.flat_map(|(topic, indexes)| indexes.iter().map(move |index| Partition { topic, index: *index })).collect()
+        topics
+            .flat_map(|(topic, indexes)| indexes.iter().map(move |index| Partition { topic, index: *index }))
+            .collect()
     }
 
     fn set_target(&mut self, target: PartitionsById) {

@@ -78,7 +78,9 @@ impl EpochFencing {
     /// Completes the checks of validated commits with the events that follow them.
     pub fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
-        for commit in self.outside.extract_if(.., |it| it.accepted_at.is_some_and(|at| at + REPORT_TOLERANCE < event.at)) {
+        for commit in
+            self.outside.extract_if(.., |it| it.accepted_at.is_some_and(|at| at + REPORT_TOLERANCE < event.at))
+        {
             let summary = format!(
                 "group {}: {} took a commit without a member epoch, and the group has members",
                 commit.group, commit.coordinator
@@ -151,7 +153,11 @@ mod tests {
 
     #[test]
     fn commit_without_an_epoch_is_reported_unless_the_last_member_was_leaving() {
-        new_run().commit_offset("", -1, 0).wait(1).group_state(GroupState::Stable, 1).assert_violations(&["from-outside"]);
+        new_run()
+            .commit_offset("", -1, 0)
+            .wait(1)
+            .group_state(GroupState::Stable, 1)
+            .assert_violations(&["from-outside"]);
         let mut leaving = new_run();
         leaving.commit_offset("a", -1, 0).leave_group("a", "left").group_state(GroupState::Empty, 2);
         leaving.wait(1).group_state(GroupState::Stable, 3).assert_passes();

@@ -54,8 +54,9 @@ impl Liveness {
     /// The proof that a partition of a topic in which share groups store their members or their state cannot recover.
     fn prove_uncoordinated(&self, world: &World, context: &Context) -> Option<String> {
         let core = context.core.as_ref()?;
-        let is_needed =
-            |fold: &&PartitionFold| matches!(fold.partition.topic.as_str(), "__consumer_offsets" | "__share_group_state");
+        let is_needed = |fold: &&PartitionFold| {
+            matches!(fold.partition.topic.as_str(), "__consumer_offsets" | "__share_group_state")
+        };
         world.current().map(|(_, fold)| fold).filter(is_needed).find_map(|fold| {
             let min_insync = min_insync(context, fold);
             let proof = prove_unrecoverable((world, context.kraft), core, self.controller, min_insync, fold)?;

@@ -42,10 +42,17 @@ pub(super) fn check(
     for (reader, partition, failure) in stuck_partitions(world, records, context) {
         let (producer, sequence) = failure.record;
         let record = format!("{producer}'s record {sequence} at offset {}", failure.offset);
-        let subject = if context.clients.contains_key(&reader) { reader.to_string() } else { format!("group {reader}") };
+        let subject =
+            if context.clients.contains_key(&reader) { reader.to_string() } else { format!("group {reader}") };
         let (kind, summary) = match failure.crashes {
-            0 => ("poison-record", format!("{subject} is stuck on {record}: every attempt fails, and later records wait")),
-            _ => ("crash-loop", format!("{subject} is in a crash loop: it crashes on {record}, and gets it again after a restart")),
+            0 => (
+                "poison-record",
+                format!("{subject} is stuck on {record}: every attempt fails, and later records wait"),
+            ),
+            _ => (
+                "crash-loop",
+                format!("{subject} is in a crash loop: it crashes on {record}, and gets it again after a restart"),
+            ),
         };
         let draft = ViolationDraft::at(event, Some(partition), kind, format!("{partition}: {summary}"));
         findings.raise(draft.with_evidence([failure.event]));

@@ -78,7 +78,8 @@ pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subje
             ("rejected", share.rejected),
             ("given up", share.given_up),
         ];
-        facts.extend(totals.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| fact(name, grouped(count))));
+        facts
+            .extend(totals.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| fact(name, grouped(count))));
     }
     for member in group_state.members.values() {
         let verb = if share.is_some() { "reads" } else { "owns" };

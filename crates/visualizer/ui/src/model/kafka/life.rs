@@ -211,7 +211,9 @@ impl Tracker<'_> {
             }
             EventKind::RecordFailed { error, .. } => LifeEvent::Failed(*error),
             EventKind::RecordUnknown { error, .. } => LifeEvent::Unknown(*error),
-            EventKind::RecordPolled { .. } | EventKind::ShareRecordReceived { .. } => reader.map(|_| LifeEvent::Polled)?,
+            EventKind::RecordPolled { .. } | EventKind::ShareRecordReceived { .. } => {
+                reader.map(|_| LifeEvent::Polled)?
+            }
             EventKind::ShareRecordProcessed { succeeded: false, .. } => return None,
             _ => {
                 self.readers.entry(reader?).or_default().processed += 1;

@@ -69,7 +69,9 @@ impl Traffic {
                 }
             }
             EventKind::MemberReconciled { group, member, ref assigned, .. } => {
-                let Some(member) = state.groups.get(&group).and_then(|group| group.members.get(&member)) else { return };
+                let Some(member) = state.groups.get(&group).and_then(|group| group.members.get(&member)) else {
+                    return;
+                };
                 if state.share_groups.contains_key(&group) {
                     self.share(group, member.client, assigned, index);
                 } else if !is_built_in(member.client, state) {

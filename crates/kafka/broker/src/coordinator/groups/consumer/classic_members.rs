@@ -27,7 +27,10 @@ pub(super) fn partition_ids<'a>(
 }
 
 /// The metadata of a classic member, apart from its identity and rebalance timeout.
-pub(super) fn classic_metadata(subscription: &ConsumerProtocolSubscription, classic: ClassicMetadata) -> MemberMetadata {
+pub(super) fn classic_metadata(
+    subscription: &ConsumerProtocolSubscription,
+    classic: ClassicMetadata,
+) -> MemberMetadata {
     MemberMetadata {
         rack: subscription.rack_id.as_ref().map(ToString::to_string),
         topics: subscription.topics.iter().map(ToString::to_string).collect(),
@@ -98,7 +101,11 @@ impl ConsumerGroup {
     }
 
     /// Handles a SyncGroup, whose response has the member's current assignment.
-    pub fn classic_sync(&mut self, sync: &SyncRequest, context: &mut GroupContext) -> Result<SyncGroupResult, ErrorCode> {
+    pub fn classic_sync(
+        &mut self,
+        sync: &SyncRequest,
+        context: &mut GroupContext,
+    ) -> Result<SyncGroupResult, ErrorCode> {
         let id = sync.member.as_str();
         self.check_classic_member(id, sync.instance.as_deref(), sync.generation)?;
         let member = &self.members[id];

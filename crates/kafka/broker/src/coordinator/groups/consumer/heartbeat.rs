@@ -167,7 +167,9 @@ impl ConsumerGroup {
 
     /// Checks that the instance's previous member has left. A classic member cannot say so, and is replaced at once.
     fn check_instance_is_released(&self, instance: Option<&str>, context: &GroupContext) -> Result<(), HeartbeatError> {
-        let Some((instance, id)) = instance.and_then(|it| Some((it, self.static_member_id(it)?))) else { return Ok(()) };
+        let Some((instance, id)) = instance.and_then(|it| Some((it, self.static_member_id(it)?))) else {
+            return Ok(());
+        };
         let holder = &self.members[id];
         let is_replaceable = holder.is_classic() && !context.config.flaws.has(Flaw::StaticUpgradeRefused);
         if is_replaceable || holder.current.epoch == STATIC_LEAVE_EPOCH {

@@ -63,7 +63,8 @@ impl Group {
         if assignment.user_data.is_some_and(|it| !it.is_empty()) {
             return Err("its assignor puts user data into assignments");
         }
-        let partitions = partition_ids(assignment.assigned_partitions.iter().map(|it| (&it.topic, &it.partitions)), cache);
+        let partitions =
+            partition_ids(assignment.assigned_partitions.iter().map(|it| (&it.topic, &it.partitions)), cache);
         let classic = ClassicMetadata { session_timeout: member.session_timeout, protocols: member.protocols.clone() };
         let epoch = self.generation;
         let assigned = partitions.iter().map(|it| (*it, epoch)).collect();
@@ -154,8 +155,11 @@ impl Group {
         let mut classic = Group::new("");
         for (id, member) in &group.members {
             let MemberMetadata { instance, client_id, client_host, rebalance_timeout, .. } = member.metadata.clone();
-            let (session_timeout, protocols) =
-                member.metadata.classic.clone().map_or((Duration::ZERO, Vec::new()), |it| (it.session_timeout, it.protocols));
+            let (session_timeout, protocols) = member
+                .metadata
+                .classic
+                .clone()
+                .map_or((Duration::ZERO, Vec::new()), |it| (it.session_timeout, it.protocols));
             classic.static_members.extend(instance.clone().map(|it| (it, id.clone())));
             let member = Member {
                 id: id.clone(),
@@ -173,7 +177,8 @@ impl Group {
             };
             classic.members.insert(id.clone(), member);
         }
-        (classic.state, classic.state_since, classic.generation) = (GroupState::Stable, Some(context.wall), group.epoch);
+        (classic.state, classic.state_since, classic.generation) =
+            (GroupState::Stable, Some(context.wall), group.epoch);
         (classic.protocol_type, classic.protocol) = (Some(CONSUMER.to_owned()), classic.select_protocol());
         classic.leader = classic.members.keys().next().cloned();
         self.replace_membership(classic);

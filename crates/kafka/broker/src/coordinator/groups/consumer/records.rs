@@ -7,9 +7,7 @@ use sorted::{Map, Set};
 use wire::codec::{Malformed, Reader, Writer};
 
 use super::group::{ConsumerGroup, ResolvedRegex};
-use super::member::{
-    AssignedPartitions, ClassicMetadata, CurrentAssignment, MemberMetadata, MemberState, by_topic,
-};
+use super::member::{AssignedPartitions, ClassicMetadata, CurrentAssignment, MemberMetadata, MemberState, by_topic};
 
 /// The type of a record, which is the first field of its key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -114,7 +112,9 @@ impl ConsumerGroup {
         match (record_type, self.members.get_mut(subject)) {
             (RecordType::Group, _) => (self.epoch, self.metadata_hash) = read_epoch(reader)?,
             (RecordType::TargetEpoch, _) => (self.assignment_epoch, self.assignment_timestamp) = read_epoch(reader)?,
-            (RecordType::Member, _) => self.members.entry(subject.clone()).or_default().metadata = read_metadata(reader)?,
+            (RecordType::Member, _) => {
+                self.members.entry(subject.clone()).or_default().metadata = read_metadata(reader)?
+            }
             (RecordType::MemberTarget, Some(member)) => {
                 member.target = Some(read_partitions(reader, 0)?.into_keys().collect());
             }

@@ -129,7 +129,8 @@ impl ConsumerGroup {
     /// Computes the target assignment of the group epoch, unless the last one is younger than the assignment interval.
     pub(super) fn update_target(&mut self, context: &mut GroupContext) {
         let age = u64::try_from(context.wall.saturating_sub(self.assignment_timestamp)).unwrap_or(0);
-        let is_too_early = self.assignment_timestamp != 0 && Duration::from_millis(age) < self.config.assignment_interval;
+        let is_too_early =
+            self.assignment_timestamp != 0 && Duration::from_millis(age) < self.config.assignment_interval;
         if self.assignment_epoch >= self.epoch || is_too_early {
             return;
         }

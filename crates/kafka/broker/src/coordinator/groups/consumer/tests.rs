@@ -121,7 +121,10 @@ impl Fixture {
         }
     }
 
-    fn run<T>(&mut self, operation: impl FnOnce(&mut Group, &MetadataCache, &mut GroupContext) -> T) -> (T, Vec<Effect>) {
+    fn run<T>(
+        &mut self,
+        operation: impl FnOnce(&mut Group, &MetadataCache, &mut GroupContext) -> T,
+    ) -> (T, Vec<Effect>) {
         let config = GroupConfig::new(&Settings::default(), self.flaws);
         let wall = 1_000_000 + i64::try_from(self.elapsed.as_millis()).unwrap();
         let mut context = GroupContext::new(&config, Time::ZERO + self.elapsed, wall);
@@ -183,7 +186,9 @@ impl Fixture {
         let (instance, protocol_type, protocol) = (None, None, None);
         let sync = SyncRequest { request_id: 1, member, instance, generation, protocol_type, protocol, assignments };
         match self.run(|group, _, context| group.sync(sync, context)).1.pop() {
-            Some(Effect::Synced(_, it)) => assigned_partitions(&it.assignment).unwrap().iter().map(|it| it.index).collect(),
+            Some(Effect::Synced(_, it)) => {
+                assigned_partitions(&it.assignment).unwrap().iter().map(|it| it.index).collect()
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -415,7 +420,11 @@ fn a_failed_write_is_undone_and_sessions_keep_running() {
     it.wait(30);
     it.beat("a", None);
     it.send(joining("c")).unwrap();
-    it.group.revert(stored, None, &mut GroupContext::new(&GroupConfig::new(&Settings::default(), it.flaws), Time::ZERO, 0));
+    it.group.revert(
+        stored,
+        None,
+        &mut GroupContext::new(&GroupConfig::new(&Settings::default(), it.flaws), Time::ZERO, 0),
+    );
     it.assert_is("Stable 3/3 a@3[3,4,5] b@3[0,1,2]");
     it.wait(20);
     it.assert_is("Assigning 4/3 a@3[3,4,5]");

@@ -108,7 +108,12 @@ impl GroupWriter {
 
     /// Appends the differences between the group and the log, and waits for the high watermark. A writer's first write
     /// waits even without differences, because a load may have read records that are not replicated.
-    pub async fn write(&self, pending: &PendingWrite, is_first: bool, mut cause: EventId) -> Result<EventId, ErrorCode> {
+    pub async fn write(
+        &self,
+        pending: &PendingWrite,
+        is_first: bool,
+        mut cause: EventId,
+    ) -> Result<EventId, ErrorCode> {
         if !self.is_current() {
             return Err(ErrorCode::NotCoordinator);
         }
@@ -163,7 +168,8 @@ impl Group {
         for (id, member) in stored.iter_mut().flat_map(|group| group.members.iter_mut()) {
             // Sessions are not in the log, so a member keeps the one that it has in memory.
             let current = self.consumer.as_ref().and_then(|group| group.members.get(id));
-            member.session_deadline = current.map_or(member.session_deadline, |it| it.session_deadline).max(Some(retry));
+            member.session_deadline =
+                current.map_or(member.session_deadline, |it| it.session_deadline).max(Some(retry));
             member.rebalance_deadline = member.rebalance_deadline.map(|at| at.max(retry));
         }
         let classic = classic.filter(|_| stored.is_none()).cloned().unwrap_or_default();

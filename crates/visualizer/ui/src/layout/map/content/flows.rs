@@ -260,7 +260,10 @@ impl Builder<'_> {
                     let lag = context.model.lag(context.state, route.group.unwrap_or(client), partition);
                     // The members of a share group divide a partition's records.
                     let group = route.group.filter(|group| context.state.share_groups.contains_key(group));
-                    let members = group.and_then(|it| context.state.groups.get(&it)).into_iter().flat_map(|it| it.members.values());
+                    let members = group
+                        .and_then(|it| context.state.groups.get(&it))
+                        .into_iter()
+                        .flat_map(|it| it.members.values());
                     let sharing = members.filter(|member| member.assigned.contains(&partition)).count().max(1);
                     (lag.unwrap_or(0).max(0) as u64).div_ceil(sharing as u64)
                 }
