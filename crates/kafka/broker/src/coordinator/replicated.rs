@@ -3,6 +3,7 @@
 //! replicated.
 
 use std::cell::{Cell, Ref, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -26,6 +27,21 @@ pub struct Change {
     pub records: Vec<(Bytes, Option<Bytes>)>,
     /// Events to emit once the records are appended.
     pub events: Vec<EventKind>,
+    /// An event to emit once the records are replicated.
+    pub replicated_event: Option<EventKind>,
+}
+
+/// The events that wait for replication, each with the last offset of its change. Changes that are replicated together
+/// resume in any order, and this queue keeps their events in the order of the log.
+#[derive(Default)]
+struct PendingEvents(VecDeque<(i64, EventKind)>);
+
+impl PendingEvents {
+    /// Removes the oldest event, if its change ends at or before `offset`.
+    fn pop_through(&mut self, offset: i64) -> Option<EventKind> {
+        self.0.front().filter(|(last_offset, _)| *last_offset <= offset)?;
+        self.0.pop_front().map(|(_, event)| event)
+    }
 }
 
 /// Encodes a coordinator record's key or value. A key begins with the record's type, a value with its version.
@@ -46,6 +62,7 @@ pub struct ReplicatedMap<K, V> {
     /// Held from a change's computation to its append, so that the log has the order of the changes.
     append_lock: Mutex<()>,
     last_append: Cell<Option<AppendInfo>>,
+    pending_events: RefCell<PendingEvents>,
     is_unloaded: Cell<bool>,
 }
 
@@ -58,6 +75,7 @@ impl<K: Ord + Clone, V: Clone> ReplicatedMap<K, V> {
             entries: RefCell::new(entries),
             append_lock: Mutex::new(()),
             last_append: Cell::new(None),
+            pending_events: RefCell::default(),
             is_unloaded: Cell::new(false),
         }
     }
@@ -127,20 +145,34 @@ impl<K: Ord + Clone, V: Clone> ReplicatedMap<K, V> {
         for event in change.events {
             *cause = host.emit(*cause, event);
         }
+        if let Some(event) = change.replicated_event {
+            self.pending_events.borrow_mut().0.push_back((self.last_offset(), event));
+        }
         Ok(result)
     }
 
-    /// Waits until all appended changes are replicated.
+    /// Waits until all appended changes are replicated, and emits the events that waited for that.
     ///
     /// # Errors
     /// `NOT_COORDINATOR`, or `COORDINATOR_NOT_AVAILABLE` after the timeout. The changes may still take effect.
     pub async fn replicate(&self, cause: &mut EventId) -> Result<(), ErrorCode> {
+        let last_offset = self.last_offset();
         if let Some(last) = self.last_append.get().filter(|last| last.last_offset >= self.replica.high_watermark()) {
             let waiting = AppendInfo { event: *cause, ..last };
             let replicated = await_replicas(&self.partitions, &self.replica, waiting, self.timeout).await;
             *cause = replicated.map_err(coordinator_error)?;
         }
-        self.check_loaded()
+        self.check_loaded()?;
+        let replicated = *cause;
+        while let Some(event) = self.pending_events.borrow_mut().pop_through(last_offset) {
+            *cause = self.partitions.local.host.emit(replicated, event);
+        }
+        Ok(())
+    }
+
+    /// The offset of the last record appended since the load, or -1.
+    fn last_offset(&self) -> i64 {
+        self.last_append.get().map_or(-1, |last| last.last_offset)
     }
 
     fn check_loaded(&self) -> Result<(), ErrorCode> {
@@ -157,5 +189,21 @@ fn coordinator_error(error: ErrorCode) -> ErrorCode {
         | ErrorCode::RequestTimedOut => ErrorCode::CoordinatorNotAvailable,
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => ErrorCode::UnknownServerError,
         _ => ErrorCode::NotCoordinator,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::{Name, Partition};
+
+    use super::*;
+
+    #[test]
+    fn a_change_that_resumes_first_emits_the_events_of_earlier_changes_before_its_own() {
+        let (group, partition) = (Name::new("mail"), Partition::new("email", 0));
+        let stored = |start_offset| EventKind::ShareStateStored { group, partition, start_offset, state_epoch: 1 };
+        let mut pending = PendingEvents([(5, stored(32)), (6, stored(34)), (7, stored(35))].into());
+        let popped = [6, 6, 6, 5, 7].map(|offset| pending.pop_through(offset));
+        assert_eq!(popped, [Some(stored(32)), Some(stored(34)), None, None, Some(stored(35))]);
     }
 }

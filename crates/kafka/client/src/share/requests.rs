@@ -58,6 +58,7 @@ impl Shared {
         let now = self.host.now();
         let is_free = |it: &ShareSession| it.in_flight.is_none() && it.retry_at.is_none_or(|at| at <= now);
         // With a record limit the leaders take turns, since each could hand out `max.poll.records`.
+        // As in Java, a leader without records therefore delays the others by `fetch.max.wait.ms` in each turn.
         let is_limited = self.config.acquire_mode == AcquireMode::RecordLimit;
         let is_fetching = sessions.values().any(|session| session.in_flight == Some(RequestKind::Fetch));
         let free = by_leader.keys().copied().filter(|node| !is_fetching && is_free(&sessions[node]));

@@ -49,7 +49,7 @@ impl Shard {
             };
             let result = operation(group, &mut context)?;
             let records = records::diff(name, before.as_ref(), group.as_ref(), &metadata);
-            *change = Change { records, events: context.events };
+            *change = Change { records, events: context.events, replicated_event: None };
             Ok(result)
         };
         self.groups.append(&name.to_owned(), cause, run).await

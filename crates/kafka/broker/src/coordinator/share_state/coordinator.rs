@@ -137,16 +137,17 @@ impl ShareCoordinator {
         operation: impl FnOnce(&mut Option<StoredState>, &mut Change) -> Result<(), ErrorCode>,
     ) -> Result<(), ErrorCode> {
         let (states, partition) = (self.states_of(key)?, self.find_partition(key)?);
-        let stored = states.update(key, cause, |entry, change| {
+        let store = states.update(key, cause, |entry, change| {
             operation(entry, change)?;
-            Ok(entry.as_ref().map(|stored| (stored.state.start_offset, stored.state.state_epoch)))
+            change.replicated_event = entry.as_ref().map(|StoredState { state, .. }| EventKind::ShareStateStored {
+                group: Name::bounded(&key.group),
+                partition,
+                start_offset: state.start_offset,
+                state_epoch: state.state_epoch,
+            });
+            Ok(())
         });
-        if let Some((start_offset, state_epoch)) = stored.await? {
-            let event =
-                EventKind::ShareStateStored { group: Name::bounded(&key.group), partition, start_offset, state_epoch };
-            *cause = self.partitions.local.host.emit(*cause, event);
-        }
-        Ok(())
+        store.await
     }
 
     /// Creates the state, or resets it to a start offset.
