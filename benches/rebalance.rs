@@ -125,7 +125,7 @@ impl Cost {
                 self.waited += at - self.waiting_since;
                 self.generations += 1;
             }
-            GroupState::Empty | GroupState::Stable | GroupState::Dead => {}
+            _ => {}
         }
     }
 

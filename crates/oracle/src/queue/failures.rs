@@ -42,9 +42,9 @@ impl FinalContext<'_> {
         let left = self.accounts().filter(|(it, _)| it.queue == queue);
         let mut left = left.filter(|(it, _)| matches!(it.disposition, Some(Disposition::Left)));
         left.find_map(|(_, life)| {
-            let failures = life.steps_in(queue).filter(is_failure);
+            let mut failures = life.steps_in(queue).filter(is_failure);
             let is_stuck = failures.clone().count() > 1 && life.count(queue, StepKind::Processed) == 0;
-            Some((life, failures.last().filter(|_| is_stuck)?))
+            Some((life, failures.next_back().filter(|_| is_stuck)?))
         })
     }
 }
