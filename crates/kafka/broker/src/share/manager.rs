@@ -15,14 +15,14 @@ use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 
 /// A group's id and a partition.
-type SharePartitionKey = (Rc<str>, TopicIdPartition);
+type LeaderKey = (Rc<str>, TopicIdPartition);
 
 /// The leader's side of all share groups. Does nothing until the first ShareFetch.
 pub struct SharePartitionManager {
     pub partitions: Rc<Partitions>,
     persister: Rc<Persister>,
     pub sessions: RefCell<Sessions>,
-    leaders: RefCell<BTreeMap<SharePartitionKey, Rc<ShareLeader>>>,
+    leaders: RefCell<BTreeMap<LeaderKey, Rc<ShareLeader>>>,
 }
 
 impl SharePartitionManager {
