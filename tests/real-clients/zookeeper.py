@@ -463,8 +463,11 @@ def others(context):
         guests = [getattr(client, kind)(f"{root}/{kind}", name) for client, name in ((zk, "ann"), (context.client(), "bob"))]
         for guest in guests:
             guest.join()
+        # A server may lag behind the one that took another client's write, so a read of that write needs a sync.
+        zk.sync(root)
         same(f"{kind}: who is there", (len(guests[0]), sorted(guests[0])), (2, ["ann", "bob"]))
         guests[1].leave()
+        zk.sync(root)
         same(f"{kind}: who stays", list(guests[0]), ["ann"])
 
     def work(client, _):
@@ -473,6 +476,7 @@ def others(context):
             counter += 1
 
     together(context, 3, work)
+    zk.sync(root)
     same("the counter", zk.Counter(f"{root}/counter").value, 30)
     lease, other = (client.NonBlockingLease(f"{root}/lease", timedelta(hours=1), name) for client, name in ((zk, "ann"), (context.client(), "bob")))
     same("one lease", (bool(lease), bool(other)), (True, False))
