@@ -347,8 +347,8 @@ mod tests {
         let judge = Judge::new(Context::default(), &SLUGS);
         assert_eq!(
             judge.report().len(),
-            SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - share::ORACLES.len() - 2,
-            "no client is in a group or works in transactions, no topic is cleaned, and there are no controllers"
+            SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - share::ORACLES.len() - 3,
+            "no client is in a group, works in transactions or skips records, no topic is cleaned, and there are no controllers"
         );
         assert!(judge.report().iter().all(|report| report.vacuous && report.facts == 0));
     }

@@ -136,10 +136,14 @@ impl TestRun {
         self
     }
 
-    /// Asserts that every oracle except the transactional ones passes. The run needs both ZooKeeper and KRaft events.
+    /// Asserts that every oracle passes, except those of transactions, share groups and skipped records. The run needs
+    /// both ZooKeeper and KRaft events.
     #[track_caller]
     pub fn assert_all_oracles_pass(&mut self) {
-        for id in OracleId::ALL.iter().filter(|id| !TRANSACTION_ORACLES.contains(id) && !share::ORACLES.contains(id)) {
+        let applies = |id: &&OracleId| {
+            !TRANSACTION_ORACLES.contains(id) && !share::ORACLES.contains(id) && **id != OracleId::Skipped
+        };
+        for id in OracleId::ALL.iter().filter(applies) {
             self.slug = id.slug();
             self.context.kraft = *id == OracleId::Quorum;
             self.assert_passes();
