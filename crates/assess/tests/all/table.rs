@@ -177,6 +177,26 @@ fn contradicting_client_settings_are_refused_with_their_line() {
 }
 
 #[test]
+fn consumer_protocol_runs_with_kraft_and_is_refused_with_zookeeper() {
+    let consumer = ("consumer.properties", "bootstrap.servers=a:9092\ngroup.id=g\ngroup.protocol=consumer\n");
+    let error = assess_with(&mut Recorder(Vec::new()), 3, SAFE, &[consumer]).expect_err("the consumer cannot start");
+    assert!(error.to_string().contains("needs a cluster with controllers"), "{error}");
+
+    let broker = "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@a:9093\n\
+                  offsets.topic.replication.factor=1\n";
+    let inputs = [("server.properties", broker), consumer].map(|(path, text)| Input {
+        path: path.into(),
+        text: text.into(),
+        is_from_folder: false,
+    });
+    let deployment = deployment::read(&inputs, &BTreeMap::new(), &Options::default()).unwrap();
+    let mut recorder = Recorder(Vec::new());
+    assert_eq!(assess(&deployment, &mut recorder), Err(Error::Stopped));
+    assert!(recorder.0[0].scenario.text.contains("group.protocol"), "{}", recorder.0[0].scenario.text);
+    assert_run(&recorder.0, "no-failure", None);
+}
+
+#[test]
 fn consumer_that_waits_for_a_cut_off_leader_has_not_stopped() {
     let topics = "Topic: orders\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: min.insync.replicas=2\n\
                   \tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1,2,3\tIsr: 1,2,3\n";

@@ -3,6 +3,7 @@
 use deployment::kafka::{Client, Cluster};
 use scenario::{ClientLibrary, Config, Scenario, Scope, Value};
 
+use super::cluster_table::minimal_cluster_table;
 use super::settings::{config, config_line, seconds};
 use crate::Error;
 use crate::subject::RowSpec;
@@ -30,6 +31,7 @@ impl Clients {
         let library = row.assumed_library;
         if let Some(client) = producer {
             check(
+                cluster,
                 client,
                 "producer",
                 "topic = \"t\"\nrate = \"1/s\"",
@@ -38,6 +40,7 @@ impl Clients {
         }
         if let Some(client) = consumer {
             check(
+                cluster,
                 client,
                 "consumer",
                 "topics = [\"t\"]\ngroup = \"g\"",
@@ -91,6 +94,11 @@ impl Clients {
         self.producer.text("acks").as_deref() == Some("all")
     }
 
+    /// Whether the brokers, and not the consumer, set its session timeout (KIP-848).
+    pub fn uses_consumer_protocol(&self) -> bool {
+        self.consumer.text("group.protocol").as_deref() == Some("consumer")
+    }
+
     /// The longest time in seconds that either client waits for a silent broker.
     pub fn request_timeout(&self) -> u64 {
         let timeout = |config: &Config, library| match library {
@@ -117,8 +125,8 @@ fn find<'a>(clients: &'a [Client], index: Option<usize>, row: &RowSpec) -> Optio
 }
 
 /// Refuses settings that contradict each other, as the client library does when it starts.
-fn check(client: &Client, table: &str, required_keys: &str, keys: &str) -> Result<(), Error> {
-    let cluster = "schema = 1\nname = \"check\"\nintent = \"Check.\"\n[cluster]\nbrokers = 3\nzookeepers = 1";
+fn check(cluster: &Cluster, client: &Client, table: &str, required_keys: &str, keys: &str) -> Result<(), Error> {
+    let cluster = format!("schema = 1\nname = \"check\"\nintent = \"Check.\"\n{}", minimal_cluster_table(cluster)?);
     let text = format!("{cluster}\n[[topic]]\nname = \"t\"\n[[{table}]]\nname = \"client\"\n{required_keys}\n{keys}");
     let Err(error) = Scenario::parse("check", &text) else { return Ok(()) };
     let message = error.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use deployment::kafka::Role;
+use deployment::kafka::{Cluster, Role};
 use scenario::{Config, OFFSETS_TOPIC, Scope, TRANSACTIONS_TOPIC, Value};
 
 use super::Setup;
@@ -35,16 +35,29 @@ pub(super) fn shared_config(layout: &Layout<'_>) -> Result<Config, Error> {
         _ => config(&node.settings, Scope::Broker, |name| OF_CONTROLLERS.iter().any(|it| name.starts_with(it))),
     };
     let mut shared = of_metadata.over(&filter(&brokers[0], Scope::Cluster, is_shared));
-    let version = &layout.all.cluster.version;
-    let Some(Ok(Some(modelled))) = scenario::setting(Scope::Broker, VERSION).map(|it| it.read(&version.value)) else {
-        return Err(Error::Unsupported(format!("{}: the version of Kafka is not known", version.origin)));
-    };
+    let modelled = modelled_version(layout.all.cluster)?;
     let has_elr = !layout.has_zookeeper() && modelled.to_string().starts_with('4');
     if let Some(broker) = layout.all.configs.iter().find(|broker| has_elr && broker.gives(ELR)) {
         shared.set(ELR, broker.value(ELR));
     }
     shared.set(VERSION, modelled);
     Ok(shared)
+}
+
+fn modelled_version(cluster: &Cluster) -> Result<Value, Error> {
+    match scenario::setting(Scope::Broker, VERSION).map(|it| it.read(&cluster.version.value)) {
+        Some(Ok(Some(modelled))) => Ok(modelled),
+        _ => Err(Error::Unsupported(format!("{}: the version of Kafka is not known", cluster.version.origin))),
+    }
+}
+
+/// A `[cluster]` with only the mode and the version, which decide the protocols that clients may use.
+pub(super) fn minimal_cluster_table(cluster: &Cluster) -> Result<String, Error> {
+    let has_zookeeper = cluster.nodes.iter().any(|node| node.role == Role::ZooKeeper);
+    let metadata = if has_zookeeper { "zookeepers" } else { "controllers" };
+    let mut config = Config::new(Scope::Cluster);
+    config.set(VERSION, modelled_version(cluster)?);
+    Ok(format!("[cluster]\nbrokers = 3\n{metadata} = 1\n{}", config_line(&config)))
 }
 
 impl Setup<'_> {

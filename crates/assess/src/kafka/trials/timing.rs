@@ -47,6 +47,12 @@ impl Timing {
                 + 2 * election
                 + 5
         };
+        let session = |Workload { clients, .. }: &Workload| match clients.uses_consumer_protocol() {
+            true => {
+                of_brokers("group.consumer.session.timeout.ms") + of_brokers("group.consumer.heartbeat.interval.ms")
+            }
+            false => seconds(&clients.consumer, "session.timeout.ms").min(MAX_TIMEOUT),
+        };
         Timing {
             detection,
             isr_shrink: of_brokers("replica.lag.time.max.ms") * 3 / 2,
@@ -54,7 +60,7 @@ impl Timing {
             metadata_age: of_clients(|clients| seconds(&clients.consumer, "metadata.max.age.ms")),
             producer_delay: 2 * of_brokers("group.initial.rebalance.delay.ms") + 4,
             request: of_clients(Clients::request_timeout),
-            session: of_clients(|clients| seconds(&clients.consumer, "session.timeout.ms")),
+            session: workloads.iter().map(session).max().unwrap_or_default(),
         }
     }
 
