@@ -46,6 +46,7 @@ fn a_plan_keeps_the_options_and_settings_of_its_groups() {
 fn librdkafka_has_no_default_assignor_with_the_consumer_protocol() {
     let plan = parse(PLAN, &["consumer.modern.client=librdkafka"]).unwrap();
     assert!(!plan.consumers[0].config.gives("partition.assignment.strategy"));
+    assert!(plan.warnings().iter().all(|warning| !warning.message.contains("librdkafka refuses")));
 }
 
 #[test]

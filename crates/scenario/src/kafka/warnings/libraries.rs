@@ -50,6 +50,10 @@ fn producer_refusals(config: &Config, transactional: bool) -> Vec<Finding> {
 
 fn consumer_refusals(consumer: &Consumer) -> Vec<Finding> {
     const STRATEGY: &str = "partition.assignment.strategy";
+    // With the consumer protocol, the brokers choose the session timeout and the assignor.
+    if consumer.uses_consumer_protocol() {
+        return Vec::new();
+    }
     let (config, mut found) = (&consumer.config, Vec::new());
     let (interval, session) = (config.duration("max.poll.interval.ms"), config.duration("session.timeout.ms"));
     if interval < session {
