@@ -25,10 +25,14 @@ const SCHEDULE_DEPENDENT: [&str; 7] = [
     "flaws/aborted-list-misfilter",
 ];
 
-/// Scenarios about a race between single records. They have snapshots, but under another schedule only the verdict must
+/// Scenarios about a race between single records or requests. They have snapshots, but under another schedule only the verdict must
 /// stay the same.
-const RACES: [&str; 3] =
-    ["flaws/same-leader-skip-truncate", "flaws/verify-then-append-race", "flaws/stale-generation-commit"];
+const RACES: [&str; 4] = [
+    "flaws/same-leader-skip-truncate",
+    "flaws/verify-then-append-race",
+    "flaws/stale-generation-commit",
+    "static-member-killed",
+];
 
 const QUEUE_CHAOS: [&str; 2] = ["rabbitmq/chaos", "activemq/chaos"];
 
