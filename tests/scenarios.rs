@@ -375,7 +375,7 @@ fn collect(folder: &Path, prefix: &str, names: &mut BTreeSet<String>) {
         let stem = path.file_stem().expect("every entry has a name").to_string_lossy().into_owned();
         if path.is_dir() {
             // Regression plans and chaos scenarios have separate tests.
-            if stem != "regressions" && stem != "chaos" {
+            if !["regressions", "chaos", "search"].contains(&stem.as_str()) {
                 collect(&path, &format!("{prefix}{stem}/"), names);
             }
         } else if path.extension().is_some_and(|extension| extension == "toml") {
@@ -389,6 +389,7 @@ fn collect(folder: &Path, prefix: &str, names: &mut BTreeSet<String>) {
 fn every_chaos_scenario_passes_on_its_first_seeds() {
     let mut names = BTreeSet::new();
     collect(&file("scenarios/chaos"), "chaos/", &mut names);
+    collect(&file("scenarios/search"), "search/", &mut names);
     assert!(names.len() >= 3, "{names:?}");
     names.extend(QUEUE_CHAOS.map(str::to_owned));
     for name in names {

@@ -123,6 +123,8 @@ pub(crate) fn setting_max(setting: &Setting) -> i64 {
         name if name.ends_with("num.partitions") => INTERNAL_PARTITIONS.into(),
         name if name.ends_with("replication.factor") => i16::MAX.into(),
         "eligible.leader.replicas.version" => 1,
+        "odradek.initial.producer.epoch" => i64::from(i16::MAX) - 1,
+        "odradek.initial.fetch.session.epoch" => i32::MAX.into(),
         "buffer.memory" => u32::MAX.into(),
         "min.insync.replicas" | "transaction.state.log.min.isr" => i32::MAX.into(),
         name if setting.scope == Scope::ZooKeeper || (is_client && !name.ends_with(".ms")) => i32::MAX.into(),

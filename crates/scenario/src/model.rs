@@ -285,12 +285,20 @@ pub struct Chaos {
     pub weights: BTreeMap<String, u32>,
     /// Settings that are drawn: path to range, as written.
     pub vary: BTreeMap<String, String>,
+    /// The families of settings that are drawn where the scenario gives no value.
+    pub swarm: Vec<String>,
     /// Whether disk faults may destroy every copy. Then only safety is checked, not liveness.
     pub unrestricted: bool,
     /// Whether buggify marks are switched on; see [`crate::BUGGIFY`].
     pub buggify: bool,
     /// Whether a power loss may hit all brokers, or the whole ensemble, at once, regardless of `max_down`.
     pub correlated: bool,
+    /// The share of faults that fire right after a protocol event.
+    pub at_events: Ratio,
+    /// Whether holds are drawn evenly over all APIs that the plan uses: `holds = "all"`.
+    pub holds_all_apis: bool,
+    /// Whether some outages outlast the timeouts and overlap: `outages = "long"`.
+    pub long_outages: bool,
 }
 
 /// A named set of changes to a scenario.

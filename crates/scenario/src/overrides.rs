@@ -48,6 +48,22 @@ pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Probl
     descend(root, "", path, item)
 }
 
+/// Whether the document has a value at `path`. Either key for the metadata nodes stands for both.
+pub(crate) fn is_given(item: &Item, path: &str) -> bool {
+    match &item.node {
+        _ if path.is_empty() => true,
+        Node::Table(entries) if METADATA_NODE_KEYS.contains(&path) => {
+            entries.iter().any(|entry| METADATA_NODE_KEYS.contains(&entry.key.as_str()))
+        }
+        Node::Table(entries) => entries.iter().any(|entry| match path.strip_prefix(&entry.key) {
+            Some("") => true,
+            rest => rest.and_then(|rest| rest.strip_prefix('.')).is_some_and(|rest| is_given(&entry.item, rest)),
+        }),
+        Node::Array(items) => find_element(items, "", path).is_ok_and(|(index, rest)| is_given(&items[index], rest)),
+        _ => true,
+    }
+}
+
 fn descend(parent: &mut Item, name: &str, path: &str, item: Item) -> Result<(), Problem> {
     match &mut parent.node {
         Node::Table(entries) => set_in_table(entries, path, item),

@@ -4,6 +4,7 @@ use std::path::{Component, Path, PathBuf};
 
 use crate::diagnostic::ScenarioError;
 use crate::plan::SEED_LIMIT;
+use crate::read::effective::Effective;
 use crate::variants::Layout;
 use crate::{Chaos, Diagnostic, Plan, System, Variant, random};
 
@@ -183,7 +184,12 @@ impl Scenario {
             crate::chaos::draw_core(&mut plan);
             return Ok(plan);
         };
-        let varied = self.draft_with(&crate::chaos::draw_settings(chaos, seed))?;
+        let drawn = crate::chaos::draw_settings(chaos, seed);
+        let mut varied = self.draft_with(&drawn)?;
+        if !chaos.swarm.is_empty() {
+            let scenario = Effective::new(&self.draft.origin.file, &self.source.text, &self.source.options, &drawn);
+            varied = crate::chaos::swarm::draw_swarm(chaos, seed, scenario, varied);
+        }
         let mut plan = Plan { seed, schedule_seed, ..varied };
         self.source.locate_programs(&mut plan);
         crate::chaos::draw_core(&mut plan);

@@ -34,6 +34,8 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
             None => arguments.system.template(&arguments.name),
         },
     };
+    // The settings of an imported cluster stay as they are, including its defaults.
+    let text = text + &arguments.system.search_variant(arguments.topics.is_some());
     let folder = Path::new("scenarios");
     fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
     let path = folder.join(format!("{}.toml", arguments.name));
@@ -46,6 +48,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     writeln!(out, "try:   {} run {}", program(), path.display())?;
+    writeln!(out, "then:  {} sweep {} --variant search --seeds 200", program(), path.display())?;
     Ok(Status::Good)
 }
 

@@ -74,7 +74,7 @@ always     = ["default"]            # every oracle
 sometimes  = ["leader-changed"]
 eventually = [{ that = "in-sync() and depth(mail) == 0", within = "50s" }]
 
-# [[variant]]                       # the same with other settings; `run` compares all variants in one table
+# [[variant]]                       # the same with other settings; `run --all-variants` compares them
 # name = "jms"
 # set  = { "producer.shop.client" = "jms", "consumer.mailer.client" = "jms" }
 "#;

@@ -4,31 +4,37 @@
 //! the rest widely, because some bugs appear only when certain faults are absent. The plan lists each drawn fault with
 //! its time and target, so that shrinking can edit them one by one.
 
+mod at_events;
+mod causes;
+mod drawer;
+mod extend;
 pub(crate) mod generator;
+pub(crate) mod holds;
+mod outages;
 mod settings;
+pub(crate) mod swarm;
+mod swarm_template;
 
 use std::collections::BTreeMap;
 
-use self::generator::Generator;
+use self::drawer::{Drawer, Slot};
+use crate::kafka::chaos_operators::{declare_scratch_topics, remove_scratch_topics};
 use crate::random::Stream;
 use crate::{
-    Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, Trigger, activemq, kafka, rabbitmq,
+    Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, activemq, kafka,
 };
 
+pub use extend::Continuation;
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
 /// Adds the faults that the plan's seed draws, and the cluster settings that they require.
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     let catalogue = plan.system.catalogue();
     let weights = draw_kinds(chaos, catalogue, plan.seed);
-    let mut generator: Box<dyn Generator + '_> = match plan.system {
-        System::Kafka => {
-            kafka::chaos::adapt_settings(chaos, &weights, plan);
-            Box::new(kafka::chaos::FaultGenerator::new(chaos, plan, &weights))
-        }
-        System::RabbitMq => Box::new(rabbitmq::chaos::FaultGenerator::new(chaos, plan.seed)),
-        System::ActiveMq => Box::new(activemq::chaos::FaultGenerator::new(chaos, plan.seed)),
-    };
+    if plan.system == System::Kafka {
+        kafka::chaos::adapt_settings(chaos, &weights, plan);
+    }
+    let mut drawer = Drawer::new(chaos, plan, &weights);
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());
         plan.expect.eventually.clear();
@@ -52,11 +58,31 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         }
         number += 1;
         let kind = pick_weighted(&weights, &mut times);
-        generator.begin(&format!("chaos-{number}"));
-        let trigger = generator.conditional_trigger(plan).unwrap_or(Trigger::At(at));
-        let fault = generator.fault(plan, kind, trigger).and_then(|it| crate::program::chaos::aim(chaos, plan, it));
-        plan.faults.extend(fault);
+        let faults = drawer.draw(Slot { plan, id: &format!("chaos-{number}"), at }, kind);
+        plan.faults.extend(faults);
     }
+    declare_scratch_topics(plan);
+    plan.derive_routes();
+}
+
+/// Adds one more draw to a plan: no fault, one, or several that belong together. None starts before `at`, and the run until then
+/// stays as it was. The plan's seed and `id` decide the draw, so `id` must be new to the plan. `outage_ends` is the end of
+/// the last long outage, which a series of draws shares.
+pub(crate) fn draw_further(chaos: &Chaos, plan: &mut Plan, id: &str, at: Duration, outage_ends: &mut Duration) {
+    let catalogue = plan.system.catalogue();
+    let of_seed = draw_kinds(chaos, catalogue, plan.seed);
+    // These kinds keep a good copy only with the settings and restrictions that the seed's own kinds have brought.
+    let needs_seed = |kind: &str| FaultType::parse(kind).is_some_and(|it| it == FaultType::PowerLoss || it.destroys_data());
+    let mut weights = scenario_weights(chaos, catalogue);
+    weights.retain(|kind, _| of_seed.contains_key(kind) || !needs_seed(kind));
+    remove_scratch_topics(plan);
+    let slot = Slot { plan, id, at };
+    let kind = pick_weighted(&weights, &mut slot.stream("kind"));
+    let mut drawer = Drawer { draws_state_triggers: false, outage_ends: *outage_ends, ..Drawer::new(chaos, plan, &of_seed) };
+    let faults = drawer.draw(slot, kind);
+    *outage_ends = drawer.outage_ends;
+    plan.faults.extend(faults);
+    declare_scratch_topics(plan);
     plan.derive_routes();
 }
 
@@ -91,19 +117,20 @@ fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
     catalogue.buggify.iter().filter(|_| stream.one_in(4)).map(|mark| mark.name.to_owned()).collect()
 }
 
-/// Draws the fault kinds of this seed and their weights.
-fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static str, u32> {
-    let mut stream = Stream::new(seed, "chaos/kinds");
+/// The kinds that the scenario permits, with their weights.
+fn scenario_weights(chaos: &Chaos, catalogue: &Catalogue) -> BTreeMap<&'static str, u32> {
     let weight = |kind: &str, default: u32| match chaos.weights.is_empty() {
         true => default,
         false => chaos.weights.get(kind).copied().unwrap_or(0),
     };
-    let mut candidates: BTreeMap<&'static str, u32> = catalogue
-        .chaos_weights
-        .iter()
-        .map(|(kind, default)| (*kind, weight(kind, *default)))
-        .filter(|(_, weight)| *weight > 0)
-        .collect();
+    let weights = catalogue.chaos_weights.iter().map(|(kind, default)| (*kind, weight(kind, *default)));
+    weights.filter(|(_, weight)| *weight > 0).collect()
+}
+
+/// Draws the fault kinds of this seed and their weights.
+fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static str, u32> {
+    let mut stream = Stream::new(seed, "chaos/kinds");
+    let mut candidates = scenario_weights(chaos, catalogue);
     let kind_count = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
     let mut chosen = BTreeMap::new();
     while chosen.len() < kind_count && !candidates.is_empty() {

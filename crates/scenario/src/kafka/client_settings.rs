@@ -59,6 +59,7 @@ pub(crate) static PRODUCER: &[Setting] = &[
     choice(P, "partitioner", &["murmur2_random", "consistent_random"], "murmur2_random", "How keys are mapped to partitions: as in Java, or as in librdkafka."),
     text(P, "transactional.id", Fallback::Unset, "Identifies a transactional producer across restarts."),
     millis(P, "transaction.timeout.ms", 60 * SECOND, 1, "The coordinator aborts a transaction after this long."),
+    count(P, "odradek.initial.sequence", 0, 0, "Not a setting of Kafka: the first sequence number in each partition, for an idempotent producer without transactions. 2147483647 is followed by 0."),
 ];
 
 /// Settings of consumers.

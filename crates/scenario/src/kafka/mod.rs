@@ -4,8 +4,10 @@ mod apis;
 mod broker_settings;
 mod buggify;
 pub(crate) mod chaos;
+pub(crate) mod chaos_operators;
 mod client_settings;
 mod described;
+mod events;
 pub(crate) mod exits;
 mod flaws;
 mod functions;
@@ -14,11 +16,14 @@ pub(crate) mod groups;
 mod library;
 mod marks;
 mod operator;
+mod profile;
 mod properties;
 pub(crate) mod read;
 mod selectors;
+pub(crate) mod swarm;
 mod template;
 pub(crate) mod unsupported;
+mod used_apis;
 pub(crate) mod volume;
 pub(crate) mod warnings;
 mod write_errors;
@@ -50,6 +55,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     ],
     selectors: SELECTORS,
     functions: FUNCTIONS,
+    events: events::EVENTS,
     operator_actions: &[
         FaultType::Reassign,
         FaultType::ElectPreferred,

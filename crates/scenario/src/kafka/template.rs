@@ -78,7 +78,7 @@ sometimes  = ["leader-changed", "isr-shrunk"]
 eventually = [{ that = "isr(orders/*) == 3", within = "25s" }]
 # violation = ["lost-write"]        # for a hazard: what must go wrong
 
-# [[variant]]                       # the same with other settings; `run` compares all variants in one table
+# [[variant]]                       # the same with other settings; `run --all-variants` compares them
 # name = "acks-1"
 # set  = { "producer.order-service.config.acks" = "1" }
 "#;

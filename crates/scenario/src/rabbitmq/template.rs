@@ -78,7 +78,7 @@ always     = ["default"]            # every oracle
 sometimes  = ["leader-changed"]
 eventually = [{ that = "in-sync() and depth(mail) == 0", within = "50s" }]
 
-# [[variant]]                       # the same with other settings; `run` compares all variants in one table
+# [[variant]]                       # the same with other settings; `run --all-variants` compares them
 # name = "classic"
 # set  = { "queue.mail.type" = "classic" }
 "#;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::Reader;
-use super::faults::unknown_kind;
+use super::faults::{one_of, unknown_kind};
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item, Node};
 use crate::foreign::Section;
 use crate::report::Report;
 use crate::table::{Read, Table, report_wrong_type};
-use crate::{Chaos, Distribution, Duration, FaultType, Problem, Range, System};
+use crate::{Chaos, Distribution, Duration, FaultType, Problem, Range, Ratio, System};
 
 pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
     let mut table = root.table("chaos", &mut reader.report)?;
@@ -54,6 +54,14 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     }
     let buggify = buggify.unwrap_or(true);
     let correlated = table.optional::<bool>("correlated", &mut reader.report).unwrap_or(false);
+    let swarm = super::swarm::swarm(reader, &mut table);
+    let at_events = table.optional::<Ratio>("at_events", &mut reader.report).unwrap_or(Ratio(0));
+    let holds_all_apis = is_second(&mut table, "holds", ["common", "all"], &mut reader.report);
+    if holds_all_apis && !weights.is_empty() && weights.get(FaultType::Hold.name()).is_none_or(|weight| *weight == 0) {
+        let help = "add `hold` to `weights`, or leave `holds` out";
+        reader.report.error(table.key_span("holds"), Problem::with_help("`holds` has no effect here", help));
+    }
+    let long_outages = is_second(&mut table, "outages", ["short", "long"], &mut reader.report);
     let mut vary = BTreeMap::new();
     if let Some(entry) = table.entry("vary") {
         if entry.item.entries().is_none() {
@@ -70,7 +78,13 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         }
     }
     table.finish(&mut reader.report);
-    Some(Chaos { kinds, gap, max_down, weights, vary, unrestricted, buggify, correlated })
+    Some(Chaos { kinds, gap, max_down, weights, vary, swarm, unrestricted, buggify, correlated, at_events, holds_all_apis, long_outages })
+}
+
+/// Reads a key with two values, of which the first is the default.
+fn is_second(table: &mut Table<'_>, key: &'static str, [first, second]: [&str; 2], report: &mut Report) -> bool {
+    let read = |entry: &Entry| one_of(&entry.item, &format!("value for `{key}`"), &[(first, false), (second, true)], report);
+    table.entry(key).and_then(read).unwrap_or(false)
 }
 
 fn counts(table: &mut Table<'_>, key: &'static str, known: &[&str], report: &mut Report) -> BTreeMap<String, u32> {

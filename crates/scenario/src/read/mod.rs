@@ -4,10 +4,12 @@ mod chaos;
 pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod config;
+pub(crate) mod effective;
 mod expect;
 pub(crate) mod failures;
 pub(crate) mod faults;
 mod size;
+mod swarm;
 
 use std::collections::BTreeMap;
 

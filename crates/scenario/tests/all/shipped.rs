@@ -71,7 +71,9 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         }
         let stem = Path::new(&file).file_stem().expect("it has a name").to_string_lossy();
         // A scenario that has a namesake for Kafka begins with its system, so that their runs have different folders.
-        assert!(plan.name == stem || plan.name == format!("{}-{stem}", plan.system.name()), "{file}: {}", plan.name);
+        let is_search = file.contains("/search/");
+        let prefix = if is_search { "search" } else { plan.system.name() };
+        assert!(plan.name == stem || plan.name == format!("{prefix}-{stem}"), "{file}: {}", plan.name);
         // A scenario with variants is only run as one of them.
         if scenario.variants.is_empty() {
             let warnings: Vec<String> = plan.warnings().iter().map(ToString::to_string).collect();
@@ -82,6 +84,8 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         let seconds = match plan.name.as_str() {
             "rabbitmq-chaos" => 320,
             "activemq-chaos" => 425,
+            // Settle follows from the timeouts that the seed draws.
+            _ if is_search => 600,
             _ => 120,
         };
         assert!(plan.phases.end().nanos() <= seconds * 1_000_000_000, "{file} takes {}", plan.phases.end());

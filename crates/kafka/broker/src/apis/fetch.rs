@@ -142,6 +142,9 @@ pub async fn handle(
     let slots = partitions.local.settings.max_incremental_fetch_session_cache_slots;
     let slots = usize::try_from(slots).unwrap_or(0);
     let id = sessions.end(fetch_context, request.topics, slots, || partitions.local.draw_fetch_session());
+    if request.session_epoch == 0 && request.replica_id.0 >= 0 {
+        sessions.set_epoch(id, partitions.local.settings.first_fetch_session_epoch());
+    }
     (response.with_session_id(id).into(), cause)
 }
 

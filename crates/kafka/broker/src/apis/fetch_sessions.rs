@@ -285,6 +285,13 @@ impl FetchSessionCache {
         );
         id
     }
+
+    /// Sets the epoch that the next request of a session must have.
+    pub fn set_epoch(&self, id: i32, epoch: i32) {
+        if let Some(session) = self.0.borrow_mut().get_mut(&id) {
+            session.epoch = epoch;
+        }
+    }
 }
 
 impl SessionPartitions {

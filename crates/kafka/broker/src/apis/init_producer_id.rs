@@ -31,7 +31,7 @@ pub async fn handle(
     let producer = match &request.transactional_id {
         Some(empty) if empty.is_empty() => Err(ErrorCode::InvalidRequest),
         Some(id) => init_transactional(ids, store, transactions, id, request, &mut cause).await,
-        None => next_id(ids, store, &mut cause).await.map(|id| (id, 0)),
+        None => next_id(ids, store, &mut cause).await.map(|id| (id, transactions.local.settings.first_producer_epoch())),
     };
     let response = match producer {
         Ok((id, epoch)) => {
@@ -66,7 +66,10 @@ async fn init_transactional(
         || new_producer_id.map(|id| Transaction::new(id, timeout_ms, wall)).ok_or(ErrorCode::ConcurrentTransactions);
     let mut is_aborting = false;
     let result = transition(transactions, id, *cause, |current| {
-        let Some(current) = current else { return new().map(Some) };
+        let Some(current) = current else {
+            let epoch = transactions.local.settings.first_producer_epoch();
+            return new().map(|it| Some(Transaction { producer: (it.producer.0, epoch), ..it }));
+        };
         match current.init_producer(expected, timeout_ms, wall)? {
             InitOutcome::Ready(next) => Ok(Some(next)),
             InitOutcome::Abort(next) => {

@@ -301,7 +301,8 @@ mod tests {
         );
         // The default of `inter.broker.protocol.version` here omits the protocol revision that Kafka appends.
         let is_feature = |name: &&str| *name == "eligible.leader.replicas.version";
-        let names: Vec<&str> = Settings::NAMES.iter().copied().filter(|name| !is_feature(name)).collect();
+        let is_kafkas = |name: &&str| !is_feature(name) && !name.starts_with("odradek.");
+        let names: Vec<&str> = Settings::NAMES.iter().copied().filter(is_kafkas).collect();
         let is_new = |name: &&str| {
             ["group.consumer.", "group.share.", "group.coordinator.", "share."].iter().any(|it| name.starts_with(it))
         };

@@ -195,6 +195,10 @@ settings! {
         controlled_shutdown_enable: bool = true, "controlled.shutdown.enable";
         controlled_shutdown_max_retries: i64 = 3, "controlled.shutdown.max.retries";
         controlled_shutdown_retry_backoff_ms: i64 = 5_000, "controlled.shutdown.retry.backoff.ms";
+        /// Not a setting of Kafka: lets a short run exhaust a producer's epochs.
+        initial_producer_epoch: i64 = 0, "odradek.initial.producer.epoch";
+        /// Not a setting of Kafka: lets the epoch of a follower's fetch session wrap in a short run.
+        initial_fetch_session_epoch: i64 = 1, "odradek.initial.fetch.session.epoch";
     }
 }
 
@@ -247,6 +251,16 @@ impl Settings {
             let _ = settings.set(name, value);
         }
         settings
+    }
+
+    /// The first epoch of a new producer.
+    pub(crate) fn first_producer_epoch(&self) -> i16 {
+        self.initial_producer_epoch.clamp(0, i64::from(i16::MAX) - 1) as i16
+    }
+
+    /// The epoch of a follower's first incremental fetch in a session.
+    pub(crate) fn first_fetch_session_epoch(&self) -> i32 {
+        self.initial_fetch_session_epoch.clamp(1, i32::MAX.into()) as i32
     }
 
     /// `replica.lag.time.max.ms`.

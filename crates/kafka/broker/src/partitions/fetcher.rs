@@ -305,8 +305,12 @@ impl FetchLoop {
             self.delay_all();
             return self.session.reset();
         };
+        let was_full = self.session.epoch == 0;
         if !self.session.on_response(ErrorCode::from_code(response.error_code), response.session_id) {
             return;
+        }
+        if was_full && self.session.epoch == 1 {
+            self.session.epoch = self.partitions.local.settings.first_fetch_session_epoch();
         }
         if response.error_code != 0 {
             return self.delay_all();

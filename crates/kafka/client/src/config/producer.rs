@@ -128,6 +128,8 @@ pub struct ProducerConfig {
     pub transactional_id: Option<Name>,
     /// `transaction.timeout.ms`.
     pub transaction_timeout: Duration,
+    /// `odradek.initial.sequence`: the first sequence number in each partition, without transactions. Not a Kafka setting.
+    pub initial_sequence: i32,
     /// librdkafka's `partitioner`.
     pub partitioner: Partitioner,
     /// Whether a batch that gets `MESSAGE_TOO_LARGE` is split, as in Java. librdkafka fails it. Not a Kafka setting.
@@ -180,6 +182,7 @@ impl ProducerConfig {
             librdkafka,
             transactional_id: (!transactional_id.is_empty()).then(|| Name::new(&transactional_id)),
             transaction_timeout: settings.millis("transaction.timeout.ms", 60_000)?,
+            initial_sequence: settings.number("odradek.initial.sequence", 0, 0..=i32::MAX as u64)? as i32,
             flaws: ProducerFlaws::default(),
             client,
         };

@@ -475,7 +475,8 @@ impl ProducerCore {
         {
             if queue.sequences.is_stale(id_and_epoch) {
                 assert!(queue.sequenced.is_empty(), "a new epoch began while sequenced batches were incomplete");
-                queue.sequences.restart(id_and_epoch);
+                let first = if self.txn_partitions.is_none() { self.config.initial_sequence } else { 0 };
+                queue.sequences.start(id_and_epoch, first);
             }
             batch.sequence_range = Some(queue.sequences.assign(batch.count()));
             queue.sequenced.push(id);

@@ -52,6 +52,13 @@ impl Sequences {
         *self = Sequences { id_and_epoch: Some(id_and_epoch), ..Sequences::NEW };
     }
 
+    /// As [`Sequences::restart`], but the first batch ever gets the number `first`. A broker accepts any number from a
+    /// producer that it does not know.
+    pub(crate) fn start(&mut self, id_and_epoch: ProducerIdAndEpoch, first: i32) {
+        let next = if self.id_and_epoch.is_none() { first } else { 0 };
+        *self = Sequences { id_and_epoch: Some(id_and_epoch), next, ..Sequences::NEW };
+    }
+
     /// Whether the numbers belong to an id or epoch other than `current`.
     pub(crate) fn is_stale(&self, current: ProducerIdAndEpoch) -> bool {
         self.id_and_epoch != Some(current)

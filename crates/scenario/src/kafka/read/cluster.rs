@@ -1,9 +1,12 @@
 //! Reads `[cluster]` and `[[cluster.broker]]`.
 
 use super::version::{self, ELR};
+use crate::document::Node;
+use crate::kafka::swarm::TOPOLOGY;
 use crate::read::Reader;
 use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
+use crate::read::effective::has_family;
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
 use crate::{BrokerOverride, Cluster, Config, Problem};
@@ -20,6 +23,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         overrides: Vec::new(),
     };
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
+    let is_drawn = has_family(root.entry("chaos").map(|entry| &entry.item), TOPOLOGY);
     let Some(mut table) = root.table("cluster", &mut reader.report) else {
         if root.entry("cluster").is_none() {
             let problem =
@@ -29,8 +33,10 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         return cluster;
     };
     table.entry("system"); // already read by `read::cluster::system`
-    cluster.brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(cluster.brokers);
-    if table.entry("controllers").is_some() {
+    cluster.brokers = nodes(reader, &mut table, "brokers", !is_drawn).unwrap_or(cluster.brokers);
+    // `controllers = 0` selects ZooKeeper, so that one `--set` path switches between the modes.
+    let has_controllers = table.entry("controllers").map(|entry| !matches!(entry.item.node, Node::Integer(0)));
+    if has_controllers.unwrap_or(is_drawn && !table.has("zookeepers")) {
         if table.entry("zookeepers").is_some() {
             let problem = Problem::new("a cluster must have `zookeepers` or `controllers`, not both");
             reader.report.error(table.key_span("controllers"), problem);
@@ -46,7 +52,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         cluster.zookeepers = 0;
     }
     let has_ensemble = cluster.controllers == 0;
-    let zookeepers = nodes(reader, &mut table, "zookeepers", has_ensemble).filter(|_| has_ensemble);
+    let zookeepers = nodes(reader, &mut table, "zookeepers", has_ensemble && has_controllers.is_none()).filter(|_| has_ensemble);
     cluster.zookeepers = zookeepers.unwrap_or(cluster.zookeepers);
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);

@@ -1,0 +1,46 @@
+//! Writes the variant `search`, which `odradek new` adds to every scenario.
+
+use super::swarm::families;
+use crate::System;
+use crate::write::string_array;
+
+impl System {
+    /// Returns two variants to append to a new scenario: its default, and `search`, in which each seed draws faults and
+    /// settings in place of the written faults. With `keeps_cluster`, no setting of the brokers is drawn.
+    pub fn search_variant(self, keeps_cluster: bool) -> String {
+        let drawn = families(self).into_iter().filter(|family| !keeps_cluster || *family == "clients");
+        let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
+        // A queue broker's clients may need two minutes for TCP's next retransmission.
+        let (settle, max_down, allow) = match self {
+            System::Kafka => ("120s", "{ brokers = 1, controllers = 1 }", "[\"duplicate/forgotten\"]"),
+            System::RabbitMq => ("200s", "{ brokers = 1 }", "[]"),
+            System::ActiveMq => ("300s", "{ brokers = 1 }", "[]"),
+        };
+        format!(
+            r#"
+[[variant]]                         # runs unless another variant is named
+name    = "written"
+default = true
+
+[[variant]]                         # odradek sweep THIS-FILE --variant search --seeds 200
+name = "search"
+
+[variant.set]                       # without the written faults, and with more time to recover
+fault               = []
+note                = []
+"phases.settle"     = "{settle}"
+"expect.sometimes"  = []
+"expect.eventually" = []
+"expect.allow"      = {allow}
+
+[variant.chaos]                     # each seed draws its own faults
+max_down  = {max_down}
+at_events = "40%"                   # this share of them follows an event of the protocol, such as a vote
+holds     = "all"                   # requests of any API may be delayed
+outages   = "long"                  # some outages outlast every timeout
+# Each seed also draws these families of settings, but never one that this file gives.
+swarm     = {swarm}
+"#
+        )
+    }
+}

@@ -1,0 +1,49 @@
+//! Derives the length of the settle phase from a plan's timeouts, for a scenario that gives none.
+
+use super::{is_kraft, members, readers, writers};
+use crate::chaos::swarm::Draw;
+use crate::{Duration, Plan};
+
+/// The time for elections, backoffs and backlogs, which no timeout bounds.
+const MARGIN: Duration = Duration::from_secs(15);
+
+/// After healing, the cluster waits for a session and a request to time out. Then each client waits for its own timeouts.
+pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
+    // A program's timeouts are unknown.
+    if !plan.programs.is_empty() {
+        return;
+    }
+    let of_cluster = |setting| plan.cluster.config.duration(setting);
+    let session = of_cluster(if is_kraft(plan) { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" });
+    let between_brokers = ["replica.socket.timeout.ms", "controller.socket.timeout.ms", "request.timeout.ms"];
+    let mut waits: Vec<Duration> = between_brokers.map(of_cluster).into();
+    waits.push(of_cluster("replica.lag.time.max.ms"));
+    for writer in writers(plan) {
+        let config = writer.settings.config;
+        let request = config.duration("request.timeout.ms");
+        waits.push(request.plus(request));
+        if writer.is_transactional {
+            let check = of_cluster("transaction.abort.timed.out.transaction.cleanup.interval.ms");
+            waits.push(config.duration("transaction.timeout.ms").plus(check).plus(request));
+        }
+    }
+    for (consumer, _) in readers(plan) {
+        let request = consumer.config.duration("request.timeout.ms");
+        waits.push(request.plus(request));
+        if let Some(group) = plan.share_group(&consumer.name) {
+            let config = plan.group_config(group);
+            waits.push(config.duration("share.session.timeout.ms").plus(config.duration("share.record.lock.duration.ms")));
+        }
+    }
+    for (consumer, _) in members(plan) {
+        let session = match &consumer.group {
+            Some(group) if consumer.uses_consumer_protocol() => plan.group_config(group).duration("consumer.session.timeout.ms"),
+            _ => consumer.config.duration("session.timeout.ms"),
+        };
+        // A rebalance waits for a member that is gone, and a lost JoinGroup is repeated only after the rebalance timeout.
+        let rebalance = session.plus(consumer.config.duration("max.poll.interval.ms"));
+        waits.push(rebalance.plus(consumer.restart.unwrap_or_default()));
+    }
+    let settle = session.plus(waits.into_iter().max().unwrap_or_default()).plus(MARGIN);
+    draw.choice().set_text("phases.settle", Duration::from_secs(settle.millis().div_ceil(1_000)));
+}
