@@ -4,7 +4,7 @@ use scenario::OracleId;
 use sorted::{Map, Set};
 use trace::Name;
 
-use crate::{QueueContext, ShareGroupSpec};
+use crate::{QueueContext, RecoverySpec, ShareGroupSpec};
 
 /// The configuration and expectations of a run, taken from its plan.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +25,8 @@ pub struct Context {
     /// Whether a coordinator may acknowledge unreplicated offset commits (`offsets.commit.required.acks` other than
     /// all).
     pub lone_commits: bool,
+    /// The lowest `producer.id.expiration.ms` of any broker, in nanoseconds; 0 if it is unknown.
+    pub producer_id_expiration_ns: u64,
     /// `expect.allow`: slugs or signature prefixes of the violations that this configuration permits.
     pub allow: Set<String>,
     /// `expect.violation`: oracles that must report a violation. They also report hazards that the configuration
@@ -44,6 +46,8 @@ pub struct Context {
     pub programs: Set<Name>,
     /// The share groups of the scenario, by group id.
     pub share_groups: Map<Name, ShareGroupSpec>,
+    /// The times that a Kafka cluster may take to route around a fault. `None` if they are not judged.
+    pub recovery: Option<RecoverySpec>,
 }
 
 impl Context {

@@ -44,15 +44,19 @@ impl Faults {
 }
 
 impl Target {
-    /// Parses targets such as `broker-1, broker-2` and `broker-1 <-> broker-2, zk-1`.
     fn parse(target: &str) -> Target {
-        let names = |list: &str| list.split(", ").map(Name::new).collect();
-        let sides = ["<->", "->", "<-"].iter().find_map(|arrow| target.split_once(&format!(" {arrow} ")));
-        match sides {
-            Some((from, to)) => Target::Links(names(from), names(to)),
-            None => Target::Nodes(names(target)),
+        match parse_target(target) {
+            (from, Some(to)) => Target::Links(from, to),
+            (nodes, None) => Target::Nodes(nodes),
         }
     }
+}
+
+/// Parses targets such as `broker-1, broker-2` and `broker-1 <-> broker-2, zk-1` into their one or two sides.
+pub(crate) fn parse_target(target: &str) -> (Vec<Name>, Option<Vec<Name>>) {
+    let names = |list: &str| list.split(", ").map(Name::new).collect();
+    let sides = ["<->", "->", "<-"].iter().find_map(|arrow| target.split_once(&format!(" {arrow} ")));
+    sides.map_or_else(|| (names(target), None), |(from, to)| (names(from), Some(names(to))))
 }
 
 #[cfg(test)]

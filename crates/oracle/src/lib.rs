@@ -24,11 +24,12 @@ pub use judge::Judge;
 pub use kafka::accounting::{AbortReason, Tombstones};
 pub use kafka::fates::{Fate, FateCause, FateRow};
 pub use kafka::group_tally::GroupRow;
+pub use kafka::invariant::deadlines::RecoverySpec;
 pub use kafka::share::ShareGroupSpec;
 pub use kafka::tally::{ClientRow, PartitionRow, ProgramRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
 pub use latency::Latency;
 pub use queue::{
     ActiveMqSettings, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep,
-    NOT_PERSISTENT, ProgramOptions, QueueContext, QueueRow, SELECTOR, StepKind, Visibility, message_of,
+    NOT_PERSISTENT, ProgramOptions, QueueContext, QueueRow, RecoveryTimeouts, SELECTOR, StepKind, Visibility, message_of,
 };
 pub use registry::{SLUGS, UnknownOracle, describe, select};

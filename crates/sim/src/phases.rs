@@ -20,6 +20,8 @@ pub(crate) struct RunData {
     pub results: JudgeResults,
     /// `None` unless the run is measured.
     pub measures: Option<Measures>,
+    /// The flaws whose switch the run has read.
+    pub consulted_flaws: Vec<&'static str>,
     pub effects: Vec<Effect>,
     pub setup_error: Option<String>,
     /// The services that are user code.
@@ -45,6 +47,11 @@ pub(crate) async fn run_phases(
     let mut context = system.oracle_context(&run.plan);
     if let Some(queues) = context.queues.as_mut().filter(|_| external.is_some()) {
         queues.visibility = Visibility::Clients;
+    }
+    // External brokers report no events, and their machine's speed is unknown.
+    context.recovery.take_if(|_| external.is_some());
+    if let Some(recovery) = context.recovery.as_mut().filter(|_| !run.user_services.services.is_empty()) {
+        recovery.ignore_client_settings();
     }
     let judge = Judge::new(&run, context, system.title(&run.plan), progress, mode);
     judge.start();
@@ -155,6 +162,7 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
     let finished = run.world.finish();
     RunData {
         measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, &results.fates)),
+        consulted_flaws: scenario::consulted_flaws(),
         effects,
         setup_error: run.state.setup_error.take(),
         user_services: run.user_services.services.keys().cloned().collect(),

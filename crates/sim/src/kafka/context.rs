@@ -5,7 +5,7 @@ use scenario::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, Reaction, TR
 use sorted::{Map, Set};
 use trace::Name;
 
-use super::{retention, services, shares};
+use super::{recovery, retention, services, shares};
 
 pub(super) fn context(plan: &Plan) -> Context {
     let topic_entry = |topic: &Topic| {
@@ -97,6 +97,10 @@ pub(super) fn context(plan: &Plan) -> Context {
             .collect(),
         lone_commits: (1..=plan.cluster.brokers)
             .any(|id| plan.cluster.broker_config(id).integer("offsets.commit.required.acks") != -1),
+        producer_id_expiration_ns: (1..=plan.cluster.brokers)
+            .map(|id| plan.cluster.broker_config(id).duration("producer.id.expiration.ms").nanos())
+            .min()
+            .unwrap_or(0),
         allow: plan.expect.allow.iter().cloned().collect::<Set<_>>(),
         expected: plan.expect.violation.iter().cloned().collect::<Set<_>>(),
         named: plan.expect.named_oracles().map(str::to_owned).collect(),
@@ -120,6 +124,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     }
     shares::add_to_context(plan, &mut context);
     context.programs = programs;
+    context.recovery = recovery::spec(plan, &context);
     context.bounds.settle_ns = plan.phases.settle.nanos();
     if let Core::Nodes(names) = &plan.core {
         context.core = Some(names.iter().map(|name| Name::new(name)).collect());

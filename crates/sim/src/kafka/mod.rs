@@ -2,6 +2,7 @@
 
 pub(crate) mod client_errors;
 mod context;
+pub(crate) mod event_kinds;
 mod files;
 pub(crate) mod marks;
 mod metrics;
@@ -9,6 +10,7 @@ mod nodes;
 pub(crate) mod observer;
 pub(crate) mod obstacle;
 pub(crate) mod open_transactions;
+mod recovery;
 mod retention;
 mod scan;
 mod services;

@@ -3,8 +3,10 @@
 //! A [`TestRun`] starts with partition email/0 on brokers 1, 2 and 3, led by broker 1 in epoch 0. It folds its own
 //! events to track offsets and epochs, so a test states only the steps that matter.
 
+mod deadlines;
 mod events;
 mod groups;
+mod protocol_steps;
 mod quorum;
 mod ranges;
 mod shares;
@@ -22,7 +24,7 @@ use crate::{
 /// The znode that stores the state of email/0.
 pub(crate) const STATE_ZNODE: &str = "/brokers/topics/email/partitions/0/state";
 pub const PRODUCER: &str = "order-service-0";
-const CONSUMER: &str = "mail-service-0";
+pub const CONSUMER: &str = "mail-service-0";
 const SECOND: u64 = 1_000_000_000;
 
 /// The oracles that need a consumer group.

@@ -10,6 +10,7 @@
 //! - No broker exits by itself after healing.
 //! - Every rebalance completes (see `rebalance` and `convergence`).
 //! - Before healing, a partition works as soon as its prerequisites are met (see `outage`).
+//! - While a fault lasts, the cluster routes around it within the time that its settings allow (see `deadlines`).
 //!
 //! Sources: the liveness properties of Vanlightly/kafka-tlaplus; KAFKA-13091, KAFKA-12890, KAFKA-9839, KAFKA-10706,
 //! KAFKA-3924.
@@ -33,6 +34,7 @@ use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 use super::convergence::Convergence;
+use super::deadlines::Deadlines;
 use super::exemption::prove_unrecoverable;
 use super::outage::Outages;
 use super::progress::Progress;
@@ -48,6 +50,8 @@ use crate::{Context, LivenessExemption};
 
 /// A send that is pending for less than this at the end is reported as still in progress, in nanoseconds.
 const IN_PROGRESS_THRESHOLD: u64 = 1_000_000_000;
+/// A lagging reader that polled a new record this shortly before the end is slow rather than stuck, in nanoseconds.
+const STILL_READING_THRESHOLD: u64 = 2_000_000_000;
 
 #[derive(Default)]
 pub(crate) struct Liveness {
@@ -65,6 +69,7 @@ pub(crate) struct Liveness {
     /// `log-dir-error` faults. When one ends, the broker restarts to use its log directory again.
     log_dir_faults: Set<Name>,
     outages: Outages,
+    deadlines: Deadlines,
     progress: Progress,
     rebalances: Rebalances,
     convergence: Convergence,
@@ -80,6 +85,7 @@ impl Oracle for Liveness {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
         self.outages.observe(ctx.range, (ctx.world, ctx.records), ctx.context, findings);
+        self.deadlines.check_if_due(ctx, findings);
         self.progress.observe(ctx.range);
         let deadline = |settle: u64| settle.saturating_add(ctx.context.bounds.liveness());
         let is_due = !self.deadline_passed && ctx.world.settle_at.is_some_and(|settle| event.at >= deadline(settle));
@@ -111,6 +117,7 @@ impl Liveness {
     fn observe_rare(&mut self, ctx: &EventContext, is_due: bool, findings: &mut Findings) {
         let event = ctx.event;
         self.rebalances.observe(event, ctx.context, findings);
+        self.deadlines.observe(ctx);
         self.unassigned.observe(event);
         self.convergence.observe(event);
         match event.kind {
@@ -356,7 +363,9 @@ impl Liveness {
                          sent at {sent:.3} s"
                     ),
                 };
-                let draft = ViolationDraft::at(event, Some(partition), "unresolved-sends", summary);
+                let is_recent = event.at.saturating_sub(record.sent_at) < IN_PROGRESS_THRESHOLD;
+                let kind = if is_recent { "unresolved-sends/still-sending" } else { "unresolved-sends" };
+                let draft = ViolationDraft::at(event, Some(partition), kind, summary);
                 findings.raise(draft.with_evidence([record.sent]).with_count(unresolved.len() as u64));
             }
         }
@@ -380,6 +389,8 @@ impl Liveness {
             let positions = members.iter().filter_map(|name| records.positions.get(&(*name, index?)));
             // A position in a deleted topic does not apply to the recreated one.
             let positions = positions.filter(|position| fold.recreated < Some(position.event));
+            let advanced_at = positions.clone().filter_map(|position| position.advanced_at).max();
+            let is_reading = advanced_at.is_some_and(|at| event.at.saturating_sub(at) < STILL_READING_THRESHOLD);
             let position = positions.map(|position| position.next).max().unwrap_or(leader.log.start);
             let reader = context.clients.get(live_member);
             if leader
@@ -394,7 +405,11 @@ impl Liveness {
                     "{}: {live_member} stands at offset {position}, and the high watermark is {}",
                     fold.partition, leader.hw
                 );
-                findings.raise(ViolationDraft::at(event, Some(fold.partition), "lag", summary));
+                let (kind, summary) = match is_reading {
+                    true => ("lag/still-reading", summary + ": it is still reading, and needs a longer `settle`"),
+                    false => ("lag", summary),
+                };
+                findings.raise(ViolationDraft::at(event, Some(fold.partition), kind, summary));
             }
         }
     }

@@ -1,0 +1,193 @@
+use scenario::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use trace::{Name, ZabRole};
+
+use crate::kafka::testing::TestRun;
+
+fn kraft() -> TestRun {
+    TestRun::with_deadlines(true)
+}
+
+fn zookeeper() -> TestRun {
+    TestRun::with_deadlines(false)
+}
+
+#[test]
+fn healthy_cluster_has_no_overdue_recovery() {
+    kraft().commit(3).assert_never_overdue();
+    zookeeper().commit(3).assert_never_overdue();
+}
+
+#[test]
+fn connected_majority_of_controllers_must_elect_one() {
+    kraft().stop_node("controller-1").assert_overdue_after(25, "no-controller");
+    kraft().fault("partition", "controller-1 -> controller-2, controller-3").assert_overdue_after(25, "no-controller");
+    kraft().stop_node("controller-1").elapse(20).activate_controller(2, 3).assert_never_overdue();
+}
+
+#[test]
+fn election_is_not_judged_without_a_majority_or_with_a_degraded_voter() {
+    kraft().stop_node("controller-1").stop_node("controller-2").assert_never_overdue();
+    kraft().stop_node("controller-1").fault("partition", "controller-2 <-> controller-3").assert_never_overdue();
+    kraft().fault("stall-disk", "controller-1").assert_never_overdue();
+    kraft().fault("replace-disk", "controller-2").heal().stop_node("controller-1").assert_never_overdue();
+}
+
+#[test]
+fn deadline_restarts_when_a_fault_ends() {
+    let mut run = kraft();
+    run.stop_node("controller-1").elapse(20).fault("slow-link", "controller-2 <-> controller-3").heal();
+    run.assert_overdue_after(25, "no-controller");
+}
+
+#[test]
+fn connected_majority_of_the_ensemble_must_follow_one_leader() {
+    zookeeper().stop_node("zk-1").assert_overdue_after(25, "no-quorum");
+    zookeeper().stop_node("zk-1").elapse(20).set_zab_role(2, ZabRole::Leading).assert_never_overdue();
+    zookeeper().fault("partition", "zk-1 <-> zk-2").set_zab_role(1, ZabRole::Looking).assert_never_overdue();
+}
+
+#[test]
+fn dead_controller_of_a_cluster_with_zookeeper_must_be_replaced() {
+    zookeeper().crash(3).assert_overdue_after(15, "no-controller");
+    zookeeper().crash(3).elapse(12).elect_controller(2, 3).elect(1, &[1, 2]).assert_never_overdue();
+}
+
+#[test]
+fn node_that_reaches_the_controller_must_get_its_metadata() {
+    let others = ["controller-1", "controller-2", "controller-3", "broker-1", "broker-2"];
+    kraft().learn_metadata(&others, 7).assert_overdue_after(6, "stale-metadata");
+    kraft().learn_metadata(&others, 7).elapse(4).learn_metadata(&["broker-3"], 7).assert_never_overdue();
+    kraft().learn_metadata(&others, 7).fault("hold", "broker-3 -> controller-1").assert_never_overdue();
+}
+
+#[test]
+fn dead_or_cut_off_leader_must_be_replaced_within_its_session() {
+    for new_run in [kraft, zookeeper] {
+        new_run().crash(1).assert_overdue_after(15, "dead-leader");
+        new_run().fault("isolate", "broker-1").assert_overdue_after(25, "dead-leader");
+        new_run().crash(1).elapse(12).elect(2, &[2, 3]).assert_never_overdue();
+        new_run().isr(1, &[1]).crash(1).assert_never_overdue();
+    }
+}
+
+#[test]
+fn leader_that_still_reaches_the_controller_may_stay() {
+    kraft().fault("partition", "broker-1 <-> broker-2, broker-3").assert_never_overdue();
+    let mut run = kraft();
+    run.recovery_spec().partial_isolations.insert(Name::new("f"));
+    run.fault("isolate", "broker-1").assert_never_overdue();
+}
+
+#[test]
+fn working_member_of_the_isr_or_elr_must_be_elected() {
+    zookeeper().crash(1).decide(-1, &[1, 2]).assert_overdue_after(6, "no-leader");
+    zookeeper().crash(1).decide(-1, &[1]).assert_never_overdue();
+    kraft().crash(1).keep_eligible(&[1, 2]).assert_overdue_after(6, "no-leader");
+    kraft().crash(1).keep_eligible(&[1]).assert_never_overdue();
+}
+
+#[test]
+fn replicas_must_take_the_roles_that_the_controller_decided() {
+    let decided = || {
+        let mut run = kraft();
+        run.decide(2, &[1, 2, 3]).become_follower(1);
+        run
+    };
+    decided().assert_overdue_after(6, "leader-unaware");
+    decided().become_leader(2).assert_overdue_after(6, "follower-unaware");
+    decided().become_leader(2).become_follower(3).assert_never_overdue();
+    zookeeper().fault("partition", "broker-2 <-> broker-3").decide(2, &[1, 2, 3]).assert_never_overdue();
+}
+
+#[test]
+fn replica_in_a_failed_directory_must_leave_the_isr() {
+    kraft().fault("log-dir-error", "broker-1").take_offline(1).assert_overdue_after(25, "failed-directory");
+    kraft().fault("log-dir-error", "broker-2").take_offline(2).assert_overdue_after(25, "failed-directory");
+    kraft().fault("log-dir-error", "broker-1").take_offline(1).elect(2, &[2, 3]).assert_never_overdue();
+    // The replica is in another directory.
+    kraft().fault("log-dir-error", "broker-1").assert_never_overdue();
+}
+
+#[test]
+fn dead_follower_must_leave_the_isr_of_an_idle_partition() {
+    kraft().crash(2).assert_overdue_after(15, "dead-follower");
+    zookeeper().crash(2).session_expired(2).assert_overdue_after(15, "dead-follower");
+    kraft().crash(2).elapse(12).isr(1, &[1, 3]).assert_never_overdue();
+    zookeeper().crash(2).session_expired(2).elect(1, &[1, 3]).isr(1, &[1, 2, 3]).assert_never_overdue();
+}
+
+#[test]
+fn follower_that_does_not_catch_up_must_leave_the_isr() {
+    let lagging = || {
+        let mut run = kraft();
+        run.fault("stall-disk", "broker-2").produce(1, 1).replicate(1, 3);
+        run
+    };
+    lagging().assert_overdue_after(16, "lagging-follower");
+    lagging().elapse(12).isr(1, &[1, 3]).hw(1, 1).assert_never_overdue();
+    lagging().stop_node("controller-2").stop_node("controller-3").assert_never_overdue();
+}
+
+#[test]
+fn follower_that_reaches_its_leader_must_join_the_isr() {
+    kraft().isr(1, &[1, 3]).assert_overdue_after(6, "follower-left-out");
+    kraft().isr(1, &[1, 3]).fault("partition", "broker-1 <-> broker-2").assert_never_overdue();
+    let mut throttled = kraft();
+    throttled.recovery_spec().throttles.insert(Name::new("f"), Name::new("email"));
+    throttled.fault("reassign", "email/0 to broker-2").isr(1, &[1, 3]).assert_never_overdue();
+}
+
+#[test]
+fn follower_may_take_any_time_while_it_catches_up() {
+    let mut run = kraft();
+    run.isr(1, &[1, 3]).produce(1, 100).replicate(1, 3).hw(1, 100);
+    for offset in 0..20 {
+        run.append(2, offset, 1, 0, 1).elapse(4);
+    }
+    run.assert_overdue(&[]).elapse(4).assert_overdue(&["follower-left-out"]);
+}
+
+#[test]
+fn high_watermark_must_advance_while_a_large_enough_isr_works() {
+    kraft().produce(1, 1).replicate(1, 2).replicate(1, 3).assert_overdue_after(6, "stalled-replication");
+    kraft().crash(2).crash(3).isr(1, &[1]).produce(1, 1).assert_never_overdue();
+}
+
+#[test]
+fn reassignment_must_end_once_its_replicas_are_in_sync() {
+    kraft().reassign(&[1, 2, 3], &[3]).assert_overdue_after(6, "unfinished-reassignment");
+    kraft().reassign(&[1, 2, 3], &[3]).elapse(4).reassign(&[1, 2], &[]).elect(1, &[1, 2]).assert_never_overdue();
+    kraft().crash(2).isr(1, &[1, 3]).reassign(&[1, 2, 3], &[3]).assert_never_overdue();
+}
+
+#[test]
+fn leader_of_the_offsets_topic_must_load_its_groups() {
+    kraft().lead_internal_topic(OFFSETS_TOPIC).assert_overdue_after(6, "no-coordinator");
+    kraft().lead_internal_topic(OFFSETS_TOPIC).load_groups_of(OFFSETS_TOPIC).assert_never_overdue();
+}
+
+fn with_transaction() -> TestRun {
+    let mut run = kraft();
+    run.lead_internal_topic(TRANSACTIONS_TOPIC).add_to_transaction(&[0]);
+    run
+}
+
+#[test]
+fn transaction_must_be_aborted_after_its_timeout() {
+    with_transaction().assert_overdue_after(16, "transaction-not-aborted");
+    with_transaction().elapse(12).prepare_transaction(false).complete_transaction(false).assert_never_overdue();
+    with_transaction().fault("clock", "broker-2").heal().assert_never_overdue();
+}
+
+#[test]
+fn prepared_transaction_must_complete_while_its_partitions_work() {
+    with_transaction().prepare_transaction(true).assert_overdue_after(16, "transaction-not-completed");
+    with_transaction().prepare_transaction(true).crash(2).crash(3).isr(1, &[1]).assert_never_overdue();
+}
+
+#[test]
+fn consumer_that_reaches_the_leader_must_read_committed_records() {
+    kraft().reset(-1, 0).commit(1).assert_overdue_after(16, "stalled-reads");
+    kraft().reset(-1, 0).commit(1).elapse(12).polled(0, 0).assert_never_overdue();
+    kraft().reset(-1, 0).commit(1).fault("partition", "mail-service-0 <-> broker-1").assert_never_overdue();
+}
