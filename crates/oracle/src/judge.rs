@@ -11,6 +11,7 @@ use crate::kafka::fates::{self, FateRow};
 use crate::kafka::final_read::PartitionRead;
 use crate::kafka::fold::World;
 use crate::kafka::is_metadata_frame;
+use crate::kafka::late_end_txn::is_end_txn_arrival;
 use crate::kafka::records::{Position, Records};
 use crate::kafka::share;
 use crate::queue::QueueJudge;
@@ -116,7 +117,9 @@ impl Judge {
             self.dispatch_sent(range, findings);
         } else if is_observed(kind)
             || (self.world.has_recreated_partitions && is_metadata_frame(kind))
+            || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
             || matches!(kind, EventKind::ProgramWarned { .. })
+            || (self.queues.is_some() && matches!(kind, EventKind::ConnectionClosed { .. }))
         {
             self.dispatch_other(range, findings);
         }

@@ -8,7 +8,7 @@ use state::Router;
 use trace::Name;
 
 use super::programs::initial_options;
-use super::{ActiveMqSettings, ProgramOptions};
+use super::{ActiveMqSettings, ProgramOptions, RecoveryTimeouts};
 pub(super) use crate::context::service_of;
 use crate::{Bounds, Context, program_nodes};
 
@@ -33,6 +33,10 @@ pub struct QueueContext {
     pub may_skip: bool,
     /// The consumers that never give a message up, with whether they crash on it.
     pub blocking_consumers: Map<Name, bool>,
+    /// The number of brokers; 0 if it is not known.
+    pub brokers: usize,
+    /// The limits on the time of a recovery; `None` if none can be derived.
+    pub recovery: Option<RecoveryTimeouts>,
 }
 
 /// The nodes whose events the judge gets.
@@ -105,6 +109,8 @@ impl Context {
                 programs,
                 may_skip: plan.failure_policies.values().any(|it| it.on_failure == Reaction::Skip),
                 blocking_consumers,
+                brokers: plan.cluster.brokers as usize,
+                recovery: RecoveryTimeouts::of(plan),
             }),
             programs: nodes,
             allow: plan.expect.allow.iter().cloned().collect(),

@@ -5,7 +5,8 @@ use trace::{Event, EventId, Name};
 
 use super::accounting::Account;
 use super::ledger::Ledger;
-use super::{MessageLife, QueueContext, QueueTally, checks};
+use super::recovery::Recovery;
+use super::{MessageLife, QueueContext, QueueTally, Visibility, checks};
 use crate::finding::{Findings, OracleStats, ViolationDraft};
 use crate::{Context, EndOfRun, Finding};
 
@@ -84,6 +85,8 @@ struct OracleSlot {
 /// The oracles of one run on a queue broker.
 pub(crate) struct QueueJudge {
     slots: Vec<OracleSlot>,
+    /// The deadlines of `liveness`, if it runs and gets the events of all nodes.
+    recovery: Option<Box<Recovery>>,
 }
 
 impl QueueJudge {
@@ -99,7 +102,11 @@ impl QueueJudge {
         let mut ids: Vec<QueueOracleId> = enabled.iter().map(parse).collect();
         // `liveness` must finish before the oracles that use its exemptions.
         ids.sort_unstable();
-        QueueJudge { slots: ids.into_iter().filter(|id| checks::applies(*id, context, queues)).map(slot).collect() }
+        ids.retain(|id| checks::applies(*id, context, queues));
+        let has_deadlines = ids.contains(&QueueOracleId::Liveness) && queues.visibility == Visibility::All;
+        let timeouts = queues.recovery.clone().filter(|_| has_deadlines);
+        let recovery = timeouts.map(|timeouts| Box::new(Recovery::new(timeouts, context.core.is_none())));
+        QueueJudge { slots: ids.into_iter().map(slot).collect(), recovery }
     }
 
     #[inline(never)]
@@ -110,6 +117,9 @@ impl QueueJudge {
         // The other oracles work on the ledger at the end.
         for OracleSlot { oracle, stats, .. } in self.slots.iter_mut().take_while(|it| it.id < QueueOracleId::Liveness) {
             oracle.observe(event, &tally.ledger, &mut Findings { stats, allow: &context.allow, out });
+        }
+        if let Some(recovery) = &mut self.recovery {
+            recovery.observe(event, &tally.ledger);
         }
         tally.observe(event);
     }
@@ -125,6 +135,12 @@ impl QueueJudge {
                 let of_queues = stats.exemptions.iter().filter(|exemption| exemption.group.is_none());
                 tally.excused = of_queues.map(|exemption| exemption.partition.topic).collect();
             }
+        }
+        // A cluster that never recovers has missed its deadlines too, and is reported once.
+        let liveness = self.slots.iter_mut().find(|slot| slot.id == QueueOracleId::Liveness && !is_stuck);
+        if let Some((recovery, OracleSlot { stats, .. })) = self.recovery.take().zip(liveness) {
+            let mut findings = Findings { stats, allow: &context.allow, out };
+            recovery.drafts().for_each(|draft| findings.raise(draft));
         }
     }
 

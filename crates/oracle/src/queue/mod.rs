@@ -14,6 +14,7 @@ mod life;
 mod loss;
 mod order;
 mod programs;
+mod recovery;
 mod rules;
 mod tally;
 #[cfg(test)]
@@ -25,6 +26,7 @@ pub use fates::MessageFate;
 pub use history::{HistoryStep, MessageHistory, MessageOutcome, message_of};
 pub use life::{MessageLife, MessageStep, StepKind};
 pub use programs::{NOT_PERSISTENT, ProgramOptions, SELECTOR};
+pub use recovery::RecoveryTimeouts;
 pub use tally::QueueRow;
 
 pub(crate) use judge::QueueJudge;

@@ -1,5 +1,6 @@
 //! The selectors, functions, marks and faults that a scenario can use with ActiveMQ.
 
+use crate::events::{EMITTER_FORM, events_function};
 use crate::functions::function;
 use crate::selectors::form;
 use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
@@ -8,6 +9,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     settings: &[super::settings::BROKER],
     selectors: SELECTORS,
     functions: FUNCTIONS,
+    events: super::events::EVENTS,
     operator_actions: &[],
     refused_faults: &[
         (FaultType::NewAddress, "clients find a broker by its name: write `crash` or `shutdown`"),
@@ -18,8 +20,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         (FaultType::BitRot, "a damaged journal is not simulated: write `disk-error` or `power-loss` on `store`"),
         (FaultType::LogDirError, "the store has one data directory: write `disk-error` on `store`"),
     ],
-    // The performatives of AMQP 1.0 that built-in clients and brokers exchange while a scenario runs.
-    apis: &["open", "begin", "attach", "flow", "transfer", "disposition"],
+    apis: super::apis::NAMES,
     flaws: flaws::activemq::CATALOGUE,
     oracles: super::oracles::ORACLES,
     allowances: super::oracles::ALLOWANCES,
@@ -58,6 +59,7 @@ static SELECTORS: &[SelectorForm] = &[
     form("primary", "primary", "The broker that has the store's lock and serves the clients."),
     form("standby", "standby", "One random broker that is not the primary; all(standby) selects every one."),
     form("leader", "leader(QUEUE)", "The broker that serves the queue, which is the primary."),
+    EMITTER_FORM,
     form("any", "any(SELECTOR)", "One random node of SELECTOR."),
     form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
     form("other", "other(SELECTOR)", "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to."),
@@ -79,6 +81,7 @@ static FUNCTIONS: &[Function] = &[
     function("failed", Argument::QueueOrProducer, Unit::Count, "failed(shop) > 0", "Attempts to send that were rejected or got no answer, for a producer or for the producers of a queue."),
     function("delivered", Argument::QueueOrConsumer, Unit::Count, "delivered(mailer) >= 100", "Deliveries that consumers received, for a queue or a consumer. A message that is delivered twice counts twice."),
     function("redelivered", Argument::QueueOrConsumer, Unit::Count, "redelivered(mail) == 0", "Deliveries that are marked as redelivered, for a queue or a consumer. A new primary does not mark those of the old one."),
+    events_function("events(enqueue) >= 3"),
     function("done", Argument::Fault, Unit::Truth, "done(cut)", "1 when the fault has fired and is over: healed, resumed or restarted."),
     function("reached", Argument::Mark, Unit::Truth, "reached(dead-lettered)", "Whether the run has reached a mark. The mark's name alone is equivalent."),
 ];

@@ -2,6 +2,7 @@
 
 use super::{LEASE, STORE, STORE_NODE};
 use crate::chaos::generator::{Generator, draw_kind, fault_stream, takes_machine_down};
+use crate::chaos::holds::UsedApi;
 use crate::random::Stream;
 use crate::{Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, Until, limits};
 
@@ -80,6 +81,31 @@ impl Generator for FaultGenerator<'_> {
             6 => (self.stream.broker(plan), group(STORE)),
             _ => (Selector::Primary, group(STORE)),
         }
+    }
+
+    fn used_apis(&self, plan: &Plan, _: &mut Stream) -> Vec<UsedApi> {
+        super::apis::used_apis(plan)
+    }
+
+    fn timeouts(&self, plan: &Plan) -> Vec<Duration> {
+        let of_brokers = ["wireFormat.idleTimeout", "wireFormat.maxInactivityDuration"];
+        let (publishers, subscribers) = (plan.queueing.publishers.iter(), plan.queueing.subscribers.iter());
+        let of_clients = publishers.filter_map(|it| it.heartbeat).chain(subscribers.filter_map(|it| it.heartbeat));
+        // A silent peer is given up after about two periods.
+        let periods = of_brokers.into_iter().map(|setting| plan.cluster.config.duration(setting)).chain(of_clients);
+        periods.map(|period| period.plus(period)).chain([super::lock_interval(plan), LEASE]).collect()
+    }
+
+    fn failover_time(&self, plan: &Plan, _: &Selector) -> Duration {
+        super::lock_interval(plan)
+    }
+
+    /// The primary, and then its successor, the store or a client.
+    fn related_nodes(&self, plan: &Plan, stream: &mut Stream) -> Vec<Selector> {
+        let mut others = vec![Selector::Primary, Selector::Primary];
+        others.extend((self.chaos.max_down.get(STORE) != Some(&0)).then(|| group(STORE)));
+        others.extend(plan.clients().next().map(|_| stream.client(plan)));
+        vec![Selector::Primary, stream.pick(&others).clone(), stream.pick(&others).clone()]
     }
 }
 

@@ -1,9 +1,11 @@
 //! The parts of a scenario that only an ActiveMQ cluster has.
 
+pub(crate) mod apis;
 mod catalogue;
 pub(crate) mod chaos;
 mod clients;
 pub(crate) mod equivalents;
+mod events;
 pub(crate) mod faults;
 pub(crate) mod grammar;
 mod message_selector;
@@ -11,6 +13,7 @@ mod oracles;
 pub(crate) mod read;
 pub(crate) mod settings;
 mod subscriptions;
+pub(crate) mod swarm;
 mod template;
 pub(crate) mod warnings;
 pub(crate) mod write;

@@ -10,7 +10,7 @@ const fn oracle(number: &'static str, id: Id, meaning: &'static str) -> Oracle {
 pub(super) static ORACLES: &[Oracle] = &[
     oracle("Q0", Id::OnePrimary, "Only the broker that holds the store's lock writes to the store."),
     oracle("Q1", Id::OneHolder, "A queue gives a message to one consumer at a time, and never again after it has removed the message."),
-    oracle("Q5", Id::Liveness, "After healing, a primary serves every queue, it accepts the producers' messages, and consumers get deliveries."),
+    oracle("Q5", Id::Liveness, "After healing, a primary serves every queue, it accepts the producers' messages, and consumers get deliveries. Each recovery meets a deadline, also while a fault lasts."),
     oracle("", Id::LostWrite, "In each queue and subscription that it is sent to, an accepted message is acknowledged by a consumer, still there, in ActiveMQ.DLQ, or dropped by a rule that the scenario set."),
     oracle("", Id::Delivery, "A queue or subscription delivers only messages that were sent to it and that match the selector."),
     oracle("", Id::Duplicate, "A queue stores a message only as often as its producer sent it, and a persistent message of a jms producer only once."),

@@ -2,9 +2,11 @@
 
 pub(crate) mod bounds;
 mod clients;
+pub(crate) mod events;
 mod names;
 pub(crate) mod read;
 mod routing;
+pub(crate) mod swarm;
 mod topology;
 pub(crate) mod warnings;
 pub(crate) mod write;

@@ -1,5 +1,6 @@
 //! The selectors, functions, marks and faults that a scenario can use with RabbitMQ.
 
+use crate::events::{EMITTER_FORM, events_function};
 use crate::functions::function;
 use crate::selectors::form;
 use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
@@ -8,6 +9,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     settings: &[super::settings::BROKER],
     selectors: SELECTORS,
     functions: FUNCTIONS,
+    events: super::events::EVENTS,
     operator_actions: &[],
     refused_faults: &[
         (FaultType::NewAddress, "nodes and clients find a broker by its name: write `crash` or `shutdown`"),
@@ -57,6 +59,7 @@ static SELECTORS: &[SelectorForm] = &[
     form("leader", "leader(QUEUE)", "The broker that leads the queue, or that holds a classic queue."),
     form("follower", "follower(QUEUE)", "One random follower or mirror of the queue; all(follower(QUEUE)) selects every one."),
     form("metadata-leader", "metadata-leader", "The leader of the metadata store, which holds the definitions of queues, exchanges and bindings."),
+    EMITTER_FORM,
     form("any", "any(SELECTOR)", "One random node of SELECTOR."),
     form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
     form("other", "other(SELECTOR)", "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to."),
@@ -78,6 +81,7 @@ static FUNCTIONS: &[Function] = &[
     function("failed", Argument::QueueOrProducer, Unit::Count, "failed(shop) > 0", "Attempts to publish that ended without a confirm, for a producer or for the producers of a queue."),
     function("delivered", Argument::QueueOrConsumer, Unit::Count, "delivered(mailer) >= 100", "Deliveries that consumers received, for a queue or a consumer. A message that is delivered twice counts twice."),
     function("redelivered", Argument::QueueOrConsumer, Unit::Count, "redelivered(mail) == 0", "Deliveries with the flag `redelivered`, for a queue or a consumer."),
+    events_function("events(enqueue) >= 3"),
     function("done", Argument::Fault, Unit::Truth, "done(cut)", "1 when the fault has fired and is over: healed, resumed or restarted."),
     function("reached", Argument::Mark, Unit::Truth, "reached(dead-lettered)", "Whether the run has reached a mark. The mark's name alone is equivalent."),
 ];

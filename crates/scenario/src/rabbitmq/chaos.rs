@@ -1,6 +1,7 @@
 //! Draws the target, intensity and duration of each `[chaos]` fault in a RabbitMQ cluster.
 
 use crate::chaos::generator::{Generator, draw_kind, fault_stream, other, takes_machine_down};
+use crate::chaos::holds::UsedApi;
 use crate::random::Stream;
 use crate::{
     Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, Queue, QueueType, Selector, Trigger, Until,
@@ -76,6 +77,41 @@ impl Generator for FaultGenerator<'_> {
             7 if has_clients => (self.stream.client(plan), Selector::Majority(Box::new(brokers()))),
             _ => (self.machine(plan), Selector::Any(Box::new(other("brokers")))),
         }
+    }
+
+    fn used_apis(&self, plan: &Plan, _: &mut Stream) -> Vec<UsedApi> {
+        super::apis::used_apis(plan)
+    }
+
+    fn timeouts(&self, plan: &Plan) -> Vec<Duration> {
+        // Two checks in a row must find no frame.
+        let of_clients = super::heartbeats(plan).map(|heartbeat| heartbeat.plus(heartbeat));
+        of_clients.chain([super::election_time(plan), super::net_ticktime(plan)]).collect()
+    }
+
+    fn failover_time(&self, plan: &Plan, node: &Selector) -> Duration {
+        let has_raft = |name: &str| plan.queueing.queue(name).is_some_and(|it| it.queue_type == QueueType::Quorum);
+        match node {
+            Selector::QueueLeader(name) if !has_raft(name) => super::net_ticktime(plan),
+            _ => super::election_time(plan).min(super::net_ticktime(plan)),
+        }
+    }
+
+    /// A queue's leader, and then its successor, one of its followers, the leader of the metadata store or one of its consumers.
+    fn related_nodes(&self, plan: &Plan, stream: &mut Stream) -> Vec<Selector> {
+        if plan.queueing.queues.is_empty() {
+            return vec![stream.broker(plan), stream.broker(plan)];
+        }
+        let queue = stream.pick(&plan.queueing.queues);
+        let leader = Selector::QueueLeader(queue.name.clone());
+        let mut others = vec![stream.broker(plan)];
+        if queue.queue_type != QueueType::Classic {
+            others.extend([leader.clone(), Selector::QueueFollower(queue.name.clone())]);
+        }
+        others.extend((!plan.queueing.is_rabbitmq_3()).then_some(Selector::MetadataLeader));
+        let consumers = plan.consumers.iter().filter(|it| it.topics.contains(&queue.name));
+        others.extend(consumers.map(|it| crate::queue::events::any_of(&it.name)));
+        vec![leader, stream.pick(&others).clone(), stream.pick(&others).clone()]
     }
 }
 

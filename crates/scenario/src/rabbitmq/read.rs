@@ -3,18 +3,19 @@
 use super::{VERSIONS, arguments};
 
 use crate::document::Node;
-use crate::queue::read::{clients, cluster, topology};
+use crate::queue::read::{clients, cluster, draws_topology, topology};
 use crate::read::{Deployment, Reader};
 use crate::table::{Read, Table};
 use crate::{Problem, Queue, QueueType, Queueing};
 
 /// Reads `[cluster]`, the queues with their routes, and the services, in the order in which they refer to each other.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {
+    let default_brokers = draws_topology(root).then_some(3);
     let mut table = root.table("cluster", &mut reader.report).expect("the table names the system");
     let mut queueing = Queueing { version: version(reader, &mut table).to_owned(), ..Queueing::default() };
     let is_version_3 = queueing.is_rabbitmq_3();
     reader.names.has_metadata_leader = !is_version_3;
-    let cluster = cluster(reader, table);
+    let cluster = cluster(reader, table, default_brokers);
     queueing.exchanges = topology::exchanges(reader, root);
     queueing.queues = topology::queues(reader, root, &|reader, table, queue| {
         check_type(reader, table, queue, is_version_3);

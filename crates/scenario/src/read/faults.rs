@@ -90,6 +90,11 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     if let FaultKind::Hold { api, from, response, .. } = &kind {
         reader.report.check(api_span, check_hold(reader.names.system, api, from, *response));
     }
+    let (targets, other_side) = kind.selectors();
+    if matches!(trigger, Some(Trigger::At(_))) && other_side.into_iter().chain([targets]).any(|it| reader.names.uses_emitter(it)) {
+        let help = "write a condition such as when = \"events(KIND) >= 1\" instead of `at`";
+        reader.report.error(kind_span, Problem::with_help("`emitter` requires `when`: it is the node of an event", help));
+    }
     let is_stub = |name: &str| reader.names.stubs.contains(name);
     reader.report.check(kind_span, crate::program::faults::check(&kind, &reader.programs, &is_stub));
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
@@ -99,13 +104,21 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
 fn check_hold(system: System, api: &str, from: &Selector, response: bool) -> Result<(), Problem> {
     let mut from_broker = false;
     from.walk(&mut |part| from_broker |= part.names_brokers());
+    let is_internal = match system {
+        System::RabbitMq => crate::rabbitmq::methods::is_between_brokers(api),
+        System::ActiveMq => crate::activemq::apis::is_of_store(api),
+        System::Kafka => return Ok(()),
+    };
     match system {
-        System::RabbitMq | System::ActiveMq if from_broker => Err(Problem::with_help(
+        _ if is_internal && !from_broker => {
+            Err(Problem::with_help(format!("clients have no part in {api}"), "write brokers in `from`"))
+        }
+        _ if !is_internal && from_broker => Err(Problem::with_help(
             "`from` of a `hold` must be clients",
             "write the clients in `from` and the brokers in `to`; response = true selects the frames that brokers send",
         )),
         System::RabbitMq => crate::rabbitmq::methods::check_hold(api, response),
-        System::Kafka | System::ActiveMq => Ok(()),
+        _ => crate::activemq::apis::check_hold(api, response),
     }
 }
 

@@ -150,7 +150,9 @@ impl Net {
         }
         let mut matching_hold = None;
         for (fault, ActiveHold { rule, matched_frames }) in self.holds.borrow_mut().iter_mut() {
-            let is_same_api = rule.api == info.api && rule.response == info.response;
+            // Either of two RabbitMQ nodes may have opened their connection, so its frames have no fixed direction.
+            let is_same_side = rule.response == info.response || info.protocol == trace::Protocol::Distribution;
+            let is_same_api = rule.api == info.api && is_same_side;
             if is_same_api && rule.from.contains(&from) && rule.to.contains(&info.peer) {
                 *matched_frames += 1;
                 if *matched_frames == rule.nth {

@@ -13,7 +13,7 @@
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
 //! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks;
 //! a client that is connected to a broker outside the live core; a program without a subscription, while no message waits.
-//! Not checked: the time that recovery takes within settle; progress before settle.
+//! The time that each recovery takes is checked in `queue::recovery`.
 
 use sorted::{Map, Set};
 use state::{ClusterState, QueueState};

@@ -9,6 +9,7 @@ mod one_primary;
 mod out_of_order;
 mod prefetch;
 mod raft;
+mod raft_rules;
 mod redelivery;
 mod single_active_consumer;
 mod skipped;
@@ -17,6 +18,7 @@ mod unseen;
 
 use scenario::QueueOracleId as Id;
 
+pub(super) use self::single_active_consumer::is_enabled as has_single_active_consumer;
 use super::QueueContext;
 use super::judge::QueueOracle;
 use crate::Context;

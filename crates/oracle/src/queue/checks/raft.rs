@@ -4,7 +4,8 @@
 //! - `leader-lacks-entry`: leader completeness.
 //! - `different-entries`: state machine safety.
 //!
-//! The signature ends with `disk-lost` if a broker's disk was replaced, since Raft assumes stable storage.
+//! [`RaftRules`] checks the rules behind these properties. The signature ends with `disk-lost` if a broker's disk was replaced,
+//! since Raft assumes stable storage.
 //!
 //! Sources: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", figure 3.
 //! Legal: a candidate that wins an old term late, with a log that lacks the entries of newer terms; entries that a member
@@ -14,6 +15,7 @@
 use state::Table;
 use trace::{Event, EventId, EventKind, Name, QuorumRole};
 
+use super::raft_rules::RaftRules;
 use crate::finding::{Findings, ViolationDraft};
 use crate::queue::Visibility;
 use crate::queue::judge::QueueOracle;
@@ -38,6 +40,7 @@ pub(super) struct Raft {
     leaders: Table<(u64, u64), (Name, EventId)>,
     /// By group and index.
     entries: Table<(u64, u64), Applied>,
+    rules: RaftRules,
 }
 
 impl QueueOracle for Raft {
@@ -49,6 +52,7 @@ impl QueueOracle for Raft {
             findings.raise(ViolationDraft::at(event, None, kind, summary).with_evidence([evidence]));
         };
         let is_endless = ledger.context.visibility == Visibility::Brokers;
+        let violations = findings.stats.violations + findings.stats.allowed;
         match event.kind {
             EventKind::QueueDeleted { queue, .. } if is_endless => {
                 let deleted = ledger.state.queueing.queues.get(&queue).map(|it| it.index).filter(|group| *group != 0);
@@ -98,6 +102,13 @@ impl QueueOracle for Raft {
                 }
             }
             _ => {}
+        }
+        // An event that breaks a property breaks a rule too, and is reported once.
+        let problem = if is_endless { None } else { self.rules.observe(event, ledger) };
+        if let Some((kind, summary, evidence)) = problem
+            && violations == findings.stats.violations + findings.stats.allowed
+        {
+            raise(findings, kind, summary, evidence);
         }
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct SingleActiveConsumer {
     active: Map<(Name, Option<Name>), (u64, EventId)>,
 }
 
-pub(super) fn is_enabled(queue: &Queue) -> bool {
+pub(in crate::queue) fn is_enabled(queue: &Queue) -> bool {
     queue.arguments.get("x-single-active-consumer") == Some(&Value::Boolean(true))
 }
 

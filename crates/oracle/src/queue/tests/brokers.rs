@@ -52,9 +52,14 @@ fn another_consumer_becomes_active_only_when_the_first_is_gone_or_cut_off() {
 }
 
 impl TestRun {
-    fn lead(&mut self, node: &str, term: u64, (last_index, last_term): (u64, u64)) -> &mut TestRun {
-        let (name, role) = (self.queue, QuorumRole::Leader);
-        self.emit(node, K::RaftRoleChanged { name, group: 2, role, term, last_index, last_term })
+    fn enter(&mut self, node: &str, role: QuorumRole, term: u64, (last_index, last_term): (u64, u64)) -> &mut TestRun {
+        self.emit(node, K::RaftRoleChanged { name: self.queue, group: 2, role, term, last_index, last_term })
+    }
+
+    /// Elects the node with the vote of `broker-4`, whose log is empty.
+    fn lead(&mut self, node: &str, term: u64, log_end: (u64, u64)) -> &mut TestRun {
+        self.crash("broker-4").enter("broker-4", QuorumRole::Follower, term, (0, 0));
+        self.enter(node, QuorumRole::Leader, term, log_end)
     }
 
     fn apply(&mut self, node: &str, index: u64, term: u64, hash: u64) -> &mut TestRun {
@@ -76,13 +81,44 @@ fn each_of_rafts_safety_properties_is_checked() {
         .lead("broker-2", 3, (0, 0))
         .assert_fires("raft/leader-lacks-entry/disk-lost");
     led().apply("broker-2", 1, 2, 8).assert_fires("raft/different-entries");
-    led().lead("broker-2", 3, (1, 2)).apply("broker-2", 1, 2, 7).apply("broker-1", 1, 2, 7).assert_passes("raft");
+    let mut run = led();
+    run.lead("broker-2", 3, (1, 2)).apply("broker-2", 1, 2, 7);
+    run.crash("broker-1").apply("broker-1", 1, 2, 7).assert_passes("raft");
     led().lead("broker-3", 1, (0, 0)).assert_passes("raft");
+}
+
+#[test]
+fn a_member_that_breaks_a_rule_of_raft_is_reported_before_any_harm() {
+    use QuorumRole::{Candidate, Follower, Leader};
+    let led = || {
+        let mut run = TestRun::new();
+        run.lead("broker-1", 2, (0, 0)).apply("broker-1", 1, 2, 7);
+        run
+    };
+    led().crash("broker-1").enter("broker-1", Follower, 1, (1, 2)).assert_fires("raft/term-regressed");
+    led().enter("broker-1", Follower, 2, (1, 2)).lead("broker-1", 2, (1, 2)).assert_fires("raft/term-led-twice");
+    let elect = |role, log_end| {
+        let mut run = led();
+        run.enter("broker-3", role, 3, log_end).enter("broker-2", Leader, 3, (2, 2));
+        run
+    };
+    elect(Follower, (3, 2)).assert_fires("raft/no-majority");
+    elect(Candidate, (2, 2)).assert_fires("raft/no-majority");
+    led().apply("broker-2", 2, 2, 8).assert_fires("raft/uncommitted-entry");
+    led().apply("broker-1", 1, 2, 7).assert_fires("raft/applied-out-of-order");
+    let inherit = || {
+        let mut run = elect(Follower, (2, 2));
+        run.apply("broker-2", 2, 2, 8);
+        run
+    };
+    inherit().apply("broker-3", 2, 2, 8).assert_fires("raft/old-term-committed");
+    inherit().apply("broker-2", 3, 3, 0).apply("broker-3", 2, 2, 8).assert_passes("raft");
 }
 
 #[test]
 fn a_served_cluster_keeps_only_the_recent_entries_of_existing_queues() {
     let mut run = TestRun::new();
+    run.lead("broker-1", 1, (0, 0));
     (1..=20_000).for_each(|index| _ = run.apply("broker-1", index, 1, 7));
     run.apply("broker-2", 1, 1, 8).assert_fires("raft/different-entries");
     run.context = Context::for_queues(&run.plan, Visibility::Brokers);

@@ -6,6 +6,7 @@ mod clients;
 mod liveness;
 mod losses;
 mod programs;
+mod recovery;
 mod tally;
 
 use scenario::{Plan, Scenario};

@@ -17,9 +17,10 @@ use crate::{Cluster, Exchange, ExchangeType, Problem, Queueing};
 /// Reads `[cluster]`, the queues, the topics and the services. [`Plan::derive_routes`](crate::Plan::derive_routes)
 /// completes them.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {
+    let default_brokers = crate::queue::read::draws_topology(root).then_some(2);
     let table = root.table("cluster", &mut reader.report).expect("the table names the system");
     let span = setting_span(&table, "config", "brokerName");
-    let cluster = crate::queue::read::cluster(reader, table);
+    let cluster = crate::queue::read::cluster(reader, table, default_brokers);
     reader.report.check(span, check_broker_names(&cluster));
     let mut queueing = Queueing { version: VERSION.into(), ..Queueing::default() };
     queueing.queues = destinations(reader, root, "queue").into_iter().map(shared_queue).collect();

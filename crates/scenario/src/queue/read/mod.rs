@@ -13,10 +13,17 @@ use crate::settings::Scope;
 use crate::table::{Spanned, Table};
 use crate::{BrokerOverride, Cluster, Problem, limits};
 
+/// Whether `[chaos] swarm` draws the number of brokers.
+pub(crate) fn draws_topology(root: &mut Table<'_>) -> bool {
+    crate::read::effective::has_family(root.entry("chaos").map(|entry| &entry.item), super::swarm::TOPOLOGY)
+}
+
 /// Reads the keys of `[cluster]` that every queue broker has, and finishes the table.
-pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>) -> Cluster {
+///
+/// `default_brokers` applies if `[chaos] swarm` draws the topology, and the seed keeps the defaults.
+pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers: Option<u32>) -> Cluster {
     table.entry("system"); // already read by `read::cluster::system`
-    let brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(3);
+    let brokers = nodes(reader, &mut table, "brokers", default_brokers.is_none()).or(default_brokers).unwrap_or(3);
     reader.names.brokers = brokers;
     let mut cluster = Cluster {
         brokers,
