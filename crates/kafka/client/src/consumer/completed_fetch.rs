@@ -34,6 +34,8 @@ pub(crate) enum FetchStep<T> {
 pub(crate) struct CompletedFetch {
     /// The response's `FrameDelivered` event.
     pub(crate) cause: EventId,
+    /// Whether a limit of the fetch size may have left records at the broker.
+    pub(crate) is_near_size_limit: bool,
     batches: Batches,
     records: Option<(Records, i32)>,
     /// Records below this offset are skipped: the first batch may begin before it.
@@ -60,6 +62,7 @@ impl CompletedFetch {
         let batches = batches(bytes);
         CompletedFetch {
             cause,
+            is_near_size_limit: false,
             batches,
             records: None,
             fetch_offset,

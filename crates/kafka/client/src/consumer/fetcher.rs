@@ -1,6 +1,7 @@
 //! The consumer's background task: looks up and validates positions, and prefetches records.
 
 use std::rc::Rc;
+use std::time::Duration;
 
 use host::Time;
 use sorted::{Map, Set};
@@ -25,6 +26,11 @@ use crate::race::race;
 /// The connection failures tolerated before the flaw `reset-on-transient-error` triggers. librdkafka before 1.8.0
 /// retried twice.
 const RESET_FLAW_RETRIES: u32 = 2;
+
+/// The default of `batch.size`. Fetched data that leaves less room than this may have been cut by a size limit.
+const BATCH_SIZE: usize = 16_384;
+/// The interval at which a postponed Fetch request is considered again. Not every loss of fetched data wakes the fetcher.
+const POSTPONED_FETCH_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A finished request, with the queries that it carried.
 pub(super) struct Completion {
@@ -97,8 +103,12 @@ impl Shared {
         let mut wake_at = Time::NEVER;
         let mut has_unknown_leader = false;
         let mut requests: Map<(i32, RequestKind), Vec<PartitionQuery>> = Map::new();
+        let mut backlogged_brokers = Set::new();
         for state in self.partitions.borrow_mut().values_mut() {
             self.emit_fetch_stopped(self.last_cause.get(), state);
+            if self.has_backlog(state) {
+                backlogged_brokers.extend(state.read_replica(now).or(state.leader()));
+            }
             if state.is_ahead_of_metadata() && state.not_before() <= now {
                 let (backoff, random) = (self.network.config().retry_policy(), self.network.random());
                 state.back_off(now, |failures| backoff.delay(failures, random));
@@ -128,6 +138,10 @@ impl Shared {
                     wake_at = wake_at.min(self.abandon_read_replica(broker, &queries));
                 }
                 wake_at = wake_at.min(retry_at);
+            } else if kind == RequestKind::Records && backlogged_brokers.contains(&broker) {
+                // A request for only the broker's idle partitions would block the connection for `fetch.max.wait.ms`.
+                // Java's consumer also waits until the application has taken the buffered records (KAFKA-17182).
+                wake_at = wake_at.min(now + POSTPONED_FETCH_INTERVAL);
             } else if kind != RequestKind::Records || self.fetches_in_flight.borrow_mut().insert(broker) {
                 self.send(broker, kind, queries);
             }
@@ -138,6 +152,13 @@ impl Shared {
             self.network.request_refresh_once(self.last_cause.get());
         }
         wake_at
+    }
+
+    /// Whether the partition has records for the next polls, and its broker probably has more.
+    fn has_backlog(&self, state: &PartitionState) -> bool {
+        state.completed.as_ref().is_some_and(|completed| completed.is_near_size_limit)
+            && state.is_fetchable()
+            && !self.split_partitions.borrow().contains(&state.partition)
     }
 
     /// The flaw `reset-on-transient-error`.
@@ -430,7 +451,10 @@ impl Shared {
         };
         let has_misfilter_flaw =
             self.config.flaws.aborted_list_misfilter && self.config.isolation == Isolation::ReadCommitted;
-        let completed = CompletedFetch::new(cause, bytes, offset, self.config.check_crcs, aborted);
+        let size_limit = self.config.max_partition_fetch_bytes.min(self.config.fetch_max_bytes);
+        let is_near_size_limit = bytes.len() + BATCH_SIZE > usize::try_from(size_limit).unwrap_or(0);
+        let mut completed = CompletedFetch::new(cause, bytes, offset, self.config.check_crcs, aborted);
+        completed.is_near_size_limit = is_near_size_limit;
         state.set_completed_fetch(completed.with_misfilter_flaw(has_misfilter_flaw));
         self.ready_partitions.borrow_mut().push_back(query.partition);
     }

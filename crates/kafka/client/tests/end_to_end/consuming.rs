@@ -75,6 +75,26 @@ fn produced_records_are_polled_with_their_origin() {
 }
 
 #[test]
+fn small_fetches_of_a_backlog_do_not_wait_for_an_idle_partition_of_the_same_broker() {
+    simulate(2, |world, _| async move {
+        on_client(&world, |host| async move {
+            produce(&host, 0, 20).await;
+            let config = client::ConsumerConfig {
+                auto_offset_reset: OffsetReset::Earliest,
+                max_partition_fetch_bytes: 1,
+                ..client::ConsumerConfig::default()
+            };
+            let consumer = client::Consumer::new(host.clone(), bootstrap(), config);
+            consumer.assign(&[Name::new("t")]);
+            let start = host.now();
+            poll(&consumer, 20).await;
+            assert!(host.now().since(start) < SECOND, "{:?}", host.now().since(start));
+        })
+        .await;
+    });
+}
+
+#[test]
 fn latest_starts_at_the_end() {
     run_consumer_test(|host, _| async move {
         produce(&host, 0, 2).await;

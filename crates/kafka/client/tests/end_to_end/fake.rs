@@ -290,7 +290,13 @@ impl FakeCluster {
                 let batches_to_return = log.batches.iter().filter(|batch| {
                     error.is_none() && BatchHeader::parse(batch).unwrap().last_offset() >= requested.fetch_offset
                 });
-                let records: Vec<u8> = batches_to_return.flat_map(|batch| batch.to_vec()).collect();
+                let mut records: Vec<u8> = Vec::new();
+                for batch in batches_to_return {
+                    if !records.is_empty() && records.len() + batch.len() > requested.partition_max_bytes as usize {
+                        break;
+                    }
+                    records.extend_from_slice(batch);
+                }
                 is_final |= !error.is_none() || !records.is_empty();
                 PartitionData::default()
                     .with_partition_index(requested.partition)
