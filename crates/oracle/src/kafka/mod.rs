@@ -10,6 +10,7 @@ pub(crate) mod fold;
 pub(crate) mod group_tally;
 pub(crate) mod history;
 pub(crate) mod invariant;
+pub(crate) mod late_end_txn;
 mod lineage;
 mod moves;
 pub(crate) mod programs;

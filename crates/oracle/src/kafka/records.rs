@@ -6,6 +6,7 @@ use crate::kafka::accounting::Disposition;
 use crate::kafka::failures::Failures;
 use crate::kafka::final_read::ReadStats;
 use crate::kafka::fold::{TransactionStatus, World};
+use crate::kafka::late_end_txn::LateEndTxns;
 use crate::kafka::lineage::Lineage;
 use crate::kafka::moves::{MoveReason, ReaderHistory, Skip};
 use crate::kafka::programs::ProgramReads;
@@ -139,6 +140,8 @@ pub(crate) struct Position {
     pub event: EventId,
     /// The reason for the last move without delivery.
     pub moved: MoveReason,
+    /// The time of the last poll since that move of a record that was new to the reader, in nanoseconds.
+    pub advanced_at: Option<u64>,
 }
 
 /// A group's last committed offset for a partition.
@@ -196,6 +199,7 @@ pub(crate) struct Records {
     /// One entry for each client of the scenario.
     guarantees: Table<Name, Guarantees>,
     pub lineage: Lineage,
+    pub late_end_txns: LateEndTxns,
     pub failures: Failures,
     pub programs: ProgramReads,
     pub shares: ShareLedger,
@@ -398,7 +402,7 @@ impl Records {
         let (_, offset, _) = range.records().next().expect("a range has at least one record");
         let (consumer, last) = (range.first().node, range.last_id());
         let reader = self.consumer(consumer).0;
-        let initial_position = Position { next: 0, event: last, moved: MoveReason::default() };
+        let initial_position = Position { next: 0, event: last, moved: MoveReason::default(), advanced_at: None };
         let position = self.positions.slot((consumer, partition), || initial_position);
         (position.next, position.event) = (range.end(offset), last);
         // Polls in the verify phase say nothing about the services.
@@ -411,6 +415,9 @@ impl Records {
             record.polled = true;
             if record.outcome != Outcome::Unsent {
                 record.redelivered |= is_redelivery;
+                if !is_redelivery {
+                    position.advanced_at = Some(range.first().at);
+                }
                 deliver(Delivery { sent_at: record.sent_at, is_redelivery });
             }
         }
@@ -419,6 +426,7 @@ impl Records {
     /// Applies an event that has no dedicated handler.
     pub fn observe(&mut self, event: &Event) {
         self.shares.observe(event);
+        self.late_end_txns.observe(event);
         if !self.is_verifying() {
             self.failures.observe(event, self.group_of(event.node).unwrap_or(event.node));
         }
@@ -432,7 +440,8 @@ impl Records {
                 let is_group = self.groups.contains_key(&event.node);
                 let moved =
                     self.reader_history.classify(reason.as_str(), (reader, name, is_group), partition, event.id);
-                self.positions.insert((event.node, partition), Position { next: *to, event: event.id, moved });
+                let position = Position { next: *to, event: event.id, moved, advanced_at: None };
+                self.positions.insert((event.node, partition), position);
                 // Resuming at the committed offset is not a skip: the group has read everything below it.
                 if *to > *from && moved != MoveReason::Committed {
                     let log_start = self.log_starts.get(&partition).copied().unwrap_or(0);

@@ -2,17 +2,19 @@
 //! output record, and that uncommitted input records have none.
 //!
 //! Sources: KIP-98, KIP-129, KIP-447; KAFKA-8587 (a previous owner commits after the next one has started).
+//! Kafka still has `late-end-txn` with transactions version 1 (KAFKA-17754).
 //! Legal: several outputs if the processor is not transactional (at least once); offsets that its start or a reset
 //! skipped; no output for a record that the processor gave up on.
 //! Not checked: the content of the output; topics that cannot be read to the end; commits during the final read.
 
-use sorted::Map;
+use sorted::{Map, Set};
 use trace::{Name, Partition};
 
 use crate::ClientSpec;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
 use crate::kafka::fold::TransactionStatus;
+use crate::kafka::late_end_txn;
 use crate::kafka::lineage::RecordId;
 use crate::kafka::records::Outcome;
 use crate::sparse::Table;
@@ -124,7 +126,8 @@ fn check(
     outputs: &Table<RecordId, Outputs>,
     findings: &mut Findings,
 ) {
-    let mut violations: Map<&str, (u64, RecordId, Input, u32)> = Map::new();
+    let late_ended = late_ended_inputs(ctx, group);
+    let mut violations: Map<(&str, bool), (u64, RecordId, Input, u32)> = Map::new();
     for (id, input) in count_inputs(ctx, read, (group, spec)) {
         findings.count_check();
         let (committed_copies, max_outputs) = (input.committed_copies, input.committed_copies + input.late_copies);
@@ -135,7 +138,7 @@ fn check(
             (0, 1..) => "offset-not-committed",
             _ => "twice",
         };
-        violations.entry(kind).or_insert((0, id, input, outputs.all)).0 += 1;
+        violations.entry((kind, late_ended.contains(&id))).or_insert((0, id, input, outputs.all)).0 += 1;
     }
     for (kind, (times, id, input, count)) in violations {
         let draft = draft_violation(ctx, read.partition, (group, spec), kind, (times, id, input, count));
@@ -143,11 +146,22 @@ fn check(
     }
 }
 
+/// The input records that the group processed in a transaction that a late EndTxn affected.
+fn late_ended_inputs(ctx: &FinalContext, group: Name) -> Set<RecordId> {
+    let (records, late) = (ctx.records, &ctx.records.late_end_txns);
+    let members = late.producers().filter(|producer| records.group_of(*producer) == Some(group));
+    let outputs = members.filter_map(|member| Some((member, records.senders.get(&member)?))).flat_map(|(member, it)| {
+        let affected = it.records.iter().filter(move |(_, record)| late.affects(member, record.sent));
+        affected.map(move |(sequence, _)| (member, sequence))
+    });
+    outputs.filter_map(|output| records.lineage.parent(output)).collect()
+}
+
 fn draft_violation(
     ctx: &FinalContext,
     partition: Partition,
     (group, spec): (Name, &ClientSpec),
-    kind: &str,
+    (kind, is_late_ended): (&str, bool),
     (times, (producer, sequence), input, count): (u64, RecordId, Input, u32),
 ) -> ViolationDraft {
     let topic = spec.output.map_or("its topic", |topic| topic.as_str());
@@ -166,6 +180,8 @@ fn draft_violation(
             "{partition}: what group {group} made of {record_text} counts in {topic}, and the offset is not committed"
         ),
     };
+    let (kind, summary) =
+        if is_late_ended { (late_end_txn::SIGNATURE, summary + late_end_txn::EXPLANATION) } else { (kind, summary) };
     let record = ctx.records.record(producer, sequence);
     let evidence = record.into_iter().flat_map(|record| [record.sent, record.resolved]);
     ViolationDraft::at_end(ctx.end, Some(partition), kind, summary).with_evidence(evidence).with_count(times)
@@ -173,7 +189,7 @@ fn draft_violation(
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::kafka::testing::{CONSUMER, TestRun};
 
     #[test]
     fn committed_input_without_an_output_is_lost() {
@@ -190,6 +206,16 @@ mod tests {
             .commit_offset("a", 1, 1)
             .assert_violations(&["twice"]);
         TestRun::with_processor(false).write_output(0, 0).write_output(0, 1).commit_offset("a", 1, 1).assert_passes();
+    }
+
+    #[test]
+    fn second_output_after_a_late_end_txn_has_its_own_signature() {
+        let mut run = TestRun::with_processor(true);
+        run.add_to_transaction(&[]).initialize_producer(CONSUMER).begin_transaction_as(CONSUMER);
+        let request = run.send_end_txn(CONSUMER);
+        run.begin_transaction_as(CONSUMER).write_output(0, 0).deliver_end_txn(request);
+        run.begin_transaction_as(CONSUMER).write_output(0, 1).commit_offset("a", 1, 1);
+        run.assert_violations(&["late-end-txn"]);
     }
 
     #[test]

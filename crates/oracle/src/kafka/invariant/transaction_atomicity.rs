@@ -6,7 +6,9 @@
 //!
 //! Sources: KIP-98, KIP-890; KAFKA-17754 (a delayed EndTxn decides the next transaction), KAFKA-10080 (a completion
 //! written twice).
-//! Legal: a repeated marker that ends nothing; appends by a deposed leader; records that are no longer in the log.
+//! Kafka still has `torn/late-end-txn` with transactions version 1.
+//! Legal: a repeated marker that ends nothing; appends by a deposed leader; records that are no longer in the log; a
+//! marker that is still on its way when the run ends, since EndTxn is answered before the markers are written.
 //! Not checked: the records of a program that has several transactions open at once, or that got no result.
 
 use sorted::Set;
@@ -15,9 +17,13 @@ use trace::{EventId, EventKind, Name, Partition, TransactionState};
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::kafka::fold::TransactionStatus;
+use crate::kafka::late_end_txn;
 use crate::kafka::records::{Outcome, Record};
 use crate::sparse::Table;
 use crate::traffic::Traffic;
+
+/// The time that the markers may take after the response to EndTxn, in nanoseconds.
+const MARKER_DELAY: u64 = 1_000_000_000;
 
 /// A finished transaction as its producer saw it.
 struct ProducerTransaction {
@@ -90,10 +96,12 @@ impl Oracle for TransactionAtomicity {
                 continue;
             };
             let expected_status = if committed { TransactionStatus::Committed } else { TransactionStatus::Aborted };
+            let may_be_open = ctx.end.now.saturating_sub(transaction.at) < MARKER_DELAY;
             let mut mismatched = (transaction.records.0..transaction.records.1).filter_map(|sequence| {
                 let (partition, offset) = *stored.get(&(transaction.producer, sequence))?;
                 let status = ctx.world.transaction_status(partition, offset)?;
-                (status != expected_status).then_some((sequence, partition, offset))
+                let is_pending = may_be_open && status == TransactionStatus::Open;
+                (status != expected_status && !is_pending).then_some((sequence, partition, offset))
             });
             let Some((first, partition, offset)) = mismatched.next() else { continue };
             let count = mismatched.count() as u64 + 1;
@@ -105,11 +113,7 @@ impl Oracle for TransactionAtomicity {
                 transaction.records.0,
                 transaction.records.1 - 1,
             );
-            let draft = ViolationDraft::at_end(ctx.end, Some(partition), format!("torn/{outcome_text}"), summary);
-            let record = ctx.records.record(transaction.producer, first);
-            let evidence = record.into_iter().flat_map(|record| [record.sent, record.resolved]);
-            findings
-                .raise(draft.caused_by(transaction.event, transaction.at).with_evidence(evidence).with_count(count));
+            findings.raise(draft_torn(ctx, transaction, (partition, first), outcome_text, summary).with_count(count));
         }
     }
 }
@@ -153,14 +157,30 @@ fn check_without_result(
     let count = committed.count() as u64 + 1;
     let summary = format!(
         "{partition}: half a transaction of {} is committed: {count} of its records {} to {}, the first one record {first} at offset \
-         {offset}, and not record {missing}",
+         {offset}, although record {missing} was never acknowledged",
         transaction.producer,
         transaction.records.0,
         transaction.records.1 - 1,
     );
-    let draft = ViolationDraft::at_end(ctx.end, Some(partition), "torn/half", summary);
-    let evidence = record_of(missing).into_iter().flat_map(|record| [record.sent, record.resolved]);
-    findings.raise(draft.caused_by(transaction.event, transaction.at).with_evidence(evidence).with_count(count));
+    findings.raise(draft_torn(ctx, transaction, (partition, missing), "half", summary).with_count(count));
+}
+
+/// The violation `torn/KIND`, with the record `sequence` as its evidence.
+fn draft_torn(
+    ctx: &FinalContext,
+    transaction: &ProducerTransaction,
+    (partition, sequence): (Partition, u64),
+    kind: &str,
+    summary: String,
+) -> ViolationDraft {
+    let record = ctx.records.record(transaction.producer, sequence);
+    let is_late = record.is_some_and(|record| ctx.records.late_end_txns.affects(transaction.producer, record.sent));
+    let (kind, summary) =
+        if is_late { (late_end_txn::SIGNATURE, summary + late_end_txn::EXPLANATION) } else { (kind, summary) };
+    let evidence = record.into_iter().flat_map(|record| [record.sent, record.resolved]);
+    ViolationDraft::at_end(ctx.end, Some(partition), format!("torn/{kind}"), summary)
+        .caused_by(transaction.event, transaction.at)
+        .with_evidence(evidence)
 }
 
 /// The partition and offset of records, by producer and sequence number.
@@ -250,6 +270,42 @@ mod tests {
             .read(&[(0, 0)])
             .assert_passes();
         new_run().prepare_transaction(true).write_marker(true).exit_client(PRODUCER).read(&[(0, 0)]).assert_passes();
+    }
+
+    #[test]
+    fn marker_may_be_missing_only_just_after_the_producers_result() {
+        let ended_before = |seconds| {
+            let mut run = new_run();
+            run.prepare_transaction(true).end_transaction(true).wait(seconds).verify().read(&[(0, 0)]);
+            run
+        };
+        ended_before(0).assert_passes();
+        ended_before(2).assert_violations(&["torn/committed"]);
+    }
+
+    #[test]
+    fn transaction_torn_by_a_late_end_txn_of_the_same_epoch_has_its_own_signature() {
+        let torn_after = |between: fn(&mut TestRun) -> &mut TestRun| {
+            let mut run = TestRun::with_transactions("transaction-atomicity");
+            let request = run.initialize_producer(PRODUCER).begin_transaction().send_end_txn(PRODUCER);
+            between(run.add_to_transaction(&[0]).end_transaction(true).begin_transaction()).deliver_end_txn(request);
+            run.add_to_transaction(&[0]).sent(0).produce_in_transaction(1, 1).replicate_all().acked(0, 0);
+            run.prepare_transaction(true).write_marker(true).end_transaction(false).read(&[(0, 0)]);
+            run
+        };
+        torn_after(|run| run).assert_violations(&["torn/late-end-txn"]);
+        // The coordinator must refuse a request of an earlier epoch.
+        torn_after(|run| run.initialize_producer(PRODUCER).begin_transaction()).assert_violations(&["torn/aborted"]);
+    }
+
+    #[test]
+    fn late_end_txn_does_not_explain_a_later_transaction() {
+        let mut run = TestRun::with_transactions("transaction-atomicity");
+        let request = run.initialize_producer(PRODUCER).begin_transaction().send_end_txn(PRODUCER);
+        run.add_to_transaction(&[0]).begin_transaction().deliver_end_txn(request).begin_transaction();
+        run.sent(0).produce_in_transaction(1, 1).replicate_all().acked(0, 0);
+        run.prepare_transaction(true).write_marker(true).end_transaction(false).read(&[(0, 0)]);
+        run.assert_violations(&["torn/aborted"]);
     }
 
     #[test]

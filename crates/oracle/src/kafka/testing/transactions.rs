@@ -1,6 +1,6 @@
 //! Test steps for transactions and processors.
 
-use trace::{EventKind, Name, Partition, Text, TransactionState};
+use trace::{EventId, EventKind, FrameInfo, Name, Partition, Protocol, Text, TransactionState};
 
 use super::{CONSUMER, PRODUCER, TestRun, email};
 use crate::{FreshRead, TopicSpec};
@@ -10,6 +10,11 @@ const PRODUCER_ID: i64 = 9;
 
 fn invoices() -> Partition {
     Partition::new("invoices", 0)
+}
+
+fn end_txn_frame(peer: Name) -> FrameInfo {
+    let (api, protocol) = (Name::new("EndTxn"), Protocol::Kafka);
+    FrameInfo { connection: 1, peer, api, correlation: 1, bytes: 46, protocol, response: false }
 }
 
 impl TestRun {
@@ -83,6 +88,22 @@ impl TestRun {
     /// Another node begins a transaction with the producer's `transactional.id`.
     pub fn begin_transaction_as(&mut self, node: &str) -> &mut TestRun {
         self.emit(node, EventKind::TransactionBegan { id: Name::new(PRODUCER) })
+    }
+
+    /// The producer on `node` begins a producer epoch.
+    pub fn initialize_producer(&mut self, node: &str) -> &mut TestRun {
+        self.emit(node, EventKind::ProducerInitialized { producer_id: PRODUCER_ID, producer_epoch: 0 })
+    }
+
+    /// `node` sends an EndTxn request to broker 1. Returns the node and the event.
+    pub fn send_end_txn(&mut self, node: &str) -> (Name, EventId) {
+        self.emit(node, EventKind::FrameSent(end_txn_frame(Name::new("broker-1"))));
+        (Name::new(node), self.events.last().expect("the request was just emitted").id)
+    }
+
+    /// Broker 1 receives a request of [`TestRun::send_end_txn`].
+    pub fn deliver_end_txn(&mut self, (node, sent): (Name, EventId)) -> &mut TestRun {
+        self.emit_caused_by("broker-1", sent, EventKind::FrameDelivered(end_txn_frame(node)))
     }
 
     /// The producer receives the transaction's result.

@@ -174,6 +174,7 @@ fn send_numbered_for_a_deleted_topic_may_stay_pending() {
         .become_follower(1)
         .sent(0)
         .settle()
+        .wait(5)
         .verify()
         .assert_violations(&["unresolved-sends"]);
     // The producer's later records for the partition are blocked too.
@@ -182,7 +183,8 @@ fn send_numbered_for_a_deleted_topic_may_stay_pending() {
 
 #[test]
 fn send_without_an_outcome_is_reported_unless_its_producer_died() {
-    new_run().sent(0).settle().verify().assert_violations(&["unresolved-sends"]);
+    new_run().sent(0).settle().wait(5).verify().assert_violations(&["unresolved-sends"]);
+    new_run().sent(0).settle().verify().assert_violations(&["unresolved-sends/still-sending"]);
     new_run().sent(0).kill_client("order-service-0").settle().verify().assert_passes();
     new_run().sent(0).outcome_unknown(0).settle().verify().assert_passes();
 }
@@ -191,7 +193,7 @@ fn send_without_an_outcome_is_reported_unless_its_producer_died() {
 fn summary_distinguishes_a_recent_pending_send_from_a_stuck_one() {
     let summary_after = |seconds| {
         let findings = new_run().sent(0).settle().wait(seconds).verify().findings();
-        let open = findings.into_iter().find(|finding| finding.signature == "liveness/unresolved-sends");
+        let open = findings.into_iter().find(|finding| finding.signature.starts_with("liveness/unresolved-sends"));
         open.expect("a send without an outcome").summary
     };
     assert!(summary_after(0).contains("still at work"), "{}", summary_after(0));
@@ -202,6 +204,19 @@ fn summary_distinguishes_a_recent_pending_send_from_a_stuck_one() {
 fn consumer_lag_at_verify_is_reported() {
     new_run().commit(2).settle().polled(0, 0).verify().assert_violations(&["lag"]);
     new_run().commit(2).settle().polled(0, 0).polled(1, 1).verify().assert_passes();
+}
+
+#[test]
+fn lag_of_a_reader_that_still_gets_new_records_has_its_own_signature() {
+    let lagging = || {
+        let mut run = new_run();
+        run.sent(0).sent(1).commit(2).acked(0, 0).acked(1, 1).settle().polled(0, 0);
+        run
+    };
+    lagging().verify().assert_violations(&["lag/still-reading"]);
+    lagging().wait(3).verify().assert_violations(&["lag"]);
+    // A reader that polls the same record again and again is stuck.
+    lagging().wait(3).polled(0, 0).verify().assert_violations(&["lag"]);
 }
 
 #[test]
