@@ -9,6 +9,9 @@ use super::{Kind, Recovery, RecoverySpec};
 /// The largest number of voters among which a connected majority is searched.
 const MAX_VOTERS: usize = 9;
 
+/// The number of elections without a cause that show an unstable quorum. A single one may follow from a late response.
+const NEEDLESS_ELECTIONS: usize = 3;
+
 /// A broker's relation to a working controller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Standing {
@@ -52,6 +55,8 @@ struct Member {
 pub(super) struct Control {
     controller: Option<Controller>,
     controller_epoch: i32,
+    /// The times of the last elections, oldest first.
+    elections: [u64; NEEDLESS_ELECTIONS],
     members: Map<Name, Member>,
 }
 
@@ -63,6 +68,8 @@ impl Control {
             EventKind::ControllerElected { epoch } if epoch >= self.controller_epoch => {
                 self.controller = Some(Controller { node, event: event.id, at: event.at });
                 self.controller_epoch = epoch;
+                self.elections[0] = event.at;
+                self.elections.rotate_left(1);
             }
             EventKind::ControllerResigned { .. } if is_controller => self.controller = None,
             EventKind::NodeStopped { .. } => {
@@ -96,9 +103,14 @@ impl Control {
 
     /// The view of KRaft's active controller, if one works. Adds the recoveries that are pending.
     pub fn check_kraft(&self, health: &Health, spec: &RecoverySpec, out: &mut Vec<Recovery>) -> Option<ControlView> {
+        let unchanged = voters_certain_since(health, spec);
+        // Pre-votes keep a leader that a majority follows in office (KIP-996).
+        if let Some(since) = unchanged.filter(|since| self.elections[0] > since + spec.election_ns) {
+            out.push(self.election(Kind::UnstableController, since, spec).taking(0));
+        }
         let working = self.controller.and_then(|it| Some((it, it.at.max(quorum_since(it.node, health, spec)?))));
         let Some((controller, since)) = working else {
-            if let Some(since) = voters_certain_since(health, spec).filter(|_| find_majority(health, spec).is_some()) {
+            if let Some(since) = unchanged.filter(|_| find_majority(health, spec).is_some()) {
                 out.push(self.election(Kind::NoController, since, spec));
             }
             return None;

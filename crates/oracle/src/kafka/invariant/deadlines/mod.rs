@@ -42,6 +42,7 @@ const CHECK_INTERVAL: u64 = 1_000_000_000;
 enum Kind {
     NoQuorum,
     NoController,
+    UnstableController,
     StaleMetadata,
     NoLeader,
     DeadLeader,
@@ -66,6 +67,7 @@ impl Kind {
         match self {
             Kind::NoQuorum => ("no-quorum", "a connected majority of the ensemble does not follow one leader"),
             Kind::NoController => ("no-controller", "no controller works, although a majority is connected"),
+            Kind::UnstableController => ("unstable-controller", "controllers are elected again and again, although no voter or link changes"),
             Kind::StaleMetadata => ("stale-metadata", "{} reaches the controller and gets no new metadata"),
             Kind::NoLeader => ("no-leader", "no leader is elected, although an eligible replica works"),
             Kind::DeadLeader => ("dead-leader", "{} is down or cut off and still the leader, although another replica can lead"),

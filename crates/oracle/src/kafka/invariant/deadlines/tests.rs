@@ -33,6 +33,18 @@ fn election_is_not_judged_without_a_majority_or_with_a_degraded_voter() {
 }
 
 #[test]
+fn controller_must_stay_in_office_while_no_voter_changes() {
+    let elected_twice = || {
+        let mut run = kraft();
+        run.activate_controller(2, 3).elapse(3).activate_controller(1, 4).elapse(3);
+        run
+    };
+    elected_twice().assert_never_overdue();
+    elected_twice().activate_controller(2, 5).assert_overdue_after(6, "unstable-controller");
+    elected_twice().stop_node("controller-1").activate_controller(2, 5).assert_never_overdue();
+}
+
+#[test]
 fn deadline_restarts_when_a_fault_ends() {
     let mut run = kraft();
     run.stop_node("controller-1").elapse(20).fault("slow-link", "controller-2 <-> controller-3").heal();
