@@ -34,7 +34,8 @@ pub(super) fn draw(plan: &Plan, draw: &mut Draw<'_>) {
         let slots = draw.stream.below(4);
         draw.choice().set(cluster("max.incremental.fetch.session.cache.slots"), slots);
     }
-    for (_, settings) in readers(plan) {
+    // A processor commits after each poll, and cannot keep up with small fetches.
+    for (_, settings) in readers(plan).filter(|(it, _)| it.output.is_none()) {
         if draw.stream.one_in(3) {
             draw.number(settings.path("fetch.max.bytes"), 1_024, 65_536);
         }

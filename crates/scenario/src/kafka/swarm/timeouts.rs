@@ -28,7 +28,7 @@ pub(super) fn draw_cluster(plan: &Plan, draw: &mut Draw<'_>) {
     }
     draw.duration(cluster("replica.lag.time.max.ms"), 2_000, 15_000);
     for setting in ["replica.socket.timeout.ms", "controller.socket.timeout.ms", "request.timeout.ms"] {
-        draw.duration(cluster(setting), 3_000, 12_000);
+        draw.duration(cluster(setting), 2_000, 8_000);
     }
     draw.duration(cluster("replica.fetch.backoff.ms"), 100, 1_000);
     draw.number(cluster("leader.imbalance.check.interval.seconds"), 3, 100);
