@@ -16,6 +16,7 @@ mod condition;
 mod config;
 mod diagnostic;
 mod document;
+mod events;
 mod explain;
 mod failures;
 mod fault;
@@ -59,19 +60,21 @@ pub use activemq::{
 };
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
+pub use chaos::Continuation;
 pub use comparison::{Comparison, Metrics, Operator, Target};
 #[allow(deprecated)]
 pub use compat::Keepers;
 pub use condition::Condition;
 pub use config::{Config, Value};
 pub use diagnostic::{Diagnostic, ScenarioError};
+pub use events::EventForm;
 pub use explain::{explain, explain_index, explain_nearest};
 pub use failures::{FailurePolicy, Reaction, RetryStage};
 pub use fault::{
     Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
     fault_form,
 };
-pub use flaws::FlawInfo as Flaw;
+pub use flaws::{FlawInfo as Flaw, consulted as consulted_flaws};
 pub use functions::{Argument, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};

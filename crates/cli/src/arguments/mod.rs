@@ -3,6 +3,7 @@
 mod assess;
 mod help;
 mod real;
+mod search_kind;
 mod values;
 
 use std::ops::Range;
@@ -14,6 +15,7 @@ use clap::{Args, Parser, Subcommand};
 pub use self::assess::{Assess, FailOn};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
+pub use search_kind::SearchKind;
 use values::{duration, seed, seeds, shard, time};
 
 use crate::settings_file::SettingsFile;
@@ -132,6 +134,9 @@ pub struct Run {
     /// Use another task order with the same faults.
     #[arg(long, value_parser = seed, value_name = "N")]
     pub schedule_seed: Option<u64>,
+    /// Change the seed's faults as a guided sweep did; the sweep prints the value.
+    #[arg(long = "continue", value_name = "SEED@TIME", value_delimiter = ',')]
+    pub continuations: Vec<scenario::Continuation>,
     #[command(flatten)]
     pub changes: Changes,
     /// Also print latency percentiles, each oracle's checks and the fingerprint.
@@ -170,15 +175,21 @@ pub struct Sweep {
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
     /// The seeds: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it.
-    #[arg(long, value_name = "SEEDS", value_parser = seeds)]
-    pub seeds: Range<u64>,
+    #[arg(long, value_name = "SEEDS", value_parser = seeds, required_unless_present = "guided")]
+    pub seeds: Option<Range<u64>>,
+    /// Spend half of the runs on further faults at rare states; needs --seeds or --budget.
+    #[arg(long)]
+    pub guided: bool,
+    /// The folder from which a guided sweep continues, and to which it adds the plans that it keeps.
+    #[arg(long, value_name = "DIR", requires = "guided")]
+    pub corpus: Option<PathBuf>,
     #[command(flatten)]
     pub variants: Variants,
     /// The number of worker processes; default: one per core.
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
     /// Run only part I of N, I from 0.
-    #[arg(long, value_name = "I/N", value_parser = shard)]
+    #[arg(long, value_name = "I/N", value_parser = shard, requires = "seeds")]
     pub shard: Option<(usize, usize)>,
     /// Start no further run after this time, such as 10m.
     #[arg(long, value_name = "TIME", value_parser = duration)]
@@ -211,6 +222,9 @@ pub struct Merge {
     /// Folders of sweeps, or their results.jsonl.
     #[arg(required = true, value_name = "DIR|FILE")]
     pub results: Vec<PathBuf>,
+    /// Add the plans that guided sweeps kept to this corpus.
+    #[arg(long, value_name = "DIR")]
+    pub corpus: Option<PathBuf>,
     /// Write a report as JUnit XML.
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
@@ -470,6 +484,16 @@ pub struct Flaws {
     /// Measure how soon random faults find each flaw. Repeat the command to resume.
     #[arg(long)]
     pub bench: bool,
+    /// Compare general searches instead, with this CPU time for each flaw and search, such as 5m.
+    #[arg(long, value_name = "TIME", value_parser = duration, requires = "bench")]
+    #[arg(conflicts_with_all = ["seeds", "ranges", "attempts", "reasons"])]
+    pub cpu: Option<Duration>,
+    /// With --cpu, the searches to compare, separated by commas; default: all.
+    #[arg(long, value_name = "SEARCH", value_enum, value_delimiter = ',', requires = "cpu")]
+    pub search: Vec<SearchKind>,
+    /// With --cpu, the seed at which each search begins.
+    #[arg(long, value_name = "SEED", value_parser = seed, default_value_t = 0, requires = "cpu")]
+    pub first_seed: u64,
     /// The seeds of the chaos set: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it.
     #[arg(long, value_name = "SEEDS", value_parser = seeds, default_value = "0..1000")]
     pub seeds: Range<u64>,
@@ -485,7 +509,7 @@ pub struct Flaws {
     /// The maximum number of plans to shrink a detection; 0: do not shrink.
     #[arg(long, value_name = "N", default_value_t = 400)]
     pub attempts: usize,
-    /// The folder that holds chaos/*.toml and flaws/NAME.toml.
+    /// The folder that holds chaos/*.toml, search/*.toml and flaws/NAME.toml.
     #[arg(long, value_name = "DIR", default_value = "scenarios")]
     pub scenarios: PathBuf,
     /// Where results are kept, instead of runs/flaw-bench.

@@ -27,6 +27,7 @@ pub mod view;
 
 use std::path::Path;
 
+use scenario::Continuation;
 use sim::{RunRecord, ViolationRecord};
 
 use crate::arguments::Changes;
@@ -57,6 +58,12 @@ pub fn run_command(
     }
     args.extend(change_arguments(changes));
     args.join(" ")
+}
+
+/// Returns a space and the option of `run` that applies these continuations, or nothing if there are none.
+pub fn continue_option(continuations: &[Continuation]) -> String {
+    let texts: Vec<String> = continuations.iter().map(Continuation::to_string).collect();
+    if texts.is_empty() { String::new() } else { format!(" --continue {}", texts.join(",")) }
 }
 
 /// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds. `variants` are the

@@ -8,7 +8,7 @@ use anstyle::Style;
 use scenario::{Plan, Scenario};
 use sim::{RunRecord, ViolationRecord};
 
-use super::{main_violation, program, run_command, shell_quote, sweep_command};
+use super::{continue_option, main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
 use crate::arguments::{Changes, Run, TraceMode, Variants};
 use crate::directory::{self, Draft, Location, PLAN, VERDICT};
@@ -34,7 +34,7 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
         for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
             let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
             variants.push(Case {
-                plan,
+                plan: scenario.continue_plan(plan, &arguments.continuations)?,
                 variant: scenario.variant().map(str::to_owned),
                 is_measured: is_measured(&scenario),
                 sweep: sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario)),
@@ -62,6 +62,7 @@ pub fn run_generated(plan: Plan, verbose: bool, json: bool) -> Result<Status, Cl
         out: None,
         trace: TraceMode::Full,
         schedule_seed: None,
+        continuations: Vec::new(),
         changes: Changes::default(),
         verbose,
         json,
@@ -231,7 +232,9 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     let (text, source, root) = (plan.to_toml(), directory::source_of(path), Path::new("runs"));
     let location = match out {
         Some(out) => Location::given(out, source),
-        None => Location::below(root, &plan.name, variant.as_deref(), plan.seed, source).or_with_suffix(root, &text),
+        None => Location::below(root, &plan.name, variant.as_deref(), plan.seed, source)
+            .continued(&arguments.continuations)
+            .or_with_suffix(root, &text),
     };
     location.note_if_moved();
     let run_directory = location.directory.clone();
@@ -239,7 +242,10 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     let again = match is_standard_input(path) {
         // Standard input cannot be read again, so repeat the run from the saved plan.
         true => run_command(&run_directory.join(PLAN), &Changes::default(), None, plan.seed, None),
-        false => run_command(path, &arguments.changes, variant.as_deref(), plan.seed, arguments.schedule_seed),
+        false => {
+            run_command(path, &arguments.changes, variant.as_deref(), plan.seed, arguments.schedule_seed)
+                + &continue_option(&arguments.continuations)
+        }
     };
     let job = Job {
         plan: text,
@@ -247,6 +253,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
         trace_file: (arguments.trace != TraceMode::None).then(|| draft.trace()),
         variant: variant.clone(),
         is_measured: case.is_measured,
+        has_coverage: false,
         again: format!("odradek {again}"),
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
@@ -319,6 +326,9 @@ mod tests {
             system: "kafka".into(),
             lacks_confirms: false,
             programs: None,
+            coverage: None,
+            consulted_flaws: Vec::new(),
+            cpu_seconds: 0.0,
         }
     }
 

@@ -16,16 +16,19 @@ use crate::error::CliError;
 use crate::programs::files::{self, CurrentHashes, Hashes};
 use crate::progress::SweepProgress;
 use crate::sweep::coverage::Coverage;
-use crate::sweep::extent;
 use crate::sweep::items::Items;
 use crate::sweep::line::{RESULTS, Results};
-use crate::sweep::pool::{PoolOptions, run_items};
-use crate::sweep::{Aggregate, Key, Line, Summary, junit, ledger, markdown};
+use crate::sweep::pool::{Finished, PoolOptions, run_items};
+use crate::sweep::states::LowestSeeds;
+use crate::sweep::{Aggregate, Extent, Key, Line, Summary, corpus, extent, guided, junit, ledger, markdown};
 use crate::{directory, input, output};
 
 /// Runs the seeds that have no stored result yet, and prints the summary.
 pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     // All input is checked before anything runs.
+    if arguments.seeds.is_none() && arguments.budget.is_none() {
+        return Err(CliError::input("error: --guided needs --seeds or --budget, such as --budget 10m"));
+    }
     ledger::read(&arguments.ledger)?;
     let mut scenarios: Vec<(&Path, Scenario)> = Vec::new();
     for path in &arguments.scenarios {
@@ -37,10 +40,13 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             scenarios.push((path, scenario));
         }
     }
+    // A cache is empty before its first use, so a corpus need not exist.
+    let corpus = arguments.corpus.as_deref();
+    let entries = corpus.filter(|folder| folder.exists()).map(corpus::read).transpose()?.unwrap_or_default();
     let (shard_index, shard_count) = arguments.shard.unwrap_or((0, 1));
     let items = Items {
         scenarios: &scenarios,
-        seeds: arguments.seeds.clone(),
+        seeds: arguments.seeds.clone().unwrap_or_else(|| guided::default_seeds(&entries)),
         shard: (shard_index as u64, shard_count as u64),
         changes: &arguments.changes,
     };
@@ -50,11 +56,14 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     input::warn(plans.iter().filter(|plan| !plan.programs.is_empty()));
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(output::check).transpose()?;
-    let (mut results, mut aggregate) = resume(&out.join(RESULTS), &items)?;
+    let (mut results, mut aggregate) = match arguments.guided {
+        // Stored results lack the times of states, so a guided sweep continues from its corpus instead.
+        true => (Results::open(&out.join(RESULTS), drop)?, Aggregate::default()),
+        false => resume(&out.join(RESULTS), &items, &extent)?,
+    };
     // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
     let finished_keys = aggregate.seen().clone();
-    let mut progress = SweepProgress::new(items.len());
     let options = PoolOptions {
         jobs: crate::worker_pool::size(arguments.jobs),
         timeout: arguments.timeout,
@@ -65,25 +74,35 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         sources: &items.sources(),
     };
     let mut stdout = output::stdout();
-    let mut failed = 0;
-    run_items(&items, &options, &finished_keys, &mut |done| {
-        if let Some(line) = done {
-            results.append(&line)?;
-            if arguments.json {
-                stdout.write_all(directory::record_line(&line.record, line.measures)?.as_bytes())?;
-            }
-            failed += u64::from(line.signature().is_some());
-            aggregate.add(&line);
+    let mut lowest_seeds = LowestSeeds::default();
+    let mut store = |Finished { mut line, coverage }| -> Result<(), CliError> {
+        let scenario = line.position.map_or(0, |position| position.scenario);
+        line.states = Some(lowest_seeds.add(scenario, line.seed(), &coverage));
+        results.append(&line)?;
+        if arguments.json {
+            stdout.write_all(directory::record_line(&line.record, line.measures)?.as_bytes())?;
         }
-        progress.step(failed);
+        aggregate.add(&line);
         Ok(())
-    })?;
-    progress.finish();
+    };
+    if arguments.guided {
+        guided::run_items(&items, &options, (corpus, entries), &mut store)?;
+    } else {
+        let (mut progress, mut failed) = (SweepProgress::new(items.len()), 0);
+        run_items(&items, &options, &finished_keys, &mut |done| {
+            failed += u64::from(done.as_ref().is_some_and(|done| done.line.signature().is_some()));
+            done.map(&mut store).transpose()?;
+            progress.step(failed);
+            Ok(())
+        })?;
+        progress.finish();
+    }
     let why_no_runs = match items.len() {
         0 => format!(
             "all runs: shard {shard_index}/{shard_count} is empty, because the sweep has only {}; use fewer shards",
             items.total_runs()
         ),
+        _ if arguments.seeds.is_none() => "all runs: the budget ended before the first began; raise --budget".into(),
         total => format!("all {total} runs: the budget ended before the first one began; raise --budget"),
     };
     let report = Report {
@@ -99,7 +118,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
 }
 
 /// Opens the results file and aggregates the stored results of these items, except those of programs that may have changed.
-fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Aggregate), CliError> {
+fn resume(path: &Path, items: &Items<'_>, extent: &Extent) -> Result<(Results, Aggregate), CliError> {
     // The file may also hold results of other sweeps. Without a file, skip computing the keys.
     let keys: Set<Key> = match path.exists() {
         true => items.iter().map(|item| item.key()).collect::<Result<_, _>>()?,
@@ -107,9 +126,12 @@ fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Aggregate), CliErr
     };
     let mut aggregate = Aggregate::default();
     let (mut current, mut outdated) = (CurrentHashes::default(), BTreeMap::new());
-    let results = Results::open(path, |line| {
+    let results = Results::open(path, |mut line| {
         if !keys.contains(&line.key) {
             return;
+        }
+        if !items.includes_runs_before(&line, extent) {
+            (line.states, line.guided) = (None, None);
         }
         let Some(programs) = &line.programs else { return aggregate.add(&line) };
         match current.changed(&programs.files) {
@@ -135,12 +157,13 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     let files: Vec<PathBuf> = arguments.results.iter().map(file).collect();
     files.iter().for_each(|file| input::file::protect(file));
     arguments.junit.as_deref().map(output::check).transpose()?;
+    arguments.corpus.as_deref().map(corpus::create).transpose()?;
     let (mut aggregate, mut coverage) = (Aggregate::default(), Coverage::default());
     // A shard whose job died left no file. The reports name it, and still show what the other shards found.
     let (present, absent): (Vec<_>, Vec<_>) = files.iter().partition(|file| file.try_exists().unwrap_or(true));
     // A sweep repeats the runs of a program that has changed, so the last result of each counts.
     let mut with_programs = BTreeMap::new();
-    for file in present {
+    for file in &present {
         coverage.begin_file(file.display().to_string());
         crate::lines::read(file, |line: Line| {
             coverage.add(&line);
@@ -169,6 +192,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
         ledger: &arguments.ledger,
     };
     let status = report.publish(&mut output::stdout(), &aggregate)?;
+    arguments.corpus.iter().try_for_each(|target| corpus::collect(&present, target))?;
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
 }
 

@@ -2,10 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use scenario::Continuation;
 use sim::{Measures, RunRecord};
 
 use super::draft::{holds_plan, is_replaceable};
 use super::{EarlierRun, PLAN, VerdictFile, json_line};
+use crate::commands::continue_option;
 use crate::error::CliError;
 use crate::sweep::line::fnv;
 use crate::worker::COMMIT;
@@ -46,6 +48,15 @@ impl Location {
         directory.extend(variant);
         directory.push(seed.to_string());
         Location::given(directory, source)
+    }
+
+    /// Appends a hash of the continuations to the seed, if there are any.
+    pub fn continued(mut self, continuations: &[Continuation]) -> Location {
+        if !continuations.is_empty() {
+            let hash = fnv(0xcbf2_9ce4_8422_2325, continue_option(continuations).bytes());
+            self.directory.as_mut_os_string().push(format!("-{:08x}", hash as u32));
+        }
+        self
     }
 
     /// Moves the location below `ROOT/SCENARIO@HASH`, with a hash of the source. No scenario has `@` in its name.

@@ -1,5 +1,5 @@
-//! Aggregates the results of a sweep as they arrive. Only the key of a passing run is kept, so ten thousand runs need
-//! hardly more memory than ten. Runs may arrive in any order, and more than once.
+//! Aggregates the results of a sweep as they arrive. Only the key and the seed of a passing run are kept, so ten thousand
+//! runs need hardly more memory than ten. Runs may arrive in any order, and more than once.
 
 use std::time::Duration;
 
@@ -8,6 +8,7 @@ use sorted::{Map, Set};
 
 use super::ledger::FailedRun;
 use super::line::{Key, Line};
+use super::states::StateCounts;
 use super::summary::{Signature, Summary};
 use crate::programs::warnings::Warnings;
 use crate::table::Rows;
@@ -19,17 +20,29 @@ pub struct Aggregate {
     overall: Counts,
     by_name: Map<String, Counts>,
     rows: Rows,
-    /// Name, seed and key of the runs that gave another fingerprint when repeated.
-    mismatches: Set<(String, u64, Key)>,
+    /// Name, seed, continuations and key of the runs that gave another fingerprint when repeated.
+    mismatches: Set<(String, u64, String, Key)>,
     failing: Vec<FailedRun>,
     warnings: Warnings,
+    states: StateCounts,
+    /// The number of continued plans, if any run is of a guided sweep.
+    continued: Option<u64>,
 }
 
 impl Aggregate {
     /// Adds a finished run. Ignores a run that was already added.
     pub fn add(&mut self, line: &Line) {
+        // Two lines of one run may list different states.
+        line.states.iter().for_each(|states| self.states.add_states(Some(line.seed()), states));
+        line.guided.iter().for_each(|guided| self.states.add_states(None, &guided.corpus_states));
         if !self.seen.insert(line.key) {
             return;
+        }
+        if line.states.is_some() {
+            self.states.add_run(line.seed());
+        }
+        if let Some(guided) = &line.guided {
+            *self.continued.get_or_insert(0) += u64::from(!guided.option.is_empty());
         }
         let name = line.name();
         self.overall.add(line);
@@ -43,7 +56,8 @@ impl Aggregate {
             self.rows.add(&line.record, line.system(), line.measures.as_ref());
         }
         if line.same == Some(false) {
-            self.mismatches.insert((name.clone(), line.record.seed, line.key));
+            let option = line.guided.as_ref().map(|guided| guided.option.clone()).unwrap_or_default();
+            self.mismatches.insert((name.clone(), line.record.seed, option, line.key));
         }
         line.programs.iter().for_each(|programs| self.warnings.merge(&programs.warnings));
         self.failing.extend(FailedRun::of(line));
@@ -78,7 +92,10 @@ impl Aggregate {
             kind: "summary".into(),
             schema: 1,
             runs: overall.runs,
-            total,
+            // Guided sweeps with different corpora have different runs for the same seeds.
+            total: if self.continued.is_some() { total.max(overall.runs) } else { total },
+            continued: self.continued,
+            coverage: self.states.summary(overall.runs),
             missing: Vec::new(),
             warnings: self.warnings.paragraphs(),
             passed: overall.passed,
@@ -89,7 +106,11 @@ impl Aggregate {
             marks: overall.marks.clone(),
             unreached_marks: self.by_name.iter().flat_map(unreached).collect(),
             fingerprint_mismatches: self.mismatches.len() as u64,
-            mismatches: self.mismatches.iter().map(|(name, seed, _)| format!("{name} seed {seed}")).collect(),
+            mismatches: self
+                .mismatches
+                .iter()
+                .map(|(name, seed, more, _)| format!("{name} seed {seed}{more}"))
+                .collect(),
             rechecked: overall.rechecked,
             core_seconds: overall.wall.as_secs_f64(),
             simulated_seconds: overall.simulated.as_secs_f64(),
@@ -221,6 +242,7 @@ mod tests {
             trace_file: None,
             variant: Some("v".into()),
             is_measured: false,
+            has_coverage: false,
             again: format!("odradek run s.toml --seed {seed}"),
         };
         let mut record = crate::sweep::line::error_record(&plan, &job, &WorkerError::Hung(Duration::from_secs(9)));
@@ -244,6 +266,8 @@ mod tests {
             system: None,
             measures: None,
             programs: None,
+            states: None,
+            guided: None,
             same: Some(seed != 5),
             record,
         }

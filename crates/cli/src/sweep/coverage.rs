@@ -52,7 +52,7 @@ impl Coverage {
             return;
         };
         sweep.shards.entry(position.shard.1).or_default().insert(position.shard.0);
-        self.runs.extend(line.extent.scenarios.get(position.scenario).map(|scenario| (*scenario, line.record.seed)));
+        self.runs.extend(line.extent.scenarios.get(position.scenario).map(|scenario| (*scenario, line.seed())));
     }
 
     /// Counts the runs that the sweeps have when they are complete.
@@ -170,6 +170,8 @@ mod tests {
                     system: None,
                     measures: None,
                     programs: None,
+                    states: None,
+                    guided: None,
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },
                 });

@@ -3,11 +3,11 @@
 use std::ops::Range;
 use std::path::Path;
 
-use scenario::Scenario;
+use scenario::{Continuation, Scenario};
 use sorted::Map;
 
 use super::line::Position;
-use super::{Extent, Key};
+use super::{Extent, Key, Line};
 use crate::arguments::Changes;
 use crate::commands::run_command;
 use crate::directory;
@@ -18,7 +18,10 @@ pub struct Item<'a> {
     /// The scenario's file.
     pub file: &'a Path,
     pub scenario: &'a Scenario,
+    /// The seed of the sweep that the run uses up. A continued plan has the seed of the plan that it continues.
     pub seed: u64,
+    /// The changes that a guided sweep made to the plan.
+    pub continuations: Vec<Continuation>,
     pub position: Position,
     /// The command that repeats the run.
     pub again: String,
@@ -72,11 +75,32 @@ impl<'a> Items<'a> {
         }
         let (shard_index, shard_count) = self.shard;
         let (index, width) = (index * shard_count + shard_index, self.scenarios.len() as u64);
-        let position = Position { shard: self.shard, scenario: (index % width) as usize };
-        let (file, scenario) = &self.scenarios[position.scenario];
-        let seed = self.seeds.start + index / width;
+        Some(self.item((index % width) as usize, self.seeds.start + index / width))
+    }
+
+    /// Returns the run of the scenario at `index` with this seed.
+    pub fn item(&self, index: usize, seed: u64) -> Item<'a> {
+        let (file, scenario) = &self.scenarios[index];
+        let position = Position { shard: self.shard, scenario: index };
         let again = format!("odradek {}", run_command(file, self.changes, scenario.variant(), seed, None));
-        Some(Item { file, scenario, seed, position, again })
+        Item { file, scenario, seed, continuations: Vec::new(), position, again }
+    }
+
+    /// Returns each scenario's display name, as [`Line::name`] does.
+    pub fn names(&self) -> Vec<String> {
+        let name = |((file, scenario), (_, is_taken)): (&(&Path, Scenario), (String, bool))| {
+            let file = if is_taken { format!(" ({})", file.display()) } else { String::new() };
+            let variant = scenario.variant().map(|variant| format!("/{variant}")).unwrap_or_default();
+            format!("{}{file}{variant}", scenario.name())
+        };
+        self.scenarios.iter().zip(self.sources()).map(name).collect()
+    }
+
+    /// Whether this sweep has every run whose states were left out of a stored line.
+    pub fn includes_runs_before(&self, line: &Line, extent: &Extent) -> bool {
+        let is_same_shard = line.position.is_some_and(|position| position.shard == self.shard)
+            && (&line.extent.scenarios, line.extent.seeds.0) == (&extent.scenarios, extent.seeds.0);
+        line.guided.is_none() && (is_same_shard || (self.shard == (0, 1) && line.extent.seeds.0 >= self.seeds.start))
     }
 
     /// Returns each scenario's source, and whether the first scenario with its name has another source.

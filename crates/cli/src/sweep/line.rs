@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use sim::{Measures, Records, RunRecord, Verdict, ViolationRecord};
 
 use super::Extent;
+use super::states::StateIds;
 use crate::lines::JsonLines;
 use crate::programs::{ProgramSummary, files};
 use crate::worker::{COMMIT, Job, WorkerError};
@@ -70,6 +71,19 @@ pub struct Position {
     pub scenario: usize,
 }
 
+/// The part of a result that only a guided sweep records.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Guided {
+    /// The seed of the sweep that the run used up.
+    pub seed: u64,
+    /// The option of `odradek run` that continues the record's seed, after a space. Empty for a seed's own plan.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub option: String,
+    /// In a sweep's first line, the states that its corpus had.
+    #[serde(default, skip_serializing_if = "StateIds::is_empty")]
+    pub corpus_states: StateIds,
+}
+
 /// The stored result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Line {
@@ -106,10 +120,20 @@ pub struct Line {
     /// The files, warnings and last lines of the programs, if the plan has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub programs: Option<ProgramSummary>,
+    /// The run's states, except those that an earlier line lists for a lower seed. Older builds did not record them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub states: Option<StateIds>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guided: Option<Guided>,
     pub record: RunRecord,
 }
 
 impl Line {
+    /// The seed of the sweep that the run used up.
+    pub fn seed(&self) -> u64 {
+        self.guided.as_ref().map_or(self.record.seed, |guided| guided.seed)
+    }
+
     /// The kind of broker that the run was on.
     pub fn system(&self) -> System {
         let without_name = if self.has_queues { System::RabbitMq } else { System::Kafka };
@@ -195,6 +219,7 @@ pub mod examples {
             trace_file: None,
             variant: None,
             is_measured: false,
+            has_coverage: false,
             again,
         };
         error_record(&crate::bench::score::tests::plan(), &job, &WorkerError::Hung(Duration::from_secs(9)))

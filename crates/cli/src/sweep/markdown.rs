@@ -20,16 +20,21 @@ pub fn append(summary: &Summary, program: &str, known: &KnownFailures) {
 
 fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
     let mut text = format!("## odradek sweep: {}\n\n", summary.verdict_label());
-    let Summary { runs, total, passed, failed, errors, rechecked, fingerprint_mismatches, .. } = summary;
+    let Summary { passed, failed, errors, rechecked, fingerprint_mismatches, .. } = summary;
     let mut line = |line: String| writeln!(text, "{line}").expect("writing to a string cannot fail");
-    line(format!("{runs} of {total} runs: {passed} passed, {failed} failed, {errors} broke."));
+    line(format!("{}: {passed} passed, {failed} failed, {errors} broke.", summary.runs_label()));
     line(format!("{rechecked} runs were repeated, {fingerprint_mismatches} of them with another fingerprint."));
+    let coverage = summary.coverage.lines();
     if !(summary.missing.is_empty()
+        && coverage.is_empty()
         && summary.mismatches.is_empty()
         && summary.unreached_marks.is_empty()
         && summary.warnings.is_empty())
     {
         line(String::new());
+    }
+    for coverage in &coverage {
+        line(format!("- {}", cell(coverage)));
     }
     for missing in &summary.missing {
         line(format!("- **missing**: {}", cell(missing)));

@@ -1,14 +1,17 @@
 //! Runs many seeds and groups their failures by signature.
 
 pub mod aggregate;
+pub mod corpus;
 pub mod coverage;
 pub mod extent;
+pub mod guided;
 pub mod items;
 pub mod junit;
 pub mod ledger;
 pub mod line;
 pub mod markdown;
 pub mod pool;
+pub mod states;
 pub mod summary;
 
 pub use aggregate::Aggregate;

@@ -6,12 +6,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant};
 
+use scenario::Plan;
 use sim::Verdict;
 use sorted::{Map, Set};
 use trace::Mode;
 
 use super::Extent;
-use super::items::Items;
+use super::items::{Item, Items};
 use super::line::{self, Key, Line};
 use crate::directory::{Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
@@ -40,26 +41,31 @@ pub struct PoolOptions<'a> {
     pub sources: &'a [(String, bool)],
 }
 
+/// A finished run.
+pub struct Finished {
+    /// The result, still without its `states`.
+    pub line: Line,
+    /// Empty if the run broke.
+    pub coverage: sim::Coverage,
+}
+
 /// Runs the items that are not in `finished_keys`. Passes each result to `on_result` as it finishes, and `None` for
 /// each skipped item.
 pub fn run_items(
     items: &Items<'_>,
     options: &PoolOptions<'_>,
     finished_keys: &Set<Key>,
-    on_result: &mut dyn FnMut(Option<Line>) -> Result<(), CliError>,
+    on_result: &mut dyn FnMut(Option<Finished>) -> Result<(), CliError>,
 ) -> Result<(), CliError> {
     let next = AtomicU64::new(0);
-    let stop = AtomicBool::new(false);
-    let failures_by_signature = Mutex::new(Map::new());
+    let runner = Runner::new(options, items.total_runs());
     let (sender, results) = channel();
     std::thread::scope(|scope| {
         for _ in 0..items.len().clamp(1, options.jobs.max(1) as u64) {
-            let (sender, next, stop, failures_by_signature) = (sender.clone(), &next, &stop, &failures_by_signature);
+            let (sender, next, runner) = (sender.clone(), &next, &runner);
             scope.spawn(move || {
-                let loop_result =
-                    worker_loop(items, options, finished_keys, next, stop, failures_by_signature, &sender);
-                if let Err(error) = loop_result {
-                    stop.store(true, Ordering::Relaxed);
+                if let Err(error) = worker_loop(items, runner, finished_keys, next, &sender) {
+                    runner.stop.store(true, Ordering::Relaxed);
                     // Sending fails only if another error is already ending the sweep.
                     let _ = sender.send(Err(error));
                 }
@@ -70,7 +76,7 @@ pub fn run_items(
         for result in results {
             let done = result.and_then(&mut *on_result);
             if outcome.is_ok() && done.is_err() {
-                stop.store(true, Ordering::Relaxed);
+                runner.stop.store(true, Ordering::Relaxed);
                 outcome = done;
             }
         }
@@ -78,74 +84,93 @@ pub fn run_items(
     })
 }
 
-type WorkerMessage = Result<Option<Line>, CliError>;
-
 fn worker_loop(
     items: &Items<'_>,
-    options: &PoolOptions<'_>,
+    runner: &Runner<'_>,
     finished_keys: &Set<Key>,
     next: &AtomicU64,
-    stop: &AtomicBool,
-    failures_by_signature: &Mutex<Map<String, usize>>,
-    sender: &Sender<WorkerMessage>,
+    sender: &Sender<Result<Option<Finished>, CliError>>,
 ) -> Result<(), CliError> {
     let mut worker = Worker::start()?;
-    while !stop.load(Ordering::Relaxed) && options.deadline.is_none_or(|deadline| Instant::now() < deadline) {
+    while runner.may_start() {
         let Some(item) = items.get(next.fetch_add(1, Ordering::Relaxed)) else { return Ok(()) };
         let plan = item.scenario.resolve(item.seed, None)?;
+        let is_finished =
+            !finished_keys.is_empty() && finished_keys.contains(&Key::of_plan(plan.clone(), item.scenario.variant()));
+        let finished = (!is_finished).then(|| runner.run(&mut worker, &item, &plan)).transpose()?;
+        if sender.send(Ok(finished)).is_err() {
+            return Ok(());
+        }
+    }
+    Ok(())
+}
+
+/// Runs the plans of one sweep, checks their determinism and saves their failures. All threads share it.
+pub struct Runner<'a> {
+    options: &'a PoolOptions<'a>,
+    /// The number of runs in the whole sweep.
+    total: u64,
+    stop: AtomicBool,
+    failures_by_signature: Mutex<Map<String, usize>>,
+}
+
+impl<'a> Runner<'a> {
+    pub fn new(options: &'a PoolOptions<'a>, total: u64) -> Runner<'a> {
+        Runner { options, total, stop: AtomicBool::new(false), failures_by_signature: Mutex::default() }
+    }
+
+    /// Whether neither the budget nor a failure has ended the sweep.
+    pub fn may_start(&self) -> bool {
+        !self.stop.load(Ordering::Relaxed) && self.options.deadline.is_none_or(|deadline| Instant::now() < deadline)
+    }
+
+    /// Runs the plan of an item.
+    pub fn run(&self, worker: &mut Worker, item: &Item<'_>, plan: &Plan) -> Result<Finished, CliError> {
+        let Runner { options, stop, .. } = self;
         let text = plan.to_toml();
         let variant = item.scenario.variant();
         let key = if plan.programs.is_empty() { Key::of(&text, variant) } else { Key::of_plan(plan.clone(), variant) };
-        if finished_keys.contains(&key) {
-            if sender.send(Ok(None)).is_err() {
-                return Ok(());
-            }
-            continue;
-        }
-        let job = Job {
+        let mut job = Job {
             plan: text,
             trace: Mode::None,
             trace_file: None,
             variant: variant.map(str::to_owned),
             is_measured: is_measured(item.scenario),
+            has_coverage: true,
             again: item.again.clone(),
         };
         let (record, report) = match worker.try_run(&job, options.timeout) {
             Ok(report) => (report.record.clone(), Some(report)),
-            Err(error) => (line::error_record(&plan, &job, &error.unless_fatal()?), None),
+            Err(error) => (line::error_record(plan, &job, &error.unless_fatal()?), None),
         };
+        job.has_coverage = false;
         let summary = report.as_ref().and_then(|report| Some(report.programs.as_ref()?.summary.clone()));
         let programs = summary.or((!plan.programs.is_empty()).then(ProgramSummary::default));
         let fails_at_start = programs.is_some() && programs::fails_at_start(&record);
         if fails_at_start && !stop.swap(true, Ordering::Relaxed) {
             errln!("note: the program fails regardless of faults, so no further seed is started");
         }
-        let (source, name_is_taken) = &options.sources[item.position.scenario];
         let mut line = Line {
             key,
             commit: COMMIT.into(),
             file: item.file.display().to_string(),
             sometimes: plan.expect.sometimes.clone(),
-            total: items.total_runs(),
+            total: self.total,
             extent: options.extent.clone(),
             position: Some(item.position),
-            name_is_taken: *name_is_taken,
+            name_is_taken: options.sources[item.position.scenario].1,
             has_queues: plan.has_queues(),
             system: Some(plan.system.name().to_owned()),
             same: None,
             measures: report.as_ref().and_then(|report| report.measures),
             programs,
+            states: None,
+            guided: None,
             record,
         };
         if let Some(signature) = line.signature() {
-            let occurrences = {
-                let mut failures_by_signature = failures_by_signature.lock().expect("the lock is not poisoned");
-                let count = failures_by_signature.entry(signature).or_insert(0);
-                *count += 1;
-                *count
-            };
-            let with_trace = occurrences <= MAX_TRACES_PER_SIGNATURE && !fails_at_start;
-            line.same = save_failing_run(&mut worker, options, &job, (&line, report.as_ref()), source, with_trace)?;
+            let with_trace = self.count_failure(signature) <= MAX_TRACES_PER_SIGNATURE && !fails_at_start;
+            line.same = save_failing_run(worker, options, &job, (&line, report.as_ref()), item, with_trace)?;
             if options.fail_fast {
                 stop.store(true, Ordering::Relaxed);
             }
@@ -155,11 +180,16 @@ fn worker_loop(
                 Err(_) => false,
             });
         }
-        if sender.send(Ok(Some(line))).is_err() {
-            return Ok(());
-        }
+        Ok(Finished { line, coverage: report.and_then(|report| report.coverage).unwrap_or_default() })
     }
-    Ok(())
+
+    /// Counts a failure, and returns the number of runs that have shown its signature.
+    fn count_failure(&self, signature: String) -> usize {
+        let mut failures_by_signature = self.failures_by_signature.lock().expect("the lock is not poisoned");
+        let count = failures_by_signature.entry(signature).or_insert(0);
+        *count += 1;
+        *count
+    }
 }
 
 /// Writes the directory of a failing run. If `with_trace`, repeats the run with a full trace and returns whether the
@@ -169,12 +199,13 @@ fn save_failing_run(
     options: &PoolOptions<'_>,
     job: &Job,
     (line, report): (&Line, Option<&Report>),
-    source: &str,
+    item: &Item<'_>,
     with_trace: bool,
 ) -> Result<Option<bool>, CliError> {
     let record = &line.record;
-    let location =
-        Location::below(options.out, &record.scenario, record.variant.as_deref(), record.seed, source.into());
+    let source = options.sources[item.position.scenario].0.clone();
+    let location = Location::below(options.out, &record.scenario, record.variant.as_deref(), record.seed, source)
+        .continued(&item.continuations);
     // The other scenario with this name may be running the same seed, and may not have written its directory yet.
     let location = if line.name_is_taken {
         location.with_suffix(options.out)

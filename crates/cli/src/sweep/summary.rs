@@ -5,7 +5,9 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 use sorted::Map;
 
+use super::guided::UNLIMITED_SEEDS;
 use super::ledger::{self, KnownFailures};
+use super::states::StateSummary;
 use crate::Status;
 use crate::programs::output::LAST_LINES_HEADING;
 use crate::table::{self, Row};
@@ -54,6 +56,12 @@ pub struct Summary {
     pub runs: u64,
     /// The number of runs in the complete sweep.
     pub total: u64,
+    /// In a guided sweep, the number of runs that continued another plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub continued: Option<u64>,
+    /// The states that the runs reached.
+    #[serde(default)]
+    pub coverage: StateSummary,
     /// Messages about missing runs, of the whole sweep or of a shard. Any entry fails the sweep.
     #[serde(default)]
     pub missing: Vec<String>,
@@ -93,6 +101,16 @@ impl Summary {
         self.runs >= self.total
     }
 
+    /// Describes the number of runs, as in `40 of 100 runs`.
+    pub fn runs_label(&self) -> String {
+        let Summary { runs, total, .. } = self;
+        match self.continued {
+            None => format!("{runs} of {total} runs"),
+            Some(continued) if *total >= UNLIMITED_SEEDS => format!("{runs} runs ({continued} continued a plan)"),
+            Some(continued) => format!("{runs} of {total} runs ({continued} continued a plan)"),
+        }
+    }
+
     /// Returns the sweep's exit status.
     pub fn status(&self) -> Status {
         let lacks_marks = self.is_complete() && !self.unreached_marks.is_empty();
@@ -121,14 +139,20 @@ impl Summary {
         line(
             &mut text,
             format!(
-                "{} of {} runs: {} passed, {} failed, {} broke; {:.0} s simulated in {:.0} core-seconds ({speed:.0}x)",
-                self.runs, self.total, self.passed, self.failed, self.errors, self.simulated_seconds, self.core_seconds
+                "{}: {} passed, {} failed, {} broke; {:.0} s simulated in {:.0} core-seconds ({speed:.0}x)",
+                self.runs_label(),
+                self.passed,
+                self.failed,
+                self.errors,
+                self.simulated_seconds,
+                self.core_seconds
             ),
         );
         line(
             &mut text,
             format!("{} runs were repeated: {} gave another fingerprint", self.rechecked, self.fingerprint_mismatches),
         );
+        self.coverage.lines().into_iter().for_each(|coverage| line(&mut text, coverage));
         for missing in &self.missing {
             line(&mut text, format!("missing: {missing}"));
         }

@@ -1,0 +1,152 @@
+//! Tests the coverage in a sweep's summary, `sweep --guided` and its corpus.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::support::{Folder, odradek};
+
+/// A scenario with short phases and little traffic, which runs in a few milliseconds.
+const SMALL: &str = r#"schema = 1
+name = "small"
+intent = "Two brokers under random faults."
+[cluster]
+brokers = 2
+zookeepers = 1
+[[topic]]
+name = "orders"
+partitions = 1
+replication = 2
+[[producer]]
+name = "shop"
+topic = "orders"
+rate = "2/s"
+value = "10B"
+config = { acks = "all" }
+[phases]
+warmup = "3s"
+chaos = "4s"
+settle = "10s"
+[chaos]
+gap = "exp(1s)"
+buggify = false
+weights = { reset-connections = 1, slow-link = 1 }
+[expect]
+always = ["lost-write"]
+"#;
+
+/// The printed result of a command with `--json`.
+struct Printed {
+    status: Option<i32>,
+    runs: Vec<Value>,
+    summary: Value,
+    stderr: String,
+}
+
+impl Printed {
+    /// The command and the fingerprint of each run, in order.
+    fn search(&self) -> Vec<(&Value, &Value)> {
+        self.runs.iter().map(|run| (&run["again"], &run["fingerprint"])).collect()
+    }
+}
+
+fn with_small(name: &str) -> Folder {
+    let folder = Folder::new(name);
+    fs::write(folder.0.join("small.toml"), SMALL).unwrap();
+    folder
+}
+
+fn run(folder: &Folder, command: &str) -> Printed {
+    let output = odradek(&folder.0, &command.split(' ').chain(["--json"]).collect::<Vec<_>>());
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    let mut runs: Vec<Value> = stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    Printed { status: output.status.code(), summary: runs.pop().unwrap_or_default(), runs, stderr }
+}
+
+fn names(folder: &Folder, path: &str) -> Vec<String> {
+    let entries = fs::read_dir(folder.0.join(path)).unwrap();
+    let mut names: Vec<String> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    names
+}
+
+#[test]
+fn coverage_is_equal_for_a_whole_a_resumed_and_a_merged_sweep_and_unknown_for_old_results() {
+    let folder = with_small("coverage");
+    let coverage = |command: &str| run(&folder, command).summary["coverage"].clone();
+    let whole = coverage("sweep small.toml --seeds 4 --out whole");
+    assert!(whole["states"].as_u64() > Some(0) && whole["runs"] == 4 && whole["last_runs"] == 1, "{whole}");
+    coverage("sweep small.toml --seeds 4 --shard 1/2 --out odd");
+    coverage("sweep small.toml --seeds 4 --shard 0/2 --out even");
+    assert_eq!(coverage("merge odd even"), whole);
+    assert_eq!(coverage("sweep small.toml --seeds 4 --out odd"), whole);
+    assert_eq!(coverage("sweep small.toml --seeds 2..4 --out whole")["unknown_runs"], 2);
+
+    let without_states = |line: &str| line.replacen("\"states\"", "\"unknown\"", 1) + "\n";
+    let results = fs::read_to_string(folder.0.join("whole/results.jsonl")).unwrap();
+    fs::write(folder.0.join("old.jsonl"), results.lines().map(without_states).collect::<String>()).unwrap();
+    let old = odradek(&folder.0, &["merge", "old.jsonl"]);
+    assert!(old.status.success() && String::from_utf8_lossy(&old.stdout).contains("coverage is unknown"));
+}
+
+#[test]
+fn a_guided_sweep_has_the_same_runs_for_any_number_of_workers() {
+    let folder = with_small("guided-jobs");
+    let sweep = |jobs| run(&folder, &format!("sweep small.toml --guided --seeds 40 --jobs {jobs} --out {jobs}"));
+    let (one, three) = (sweep(1), sweep(3));
+    assert_eq!((one.status, one.runs.len()), (Some(0), 40), "{}", one.stderr);
+    assert!(one.summary["continued"].as_u64() > Some(0), "{}", one.summary);
+    assert_eq!(one.search(), three.search());
+    assert_eq!(names(&folder, "1/corpus"), names(&folder, "3/corpus"));
+    let merged = run(&folder, "merge 1 --corpus merged");
+    assert_eq!(merged.summary["coverage"], one.summary["coverage"]);
+    assert_eq!(names(&folder, "merged"), names(&folder, "1/corpus"));
+}
+
+#[test]
+fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_passes() {
+    let folder = with_small("guided-failure");
+    run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");
+    let [entry] = &names(&folder, "corpus")[..] else { panic!("the first plan is kept") };
+    // Seed 0 is in the corpus, so this continues it. Only the continuation is then stored.
+    let continued = run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");
+    let again = continued.runs[0]["again"].as_str().unwrap().strip_prefix("odradek ").unwrap();
+    assert!(again.starts_with("run small.toml --seed 0 --continue 0@"), "{again}");
+    assert_eq!(run(&folder, again).summary["fingerprint"], continued.runs[0]["fingerprint"]);
+    fs::remove_file(folder.0.join("corpus").join(entry)).unwrap();
+
+    fs::write(folder.0.join("small.toml"), format!("{SMALL}never = [\"acked(orders) > 1\"]\n")).unwrap();
+    let failed = run(&folder, "sweep small.toml --guided --seeds 5..6 --corpus corpus --junit junit.xml");
+    assert!(failed.status == Some(1) && failed.stderr.contains("a changed scenario"), "{}", failed.stderr);
+    assert_eq!(failed.summary["signatures"][0]["again"], again);
+    for report in ["junit.xml", "runs/ledger.jsonl"] {
+        assert!(fs::read_to_string(folder.0.join(report)).unwrap().contains(again), "{report}");
+    }
+    let [directory] = &names(&folder, "runs/sweep/small")[..] else { panic!("one run failed") };
+    let replayed = odradek(&folder.0, &["replay", &format!("runs/sweep/small/{directory}")]);
+    assert!(directory.starts_with("0-") && String::from_utf8_lossy(&replayed.stdout).contains("same fingerprint"));
+    let repeated = run(&folder, "sweep small.toml --guided --seeds 6..7 --corpus corpus");
+    assert!(repeated.stderr.contains("failed last time") && repeated.search() == failed.search());
+}
+
+#[test]
+fn files_of_a_corpus_that_are_no_entries_are_reported_and_kept() {
+    let folder = with_small("guided-corrupt");
+    let sweep = || run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");
+    sweep();
+    let entry = folder.0.join("corpus").join(&names(&folder, "corpus")[0]);
+    fs::rename(&entry, folder.0.join("corpus/renamed.json")).unwrap();
+    fs::write(&entry, "mine").unwrap();
+    let printed = sweep();
+    assert_eq!((printed.status, printed.stderr.matches("is skipped").count()), (Some(0), 2), "{}", printed.stderr);
+    assert!(printed.stderr.contains("is not replaced") && fs::read_to_string(&entry).unwrap() == "mine");
+}
+
+#[test]
+fn a_guided_sweep_without_a_limit_or_with_a_file_as_its_corpus_is_refused() {
+    let folder = with_small("guided-input");
+    for options in ["--guided", "--seeds 1 --corpus corpus", "--guided --seeds 1 --corpus small.toml", "--budget 1s"] {
+        assert_eq!(run(&folder, &format!("sweep small.toml {options}")).status, Some(2), "{options}");
+    }
+}
