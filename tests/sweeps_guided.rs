@@ -71,6 +71,22 @@ fn names(folder: &Folder, path: &str) -> Vec<String> {
     names
 }
 
+/// Deletes all entries of the corpus except one passing plan with a continuation, and returns its lineage.
+fn keep_one_continued_entry(folder: &Folder) -> String {
+    let mut kept = None;
+    for name in names(folder, "corpus") {
+        let path = folder.0.join("corpus").join(name);
+        let entry: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        let lineage = entry["lineage"].as_str().unwrap();
+        if kept.is_none() && lineage.contains(',') && entry["observation"]["has_passed"] == true {
+            kept = Some(lineage.to_owned());
+        } else {
+            fs::remove_file(path).unwrap();
+        }
+    }
+    kept.expect("a continued plan was kept")
+}
+
 #[test]
 fn coverage_is_equal_for_a_whole_a_resumed_and_a_merged_sweep_and_unknown_for_old_results() {
     let folder = with_small("coverage");
@@ -107,25 +123,26 @@ fn a_guided_sweep_has_the_same_runs_for_any_number_of_workers() {
 #[test]
 fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_passes() {
     let folder = with_small("guided-failure");
-    run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");
-    let [entry] = &names(&folder, "corpus")[..] else { panic!("the first plan is kept") };
-    // Seed 0 is in the corpus, so this continues it. Only the continuation is then stored.
-    let continued = run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");
-    let again = continued.runs[0]["again"].as_str().unwrap().strip_prefix("odradek ").unwrap();
-    assert!(again.starts_with("run small.toml --seed 0 --continue 0@"), "{again}");
-    assert_eq!(run(&folder, again).summary["fingerprint"], continued.runs[0]["fingerprint"]);
-    fs::remove_file(folder.0.join("corpus").join(entry)).unwrap();
+    // Crashes reach many states, so the search soon keeps a continued plan.
+    let scenario = SMALL.replace("slow-link = 1", "crash = 3");
+    fs::write(folder.0.join("small.toml"), &scenario).unwrap();
+    run(&folder, "sweep small.toml --guided --seeds 2 --corpus corpus");
+    let earlier = run(&folder, "sweep small.toml --guided --seeds 12 --corpus corpus --out earlier");
+    let lineage = keep_one_continued_entry(&folder);
+    let again = &format!("run small.toml --seed {}", lineage.replacen(',', " --continue ", 1));
+    let original = earlier.runs.iter().find(|it| it["again"] == format!("odradek {again}")).expect("the plan ran");
+    assert_eq!(run(&folder, again).summary["fingerprint"], original["fingerprint"]);
 
-    fs::write(folder.0.join("small.toml"), format!("{SMALL}never = [\"acked(orders) > 1\"]\n")).unwrap();
-    let failed = run(&folder, "sweep small.toml --guided --seeds 5..6 --corpus corpus --junit junit.xml");
+    fs::write(folder.0.join("small.toml"), format!("{scenario}never = [\"acked(orders) > 1\"]\n")).unwrap();
+    let failed = run(&folder, "sweep small.toml --guided --seeds 5..6 --corpus corpus --junit junit.xml --out out");
     assert!(failed.status == Some(1) && failed.stderr.contains("a changed scenario"), "{}", failed.stderr);
-    assert_eq!(failed.summary["signatures"][0]["again"], again);
+    assert_eq!(failed.summary["signatures"][0]["again"], *again);
     for report in ["junit.xml", "runs/ledger.jsonl"] {
         assert!(fs::read_to_string(folder.0.join(report)).unwrap().contains(again), "{report}");
     }
-    let [directory] = &names(&folder, "runs/sweep/small")[..] else { panic!("one run failed") };
-    let replayed = odradek(&folder.0, &["replay", &format!("runs/sweep/small/{directory}")]);
-    assert!(directory.starts_with("0-") && String::from_utf8_lossy(&replayed.stdout).contains("same fingerprint"));
+    let [directory] = &names(&folder, "out/small")[..] else { panic!("one run failed") };
+    let replayed = odradek(&folder.0, &["replay", &format!("out/small/{directory}")]);
+    assert!(directory.contains('-') && String::from_utf8_lossy(&replayed.stdout).contains("same fingerprint"));
     let repeated = run(&folder, "sweep small.toml --guided --seeds 6..7 --corpus corpus");
     assert!(repeated.stderr.contains("failed last time") && repeated.search() == failed.search());
 }
