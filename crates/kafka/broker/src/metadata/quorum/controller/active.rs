@@ -197,8 +197,11 @@ pub async fn run_controller(controller: Rc<QuorumController>) {
         metadata_log.maybe_snapshot(&image, applied).await;
         controller.activate_or_resign(&image, applied);
         controller.tick();
-        let wait = controller.next_deadline() - metadata_log.host.now();
-        let _ = metadata_log.host.timeout(wait, metadata_log.changed()).await;
+        // The high watermark may have advanced during the snapshot, and a controller that is not active has no deadline.
+        if applied >= metadata_log.high_watermark() {
+            let wait = controller.next_deadline() - metadata_log.host.now();
+            let _ = metadata_log.host.timeout(wait, metadata_log.changed()).await;
+        }
     }
 }
 
