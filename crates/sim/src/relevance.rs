@@ -30,6 +30,7 @@ impl Change {
             | K::Served { .. }
             | K::OffsetListed { .. }
             | K::Flushed { .. }
+            | trace::protocol_step_events!()
             | K::StoreWritten { .. }
             | K::MessageProcessed { .. }
             | K::MessageSettled { .. }
@@ -222,7 +223,8 @@ pub fn is_routine(kind: &EventKind) -> bool {
 }
 
 /// Condition functions whose value neither traffic nor time changes.
-const TRAFFIC_INDEPENDENT: [&str; 13] = [
+const TRAFFIC_INDEPENDENT: [&str; 14] = [
+    "events",
     "consumers",
     "dead-letters",
     "redelivered",

@@ -99,6 +99,7 @@ macro_rules! kafka_events {
             | trace::EventKind::ShareAcknowledged { .. }
             | trace::EventKind::ProcessingFailed { .. }
             | trace::EventKind::RecordAbandoned { .. }
+            | trace::protocol_step_events!()
     };
 }
 

@@ -67,6 +67,9 @@ impl EventKind {
             | K::ShareAcknowledged { partition, .. }
             | K::ProcessingFailed { partition, .. }
             | K::RecordAbandoned { partition, .. }
+            | K::EligibleReplicasStored { partition, .. }
+            | K::MarkerEpochStored { partition, .. }
+            | K::StableOffsetServed { partition, .. }
             | K::TransactionMarked { partition, .. } => Some(*partition),
             K::PhaseBegan { .. }
             | K::RunEnded
@@ -136,6 +139,13 @@ impl EventKind {
             | K::TransactionTimedOut { .. }
             | K::ClientFailed { .. }
             | K::FatalError { .. }
+            | K::VoterLoaded { .. }
+            | K::VoteGranted { .. }
+            | K::MetadataFlushed { .. }
+            | K::MetadataSnapshotTaken { .. }
+            | K::RegistrationStored { .. }
+            | K::ControlledShutdownBegan { .. }
+            | K::OffsetsStaged { .. }
             | crate::queue_events!() => None,
         }
     }
@@ -202,6 +212,8 @@ impl EventKind {
             | K::OffsetForgotten { .. }
             | K::OffsetServed { .. }
             | K::TransactionStored { .. }
+            | K::OffsetsStaged { .. }
+            | K::StableOffsetServed { .. }
             | K::TransactionTimedOut { .. } => Source::Coordinator,
             K::PhaseBegan { .. }
             | K::RunEnded
@@ -276,6 +288,14 @@ impl EventKind {
             | K::Violation { .. }
             | K::TransactionMarked { .. }
             | K::FatalError { .. }
+            | K::VoterLoaded { .. }
+            | K::VoteGranted { .. }
+            | K::MetadataFlushed { .. }
+            | K::MetadataSnapshotTaken { .. }
+            | K::RegistrationStored { .. }
+            | K::ControlledShutdownBegan { .. }
+            | K::EligibleReplicasStored { .. }
+            | K::MarkerEpochStored { .. }
             | crate::queue_broker_events!() => Source::Other,
         }
     }
@@ -290,5 +310,22 @@ macro_rules! program_events {
             | $crate::EventKind::ProgramWarned { .. }
             | $crate::EventKind::ProgramFailed { .. }
             | $crate::EventKind::HttpRequested { .. }
+    };
+}
+
+/// A pattern that matches the steps of Kafka's protocols that oracles check and stories omit.
+#[macro_export]
+macro_rules! protocol_step_events {
+    () => {
+        $crate::EventKind::VoterLoaded { .. }
+            | $crate::EventKind::VoteGranted { .. }
+            | $crate::EventKind::MetadataFlushed { .. }
+            | $crate::EventKind::MetadataSnapshotTaken { .. }
+            | $crate::EventKind::RegistrationStored { .. }
+            | $crate::EventKind::ControlledShutdownBegan { .. }
+            | $crate::EventKind::EligibleReplicasStored { .. }
+            | $crate::EventKind::MarkerEpochStored { .. }
+            | $crate::EventKind::OffsetsStaged { .. }
+            | $crate::EventKind::StableOffsetServed { .. }
     };
 }

@@ -1762,6 +1762,102 @@ pub enum EventKind {
         /// The queue that has confirmed a copy of the message; empty if it was skipped.
         to: Name,
     },
+
+    // ---- steps of Kafka's protocols that oracles check and stories omit
+    /// A voter of KRaft's metadata quorum read its log and its election state at startup.
+    VoterLoaded {
+        /// The voter's node id.
+        id: i32,
+        /// The number of voters in the quorum.
+        voters: u32,
+        /// The epoch in which the voter starts.
+        epoch: i32,
+        /// The epoch of the log's last record.
+        last_epoch: i32,
+        /// The log end offset.
+        log_end: i64,
+        /// The end offset (exclusive) of the latest snapshot, or 0.
+        snapshot_end: i64,
+        /// The voter's `controller.quorum.fetch.timeout.ms`.
+        fetch_timeout_ms: u32,
+    },
+    /// A voter of KRaft's metadata quorum responded to a candidate with its vote. Pre-votes are not recorded.
+    VoteGranted {
+        /// The candidate's node id.
+        candidate: i32,
+        /// The epoch of the election.
+        epoch: i32,
+    },
+    /// A voter flushed (fsynced) its replica of KRaft's metadata log.
+    MetadataFlushed {
+        /// The offset below which all records are durable.
+        to: i64,
+    },
+    /// A replica of KRaft's metadata log encoded the metadata that it has applied as a snapshot (KIP-630).
+    MetadataSnapshotTaken {
+        /// The snapshot's end offset (exclusive).
+        to: i64,
+        /// The epoch in the snapshot's id.
+        epoch: i32,
+        /// A hash of the metadata that the replica has applied.
+        applied: u64,
+        /// A hash of the metadata that results from decoding the snapshot; 0 if that fails.
+        decoded: u64,
+    },
+    /// The KRaft controller committed a broker's registration.
+    RegistrationStored {
+        /// The id of the broker.
+        broker: i32,
+        /// The broker epoch of the registration.
+        broker_epoch: i64,
+        /// The partitions that have the broker among their eligible leader replicas afterwards.
+        eligible_for: Box<[Partition]>,
+    },
+    /// The KRaft controller began a broker's controlled shutdown. The broker may no longer be elected or join an ISR.
+    ControlledShutdownBegan {
+        /// The id of the broker.
+        broker: i32,
+        /// The broker epoch of its registration.
+        broker_epoch: i64,
+    },
+    /// The `LeadershipDecided` that follows has eligible leader replicas or a last known leader (KIP-966).
+    EligibleReplicasStored {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The broker ids of the eligible leader replicas (ELR).
+        eligible: BrokerList,
+        /// The last leader's broker id, if the ISR is empty.
+        last_known: BrokerList,
+    },
+    /// The marker of the preceding `TransactionMarked` has this coordinator epoch.
+    MarkerEpochStored {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The marker's offset.
+        offset: i64,
+        /// The marker's producer id.
+        producer_id: i64,
+        /// The epoch of the transaction coordinator that sent the marker.
+        coordinator_epoch: i32,
+    },
+    /// A group coordinator replicated the offsets of a TxnOffsetCommit. They take effect when the transaction commits.
+    OffsetsStaged {
+        /// The consumer group's id.
+        group: Name,
+        /// The id of the transaction's producer.
+        producer_id: i64,
+        /// The offset of the first commit record in its partition of `__consumer_offsets`.
+        at: i64,
+        /// The consumed partitions.
+        partitions: Box<[Partition]>,
+    },
+    /// The preceding `OffsetServed` responds to a request for stable offsets (KIP-447).
+    StableOffsetServed {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumed partition.
+        partition: Partition,
+    },
 }
 
 impl EventKind {

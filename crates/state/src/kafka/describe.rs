@@ -49,6 +49,17 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::BrokerFenced { broker, .. } => format!("broker {broker} is fenced"),
         K::BrokerUnfenced { broker, .. } => format!("broker {broker} is unfenced"),
         K::TopicDeleted { topic } => format!("topic {topic} is deleted"),
+        K::VoterLoaded { epoch, log_end, .. } => format!("starts in metadata epoch {epoch}, its log ends at {log_end}"),
+        K::VoteGranted { candidate, epoch } => format!("votes for node {candidate} in metadata epoch {epoch}"),
+        K::MetadataFlushed { to } => format!("metadata log flushed to {to}"),
+        K::MetadataSnapshotTaken { to, .. } => format!("takes a snapshot of the metadata log up to {to}"),
+        K::RegistrationStored { broker, broker_epoch, .. } => {
+            format!("broker {broker} is registered with epoch {broker_epoch}")
+        }
+        K::ControlledShutdownBegan { broker, .. } => format!("broker {broker} is in controlled shutdown"),
+        K::EligibleReplicasStored { partition, eligible, last_known } => {
+            format!("{partition} has the ELR {eligible} and the last known leader {last_known}")
+        }
 
         // Controller
         K::ControllerElected { epoch } => format!("is the controller, epoch {epoch}"),
@@ -253,6 +264,13 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("gives up on {partition}:{offset}, which it has copied to {to}")
         }
         K::PositionReset { partition, from, to, reason } => format!("{partition} position {from} -> {to} ({reason})"),
+        K::MarkerEpochStored { partition, offset, coordinator_epoch, .. } => {
+            format!("the marker at {partition}:{offset} is of coordinator epoch {coordinator_epoch}")
+        }
+        K::OffsetsStaged { group, producer_id, .. } => {
+            format!("holds offsets of group {group} until the transaction of producer {producer_id} ends")
+        }
+        K::StableOffsetServed { group, partition } => format!("serves {partition} of group {group} as stable"),
         K::TransactionBegan { id } => format!("begins a transaction as {id}"),
         K::TransactionEnded { id, committed } => {
             format!("its transaction as {id} is {}", if *committed { "committed" } else { "aborted" })

@@ -170,6 +170,10 @@ async fn commit(
         }
     };
     let name = Name::bounded(group);
+    if let Some((producer_id, _)) = producer {
+        let partitions = accepted.iter().map(|(partition, _)| *partition).collect();
+        groups.local.host.emit(event, EventKind::OffsetsStaged { group: name, producer_id, at: base, partitions });
+    }
     let committed = |entry: usize| {
         let (partition, value) = &accepted[entry];
         let (offset, at) = (value.offset, base + entry as i64);

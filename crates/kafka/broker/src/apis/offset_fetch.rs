@@ -120,6 +120,9 @@ fn fetch(
                 .local
                 .host
                 .emit(*cause, EventKind::OffsetServed { group, partition, offset, client: context.peer });
+            if require_stable {
+                groups.local.host.emit(*cause, EventKind::StableOffsetServed { group, partition });
+            }
         }
     }
     Ok(found)

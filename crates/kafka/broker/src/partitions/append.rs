@@ -150,9 +150,7 @@ impl Partitions {
             AppendOutcome::New(batch) => {
                 let event = replica.emit_appended(&self.local.host, &batch, true, cause);
                 // Emitted before any reader can fetch the marker.
-                batch.marker.map_or(event, |marker| {
-                    self.local.host.emit(event, marker_event(replica.partition, &batch, marker))
-                })
+                batch.marker.map_or(event, |it| emit_marker(&self.local.host, replica.partition, &batch, it, event))
             }
             AppendOutcome::Duplicate { base_offset, producer_id, producer_epoch, sequence, .. } => {
                 let partition = replica.partition;
@@ -240,10 +238,21 @@ impl Partitions {
     }
 }
 
-fn marker_event(partition: Partition, batch: &AppendedBatch, marker: EndTransactionMarker) -> EventKind {
+/// Emits the events of an appended marker, and returns its `TransactionMarked`.
+fn emit_marker(
+    host: &Host,
+    partition: Partition,
+    batch: &AppendedBatch,
+    marker: EndTransactionMarker,
+    cause: EventId,
+) -> EventId {
     let AppendedBatch { base_offset: offset, producer_id, producer_epoch, .. } = *batch;
     let committed = marker.kind == MarkerKind::Commit;
-    EventKind::TransactionMarked { partition, offset, producer_id, producer_epoch, committed }
+    let marked =
+        host.emit(cause, EventKind::TransactionMarked { partition, offset, producer_id, producer_epoch, committed });
+    let coordinator_epoch = marker.coordinator_epoch;
+    host.emit(marked, EventKind::MarkerEpochStored { partition, offset, producer_id, coordinator_epoch });
+    marked
 }
 
 fn begin_due_flush(host: &Host, replica: &Replica) -> Option<log::Flush> {

@@ -3,9 +3,11 @@
 //! Sources: KIP-841; the invariant of Kafka's `PartitionChangeBuilder` that a leader is acceptable.
 //! Legal: brokers that act on old metadata; a dead broker that is not fenced yet. Without eligible leader replicas, the
 //! last ISR member stays in the ISR while the partition has no leader.
+//! Not checked: records that are committed around a change of the controller may have no event. A new controller's
+//! decisions are therefore compared only with its own, and with the brokers that have been down since their fencing.
 
-use sorted::Map;
-use trace::{BrokerList, EventId, EventKind, Partition};
+use sorted::{Map, Set};
+use trace::{BrokerList, EventId, EventKind, Name, Partition, QuorumRole, broker_id};
 
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
@@ -16,13 +18,15 @@ struct LastDecision {
     isr: BrokerList,
     partition_epoch: i32,
     event: EventId,
+    /// Whether the controller has changed since, so that a later decision may have no event.
+    may_be_stale: bool,
 }
 
 impl LastDecision {
     /// Whether the decision requires this broker to be unfenced.
     fn relies_on(&self, broker: i32) -> bool {
         let is_last_member = self.leader < 0 && self.isr.len() == 1;
-        self.leader == broker || (self.isr.contains(broker) && !is_last_member)
+        !self.may_be_stale && (self.leader == broker || (self.isr.contains(broker) && !is_last_member))
     }
 }
 
@@ -30,15 +34,30 @@ impl LastDecision {
 #[derive(Default)]
 pub(super) struct FencedBrokers {
     fenced: Map<i32, EventId>,
+    /// The brokers that were down when they were fenced, and have not started since.
+    down: Set<i32>,
     decided: Map<Partition, LastDecision>,
+    /// The highest epoch of the metadata log that has had a leader, and that leader.
+    leader: Option<(i32, Name)>,
 }
 
 impl FencedBrokers {
     pub(super) fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
         match &event.kind {
+            EventKind::QuorumRoleChanged { role: QuorumRole::Leader, epoch } | EventKind::ControllerElected { epoch } => {
+                self.leader = self.leader.max(Some((*epoch, event.node)));
+                self.fenced.retain(|broker, _| self.down.contains(broker));
+                self.decided.values_mut().for_each(|decided| decided.may_be_stale = true);
+            }
+            EventKind::NodeStarted { .. } => self.down.retain(|broker| broker_id(event.node) != Some(*broker)),
+            // A deposed leader may report its records late.
+            EventKind::BrokerFenced { .. } if self.leader.is_some_and(|(_, leader)| leader != event.node) => {}
             EventKind::BrokerFenced { broker, .. } => {
                 self.fenced.insert(*broker, event.id);
+                if ctx.world.broker(*broker).is_some_and(|node| !node.alive) {
+                    self.down.insert(*broker);
+                }
                 if let Some((partition, decided)) = self.decided.iter().find(|(_, decided)| decided.relies_on(*broker))
                 {
                     let summary = format!("broker-{broker} is fenced, and still in the ISR of {partition}");
@@ -54,8 +73,8 @@ impl FencedBrokers {
                 if self.decided.get(partition).is_some_and(|known| known.partition_epoch >= *partition_epoch) => {}
             EventKind::LeadershipDecided { partition, leader, isr, partition_epoch, .. } => {
                 findings.count_check();
-                let decided =
-                    LastDecision { leader: *leader, isr: *isr, partition_epoch: *partition_epoch, event: event.id };
+                let (partition_epoch, may_be_stale) = (*partition_epoch, false);
+                let decided = LastDecision { leader: *leader, isr: *isr, partition_epoch, event: event.id, may_be_stale };
                 let fenced_member = self.fenced.iter().find(|(broker, _)| decided.relies_on(**broker));
                 if let Some((broker, since)) = fenced_member {
                     let action = if leader == broker { "to lead" } else { "into the ISR of" };
@@ -98,6 +117,15 @@ mod tests {
             .fence(3)
             .decide_as(3, 0, &[1, 3], 5, 2)
             .assert_passes();
+    }
+
+    #[test]
+    fn after_a_failover_only_a_broker_that_stayed_down_is_known_to_be_fenced() {
+        new_run().decide(1, &[1, 3]).fence(2).become_quorum_leader(2, 2).decide(1, &[1, 2, 3]).assert_passes();
+        let mut run = new_run();
+        run.decide(1, &[1, 3]).crash(2).fence(2).become_quorum_leader(2, 2).decide(1, &[1, 2, 3]);
+        run.assert_violations(&["fenced-replica"]);
+        new_run().decide(1, &[1, 2]).become_quorum_leader(1, 2).fence(2).assert_passes();
     }
 
     #[test]

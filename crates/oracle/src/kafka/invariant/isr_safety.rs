@@ -3,13 +3,14 @@
 //! - Every running ISR member holds everything below the high watermark of any broker that believes it leads.
 //! - The state is written conditionally: versions never repeat, and leader epochs never decrease.
 //! - The leader is in the ISR, and the ISR is a subset of the replicas.
+//! - A leader proposes to add only a follower that has reached its high watermark and the start of its epoch.
 //! - The high watermark does not advance while the ISR is smaller than `min.insync.replicas`.
 //!
 //! Sources: `WeakIsr`, `StrongIsr`, `LeaderInIsr` in hachikuji/kafka-specification; `ReplicationQuorumSuperset` in
 //! Vanlightly/kafka-tlaplus; KAFKA-7128, KAFKA-8836, KAFKA-15583, KIP-320, KIP-497, KIP-841.
 //! Legal: a member that is down, unregistered, or has restarted since the state was stored; a member that lost data in
 //! a power loss, until it catches up (`committed-durability` reports any resulting loss); an unclean leader.
-//! Not checked: eligible leader replicas (KIP-966, KRaft only); replica sets after a reassignment.
+//! Not checked: eligible leader replicas and reassignments (see `quorum`, for KRaft).
 
 use std::borrow::Cow;
 
@@ -66,6 +67,7 @@ impl Oracle for IsrSafety {
             EventKind::BecameLeader { isr, partition_epoch, .. } => {
                 self.check_leader_isr(ctx, fold, *partition_epoch, *isr, findings);
             }
+            EventKind::IsrProposed { isr, .. } => check_expansion(ctx, fold, *isr, findings),
             EventKind::Truncated { to, .. } => check_truncation(ctx, fold, *to, findings),
             _ => {}
         }
@@ -130,6 +132,30 @@ fn check_member(
         let decided = fold.decided.map_or(EventId::ROOT, |decision| decision.event);
         let draft = ViolationDraft::at(ctx.event, Some(fold.partition), "member-lacks-committed", summary);
         findings.raise(draft.with_evidence([decided]));
+    }
+}
+
+/// Checks that each follower that a leader proposes to add to the ISR has caught up.
+fn check_expansion(ctx: &EventContext, fold: &PartitionFold, proposed: BrokerList, findings: &mut Findings) {
+    let replica = ctx.world.replica(ctx.partition_index.expect("the event has a partition"), ctx.event.node);
+    let Some(leader @ Replica { role: Role::Leader { epoch, isr, .. }, .. }) = replica else { return };
+    let Some(term) = fold.terms.iter().rfind(|term| (term.epoch, term.broker) == (*epoch, leader.broker)) else {
+        return;
+    };
+    let required = leader.hw.max(term.start);
+    for follower in proposed.iter().filter(|id| !isr.contains(*id)).filter_map(|id| fold.replica(id)) {
+        // The follower may have lost records since it sent the fetch.
+        let has_lost_since = follower.losses.iter().any(|loss| loss.event > term.event && loss.from >= required);
+        let end = follower.log.end.max(follower.log.start);
+        if end < required && !has_lost_since && !follower.lost_data && !ctx.world.was_ever_deleted(fold.partition) {
+            let summary = format!(
+                "{}: {} proposes broker {} for the ISR, whose log ends at {end}; the high watermark is {}, and leader \
+                 epoch {epoch} began at {}",
+                fold.partition, ctx.event.node, follower.broker, leader.hw, term.start
+            );
+            let draft = ViolationDraft::at(ctx.event, Some(fold.partition), "expanded-early", summary);
+            findings.raise(draft.with_evidence([term.event]));
+        }
     }
 }
 
@@ -364,5 +390,18 @@ mod tests {
         let mut allowed = new_run();
         allowed.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).elect_unclean(3).produce(3, 1);
         allowed.assert_passes();
+    }
+
+    #[test]
+    fn proposal_of_a_follower_below_the_high_watermark_or_the_epoch_start_is_reported() {
+        let shrunk_run = || {
+            let mut run = TestRun::new("isr-safety");
+            run.isr(1, &[1, 2]).produce(1, 2).replicate(1, 2);
+            run
+        };
+        shrunk_run().propose(1, &[1, 2, 3]).assert_passes();
+        shrunk_run().hw(1, 2).replicate(1, 3).propose(1, &[1, 2, 3]).assert_passes();
+        shrunk_run().hw(1, 2).propose(1, &[1, 2, 3]).assert_violations(&["expanded-early"]);
+        shrunk_run().elect(2, &[1, 2]).propose(2, &[1, 2, 3]).assert_violations(&["expanded-early"]);
     }
 }

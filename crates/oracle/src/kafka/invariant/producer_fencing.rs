@@ -1,6 +1,6 @@
 //! `producer-fencing` (O13): checks that nothing of an older producer epoch is appended to a partition after a record
 //! or marker of a newer one. Also reports two producers that fence each other in turn because they share a
-//! `transactional.id`.
+//! `transactional.id`, and checks the coordinators that give out the epochs (see `transaction_states`).
 //!
 //! Sources: KIP-98, KAFKA-9144 (fencing lost with the producer state), KAFKA-6119.
 //! Legal: any append after the newer epoch's batch was truncated, or deleted by retention (KIP-360).
@@ -8,6 +8,7 @@
 
 use trace::{EventId, EventKind, Name};
 
+use super::transaction_states::TransactionStates;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{BatchLookup, appended_batch};
@@ -21,6 +22,7 @@ pub(crate) struct ProducerFencing {
     /// By `transactional.id`: the node that began the last transaction, the other node before it, and the event of the
     /// takeover.
     id_owners: Table<Name, (Name, Option<Name>, EventId)>,
+    states: TransactionStates,
 }
 
 impl ProducerFencing {
@@ -51,6 +53,7 @@ impl Oracle for ProducerFencing {
     }
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        self.states.observe(ctx, findings);
         // A program may have one id for each input partition, which moves between its nodes with the partition.
         if let EventKind::TransactionBegan { id } = &ctx.event.kind
             && !ctx.context.programs.contains(&ctx.event.node)

@@ -147,6 +147,7 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
         | K::MetadataSnapshotLoaded { .. }
         | K::MetadataTruncated { .. }
         | K::MetadataCommitted { .. } => (Class::Ensemble, S::Trace),
+        trace::protocol_step_events!() => (Class::Controller, S::Trace),
         K::BrokerFenced { .. } => (Class::Controller, S::Warning),
         K::BrokerUnfenced { .. } | K::TopicDeleted { .. } => (Class::Controller, S::Notice),
         K::LeadershipDecided { unclean: true, .. } => (Class::Controller, S::Error),

@@ -5,6 +5,7 @@ use std::io;
 use bytes::{Bytes, BytesMut};
 use host::Disk;
 use quorum::OffsetAndEpoch;
+use trace::{EventKind, Fingerprint};
 use wire::batch::{self, BatchHeader};
 
 use super::image::MetadataImage;
@@ -47,9 +48,27 @@ impl Snapshot {
         Some(image)
     }
 
+    /// The trace event for this snapshot, which was encoded from `image`.
+    pub fn taken_event(&self, image: &MetadataImage) -> EventKind {
+        let decoded = self.image().map_or(0, hash_image);
+        let (to, epoch) = (self.end.offset, self.end.epoch);
+        EventKind::MetadataSnapshotTaken { to, epoch, applied: hash_image(image.clone()), decoded }
+    }
+
     fn file_name(&self) -> String {
         format!("{:020}-{:010}{SUFFIX}", self.end.offset, self.end.epoch)
     }
+}
+
+/// Hashes every field of an image, independently of the encoding of snapshots.
+fn hash_image(mut image: MetadataImage) -> u64 {
+    // A resource without settings and the order of lost replicas have no meaning.
+    image.settings.retain(|_, overrides| !overrides.is_empty());
+    let partitions = image.topics.values_mut().flat_map(|topic| topic.partitions.values_mut());
+    partitions.for_each(|partition| partition.lost.sort_unstable());
+    let mut hasher = Fingerprint::default();
+    hasher.bytes(format!("{image:?}").as_bytes());
+    hasher.finish()
 }
 
 /// Reads the newest intact snapshot in a directory.

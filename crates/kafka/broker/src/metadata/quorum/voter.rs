@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use quorum::OffsetAndEpoch;
+use trace::EventKind;
 use wire::kafka::messages::{
     BeginQuorumEpochRequest, BeginQuorumEpochResponse, EndQuorumEpochRequest, EndQuorumEpochResponse, VoteRequest,
     VoteResponse, begin_quorum_epoch_response, end_quorum_epoch_response, vote_response,
@@ -52,6 +53,10 @@ impl Voter {
         let quorum::VoteResponse { granted, epoch, leader } =
             self.metadata_log.update_replica(context.cause, |replica, now| replica.handle_vote_request(&vote, now));
         self.metadata_log.persist_election_state().await;
+        if granted && !vote.pre {
+            let voted = EventKind::VoteGranted { candidate: vote.candidate, epoch: vote.epoch };
+            self.metadata_log.host.emit(context.cause, voted);
+        }
         let error = if vote.epoch < epoch { ErrorCode::FencedLeaderEpoch } else { ErrorCode::None };
         let data = vote_response::PartitionData::default()
             .with_error_code(error.code())

@@ -6,6 +6,7 @@
 //! - A coordinator serves the last acknowledged commit, also after a failover.
 //! - An offset is expired or deleted only when no member reads its topic.
 //! - A member commits no more than it has polled, and does not go back.
+//! - No offset is served as stable while a transaction may change it (see `stable_offsets`).
 //! - A program commits no offset beyond those that brokers have sent to its group.
 //!
 //! Sources: KIP-211, KIP-345; KAFKA-5600 (stale after a failover), KAFKA-4682 (expiry), KAFKA-14196 and KAFKA-14024
@@ -22,15 +23,17 @@
 //! - with `offsets.commit.required.acks` other than all, the loss of a commit that only one broker had.
 //!
 //! Not checked: that a served offset not known to be accepted was ever sent; when an empty group's offsets may expire;
-//! transactional commits.
+//! that a transactional commit takes effect with its marker.
 
 mod member_epochs;
+mod stable_offsets;
 
 use std::collections::VecDeque;
 
 use trace::{EventId, EventKind, Name, Partition};
 
 use self::member_epochs::EpochFencing;
+use self::stable_offsets::StableOffsets;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{BatchLookup, Replica};
@@ -97,6 +100,7 @@ pub(crate) struct GroupOffsets {
     /// By client and partition.
     consumers: Table<(Name, Partition), ConsumerProgress>,
     epoch_fencing: EpochFencing,
+    stable_offsets: StableOffsets,
 }
 
 impl Oracle for GroupOffsets {
@@ -105,6 +109,7 @@ impl Oracle for GroupOffsets {
     }
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        self.stable_offsets.observe(ctx, findings);
         let event = ctx.event;
         self.epoch_fencing.observe(ctx, findings);
         match &event.kind {

@@ -33,6 +33,16 @@ pub(super) fn emit_events(
                 },
             );
         }
+        MetadataRecord::BrokerRegistrationChange { broker, broker_epoch, stopping: true, .. } => {
+            host.emit(cause, EventKind::ControlledShutdownBegan { broker: *broker, broker_epoch: *broker_epoch });
+        }
+        MetadataRecord::RegisterBroker(it) => {
+            let (broker, broker_epoch) = (it.broker, it.broker_epoch);
+            let eligible_for = image.partitions().filter(|(_, _, state)| state.eligible.contains(&broker));
+            let eligible_for = eligible_for.map(|(id, index, _)| Partition { topic: image.topics[&id].name, index });
+            let eligible_for = eligible_for.collect();
+            host.emit(cause, EventKind::RegistrationStored { broker, broker_epoch, eligible_for });
+        }
         MetadataRecord::Partition(it) => {
             let Some(topic) = image.topics.get(&it.topic) else { return };
             let partition = Partition { topic: topic.name, index: it.index };
@@ -89,6 +99,12 @@ fn emit_leadership(
     cause: EventId,
 ) {
     let Some(state) = image.partition(topic, partition.index) else { return };
+    if !state.eligible.is_empty() || !state.last_known.is_empty() {
+        // The last known leader is -1 if the partition had none when its ISR became empty.
+        let last_known: Vec<i32> = state.last_known.iter().copied().filter(|id| *id >= 0).collect();
+        let (eligible, last_known) = (broker_list(&state.eligible), broker_list(&last_known));
+        host.emit(cause, EventKind::EligibleReplicasStored { partition, eligible, last_known });
+    }
     host.emit(
         cause,
         EventKind::LeadershipDecided {

@@ -76,8 +76,9 @@ impl MetadataLog {
             return;
         }
         let epoch = self.log.borrow().epochs().epoch_of(applied - 1).unwrap_or(0);
-        self.store_snapshot(Snapshot::from_image(image, OffsetAndEpoch { epoch, offset: applied }, self.host.wall()))
-            .await;
+        let snapshot = Snapshot::from_image(image, OffsetAndEpoch { epoch, offset: applied }, self.host.wall());
+        self.host.emit(self.cause(), snapshot.taken_event(image));
+        self.store_snapshot(snapshot).await;
         let retention = u64::try_from(settings.metadata_max_retention_bytes).unwrap_or(u64::MAX);
         if self.log.borrow().size() > retention {
             self.delete_before(applied).await;

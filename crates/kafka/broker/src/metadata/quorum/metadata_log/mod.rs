@@ -96,6 +96,18 @@ impl MetadataLog {
             lone_voter_resigns: flaws.has(Flaw::LoneControllerResigns),
         };
         let replica = Replica::new(id, voters.keys().copied().collect(), timing, known, now).with_flaws(flaws);
+        if replica.is_voter() {
+            let loaded = EventKind::VoterLoaded {
+                id,
+                voters: u32::try_from(voters.len()).unwrap_or(u32::MAX),
+                epoch: replica.epoch(),
+                last_epoch: now.end.epoch,
+                log_end: now.end.offset,
+                snapshot_end: committed,
+                fetch_timeout_ms: u32::try_from(timing.fetch.as_millis()).unwrap_or(u32::MAX),
+            };
+            host.emit(host.started(), loaded);
+        }
         Ok(MetadataLog {
             id,
             voters,
@@ -284,7 +296,10 @@ impl MetadataLog {
         let flush = self.log.borrow_mut().begin_flush();
         match flush.run().await {
             Ok(flushed) => {
-                self.log.borrow_mut().finish_flush(flushed, self.host.wall());
+                let durable_end = self.log.borrow_mut().finish_flush(flushed, self.host.wall());
+                if let Some(to) = durable_end.filter(|_| self.with_replica(Replica::is_voter)) {
+                    self.host.emit(self.cause.get(), EventKind::MetadataFlushed { to });
+                }
             }
             Err(_) => self.halt().await,
         }
