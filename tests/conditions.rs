@@ -130,6 +130,7 @@ fn every_function_on_queues_becomes_true_in_a_run_that_has_its_state() {
         "failed(p) > 0",
         "delivered(c) > 10",
         "redelivered(c) > 0",
+        "events(enqueue) >= 3",
         "done(outage)",
         "reached(retried)",
     ];

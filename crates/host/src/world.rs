@@ -185,6 +185,13 @@ impl World {
         self.simulated("take only some of its events").take_ranges_until(last, into);
     }
 
+    /// See [`sim::World::after_each_task`]. Does nothing in a real world, whose tasks it cannot order.
+    pub fn after_each_task(&self, callback: impl Fn() -> bool + 'static) {
+        if let Kind::Simulated(world) = &self.0 {
+            world.after_each_task(callback);
+        }
+    }
+
     /// Stops all buggify marks from firing for the rest of the run. Does nothing in a real world, which has none.
     pub fn disable_buggify(&self) {
         if let Kind::Simulated(world) = &self.0 {

@@ -159,7 +159,7 @@ impl Bounds<'_> {
     fn unwritten_topics<'t>(&'t self, function: &Function, target: &'t Target) -> Option<Vec<&'t str>> {
         let (topics, partition) = match target {
             _ if self.plan.system != System::Kafka || !RECORD_FUNCTIONS.contains(&function.name) => return None,
-            Target::Cluster => return None,
+            Target::Cluster | Target::Events(..) => return None,
             Target::Error(inner, _) => return self.unwritten_topics(function, inner),
             Target::Partition(topic, partition) => (vec![topic.as_str()], Some(*partition)),
             Target::EveryPartition(topic) => (vec![topic.as_str()], None),

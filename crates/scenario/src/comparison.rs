@@ -34,6 +34,8 @@ pub enum Target {
     Name(String),
     /// Only the errors with this name, of a topic, partition or client: `orders, NOT_ENOUGH_REPLICAS`.
     Error(Box<Target>, String),
+    /// The protocol events of a kind, from a time after the start of chaos on: `vote` or `vote, 12s`.
+    Events(String, Duration),
 }
 
 /// A comparison operator.
@@ -207,6 +209,9 @@ fn parse_target(function: &'static Function, call: &Call) -> Result<Target, Prob
     let argument = match (function.argument, call.arguments.as_slice()) {
         (Argument::None | Argument::Replicas | Argument::QueueOrCluster, []) => return Ok(Target::Cluster),
         (Argument::None, _) => return Err(Problem::new(format!("`{}` does not accept arguments", function.name))),
+        (Argument::Event, [kind]) => return Ok(Target::Events(kind.word()?, Duration::ZERO)),
+        (Argument::Event, [kind, since]) => return Ok(Target::Events(kind.word()?, Duration::parse(&since.word()?)?)),
+        (Argument::Event, _) => return Err(arity_error("a kind of event, and optionally a time")),
         (_, [argument]) => argument,
         (_, [argument, error]) if function.by_error => {
             return Ok(Target::Error(Box::new(parse_argument(function, argument)?), error.word()?));
@@ -269,7 +274,8 @@ impl fmt::Display for BareTarget<'_> {
             Target::Cluster => Ok(()),
             Target::Partition(topic, partition) => write!(f, "{topic}/{partition}"),
             Target::EveryPartition(topic) => write!(f, "{topic}/*"),
-            Target::Name(name) => f.write_str(name),
+            Target::Name(name) | Target::Events(name, Duration::ZERO) => f.write_str(name),
+            Target::Events(kind, since) => write!(f, "{kind}, {since}"),
             Target::Error(inner, error) => write!(f, "{}, {error}", BareTarget(inner)),
         }
     }

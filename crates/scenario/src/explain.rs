@@ -66,6 +66,9 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
             function.name, function.meaning, function.example
         )
     }));
+    parts.extend(system.events().filter(|event| event.name == word).map(|event| {
+        format!("{0}: a kind of event\n  {1}\n  Example: when = \"events({0}) >= 1\"\n", event.name, event.meaning)
+    }));
     parts.extend(system.keys().filter(|key| key.name == word).map(|key| explain_key(system, key)));
     parts.extend(explain_parameter(word));
     parts.extend(catalogue.all_settings().filter(|setting| setting.name == word).map(explain_setting));
@@ -145,6 +148,7 @@ pub fn explain_index() -> String {
     line("parameters of faults", unique(parameters.collect()));
     line("selectors", systems().flat_map(|it| it.catalogue().selectors).map(|selector| selector.name).collect());
     line("conditions", systems().flat_map(|it| it.catalogue().functions).map(|function| function.name).collect());
+    line("events", systems().flat_map(System::events).map(|event| event.name).collect());
     line("oracles", systems().flat_map(|it| it.catalogue().oracles).map(|oracle| oracle.slug).collect());
     line("allowances", systems().flat_map(|it| it.catalogue().allowances).map(|entry| entry.slug).collect());
     line("violations of flows", Flow::ANOMALIES.iter().map(|entry| entry.slug).collect());
@@ -175,6 +179,7 @@ const CATALOGUES: &[&str] = &[
     "faults",
     "selectors",
     "conditions",
+    "events",
     "oracles",
     "allowances",
     "marks",
@@ -192,6 +197,7 @@ const SYSTEM_CATALOGUES: &[&str] = &[
     "arguments",
     "selectors",
     "conditions",
+    "events",
     "oracles",
     "allowances",
     "marks",
@@ -226,6 +232,7 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
             .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit_label(function.unit))))
             .chain(syntax_rows(system))
             .collect(),
+        "events" => system.events().map(|event| (format!("events({})", event.name), event.meaning.into())).collect(),
         "oracles" => catalogue
             .oracles
             .iter()

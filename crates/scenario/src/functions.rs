@@ -46,6 +46,8 @@ pub enum Argument {
     QueueOrProducer,
     /// A queue, or else a consumer.
     QueueOrConsumer,
+    /// A kind of protocol event, and optionally the time after the start of chaos from which it is counted.
+    Event,
 }
 
 /// The unit of a function's result.

@@ -77,6 +77,16 @@ impl Names {
         });
     }
 
+    /// Whether the selector names the node of an event, and not a client or a stub that is called `emitter`.
+    pub(crate) fn uses_emitter(&self, selector: &Selector) -> bool {
+        let known = self.node_group_names();
+        let mut found = false;
+        selector.walk(&mut |part| {
+            found |= matches!(part, Selector::Group(name) if Selector::is_emitter(name) && !known.contains(&name.as_str()));
+        });
+        found
+    }
+
     /// Reports every name in a condition that the scenario does not have.
     pub(crate) fn check_condition(&self, condition: &Condition, span: Span, report: &mut Report) {
         for comparison in condition.comparisons() {
@@ -88,6 +98,7 @@ impl Names {
         self.check_observable(function, target)?;
         match (function.argument, target) {
             (_, Target::Cluster) => Ok(()),
+            (_, Target::Events(kind, _)) => check_event(self.system, kind),
             (_, Target::Error(inner, error)) => {
                 self.check_target(function, inner).and_then(|()| check_write_error(function, error))
             }
@@ -169,7 +180,7 @@ impl Names {
 
     fn check_node_group(&self, name: &str) -> Result<(), Problem> {
         let mut known = self.node_group_names();
-        if known.contains(&name) {
+        if known.contains(&name) || Selector::is_emitter(name) {
             return Ok(());
         }
         known.extend(self.system.catalogue().selectors.iter().map(|selector| selector.name));
@@ -261,6 +272,15 @@ pub(crate) fn check_mark(system: System, name: &str) -> Result<(), Problem> {
             Err(Section::Marks.explain(system, name, problem))
         }
     }
+}
+
+/// Checks that the system has this kind of event.
+fn check_event(system: System, kind: &str) -> Result<(), Problem> {
+    if system.events().any(|event| event.name == kind) {
+        return Ok(());
+    }
+    let problem = unknown("kind of event", kind, system.events().map(|event| event.name));
+    Err(Problem { help: problem.help.or_else(|| Some("`odradek explain events` lists the kinds".into())), ..problem })
 }
 
 /// Checks that `function` can count the error with this name.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Allowance, Buggify, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting};
+use crate::{Allowance, Buggify, EventForm, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting};
 
 /// A kind of broker: `[cluster] system`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,6 +26,8 @@ pub struct Catalogue {
     pub selectors: &'static [SelectorForm],
     /// The functions in conditions.
     pub functions: &'static [Function],
+    /// The kinds of protocol event that `events(KIND)` counts, without those of programs; see [`System::events`].
+    pub events: &'static [EventForm],
     /// The faults of [`FaultGroup::Operator`] that the system has.
     pub operator_actions: &'static [FaultType],
     /// The faults of the other groups that the system does not have, each with the reason and an alternative.

@@ -1,6 +1,6 @@
 //! Generates smaller candidates from a plan. Each reduction returns its most aggressive candidate first.
 
-use scenario::{Duration, Plan, Rate, Trigger, Value};
+use scenario::{Condition, Duration, Plan, Rate, Trigger, Value};
 
 use crate::queue::{self, fewer_options, smaller_topology};
 
@@ -18,6 +18,7 @@ const OTHER_REDUCTIONS: &[Reduction] = &[
     fewer_options,
     fewer_nodes,
     shorter_faults,
+    earlier_events,
     slower_clients,
     without_extras,
 ];
@@ -166,11 +167,14 @@ fn remove_broker(plan: &mut Plan) {
     }
 }
 
-/// How long chaos must last for every timed fault to begin and end.
+/// How long chaos must last for every timed fault to begin and end. A fault at an event fires at the earliest when its count starts.
 pub fn min_chaos(plan: &Plan) -> Duration {
     let last = plan.faults.iter().filter_map(|fault| match fault.trigger {
         Trigger::At(at) => Some(at.plus(fault.kind.lasts().unwrap_or(Duration::ZERO))),
-        Trigger::When { .. } => None,
+        Trigger::When { ref condition, .. } => {
+            let (_, since, _) = condition.as_events_at_least()?;
+            Some(since.plus(fault.kind.lasts().unwrap_or(Duration::ZERO)))
+        }
     });
     last.max().unwrap_or(Duration::ZERO).plus(Duration::from_millis(501))
 }
@@ -200,6 +204,22 @@ fn shorter_faults(plan: &Plan) -> Vec<Plan> {
         candidate_with(plan, |plan| plan.faults[index].kind.set_lasts(half(lasts, 200)))
     };
     (0..plan.faults.len()).filter_map(halve_duration).collect()
+}
+
+/// Lets a fault that waits for the n-th event of a kind fire at an earlier one, or without its delay.
+fn earlier_events(plan: &Plan) -> Vec<Plan> {
+    let mut smaller = Vec::new();
+    for (index, fault) in plan.faults.iter().enumerate() {
+        let Trigger::When { condition, after } = &fault.trigger else { continue };
+        let Some((kind, since, nth)) = condition.as_events_at_least() else { continue };
+        let mut variants = vec![(1, *after), (nth / 2, *after), (nth - 1, *after), (nth, Duration::ZERO)];
+        variants.dedup();
+        for (nth, after) in variants.into_iter().filter(|(nth, _)| *nth >= 1) {
+            let condition = Condition::events_at_least(plan.system, kind, since, nth);
+            smaller.extend(candidate_with(plan, |plan| plan.faults[index].trigger = Trigger::When { condition, after }));
+        }
+    }
+    smaller
 }
 
 fn slower_clients(plan: &Plan) -> Vec<Plan> {
@@ -290,6 +310,21 @@ mod tests {
         for smaller in fewer_clients(&plan).into_iter().chain(fewer_nodes(&plan)) {
             assert_eq!(Plan::parse("plan.toml", &smaller.to_toml()).ok(), Some(smaller));
         }
+    }
+
+    #[test]
+    fn a_fault_at_an_event_gets_earlier_events_and_no_delay() {
+        let at_event = |nth, after_ms| Trigger::When {
+            condition: Condition::events_at_least(scenario::System::Kafka, "append", Duration::from_secs(2), nth),
+            after: Duration::from_millis(after_ms),
+        };
+        let triggers_from = |trigger| {
+            let mut plan = plan("30s", "5s");
+            plan.faults[0].trigger = trigger;
+            earlier_events(&plan).into_iter().map(|mut plan| plan.faults.remove(0).trigger).collect::<Vec<_>>()
+        };
+        assert_eq!(triggers_from(at_event(6, 5)), [at_event(1, 5), at_event(3, 5), at_event(5, 5), at_event(6, 0)]);
+        assert_eq!(triggers_from(at_event(1, 0)), []);
     }
 
     #[test]

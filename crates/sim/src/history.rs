@@ -4,6 +4,7 @@ use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, Partition};
 
+use crate::event_counts::EventCounts;
 use crate::kafka::client_errors::ClientErrors;
 use crate::kafka::marks::Marks;
 use crate::kafka::open_transactions::OpenTransactions;
@@ -14,6 +15,7 @@ use crate::queue::client_errors::QueueClientErrors;
 #[derive(Default)]
 pub struct ConditionHistory {
     pub marks: Marks,
+    pub event_counts: EventCounts,
     pub skipped_offsets: SkippedOffsets,
     pub open_transactions: OpenTransactions,
     pub client_errors: ClientErrors,
@@ -27,6 +29,10 @@ pub struct ConditionHistory {
 }
 
 impl ConditionHistory {
+    pub fn new(plan: &scenario::Plan) -> ConditionHistory {
+        ConditionHistory { event_counts: EventCounts::new(plan), ..ConditionHistory::default() }
+    }
+
     /// Applies an event. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         self.marks.observe(event, before);

@@ -12,6 +12,7 @@ use state::{ClusterState, DigestBuilder};
 use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Name};
 
+use crate::coverage::{Collector, Coverage};
 use crate::expectation::{Expectations, is_excused_by};
 use crate::flows::{self, FlowResult};
 use crate::history::ConditionHistory;
@@ -21,7 +22,7 @@ use crate::progress::Progress;
 use crate::reason;
 use crate::relevance::{Change, is_routine};
 use crate::run_state::RunContext;
-use crate::triggers::Triggers;
+use crate::triggers::{Firing, Triggers};
 use crate::user_services::{Fact, UserServices, fact_of};
 use crate::view::View;
 
@@ -50,6 +51,8 @@ struct Inner {
     plan: Rc<Plan>,
     user_services: Rc<UserServices>,
     meter: Option<Rc<RefCell<Meter>>>,
+    /// `None` unless the run collects its coverage.
+    coverage: RefCell<Option<Collector>>,
     triggers: Triggers,
     progress: Progress,
     mode: JudgeMode,
@@ -107,6 +110,8 @@ pub struct JudgeResults {
     pub read_blocked_seconds: std::collections::BTreeMap<String, f64>,
     /// The number of times each mark was reached.
     pub marks: sorted::Map<&'static str, u64>,
+    /// `None` unless the run collects its coverage.
+    pub coverage: Option<Coverage>,
 }
 
 impl Judge {
@@ -115,13 +120,14 @@ impl Judge {
         let RunContext { world, plan, user_services, meter, .. } = run.clone();
         let slugs = plan.oracles();
         user_services.relax_context(&mut context, &plan);
+        let coverage = RefCell::new(run.has_coverage.then(|| Collector::new(&context)));
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
         let folds = Folds {
             state: crate::initial_state(&plan),
             oracles: oracle::Judge::new(context, &slugs),
             digest: DigestBuilder::new(title, notes),
             expectations: Expectations::new(&plan),
-            history: ConditionHistory::default(),
+            history: ConditionHistory::new(&plan),
             findings: Vec::new(),
             facts: Vec::new(),
             flow_history: (!plan.flows.is_empty()).then(|| flows::History::new(&plan)),
@@ -133,6 +139,7 @@ impl Judge {
             plan,
             user_services,
             meter,
+            coverage,
             triggers: Triggers::default(),
             progress,
             mode,
@@ -173,6 +180,7 @@ impl Judge {
                     if !judge.can_skip_tick() {
                         judge.catch_up();
                         judge.tick();
+                        judge.0.triggers.run_due_actions();
                     }
                 }
             });
@@ -187,6 +195,7 @@ impl Judge {
             self.0.due.set(last);
         } else {
             self.catch_up();
+            self.0.triggers.run_due_actions();
         }
     }
 
@@ -208,7 +217,7 @@ impl Judge {
     fn needs_ticks(&self) -> bool {
         let plan = &self.0.plan;
         let has_condition_trigger = plan.faults.iter().any(|fault| match (&fault.trigger, &fault.kind) {
-            (Trigger::When { .. }, _) => true,
+            (Trigger::When { condition, .. }, _) if !condition.counts_events() || measures_time(condition) => true,
             (_, FaultKind::Hold { until: Until::Condition(condition), .. })
             | (_, FaultKind::RollingRestart { wait_for: Some(condition), .. }) => measures_time(condition),
             _ => false,
@@ -240,6 +249,10 @@ impl Judge {
             let mut meter = meter.borrow_mut();
             events.iter().flat_map(|range| range.events()).for_each(|event| meter.observe(&event));
         }
+        if let Some(collector) = &mut *self.0.coverage.borrow_mut() {
+            // A range of several events is traffic, which the collector skips.
+            events.iter().for_each(|range| collector.observe(range.first()));
+        }
         if self.0.mode == JudgeMode::Immediate {
             for range in events.iter() {
                 range.events().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), &event));
@@ -249,7 +262,9 @@ impl Judge {
         let folds = &mut *self.0.folds.borrow_mut();
         // A pending condition must be evaluated after each record.
         let has_pending_condition =
-            |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.depend_on_traffic();
+            |folds: &Folds| {
+                !self.0.triggers.is_empty() || folds.expectations.depend_on_traffic() || folds.history.event_counts.is_counting()
+            };
         let mut is_waiting = has_pending_condition(folds);
         for range in events.iter() {
             if is_routine(&range.first().kind) && !is_waiting {
@@ -278,7 +293,7 @@ impl Judge {
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
         let Folds { state, oracles, digest, expectations, history, findings, facts, flow_history, .. } = folds;
-        let change = Change::of(&event.kind);
+        let change = if history.event_counts.observe(event) { Change::Anything } else { Change::of(&event.kind) };
         facts.extend(fact_of(event));
         self.0.user_services.observe(event);
         if let EventKind::NodePanicked { message } = &event.kind {
@@ -312,7 +327,7 @@ impl Judge {
         digest.observe(event, state);
         if change != Change::Nothing {
             let view = View { plan: &self.0.plan, state, history, now: event.at };
-            self.0.triggers.evaluate(&view, event.id, change);
+            self.0.triggers.evaluate(&view, Firing { cause: event.id, emitter: Some(event.node) }, change);
             for note in expectations.evaluate(&view, event.id, change, findings) {
                 self.0.world.emit(event.id, EventKind::NoteShown { note });
             }
@@ -324,7 +339,7 @@ impl Judge {
         let mut folds = self.0.folds.borrow_mut();
         let Folds { state, expectations, history, findings, .. } = &mut *folds;
         let view = View { plan: &self.0.plan, state, history, now: self.0.world.now_ns() };
-        self.0.triggers.evaluate(&view, state.last, Change::Anything);
+        self.0.triggers.evaluate(&view, Firing { cause: state.last, emitter: None }, Change::Anything);
         for note in expectations.evaluate(&view, state.last, Change::Anything, findings) {
             self.0.world.emit(state.last, EventKind::NoteShown { note });
         }
@@ -396,6 +411,7 @@ impl Judge {
             digest: std::mem::replace(&mut folds.digest, DigestBuilder::new(String::new(), Vec::new())),
             findings: std::mem::take(&mut folds.findings),
             marks: folds.history.marks.counts(),
+            coverage: self.0.coverage.take().map(Collector::finish),
         }
     }
 }

@@ -7,6 +7,8 @@ mod activemq;
 mod assemble;
 mod compat;
 mod conclude;
+mod coverage;
+mod event_counts;
 mod expectation;
 mod failing;
 mod fates;
@@ -45,10 +47,11 @@ mod view;
 
 #[allow(deprecated)]
 pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
+pub use coverage::{Coverage, ReachedState};
 pub use kafka::marks::first_mark;
 pub use kafka::settings;
 pub use measures::Measures;
-pub use options::RunOptions;
+pub use options::{Extras, RunOptions};
 pub use oracle::Fate;
 pub use outcome::{
     ErrorRecord, FateRecord, GroupRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
@@ -58,7 +61,7 @@ pub use progress::Progress;
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
 pub use run::{
     DetailedOutcome, RunError, run_plan, run_plan_detailed, run_plan_measured, run_plan_on, run_plan_on_sockets,
-    run_plan_with,
+    run_plan_with, run_plan_with_extras,
 };
 pub use service_rows::{Activity, ServiceRow};
 pub use story::{initial_state, story};

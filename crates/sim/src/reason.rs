@@ -30,6 +30,7 @@ fn decisive_comparisons<'c>(condition: &'c Condition, view: &View<'_>) -> Vec<&'
 /// Finds the obstacle that blocks a comparison's subject, or the active fault that it names.
 fn subject_obstacle(comparison: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstacle> {
     match (target, comparison.function.argument) {
+        (Target::Events(..), _) => None,
         (Target::Error(inner, _), _) => subject_obstacle(comparison, inner, view),
         (Target::Partition(topic, index), _) => partition_obstacle(Partition::new(topic, *index as i32), view),
         (Target::EveryPartition(topic), _) => topic_obstacle(topic, comparison, view),
@@ -53,7 +54,8 @@ fn subject_obstacle(comparison: &Comparison, target: &Target, view: &View<'_>) -
 
 /// Whether the event that made a condition true also explains it. False for values that grow with time or traffic.
 pub fn is_explained_by_event(condition: &Condition) -> bool {
-    const EVENT_DRIVEN: [&str; 10] = [
+    const EVENT_DRIVEN: [&str; 11] = [
+        "events",
         "consumers",
         "dead-letters",
         "redelivered",

@@ -70,6 +70,9 @@ impl Future for GuardedFuture {
         let outer = CURRENT.replace(Rc::as_ptr(process));
         let result = process.world.heap.in_one_instant(|| catch_poll(future.as_mut(), cx));
         CURRENT.set(outer);
+        if result.is_ok() {
+            process.world.on_task_yielded();
+        }
         match result {
             Ok(Poll::Ready(())) if !process.is_dead() => Poll::Ready(()),
             Ok(_) => Poll::Pending,

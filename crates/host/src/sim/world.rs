@@ -78,6 +78,10 @@ pub(super) struct Inner {
     has_event_waiters: Cell<bool>,
     /// The last event that those tasks have been notified of.
     last_notified_event: Cell<EventId>,
+    /// See [`World::after_each_task`].
+    task_watcher: Cell<Option<Box<dyn Fn() -> bool>>>,
+    /// The number of events at the watcher's last call.
+    watched_events: Cell<u64>,
     pending_spawns: RefCell<VecDeque<LocalBoxFuture<()>>>,
     tasks: RefCell<Vec<TaskHandle>>,
     finished: Cell<bool>,
@@ -99,6 +103,8 @@ impl Inner {
             event_waiters: RefCell::default(),
             has_event_waiters: Cell::new(false),
             last_notified_event: Cell::default(),
+            task_watcher: Cell::new(None),
+            watched_events: Cell::new(0),
             pending_spawns: RefCell::default(),
             tasks: RefCell::default(),
             finished: Cell::new(false),
@@ -142,6 +148,19 @@ impl Inner {
         self.event_waiters.borrow_mut().push(cx.waker().clone());
         self.has_event_waiters.set(true);
         Poll::Pending
+    }
+
+    /// Calls the task watcher if there is one, and events have been recorded since its last call.
+    #[inline]
+    pub fn on_task_yielded(&self) {
+        let Some(watcher) = self.task_watcher.take() else { return };
+        let count = self.recorder.borrow().count();
+        let has_events = self.watched_events.replace(count) < count;
+        match if has_events { catch(&watcher) } else { Ok(true) } {
+            Ok(true) => self.task_watcher.set(Some(watcher)),
+            Ok(false) => {}
+            Err(message) => self.failure.report(message),
+        }
     }
 
     #[inline]
@@ -195,6 +214,7 @@ impl Inner {
         }
         self.heap.clear();
         self.net.clear();
+        drop(self.task_watcher.take());
         drop((self.pending_spawns.take(), self.event_waiters.take(), self.failure.waker.take()));
     }
 }
@@ -342,6 +362,13 @@ impl World {
             }
             Poll::Pending
         }));
+    }
+
+    /// Calls `callback` whenever a node's task yields after new events, before any other task runs, until it returns false.
+    /// The callback may stop or pause any node. It takes no time and does not change the order of tasks. A world has one such
+    /// callback.
+    pub fn after_each_task(&self, callback: impl Fn() -> bool + 'static) {
+        self.0.task_watcher.set(Some(Box::new(callback)));
     }
 
     /// Returns the id of the most recent event on any node.

@@ -1,5 +1,6 @@
 //! Draws the faults that are the same for every kind of broker, on targets that the broker's generator chooses.
 
+use super::holds::UsedApi;
 use crate::random::Stream;
 use crate::{
     Bandwidth, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Plan, Ratio, Selector, Trigger,
@@ -19,6 +20,26 @@ pub(crate) trait Generator {
     fn machine(&mut self, plan: &Plan) -> Selector;
     /// Draws the two sides of a link.
     fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector);
+    /// The APIs that the plan's cluster and clients use, for `holds = "all"`.
+    fn used_apis(&self, _plan: &Plan, _stream: &mut Stream) -> Vec<UsedApi> {
+        Vec::new()
+    }
+    /// The timeouts of the plan's cluster and clients, in any order.
+    fn timeouts(&self, _plan: &Plan) -> Vec<Duration> {
+        Vec::new()
+    }
+    /// The time after which the cluster notices the loss of this node.
+    fn failover_time(&self, plan: &Plan, _node: &Selector) -> Duration {
+        self.timeouts(plan).into_iter().min().unwrap_or_default()
+    }
+    /// Draws the node of a long outage, and then the nodes on which the recovery from it depends.
+    fn related_nodes(&self, _plan: &Plan, _stream: &mut Stream) -> Vec<Selector> {
+        Vec::new()
+    }
+    /// Draws the actions of operators during the long outage with this id.
+    fn operator_actions(&mut self, _plan: &Plan, _outage: &str, _at: Duration, _lasts: Duration) -> Vec<Fault> {
+        Vec::new()
+    }
 }
 
 /// Each fault has its own random stream, so that removing another fault does not change its draws.

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::{chaos_operators, profile, used_apis};
 use crate::chaos::generator::{Generator, draw_kind, fault_stream, other, takes_machine_down};
+use crate::chaos::holds::UsedApi;
 use crate::random::Stream;
 use crate::settings::Scope;
 use crate::{
@@ -10,7 +12,7 @@ use crate::{
 };
 
 /// The key in `[chaos] weights` that stands for any fault that changes the members of a consumer group.
-pub(super) const REBALANCE: &str = "rebalance";
+pub(crate) const REBALANCE: &str = "rebalance";
 
 // Requests that change state. Holding one lets the cluster change before it arrives.
 const REPLICATION_APIS: &[&str] = &["Fetch", "OffsetForLeaderEpoch"];
@@ -37,6 +39,8 @@ pub(crate) struct FaultGenerator<'a> {
     data_loss_broker: Selector,
     /// Whether all machines may lose power at once. Without `unrestricted`, not if a copy may also be destroyed.
     correlated: bool,
+    /// Whether long outages spare the controller and the ensemble, because a disk may be replaced in ZooKeeper mode.
+    keeps_controller: bool,
 }
 
 /// The clients that use transactions version 2. With version 1 a late request may affect the next transaction
@@ -135,6 +139,31 @@ impl Generator for FaultGenerator<'_> {
             _ => (self.broker(plan), Selector::Any(Box::new(other("brokers")))),
         }
     }
+
+    fn used_apis(&self, plan: &Plan, _: &mut Stream) -> Vec<UsedApi> {
+        used_apis::used_apis(plan)
+    }
+
+    fn timeouts(&self, plan: &Plan) -> Vec<Duration> {
+        profile::timeouts(plan)
+    }
+
+    fn failover_time(&self, plan: &Plan, node: &Selector) -> Duration {
+        profile::failover_time(plan, node)
+    }
+
+    fn related_nodes(&self, plan: &Plan, stream: &mut Stream) -> Vec<Selector> {
+        let mut nodes = profile::related_nodes(plan, stream);
+        // `replacement_downtime` relies on a controller that shrinks the ISRs in time.
+        if self.keeps_controller {
+            nodes.retain(|node| !matches!(node, Selector::Controller | Selector::ZkLeader));
+        }
+        nodes
+    }
+
+    fn operator_actions(&mut self, plan: &Plan, outage: &str, at: Duration, lasts: Duration) -> Vec<Fault> {
+        chaos_operators::draw(self, self.chaos, plan, outage, (at, lasts))
+    }
 }
 
 impl<'a> FaultGenerator<'a> {
@@ -152,6 +181,7 @@ impl<'a> FaultGenerator<'a> {
             trigger_partition: None,
             data_loss_broker,
             correlated,
+            keeps_controller: destroys_data && !chaos.unrestricted && plan.cluster.controllers == 0,
         }
     }
 
@@ -338,7 +368,11 @@ impl<'a> FaultGenerator<'a> {
     }
 
     fn hold(&mut self, plan: &Plan) -> FaultKind {
-        let transactional_clients = transactional_clients(plan);
+        let mut transactional_clients = transactional_clients(plan);
+        // `swarm` draws client libraries that have only version 1.
+        if !self.chaos.swarm.is_empty() && profile::has_transactions_v1(plan) {
+            transactional_clients.clear();
+        }
         let (apis, from, to) = match self.stream.below(if transactional_clients.is_empty() { 6 } else { 10 }) {
             6..9 => {
                 let client = Selector::Group((*self.stream.pick(&transactional_clients)).to_owned());

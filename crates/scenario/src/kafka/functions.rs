@@ -1,5 +1,6 @@
 //! The functions that conditions on a Kafka cluster can use.
 
+use crate::events::events_function;
 use crate::functions::{error_counter, function};
 use crate::{Argument, Function, Unit};
 
@@ -25,6 +26,7 @@ pub static FUNCTIONS: &[Function] = &[
     error_counter("refused", Argument::TopicOrPartition, "refused(orders, NOT_ENOUGH_REPLICAS) == 0", "Writes that a broker rejected with an error, including retries, for a topic or a partition. A second argument counts only that error."),
     function("delivered", Argument::Records, Unit::Count, "delivered(mail-service) >= 100", "Records returned by polls, for a topic, a partition or a consumer. A record that is read twice counts twice."),
     function("sessions", Argument::None, Unit::Count, "sessions() < 3", "The number of live ZooKeeper sessions in the ensemble's committed state."),
+    events_function("events(vote) >= 3"),
     function("done", Argument::Fault, Unit::Truth, "done(cut)", "1 when the fault has fired and is over: healed, resumed or restarted."),
     function("reached", Argument::Mark, Unit::Truth, "reached(send-failed)", "Whether the run has reached a mark. The mark's name alone is equivalent."),
 ];

@@ -1,6 +1,7 @@
 //! The selectors of a Kafka cluster.
 
 use crate::SelectorForm;
+use crate::events::EMITTER_FORM;
 use crate::selectors::form;
 
 /// Kafka's selectors, other than plain node names.
@@ -49,6 +50,7 @@ pub static SELECTORS: &[SelectorForm] = &[
         "The broker that stores the share group's state of the partition.",
     ),
     form("transaction-coordinator", "transaction-coordinator(ID)", "The broker that coordinates the transactional id."),
+    EMITTER_FORM,
     form("any", "any(SELECTOR)", "One random node of SELECTOR."),
     form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
     form(

@@ -78,6 +78,10 @@ fn generate_table(name: &str) -> String {
             let row = |it: &scenario::Mark| format!("{} | {}", code(it.slug), it.meaning);
             table("mark | the run has reached it when", catalogue.marks.iter().map(row))
         }
+        "events" => {
+            let row = |it: &scenario::EventForm| format!("{} | {}", code(it.name), it.meaning);
+            table("kind | event", system.events().map(row))
+        }
         "errors" => {
             let row = |it: &scenario::WriteError| format!("{} | {}", code(it.name), it.meaning);
             table("error | meaning", scenario::WRITE_ERRORS.iter().map(row))

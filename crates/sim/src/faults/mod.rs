@@ -1,6 +1,7 @@
 //! Injects a plan's faults into the world and heals them.
 
 mod apply;
+mod at_events;
 mod core;
 mod limit;
 mod members;
@@ -81,6 +82,8 @@ struct Inner {
     effects: RefCell<Vec<Effect>>,
     /// The indexes of the faults that settle left unhealed.
     permanent: RefCell<Set<usize>>,
+    /// The node whose event triggered a fault, by the fault's id.
+    emitters: RefCell<Map<String, String>>,
     stopped: Cell<bool>,
 }
 
@@ -88,9 +91,9 @@ impl Injector {
     /// Creates the injector. No fault fires before [`Injector::start`].
     pub fn new(run: &RunContext, system: Rc<dyn System>, judge: Judge) -> Injector {
         let effects = RefCell::new(vec![Effect::NeverFired; run.plan.faults.len()]);
-        let (active, permanent) = (RefCell::default(), RefCell::default());
+        let (active, permanent, emitters) = Default::default();
         let stopped = Cell::new(false);
-        Injector(Rc::new(Inner { run: run.clone(), system, judge, active, effects, permanent, stopped }))
+        Injector(Rc::new(Inner { run: run.clone(), system, judge, active, effects, permanent, emitters, stopped }))
     }
 
     /// Prevents new faults. Active faults still heal on schedule.
@@ -105,12 +108,16 @@ impl Injector {
         for (fault_index, fault) in self.0.run.plan.faults.iter().enumerate() {
             match &fault.trigger {
                 Trigger::At(after) => timed.push((began + after.nanos(), fault_index)),
+                Trigger::When { condition, after } if condition.counts_events() => {
+                    self.arm_at_event(fault_index, condition, *after);
+                }
                 Trigger::When { .. } => {
                     let injector = self.clone();
                     self.0.run.world.spawn(async move { injector.inject_when_triggered(fault_index).await });
                 }
             }
         }
+        self.watch_tasks();
         // A single task makes simultaneous faults fire in plan order under every schedule.
         timed.sort_unstable();
         let injector = self.clone();
@@ -128,10 +135,11 @@ impl Injector {
             unreachable!("only conditions are waited for");
         };
         let holds = self.0.judge.view(|view| condition.holds(view)) == Some(true);
-        let Ok(cause) = self.0.judge.triggers().arm(condition.clone(), holds).await else { return };
+        let Ok(firing) = self.0.judge.triggers().arm(condition.clone(), holds).await else { return };
+        self.remember_emitter(fault_index, firing);
         self.0.run.world.sleep(after.nanos()).await;
         if !self.chaos_is_over() {
-            self.inject(fault_index, cause);
+            self.inject(fault_index, firing.cause);
         }
     }
 
@@ -199,7 +207,11 @@ impl Injector {
     fn resolve(&self, fault: &Fault, selector: &Selector, from: &[String]) -> Vec<String> {
         let mut entropy = self.0.run.world.entropy(&format!("fault/{}", fault.id));
         let mut draw = |bound: usize| entropy.below(bound as u64) as usize;
-        let nodes_of = &|group: &str| self.0.run.plan.group(group).unwrap_or_default();
+        let emitter = self.0.emitters.borrow().get(&fault.id).cloned();
+        let nodes_of = &|group: &str| match self.0.run.plan.group(group) {
+            None if Selector::is_emitter(group) => emitter.iter().cloned().collect(),
+            nodes => nodes.unwrap_or_default(),
+        };
         self.0.judge.view(|view| {
             selector.resolve(&Roles { state: view.state, nodes_of, includes_deleted: true }, &mut draw, from)
         })

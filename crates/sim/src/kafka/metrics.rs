@@ -147,6 +147,9 @@ impl View<'_> {
 
 impl Metrics for View<'_> {
     fn value(&self, function: &Function, target: &Target) -> Option<i64> {
+        if let Target::Events(kind, since) = target {
+            return self.history.event_counts.get(kind, *since);
+        }
         if self.plan.has_queues() {
             return crate::queue::metrics::value(self, function, target);
         }
@@ -215,7 +218,7 @@ fn is_in(target: &Target, partition: &Partition) -> bool {
         Target::Cluster => true,
         Target::Partition(topic, index) => partition.topic.as_str() == topic && partition.index == *index as i32,
         Target::Name(topic) => partition.topic.as_str() == topic,
-        Target::EveryPartition(_) | Target::Error(..) => false,
+        Target::EveryPartition(_) | Target::Error(..) | Target::Events(..) => false,
     }
 }
 

@@ -4,6 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod client_errors;
 pub(crate) mod consumer;
 pub(crate) mod copies;
+pub(crate) mod event_kinds;
 pub(crate) mod handling;
 pub(crate) mod join;
 pub(crate) mod marks;
