@@ -309,7 +309,7 @@ mod tests {
         // isr-join-before-epoch-start, KAFKA-7128.
         let mut run = new_run();
         run.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).isr(1, &[1, 2, 3]);
-        run.assert_violations(&["member-lacks-committed"]);
+        run.assert_violations(&["expanded-early", "member-lacks-committed"]);
     }
 
     #[test]
