@@ -40,7 +40,7 @@ fn count_dead_letters(plan: &Plan) -> u64 {
 pub(crate) const ENQUEUE: EventForm =
     event("enqueue", Role::Broker, Cause::Traffic, count_published, "A queue accepted a message.");
 pub(crate) const CONFIRM: EventForm =
-    event("confirm", Role::Client, Cause::Traffic, count_published, "A producer learned that the broker has its message.");
+    event("ack", Role::Client, Cause::Traffic, count_published, "A producer learned that the broker has its message.");
 pub(crate) const ASSIGN: EventForm =
     event("assign", Role::Broker, Cause::Traffic, count_consumed, "A queue gave a message to a consumer.");
 pub(crate) const SETTLE: EventForm =

@@ -13,7 +13,7 @@ pub(super) const NAMES: &[&str] = &[
 
 /// Whether this is a message between brokers. The name of an AMQP method has its class and a dot.
 pub(crate) fn is_between_brokers(api: &str) -> bool {
-    !api.contains('.')
+    NAMES.contains(&api) && !api.contains('.')
 }
 
 const ONLY_FROM_BROKERS: [&str; 2] = ["basic.deliver", "basic.return"];

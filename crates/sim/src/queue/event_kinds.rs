@@ -7,7 +7,7 @@ pub fn kind_of(kind: &EventKind) -> Option<&'static str> {
     use EventKind as K;
     Some(match kind {
         K::MessageEnqueued { .. } => "enqueue",
-        K::MessageConfirmed { .. } | K::MessageSentUnconfirmed { .. } => "confirm",
+        K::MessageConfirmed { .. } | K::MessageSentUnconfirmed { .. } => "ack",
         K::MessageAssigned { .. } => "assign",
         K::MessageSettled { .. } => "settle",
         K::MessageRemoved { dead_letter: DeadLetter::No, .. } => "remove",
