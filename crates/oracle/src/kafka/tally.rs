@@ -294,10 +294,8 @@ impl Tally {
                 self.records.on_processed(range, partition, producer);
                 self.consumers.slot(event.node, ConsumerTotals::default).processed += count;
             }
-            EventKind::Appended { .. }
-            | EventKind::HighWatermarkMoved { .. }
-            | EventKind::Served { .. }
-            | EventKind::ProduceAcked { .. } => {}
+            EventKind::ProduceAcked { .. } => self.accounting.on_produce_acked(event),
+            EventKind::Appended { .. } | EventKind::HighWatermarkMoved { .. } | EventKind::Served { .. } => {}
             _ => self.observe_rare(event),
         }
     }

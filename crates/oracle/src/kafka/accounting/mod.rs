@@ -86,6 +86,12 @@ impl Accounting {
         self.transactions.observe(event);
     }
 
+    /// Folds in a `ProduceAcked` event.
+    #[inline]
+    pub fn on_produce_acked(&mut self, event: &Event) {
+        self.removals.on_produce_acked(event);
+    }
+
     /// How many transactions producers began, and how many they committed.
     pub fn transaction_counts(&self) -> (u64, u64) {
         self.transactions.counts()

@@ -1,5 +1,7 @@
 //! Evidence that a record was removed as the scenario ordered: by a topic's deletion, by retention or by compaction.
 
+use std::ops::Range;
+
 use scenario::FaultType;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Partition};
@@ -44,6 +46,10 @@ pub(super) struct Removals {
     creations: Table<Partition, EventId>,
     /// Oldest first; never empty.
     generations: Table<Partition, Vec<Generation>>,
+    /// Each broker's last `BecameLeader` for a partition.
+    leaderships: Table<(Partition, Name), EventId>,
+    /// The offsets that a leader acknowledged after the deletion of its topic, of which it had not learned yet.
+    stale_acks: Table<Partition, Vec<(Range<i64>, EventId)>>,
 }
 
 impl Removals {
@@ -55,10 +61,29 @@ impl Removals {
             deletions: Deletions::default(),
             creations: Table::default(),
             generations: Table::default(),
+            leaderships: Table::default(),
+            stale_acks: Table::default(),
+        }
+    }
+
+    /// Notes a `ProduceAcked` event of a broker that has led since before the topic's deletion.
+    #[inline]
+    pub fn on_produce_acked(&mut self, event: &Event) {
+        let EventKind::ProduceAcked { partition, base_offset, records, .. } = event.kind else { return };
+        if self.deletions.is_empty() {
+            return;
+        }
+        let leads_since = self.leaderships.get(&(partition, event.node)).copied();
+        if leads_since.is_some() && self.has_requested_deletion(partition.topic, leads_since) {
+            let offsets = base_offset..base_offset.saturating_add(i64::from(records));
+            self.stale_acks.entry(partition).or_default().push((offsets, event.id));
         }
     }
 
     pub fn observe(&mut self, event: &Event) {
+        if let EventKind::BecameLeader { partition, .. } = event.kind {
+            self.leaderships.insert((partition, event.node), event.id);
+        }
         match &event.kind {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::DeleteTopic) =>
@@ -129,7 +154,12 @@ impl Removals {
     pub fn is_deleted(&self, partition: Partition, record: &Record) -> bool {
         let mut later = self.all(partition).iter().filter(|it| it.created > record.sent);
         let latest = self.all(partition).last().map(|it| it.created);
-        later.any(|it| it.follows_deletion) || self.has_requested_deletion(partition.topic, latest)
+        let is_its_ack = |(offsets, ack): &(Range<i64>, EventId)| {
+            offsets.contains(&record.offset) && (record.sent..record.resolved).contains(ack)
+        };
+        later.any(|it| it.follows_deletion)
+            || self.has_requested_deletion(partition.topic, latest)
+            || self.stale_acks.get(&partition).is_some_and(|acks| acks.iter().any(is_its_ack))
     }
 
     /// Whether retention deleted the record, and when. The last replica that deleted it decides, since any replica may lead.

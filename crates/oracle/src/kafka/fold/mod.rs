@@ -238,7 +238,12 @@ impl World {
             EventKind::PartitionCreated { .. } => {
                 is_deletion_complete() || fold.replicas.iter().any(|replica| replica.deleted)
             }
-            EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => is_deletion_complete(),
+            // A KRaft broker deletes its old replica before it creates the new one. Until then its metadata is stale.
+            EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => {
+                let replica = || fold.replica(self.node(event.node)?.broker?);
+                let is_stale = || self.deletions.is_immediate(topic) && replica().is_some_and(|it| !it.deleted);
+                is_deletion_complete() && !is_stale()
+            }
             _ => false,
         }
     }

@@ -379,4 +379,15 @@ mod tests {
         lost(1).assert_passes();
         assert_eq!(lost(1).summary().total.lost, 0);
     }
+
+    #[test]
+    fn record_that_the_leader_of_a_deleted_topic_acknowledges_is_deleted_with_it() {
+        let is_lost = |leader| {
+            let mut run = TestRun::new("lost-write");
+            run.recreate_kraft().sent(0).produce(leader, 1).produce_acked(leader, 0).acked(0, 0).read(&[]);
+            !run.findings().is_empty()
+        };
+        assert!(!is_lost(1));
+        assert!(is_lost(2), "broker 2 leads the new topic");
+    }
 }

@@ -108,7 +108,9 @@ fn check_isr(ctx: &EventContext, fold: &PartitionFold, leader: &Replica, to: i64
     let proposed = proposed.filter(|member| *member != leader.broker && !isr.contains(*member));
     for (member, kind) in stored.map(|m| (m, "leader/isr-behind")).chain(proposed.map(|m| (m, "leader/joiner-behind")))
     {
-        if fold.was_moved_off(Some(member)) {
+        // A member may delete its replica together with the topic, after its last fetch.
+        let is_deleted = || fold.replica(member).is_some_and(|it| it.deleted) && ctx.world.was_deleted(fold.partition.topic);
+        if fold.was_moved_off(Some(member)) || is_deleted() {
             continue;
         }
         let reached = fold.replica(member).map_or(0, |replica| replica.max_log_end.max(replica.log.end));
@@ -258,5 +260,11 @@ mod tests {
     fn high_watermark_may_fall_after_an_unclean_election() {
         let mut run = new_run();
         run.commit(1).produce(1, 1).replicate(1, 2).crash(1).elect_unclean(3).hw(3, 1).hw(3, 0).assert_passes();
+    }
+
+    #[test]
+    fn member_that_deleted_its_replica_with_the_topic_is_not_behind() {
+        let mut run = TestRun::new("high-watermark");
+        run.produce(1, 1).replicate(1, 2).replicate(1, 3).delete_topic_kraft().delete_replica(2).hw(1, 1).assert_passes();
     }
 }

@@ -285,4 +285,10 @@ mod tests {
         new_run().commit(1).scan_with_crc(2, 0xbad).assert_violations(&["disk/different"]);
         new_run().commit(1).fault("bit-rot", "broker-2").scan_with_crc(2, 0xbad).commit(1).assert_passes();
     }
+
+    #[test]
+    fn broker_that_follows_a_deleted_topic_from_stale_metadata_does_not_recreate_it() {
+        let mut run = TestRun::new("log-shape");
+        run.commit(2).delete_topic_kraft().become_follower(3).recreate_kraft().assert_passes();
+    }
 }

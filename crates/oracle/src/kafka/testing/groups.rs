@@ -301,6 +301,12 @@ impl TestRun {
         self.emit_on_broker(id, EventKind::ReplicaStopped { partition: email(), deleted: true })
     }
 
+    /// A KRaft controller deletes the topic. No broker has applied that yet.
+    pub fn delete_topic_kraft(&mut self) -> &mut TestRun {
+        self.context.services_delete_topics = true;
+        self.emit_on_broker(2, EventKind::TopicDeleted { topic: email().topic })
+    }
+
     /// A reassignment to these brokers completes.
     pub fn reassigned(&mut self, replicas: &[i32]) -> &mut TestRun {
         let (adding, removing) = (list(&[]), list(&[]));
