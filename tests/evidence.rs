@@ -270,6 +270,32 @@ fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
 }
 
 #[test]
+fn searches_at_equal_cpu_time_find_a_flaw_share_flawless_runs_and_resume() {
+    let folder = Folder::new("bench-cpu");
+    write_small_set(&folder);
+    fs::create_dir_all(folder.0.join("set/search")).unwrap();
+    fs::copy(folder.0.join("set/chaos/small.toml"), folder.0.join("set/search/small.toml")).unwrap();
+    let bench = |flaw: &str, cpu: &str| {
+        let output = odradek(&folder.0, &["flaws", flaw, "--bench", "--scenarios", "set", "--cpu", cpu, "--json"]);
+        assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()
+    };
+    let read = |name: &str| fs::read_to_string(folder.0.join("runs/flaw-bench").join(name)).unwrap();
+    let row = bench("no-dir-fsync", "5m");
+    assert!((0..3).all(|search| row["searches"][search]["found"]["catch"]["oracle"] == "recovery"), "{row}");
+    assert!(read("no-dir-fsync/guided.toml").contains("no-dir-fsync"));
+    assert!(read("table.md").contains("| found within 300 s | 1 of 1 | 1 of 1 | 1 of 1 |"));
+    let runs = read("no-dir-fsync/runs.jsonl");
+    bench("no-dir-fsync", "6m");
+    assert_eq!(read("no-dir-fsync/runs.jsonl"), runs, "finished runs are reused");
+    // Each search ends after its first plan, which has no group.
+    assert!(bench("sync-never-arrives", "1ms")["searches"][0]["found"].is_null());
+    let flawless = read("flawless.jsonl");
+    bench("load-stale-cache", "1ms");
+    assert_eq!((read("flawless.jsonl"), read("load-stale-cache/runs.jsonl")), (flawless, String::new()));
+}
+
+#[test]
 fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
     let folder = Folder::new("bench-usage");
     write_small_set(&folder);
@@ -279,6 +305,10 @@ fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
         (&["canary", "--bench", "--scenarios", "nowhere"], "nowhere"),
         (&["canary", "--bench", "--scenarios", "set", "--ranges", "0"], "--ranges 0"),
         (&["canary"], "--bench"),
+        (&["canary", "--bench", "--cpu", "0s"], "more than 0s"),
+        (&["canary", "--bench", "--cpu", "1s", "--seeds", "5"], "--seeds"),
+        (&["canary", "--bench", "--cpu", "1s", "--scenarios", "set"], "set/search"),
+        (&["no-producer-audit", "--bench"], "with --cpu"),
     ] {
         let output = odradek(&folder.0, &[&["flaws"][..], arguments].concat());
         assert_eq!(output.status.code(), Some(2), "{arguments:?}: {}", output_text(&output));

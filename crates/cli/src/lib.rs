@@ -22,6 +22,7 @@ mod assess;
 mod bench;
 mod builtin;
 mod commands;
+mod cpu;
 mod deployment_files;
 mod directory;
 mod encoding;

@@ -66,7 +66,15 @@ impl Runner for WorkerRunner {
             return false;
         }
         let (trace, again) = (trace::Mode::None, String::new());
-        let job = Job { plan: plan.to_toml(), trace, trace_file: None, variant: None, is_measured: false, again };
+        let job = Job {
+            plan: plan.to_toml(),
+            trace,
+            trace_file: None,
+            variant: None,
+            is_measured: false,
+            has_coverage: false,
+            again,
+        };
         let has_failed = match self.worker.try_run(&job, self.timeout).map_err(WorkerError::unless_fatal) {
             Ok(report) => {
                 let mut unexpected = report.record.violations.iter().filter(|violation| !violation.expected);

@@ -13,13 +13,15 @@ use std::time::{Duration, Instant, SystemTime};
 
 use scenario::{Plan, Scenario, System};
 use serde::{Deserialize, Serialize};
-use sim::{DetailedOutcome, Measures, Outcome, Progress, RunError, RunOptions, RunRecord, ServiceRow};
+use sim::{
+    Coverage, DetailedOutcome, Extras, Measures, Outcome, Progress, RunError, RunOptions, RunRecord, ServiceRow,
+};
 use trace::{EventKind, Mode, TraceWriter, lines_of};
 
 use crate::error::CliError;
 use crate::output::OutputFile;
 use crate::programs::{self, ProgramReport};
-use crate::{Status, story};
+use crate::{Status, cpu, story};
 
 /// The commit this program was built from.
 pub const COMMIT: &str = env!("ODRADEK_COMMIT");
@@ -43,6 +45,9 @@ pub struct Job {
     /// Whether the report should have [`Report::measures`].
     #[serde(default)]
     pub is_measured: bool,
+    /// Whether the report should have [`Report::coverage`].
+    #[serde(default)]
+    pub has_coverage: bool,
     /// The command that repeats the run.
     pub again: String,
 }
@@ -77,6 +82,12 @@ pub struct Report {
     pub lacks_confirms: bool,
     /// The output, warnings and files of the programs, if the plan has any.
     pub programs: Option<ProgramReport>,
+    /// The abstract states and transitions of the run, if the job asked for them.
+    pub coverage: Option<Coverage>,
+    /// The flaws whose switch the run has read, if the job asked for coverage.
+    pub consulted_flaws: Vec<String>,
+    /// The CPU time that the worker spent on the job, without that of the plan's programs.
+    pub cpu_seconds: f64,
 }
 
 impl Report {
@@ -99,6 +110,9 @@ impl Report {
             system: plan.system.name().into(),
             lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
             programs: None,
+            coverage: None,
+            consulted_flaws: Vec::new(),
+            cpu_seconds: 0.0,
         }
     }
 }
@@ -156,6 +170,7 @@ fn with_progress<T>(
 }
 
 fn run_job(job: &Job) -> Result<Report, WorkerError> {
+    let cpu_before = cpu::process_seconds();
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     let address_space = rustix::process::getrlimit(rustix::process::Resource::As).current;
     if let Some(message) = address_space.and_then(|limit| plan.exceeds_memory(limit, job.trace == Mode::Full)) {
@@ -172,8 +187,9 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
     // A closed pipe means that the parent is gone. The run's programs end with this process.
     let on_progress =
         |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| std::process::exit(Status::Broken as i32));
-    let run = || sim::run_plan_detailed(&plan, &options, job.is_measured);
-    let DetailedOutcome { mut outcome, measures, programs: log, .. } =
+    let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
+    let run = || sim::run_plan_with_extras(&plan, &options, extras);
+    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, .. } =
         with_progress(&progress, PROGRESS_INTERVAL, on_progress, run).map_err(|error| match error {
             RunError::Program(message) => WorkerError::Program(message),
             other => WorkerError::Runner(other.to_string()),
@@ -185,7 +201,9 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
             .map_err(|error| WorkerError::Runner(format!("cannot write {}: {error}", path.display())))?;
     }
     let programs = ProgramReport::of(&plan, &outcome.record, &log);
-    Ok(Report { measures, programs, ..Report::of(&plan, &outcome) })
+    let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
+    let report = Report { measures, programs, coverage, consulted_flaws, ..Report::of(&plan, &outcome) };
+    Ok(Report { cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
 }
 
 /// Writes the events that the run kept to a trace file.

@@ -62,10 +62,23 @@ macro_rules! declare_flaws {
                 Flaws(self.0 | 1u128 << flaw as u32)
             }
 
-            /// Whether `flaw` is switched on.
-            pub const fn has(self, flaw: Flaw) -> bool {
+            /// Whether `flaw` is switched on. The call is noted for [`consulted`].
+            #[inline]
+            pub fn has(self, flaw: Flaw) -> bool {
+                CONSULTED.set(CONSULTED.get() | 1u128 << flaw as u32);
                 self.0 & 1u128 << flaw as u32 != 0
             }
+        }
+
+        thread_local! {
+            static CONSULTED: std::cell::Cell<u128> = const { std::cell::Cell::new(0) };
+        }
+
+        /// The names of the flaws whose switch this thread has read. A run has a thread of its own, so switching on any
+        /// other flaw gives the same run.
+        pub fn consulted() -> impl Iterator<Item = &'static str> {
+            let bits = CONSULTED.get();
+            Flaw::ALL.iter().filter(move |flaw| bits & 1u128 << **flaw as u32 != 0).map(|flaw| flaw.name())
         }
     };
 }

@@ -25,6 +25,11 @@ pub struct FlawInfo {
     pub implemented: bool,
 }
 
+/// The names of the flaws of any broker whose switch this thread has read.
+pub fn consulted() -> Vec<&'static str> {
+    kafka::consulted().chain(rabbitmq::consulted()).chain(activemq::consulted()).collect()
+}
+
 /// A name that belongs to no implemented flaw.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("there is no flaw `{0}`")]

@@ -261,10 +261,11 @@ impl Judge {
         }
         let folds = &mut *self.0.folds.borrow_mut();
         // A pending condition must be evaluated after each record.
-        let has_pending_condition =
-            |folds: &Folds| {
-                !self.0.triggers.is_empty() || folds.expectations.depend_on_traffic() || folds.history.event_counts.is_counting()
-            };
+        let has_pending_condition = |folds: &Folds| {
+            !self.0.triggers.is_empty()
+                || folds.expectations.depend_on_traffic()
+                || folds.history.event_counts.is_counting()
+        };
         let mut is_waiting = has_pending_condition(folds);
         for range in events.iter() {
             if is_routine(&range.first().kind) && !is_waiting {

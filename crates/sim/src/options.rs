@@ -16,3 +16,12 @@ pub struct RunOptions {
     /// Receives the simulated time that the run has reached.
     pub progress: Progress,
 }
+
+/// Selects the results that a run collects only on request. Collecting them does not change the run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Extras {
+    /// Whether to collect [`crate::Measures`].
+    pub measures: bool,
+    /// Whether to collect [`crate::Coverage`].
+    pub coverage: bool,
+}

@@ -11,10 +11,11 @@ use trace::{Mode, Name};
 
 use crate::assemble::system_of;
 use crate::conclude::conclude;
+use crate::coverage::Coverage;
 use crate::faults::latency;
 use crate::judge::JudgeMode;
 use crate::measures::{Measures, Meter};
-use crate::options::RunOptions;
+use crate::options::{Extras, RunOptions};
 use crate::outcome::Outcome;
 use crate::phases::{RunData, run_phases};
 use crate::program::{self, Failure, ProgramLog};
@@ -52,6 +53,10 @@ pub struct DetailedOutcome {
     pub measures: Option<Measures>,
     /// The output, warnings and files of the plan's programs.
     pub programs: ProgramLog,
+    /// The abstract states and transitions, if they were collected.
+    pub coverage: Option<Coverage>,
+    /// The flaws whose switch the run has read. Switching on any other flaw gives the same run.
+    pub consulted_flaws: Vec<&'static str>,
 }
 
 /// Runs a plan in a simulated world.
@@ -70,7 +75,7 @@ pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServ
     if let Some(service) = user_services.services.keys().next().filter(|_| plan.has_queues()) {
         return Err(RunError::NeedsKafka(service.clone()));
     }
-    Ok(conclude(plan, options, simulate(plan, options, user_services, false)?))
+    Ok(conclude(plan, options, simulate(plan, options, user_services, Extras::default())?))
 }
 
 /// Like [`run_plan`], and measures the run for a comparison with other systems. Measuring does not change the run.
@@ -87,16 +92,25 @@ pub fn run_plan_measured(plan: &Plan, options: &RunOptions) -> Result<(Outcome, 
 /// # Errors
 /// As [`run_plan`].
 pub fn run_plan_detailed(plan: &Plan, options: &RunOptions, is_measured: bool) -> Result<DetailedOutcome, RunError> {
-    let mut run_data = simulate(plan, options, &UserServices::default(), is_measured)?;
+    run_plan_with_extras(plan, options, Extras { measures: is_measured, ..Extras::default() })
+}
+
+/// Like [`run_plan_detailed`], with the results that `extras` selects.
+///
+/// # Errors
+/// As [`run_plan`].
+pub fn run_plan_with_extras(plan: &Plan, options: &RunOptions, extras: Extras) -> Result<DetailedOutcome, RunError> {
+    let mut run_data = simulate(plan, options, &UserServices::default(), extras)?;
+    let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, std::mem::take(&mut run_data.program_log));
-    Ok(DetailedOutcome { outcome: conclude(plan, options, run_data), measures, programs })
+    Ok(DetailedOutcome { outcome: conclude(plan, options, run_data), measures, programs, coverage, consulted_flaws })
 }
 
 fn simulate(
     plan: &Plan,
     options: &RunOptions,
     user_services: &UserServices,
-    is_measured: bool,
+    extras: Extras,
 ) -> Result<RunData, RunError> {
     program::check_plan(plan, user_services)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
@@ -105,14 +119,15 @@ fn simulate(
     let attempt = |mode| -> Result<Option<RunData>, RunError> {
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         let run = move |world: host::sim::World| {
-            let meter = is_measured.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
-            let run = RunContext { meter, ..RunContext::new(world.into(), owned_plan, user_services) };
+            let meter = extras.measures.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
+            let run = RunContext::new(world.into(), owned_plan, user_services);
+            let run = RunContext { meter, has_coverage: extras.coverage, ..run };
             Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
         run_world(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
-    let run_data = if !has_user_code && may_batch(plan, options) { attempt(JudgeMode::Batched)? } else { None };
+    let run_data = if !has_user_code && may_batch(plan, options, extras) { attempt(JudgeMode::Batched)? } else { None };
     let run_data = match run_data {
         Some(run_data) => run_data,
         None => attempt(JudgeMode::Immediate)?.expect("an immediate judge never needs a rerun"),
@@ -126,8 +141,9 @@ fn simulate(
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a
 /// violation anyway, the run is repeated. Flows need the routine events that a batch skips, and programs are too
 /// slow to run twice.
-fn may_batch(plan: &Plan, options: &RunOptions) -> bool {
-    let expects_no_violation = plan.cluster.flaws.is_empty() && plan.expect.violation.is_empty();
+fn may_batch(plan: &Plan, options: &RunOptions, extras: Extras) -> bool {
+    // A run with coverage is one of a search, in which most runs pass even with a flaw.
+    let expects_no_violation = (plan.cluster.flaws.is_empty() || extras.coverage) && plan.expect.violation.is_empty();
     let is_plain = plan.notes.is_empty() && plan.flows.is_empty() && plan.programs.is_empty();
     options.trace == Mode::None && expects_no_violation && is_plain
 }

@@ -31,6 +31,8 @@ pub(crate) struct RunContext {
     pub user_services: Rc<UserServices>,
     /// `None` unless the run is measured.
     pub meter: Option<Rc<RefCell<Meter>>>,
+    /// Whether the judge collects the run's coverage.
+    pub has_coverage: bool,
 }
 
 impl RunContext {
@@ -42,6 +44,7 @@ impl RunContext {
             shutdowns: Rc::default(),
             user_services: Rc::new(user_services),
             meter: None,
+            has_coverage: false,
         }
     }
 

@@ -50,7 +50,7 @@ fn run_one(worker: &mut Worker, Run { scenario, seed }: &Run) -> Result<RunResul
     let broken = |reason: String| Error::Broken { scenario: scenario.name.clone(), seed: *seed, reason };
     let plan = plan(scenario, *seed).map_err(|error| broken(error.to_string()))?.to_toml();
     let (trace, again) = (trace::Mode::None, String::new());
-    let job = Job { plan, trace, trace_file: None, variant: None, is_measured: false, again };
+    let job = Job { plan, trace, trace_file: None, variant: None, is_measured: false, has_coverage: false, again };
     match worker.try_run(&job, RUN_TIMEOUT) {
         Ok(report) => Ok(RunResult { record: report.record, services: report.services }),
         Err(WorkerError::TooLarge(reason)) => Err(Error::Unsupported(format!("{reason}; raise `ulimit -v`"))),

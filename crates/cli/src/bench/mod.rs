@@ -2,8 +2,9 @@
 //!
 //! For each flaw, the bench runs its directed scenario with and without the flaw, and the frozen chaos set with the
 //! flaw over disjoint ranges of seeds. A range stops at its first detection. Results are cached by plan and build, so
-//! an interrupted bench resumes.
+//! an interrupted bench resumes. With `--cpu`, [`compare`] measures general searches instead.
 
+pub mod compare;
 pub mod runner;
 pub mod score;
 pub mod table;

@@ -174,6 +174,7 @@ impl PartRunner<'_> {
             trace_file: None,
             variant: None,
             is_measured: false,
+            has_coverage: false,
             again: String::new(),
         };
         let record = match self.worker.try_run(&job, self.options.timeout) {

@@ -23,12 +23,9 @@ impl Run {
         Run { key, seconds: record.wall_seconds, verdict: record.verdict, findings }
     }
 
-    /// Returns the violation that reveals the flaw: the first from an oracle known to catch it, or else the first of
-    /// any oracle.
+    /// Returns the violation that reveals the flaw.
     pub fn find_catch(&self, flaw: &Flaw) -> Option<Catch> {
-        let known = self.findings.iter().find(|(oracle, _)| is_known_oracle(flaw, oracle));
-        let (oracle, signature) = known.or(self.findings.first())?;
-        Some(Catch { by_known_oracle: known.is_some(), oracle: oracle.clone(), signature: signature.clone() })
+        Catch::among(flaw, &self.findings)
     }
 }
 
@@ -39,7 +36,7 @@ fn is_known_oracle(flaw: &Flaw, slug: &str) -> bool {
 }
 
 /// The violation that revealed a flaw.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Catch {
     /// Whether the catalogue lists the oracle for this flaw.
     pub by_known_oracle: bool,
@@ -47,6 +44,15 @@ pub struct Catch {
     pub oracle: String,
     /// The violation's signature.
     pub signature: String,
+}
+
+impl Catch {
+    /// Picks the first finding of an oracle known to catch the flaw, or else the first of any oracle.
+    pub fn among(flaw: &Flaw, findings: &[(String, String)]) -> Option<Catch> {
+        let known = findings.iter().find(|(oracle, _)| is_known_oracle(flaw, oracle));
+        let (oracle, signature) = known.or(findings.first())?;
+        Some(Catch { by_known_oracle: known.is_some(), oracle: oracle.clone(), signature: signature.clone() })
+    }
 }
 
 /// The result of the chaos set over one range of seeds.

@@ -3,12 +3,15 @@
 use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use scenario::Flaw;
+use clap::ValueEnum;
+use scenario::{Flaw, System};
 
 use super::shell_quote;
 use crate::Status;
-use crate::arguments::Flaws;
+use crate::arguments::{Flaws, SearchKind};
+use crate::bench::compare::{self, CompareOptions};
 use crate::bench::runner::{BenchOptions, run_benches};
 use crate::bench::table::{self, BenchInfo};
 use crate::bench::{Bench, score::Score};
@@ -18,10 +21,14 @@ use crate::worker::COMMIT;
 
 /// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
 pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
+    let out = arguments.out.clone().unwrap_or_else(|| PathBuf::from("runs/flaw-bench"));
+    if let Some(budget) = arguments.cpu {
+        return compare_searches(arguments, budget, &out);
+    }
     // All input is checked before anything runs.
-    let flaws = select_flaws(&arguments.names)?;
+    let flaws = select_flaws(&arguments.names, &[System::Kafka])?;
     let benches =
-        flaws.into_iter().map(|flaw| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
+        flaws.into_iter().map(|(_, flaw)| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
     let ranges = split(&arguments.seeds, arguments.ranges)?;
     let reasons = match &arguments.reasons {
         Some(path) => table::reasons(path)?,
@@ -29,7 +36,6 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             .filter(|path| path.exists())
             .map_or(Ok(Default::default()), table::reasons)?,
     };
-    let out = arguments.out.clone().unwrap_or_else(|| PathBuf::from("runs/flaw-bench"));
     arguments.markdown.as_deref().map(output::check).transpose()?;
     let jobs = crate::worker_pool::size(arguments.jobs);
     let options = BenchOptions {
@@ -64,17 +70,41 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
     Ok(if scores.iter().all(Score::directed_passes) { Status::Good } else { Status::Failed })
 }
 
-/// Looks up the named flaws. Without names, returns all implemented flaws in catalogue order.
-fn select_flaws(names: &[String]) -> Result<Vec<&'static Flaw>, CliError> {
-    if names.is_empty() {
-        return Ok(scenario::FLAWS.iter().filter(|flaw| flaw.implemented).collect());
+/// Compares the searches at equal CPU time. Prints the table, and writes it to `out` as Markdown and as JSON Lines.
+fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<Status, CliError> {
+    if budget.is_zero() {
+        return Err(CliError::input("error: --cpu must be more than 0s"));
     }
-    let find = |name: &String| match scenario::flaw(name) {
-        Some(flaw) if flaw.implemented => Ok(flaw),
-        Some(_) => Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not implemented yet"))),
-        None if scenario::System::ALL.iter().flat_map(|it| it.catalogue().flaws).any(|flaw| flaw.name == name) => Err(
-            CliError::input(format!("error: flaw `{name}` is not one of Kafka's, and the bench measures only those")),
-        ),
+    let flaws = select_flaws(&arguments.names, System::ALL)?;
+    let is_selected = |search: &SearchKind| arguments.search.is_empty() || arguments.search.contains(search);
+    let searches: Vec<_> = SearchKind::value_variants().iter().copied().filter(is_selected).collect();
+    arguments.markdown.as_deref().map(output::check).transpose()?;
+    let Flaws { first_seed, jobs, timeout, ref scenarios, .. } = *arguments;
+    let options = CompareOptions { searches: &searches, budget, first_seed, scenarios, jobs, timeout, out };
+    let rows = compare::compare(&flaws, &options)?;
+    let json = compare::table::json_lines(&rows);
+    let text = if arguments.json { json.clone() } else { compare::table::text(&rows, &searches) };
+    output::stdout().write_all(text.as_bytes())?;
+    let page = compare::table::markdown(&rows, &searches, &command(arguments), COMMIT);
+    output::write(&out.join("table.jsonl"), &json)?;
+    output::write(arguments.markdown.as_ref().unwrap_or(&out.join("table.md")), &page)?;
+    Ok(Status::Good)
+}
+
+/// Looks up the named flaws. Without names, returns all implemented flaws of `systems` in catalogue order.
+fn select_flaws(names: &[String], systems: &[System]) -> Result<Vec<(System, &'static Flaw)>, CliError> {
+    let all = || System::ALL.iter().flat_map(|system| system.catalogue().flaws.iter().map(|flaw| (*system, flaw)));
+    if names.is_empty() {
+        return Ok(all().filter(|(system, flaw)| flaw.implemented && systems.contains(system)).collect());
+    }
+    let find = |name: &String| match all().find(|(_, flaw)| flaw.name == name) {
+        Some((_, flaw)) if !flaw.implemented => {
+            Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not implemented yet")))
+        }
+        Some((system, _)) if !systems.contains(&system) => Err(CliError::input(format!(
+            "error: flaw `{name}` is not one of Kafka's, and the bench measures only those\nhelp: with --cpu it measures all"
+        ))),
+        Some(found) => Ok(found),
         None => Err(CliError::input(format!("error: unknown flaw `{name}`\nhelp: `odradek flaws` lists all"))),
     };
     names.iter().map(find).collect()
@@ -94,8 +124,13 @@ fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, CliError> 
 fn command(arguments: &Flaws) -> String {
     let mut args = vec!["odradek flaws".to_owned()];
     args.extend(arguments.names.iter().map(|name| shell_quote(name)));
-    args.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
-    args.push(format!("--ranges {}", arguments.ranges));
+    if let Some(budget) = arguments.cpu {
+        args.push(format!("--bench --cpu {}s --first-seed {}", budget.as_secs_f64(), arguments.first_seed));
+        args.extend(arguments.search.iter().map(|search| format!("--search {}", search.name())));
+    } else {
+        args.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
+        args.push(format!("--ranges {}", arguments.ranges));
+    }
     args.join(" ")
 }
 
@@ -112,9 +147,9 @@ mod tests {
 
     #[test]
     fn unknown_and_unimplemented_flaws_are_rejected() {
-        assert!(select_flaws(&[]).unwrap().iter().any(|flaw| flaw.name == "canary"));
-        for invalid in ["no-such", "torn-hw-read"] {
-            assert!(select_flaws(&[invalid.to_owned()]).is_err(), "{invalid}");
+        assert!(select_flaws(&[], &[System::Kafka]).unwrap().iter().any(|(_, flaw)| flaw.name == "canary"));
+        for invalid in ["no-such", "torn-hw-read", "no-producer-audit"] {
+            assert!(select_flaws(&[invalid.to_owned()], &[System::Kafka]).is_err(), "{invalid}");
         }
     }
 }

@@ -38,6 +38,7 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
             trace_file: None,
             variant: None,
             is_measured: false,
+            has_coverage: false,
             again: format!("odradek check {} --seeds {seed}..{}", shell_quote(&file), seed + 1),
         };
         let name = scenario.variant().map(|variant| format!("{variant}, ")).unwrap_or_default();

@@ -116,6 +116,7 @@ fn run_traced(plan: &Plan, arguments: &Arguments) -> Result<(RunRecord, Vec<Even
         trace_file: Some(path.clone()),
         variant: None,
         is_measured: false,
+        has_coverage: false,
         again: format!("odradek replay {}", shell_quote(&arguments.what.display().to_string())),
     };
     let report = Worker::start()?.run(&job, arguments.timeout)?;
@@ -167,8 +168,15 @@ impl TailSampler<'_> {
 
 fn fails(plan: &Plan, wanted_signature: &str, worker: &mut Worker, timeout: Duration) -> Result<bool, CliError> {
     let plan = plan.to_toml();
-    let job =
-        Job { plan, trace: Mode::None, trace_file: None, variant: None, is_measured: false, again: String::new() };
+    let job = Job {
+        plan,
+        trace: Mode::None,
+        trace_file: None,
+        variant: None,
+        is_measured: false,
+        has_coverage: false,
+        again: String::new(),
+    };
     Ok(match worker.try_run(&job, timeout) {
         Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted_signature),
         Err(error) => error.unless_fatal()?.signature() == wanted_signature,

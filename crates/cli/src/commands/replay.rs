@@ -40,6 +40,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         trace_file: Some(new_trace.clone()),
         variant: recorded.as_ref().and_then(|recorded| recorded.record.variant.clone()),
         is_measured: false,
+        has_coverage: false,
         again: format!("odradek replay {}", shell_quote(&what.display().to_string())),
     };
     let mut out = output::stdout();

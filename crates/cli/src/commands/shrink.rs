@@ -111,7 +111,15 @@ fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, 
 
 fn job(plan: &scenario::Plan, trace_file: Option<PathBuf>) -> Job {
     let trace = if trace_file.is_some() { trace::Mode::Full } else { trace::Mode::None };
-    Job { plan: plan.to_toml(), trace, trace_file, variant: None, is_measured: false, again: String::new() }
+    Job {
+        plan: plan.to_toml(),
+        trace,
+        trace_file,
+        variant: None,
+        is_measured: false,
+        has_coverage: false,
+        again: String::new(),
+    }
 }
 
 /// Runs the shrunk plan with a full trace and writes its run directory.

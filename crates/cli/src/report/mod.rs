@@ -298,6 +298,7 @@ mod tests {
             trace_file: None,
             variant: None,
             is_measured: false,
+            has_coverage: false,
             again: "odradek run 'a&b' --seed 3".into(),
         };
         crate::sweep::line::error_record(&plan, &job, &error)

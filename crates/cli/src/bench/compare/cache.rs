@@ -1,0 +1,186 @@
+//! Runs plans with and without a flaw, and stores the results so that no run is repeated.
+//!
+//! A run that never reads a flaw's switch is the run without that flaw. So one result serves all such flaws.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use scenario::{Flaw, Plan, System};
+use search::Observation;
+use serde::{Deserialize, Serialize};
+use sim::{RunRecord, Verdict};
+use sorted::Map;
+use trace::Mode;
+
+use crate::cpu;
+use crate::error::CliError;
+use crate::lines::JsonLines;
+use crate::sweep::Key;
+use crate::sweep::line::error_record;
+use crate::worker::{Job, Report, Worker, WorkerError};
+
+/// The setting whose default depends on whether a Kafka plan has flaws.
+const KAFKA_VERSION: &str = "inter.broker.protocol.version";
+
+/// The result of one run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StoredRun {
+    /// A hash of the plan and the build.
+    pub key: Key,
+    pub cpu_seconds: f64,
+    /// The oracle and signature of each unexpected violation, in order.
+    pub findings: Vec<(String, String)>,
+    /// The flaws whose switch the run has read. `None` if the run gave no report.
+    pub consulted_flaws: Option<Vec<String>>,
+    /// The run's states, for the guided search.
+    pub observation: Observation,
+}
+
+impl StoredRun {
+    fn of_record(key: Key, record: &RunRecord, cpu_seconds: f64) -> StoredRun {
+        let unexpected = record.violations.iter().filter(|violation| !violation.expected);
+        StoredRun {
+            key,
+            cpu_seconds,
+            findings: unexpected.map(|violation| (violation.oracle.clone(), violation.signature.clone())).collect(),
+            consulted_flaws: None,
+            observation: Observation::new(0, false, []),
+        }
+    }
+
+    fn of_report(key: Key, report: Report) -> StoredRun {
+        let Report { record, coverage, consulted_flaws, cpu_seconds, .. } = report;
+        let states = coverage.iter().flat_map(|it| &it.states).map(|it| (it.area.as_str(), it.id, it.at_ms));
+        StoredRun {
+            consulted_flaws: Some(consulted_flaws),
+            observation: Observation::new(record.events, record.verdict == Verdict::Pass, states),
+            ..StoredRun::of_record(key, &record, cpu_seconds)
+        }
+    }
+
+    /// Whether the run is provably the same with `flaw` switched on and off.
+    fn is_independent_of(&self, flaw: &Flaw) -> bool {
+        self.consulted_flaws.as_ref().is_some_and(|names| names.iter().all(|name| name != flaw.name))
+    }
+}
+
+/// Finished runs, in memory and in a file.
+pub struct RunStore(Mutex<(Map<Key, Arc<StoredRun>>, JsonLines<StoredRun>)>);
+
+impl RunStore {
+    pub fn open(path: &Path) -> Result<RunStore, CliError> {
+        let mut runs = Map::new();
+        let file = JsonLines::open(path, |run: StoredRun| drop(runs.insert(run.key, Arc::new(run))))?;
+        Ok(RunStore(Mutex::new((runs, file))))
+    }
+
+    fn get(&self, key: Key) -> Option<Arc<StoredRun>> {
+        self.0.lock().expect("the lock is not poisoned").0.get(&key).cloned()
+    }
+
+    fn insert(&self, run: StoredRun) -> Result<Arc<StoredRun>, CliError> {
+        let (runs, file) = &mut *self.0.lock().expect("the lock is not poisoned");
+        file.append(&run)?;
+        let run = Arc::new(run);
+        runs.insert(run.key, run.clone());
+        Ok(run)
+    }
+}
+
+/// Runs the plans of the searches for one flaw. The plans that it takes have no flaw.
+pub struct FlawRunner<'a> {
+    pub worker: &'a mut Worker,
+    /// The maximum wall time of one run.
+    pub timeout: Duration,
+    pub flaw: &'static Flaw,
+    pub flawless_runs: &'a RunStore,
+    /// The runs that have read the flaw's switch.
+    pub flawed_runs: RunStore,
+}
+
+impl FlawRunner<'_> {
+    /// Returns the result of the plan with the flaw, or without it if the plan cannot have it.
+    pub fn run_with_flaw(&mut self, plan: &Plan) -> Result<Arc<StoredRun>, CliError> {
+        let Some(flawed) = with_flaw(plan, self.flaw) else { return self.run_without_flaw(plan) };
+        let (text, flawless_key) = (flawed.to_toml(), Key::of(&plan.to_toml(), None));
+        let flawless = self.flawless_runs.get(flawless_key).filter(|run| run.is_independent_of(self.flaw));
+        if let Some(run) = flawless.or_else(|| self.flawed_runs.get(Key::of(&text, None))) {
+            return Ok(run);
+        }
+        let run = self.run(&flawed, text);
+        match run.is_independent_of(self.flaw) {
+            true => self.flawless_runs.insert(StoredRun { key: flawless_key, ..run }),
+            false => self.flawed_runs.insert(run),
+        }
+    }
+
+    /// Returns the result of the plan as it is.
+    pub fn run_without_flaw(&mut self, plan: &Plan) -> Result<Arc<StoredRun>, CliError> {
+        let text = plan.to_toml();
+        match self.flawless_runs.get(Key::of(&text, None)) {
+            Some(run) => Ok(run),
+            None => self.flawless_runs.insert(self.run(plan, text)),
+        }
+    }
+
+    fn run(&mut self, plan: &Plan, text: String) -> StoredRun {
+        let key = Key::of(&text, None);
+        let job = Job {
+            plan: text,
+            trace: Mode::None,
+            trace_file: None,
+            variant: None,
+            is_measured: false,
+            has_coverage: true,
+            again: String::new(),
+        };
+        let started = Instant::now();
+        let (result, own_seconds) = cpu::measure(|| self.worker.try_run(&job, self.timeout));
+        match result {
+            Ok(report) => StoredRun::of_report(key, Report { cpu_seconds: report.cpu_seconds + own_seconds, ..report }),
+            Err(error) => {
+                errln!("warning: {}, seed {}, for {}: {error}", plan.name, plan.seed, self.flaw.name);
+                // A worker without a report has told no CPU time, of which the wall time is the upper bound.
+                let mut run =
+                    StoredRun::of_record(key, &error_record(plan, &job, &error), started.elapsed().as_secs_f64());
+                // A flaw can make a node loop or abort. The runner's own errors detect nothing.
+                run.findings.retain(|_| matches!(error, WorkerError::Hung(_) | WorkerError::Died(_)));
+                run
+            }
+        }
+    }
+}
+
+/// Returns the plan with `flaw` switched on and nothing else changed, or `None` if its cluster cannot have the flaw.
+pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
+    let mut plan = plan.clone();
+    if plan.system == System::Kafka {
+        if flaw.needs_controllers() && plan.cluster.controllers == 0 {
+            return None;
+        }
+        let version = plan.cluster.config.value(KAFKA_VERSION);
+        plan.cluster.config.set(KAFKA_VERSION, version);
+    }
+    plan.cluster.flaws.push(flaw.name.to_owned());
+    Some(plan)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bench::score::tests::plan;
+
+    #[test]
+    fn switching_a_flaw_on_keeps_the_kafka_version() {
+        let flawed = with_flaw(&plan(), scenario::flaw("no-dir-fsync").unwrap()).unwrap();
+        let flawed = Plan::parse("plan.toml", &flawed.to_toml()).unwrap();
+        assert_eq!(flawed.cluster.flaws, ["no-dir-fsync"]);
+        assert_eq!(flawed.cluster.config.value(KAFKA_VERSION), plan().cluster.config.value(KAFKA_VERSION));
+    }
+
+    #[test]
+    fn a_plan_with_zookeeper_cannot_have_a_flaw_of_kraft() {
+        assert!(with_flaw(&plan(), scenario::flaw("fenced-joins-isr").unwrap()).is_none());
+    }
+}

@@ -1,0 +1,43 @@
+//! Abstracts the states of a Kafka cluster.
+
+mod cluster;
+mod coordinators;
+mod partitions;
+
+use oracle::Context;
+use trace::Event;
+
+use self::cluster::Cluster;
+use self::coordinators::Coordinators;
+use self::partitions::Partitions;
+use super::nodes::Processes;
+use super::reached::Reached;
+
+/// The part of a Kafka cluster's state that its abstract states depend on.
+pub struct KafkaStates {
+    cluster: Cluster,
+    partitions: Partitions,
+    coordinators: Coordinators,
+}
+
+impl KafkaStates {
+    pub fn new(context: &Context) -> KafkaStates {
+        KafkaStates {
+            cluster: Cluster::new(context.combined.clone()),
+            partitions: Partitions::new(context.topics.iter().map(|(name, spec)| (*name, spec.min_insync)).collect()),
+            coordinators: Coordinators::default(),
+        }
+    }
+
+    /// Applies an event, and records the states that it changes.
+    pub fn observe(&mut self, event: &Event, is_process_event: bool, processes: &Processes, reached: &mut Reached) {
+        if is_process_event {
+            self.cluster.on_process_change(event.node, processes, reached);
+            self.partitions.on_process_change(event.node, processes, reached);
+        } else {
+            self.cluster.observe(event, processes, reached);
+            self.partitions.observe(event, processes, reached);
+            self.coordinators.observe(event, processes, reached);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Collects the abstract states and transitions that a run reaches, to guide a search.
+//!
+//! As in Mallory (Meng et al., CCS 2023), a state has no node ids, offsets or times, so that two runs with the same
+//! behaviour have the same states. Events of single frames, batches and records are not read.
+
+mod faults;
+mod kafka;
+mod nodes;
+mod queue;
+mod reached;
+mod step;
+#[cfg(test)]
+mod tests;
+
+use oracle::Context;
+use serde::{Deserialize, Serialize};
+use sorted::Map;
+use trace::{Event, EventKind, Phase};
+
+use self::faults::ActiveFaults;
+use self::kafka::KafkaStates;
+use self::nodes::Processes;
+use self::queue::QueueStates;
+use self::reached::{Reached, Subject, hash_text};
+use self::step::Step;
+
+/// The abstract states and transitions of one run.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Coverage {
+    /// Each state or transition once, in the order in which they were first reached.
+    pub states: Vec<ReachedState>,
+}
+
+/// An abstract state or transition that a run has reached.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ReachedState {
+    /// The part of the system, such as `partition` or `quorum`; or `errors`, or `faults` for an event under a fault.
+    pub area: String,
+    /// A hash of the area and the state that is equal on all machines. It has 53 bits, so that JSON keeps it exactly.
+    pub id: u64,
+    /// The time from the start of chaos at which the state was first reached; 0 during warm-up.
+    pub at_ms: u64,
+}
+
+/// Folds a run's events into its [`Coverage`]. The fold reads no other state, so the judge's mode has no effect on it.
+pub struct Collector {
+    reached: Reached,
+    /// The last step of each subject.
+    last_steps: Map<Subject, u64>,
+    processes: Processes,
+    faults: ActiveFaults,
+    kafka: KafkaStates,
+    queues: QueueStates,
+    /// Whether the final read has begun, which is the harness's work.
+    has_ended: bool,
+}
+
+impl Collector {
+    /// Creates a collector for a run with the topics and nodes of `context`.
+    pub fn new(context: &Context) -> Collector {
+        Collector {
+            reached: Reached::default(),
+            last_steps: Map::new(),
+            processes: Processes::default(),
+            faults: ActiveFaults::default(),
+            kafka: KafkaStates::new(context),
+            queues: QueueStates::default(),
+            has_ended: false,
+        }
+    }
+
+    /// Applies the next event of the run.
+    #[inline]
+    pub fn observe(&mut self, event: &Event) {
+        if step::is_rare(&event.kind) && !self.has_ended {
+            self.observe_rare(event);
+        }
+    }
+
+    /// Returns the states that were reached.
+    pub fn finish(self) -> Coverage {
+        self.reached.finish()
+    }
+
+    fn observe_rare(&mut self, event: &Event) {
+        self.reached.advance_to(event.at);
+        match &event.kind {
+            EventKind::PhaseBegan { phase: Phase::Chaos } => self.reached.begin_chaos(),
+            EventKind::PhaseBegan { phase } => self.has_ended = *phase == Phase::Verify,
+            EventKind::FaultBegan { fault, kind, target } => self.faults.begin(*fault, *kind, *target),
+            EventKind::FaultEnded { fault } => self.faults.end(*fault),
+            _ => {
+                self.observe_step(event);
+                let is_process_event = self.processes.observe(event);
+                self.kafka.observe(event, is_process_event, &self.processes, &mut self.reached);
+                self.queues.observe(event, is_process_event, &self.processes, &mut self.reached);
+            }
+        }
+    }
+
+    /// Records the event after its subject's previous one, its error, and its kind under each fault on its node.
+    fn observe_step(&mut self, event: &Event) {
+        let Step { subject, kind, detail, is_error } = Step::of(event);
+        let step = reached::hash(&[kind, detail]);
+        let previous = self.last_steps.insert(subject, step).unwrap_or_default();
+        self.reached.add(subject.area(), &[hash_text("sequence"), previous, step]);
+        if is_error {
+            self.reached.add("errors", &[step]);
+        }
+        for fault in self.faults.kinds_on(event.node) {
+            self.reached.add("faults", &[kind, fault.digest()]);
+        }
+    }
+}
