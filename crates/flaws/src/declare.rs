@@ -64,8 +64,14 @@ macro_rules! declare_flaws {
 
             /// Whether `flaw` is switched on. The call is noted for [`consulted`].
             #[inline]
-            pub fn has(self, flaw: Flaw) -> bool {
+            pub fn is_on(self, flaw: Flaw) -> bool {
                 CONSULTED.set(CONSULTED.get() | 1u128 << flaw as u32);
+                self.0 & 1u128 << flaw as u32 != 0
+            }
+
+            /// Whether `flaw` is switched on. The call is not noted for [`consulted`].
+            #[deprecated(note = "use `is_on`")]
+            pub const fn has(self, flaw: Flaw) -> bool {
                 self.0 & 1u128 << flaw as u32 != 0
             }
         }

@@ -138,10 +138,10 @@ mod tests {
     #[test]
     fn a_set_has_exactly_the_flaws_it_names() {
         let flaws = Flaws::parse(["isr-blind-write", "no-dir-fsync"]).unwrap();
-        let on: Vec<&str> = Flaw::ALL.iter().filter(|flaw| flaws.has(**flaw)).map(|flaw| flaw.name()).collect();
+        let on: Vec<&str> = Flaw::ALL.iter().filter(|flaw| flaws.is_on(**flaw)).map(|flaw| flaw.name()).collect();
         assert_eq!(on, ["isr-blind-write", "no-dir-fsync"]);
         assert_eq!(Flaws::parse(["no-such"]), Err(UnknownFlaw("no-such".to_owned())));
-        assert!(Flaw::ALL.iter().all(|flaw| Flaw::parse(flaw.name()) == Some(*flaw) && !Flaws::NONE.has(*flaw)));
+        assert!(Flaw::ALL.iter().all(|flaw| Flaw::parse(flaw.name()) == Some(*flaw) && !Flaws::NONE.is_on(*flaw)));
     }
 
     #[test]

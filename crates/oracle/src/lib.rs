@@ -30,6 +30,7 @@ pub use kafka::tally::{ClientRow, PartitionRow, ProgramRow, ReaderRow, RecordCou
 pub use latency::Latency;
 pub use queue::{
     ActiveMqSettings, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep,
-    NOT_PERSISTENT, ProgramOptions, QueueContext, QueueRow, RecoveryTimeouts, SELECTOR, StepKind, Visibility, message_of,
+    NOT_PERSISTENT, ProgramOptions, QueueContext, QueueRow, RecoveryTimeouts, SELECTOR, StepKind, Visibility,
+    message_of,
 };
 pub use registry::{SLUGS, UnknownOracle, describe, select};

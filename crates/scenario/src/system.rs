@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use crate::{Allowance, Buggify, EventForm, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting};
+use crate::{
+    Allowance, Buggify, EventForm, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting,
+};
 
 /// A kind of broker: `[cluster] system`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -216,7 +216,8 @@ fn earlier_events(plan: &Plan) -> Vec<Plan> {
         variants.dedup();
         for (nth, after) in variants.into_iter().filter(|(nth, _)| *nth >= 1) {
             let condition = Condition::events_at_least(plan.system, kind, since, nth);
-            smaller.extend(candidate_with(plan, |plan| plan.faults[index].trigger = Trigger::When { condition, after }));
+            smaller
+                .extend(candidate_with(plan, |plan| plan.faults[index].trigger = Trigger::When { condition, after }));
         }
     }
     smaller

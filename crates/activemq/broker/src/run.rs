@@ -91,7 +91,7 @@ async fn become_primary(
             Ok(None) | Err(_) => host.sleep(config.settings.lock_acquire_sleep_interval).await,
         }
     };
-    if config.flaws.has(Flaw::LostLockNotChecked) {
+    if config.flaws.is_on(Flaw::LostLockNotChecked) {
         store.ignore_lost_lock();
     }
     let (journal, queues) =

@@ -114,7 +114,7 @@ impl Context {
     }
 
     pub fn has_flaw(&self, flaw: Flaw) -> bool {
-        self.config.flaws.has(flaw)
+        self.config.flaws.is_on(flaw)
     }
 
     pub fn queue_version(&self) -> rabbitmq_queue::Version {

@@ -20,9 +20,7 @@ use std::collections::BTreeMap;
 use self::drawer::{Drawer, Slot};
 use crate::kafka::chaos_operators::{declare_scratch_topics, remove_scratch_topics};
 use crate::random::Stream;
-use crate::{
-    Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, activemq, kafka,
-};
+use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, activemq, kafka};
 
 pub use extend::Continuation;
 pub(crate) use settings::{check_range, draw_settings, extremes};
@@ -72,13 +70,15 @@ pub(crate) fn draw_further(chaos: &Chaos, plan: &mut Plan, id: &str, at: Duratio
     let catalogue = plan.system.catalogue();
     let of_seed = draw_kinds(chaos, catalogue, plan.seed);
     // These kinds keep a good copy only with the settings and restrictions that the seed's own kinds have brought.
-    let needs_seed = |kind: &str| FaultType::parse(kind).is_some_and(|it| it == FaultType::PowerLoss || it.destroys_data());
+    let needs_seed =
+        |kind: &str| FaultType::parse(kind).is_some_and(|it| it == FaultType::PowerLoss || it.destroys_data());
     let mut weights = scenario_weights(chaos, catalogue);
     weights.retain(|kind, _| of_seed.contains_key(kind) || !needs_seed(kind));
     remove_scratch_topics(plan);
     let slot = Slot { plan, id, at };
     let kind = pick_weighted(&weights, &mut slot.stream("kind"));
-    let mut drawer = Drawer { draws_state_triggers: false, outage_ends: *outage_ends, ..Drawer::new(chaos, plan, &of_seed) };
+    let mut drawer =
+        Drawer { draws_state_triggers: false, outage_ends: *outage_ends, ..Drawer::new(chaos, plan, &of_seed) };
     let faults = drawer.draw(slot, kind);
     *outage_ends = drawer.outage_ends;
     plan.faults.extend(faults);

@@ -32,7 +32,8 @@ fn count_consumed(plan: &Plan) -> u64 {
 }
 
 fn count_dead_letters(plan: &Plan) -> u64 {
-    let has_target = |queue: &crate::Queue| plan.queueing.is_activemq() || queue.text(super::DEAD_LETTER_EXCHANGE).is_some();
+    let has_target =
+        |queue: &crate::Queue| plan.queueing.is_activemq() || queue.text(super::DEAD_LETTER_EXCHANGE).is_some();
     let has_failures = plan.queueing.subscribers.iter().any(|it| it.fails != Failures::Never);
     count_if(has_failures && plan.queueing.queues.iter().any(has_target), 2)
 }
@@ -43,12 +44,22 @@ pub(crate) const CONFIRM: EventForm =
     event("ack", Role::Client, Cause::Traffic, count_published, "A producer learned that the broker has its message.");
 pub(crate) const ASSIGN: EventForm =
     event("assign", Role::Broker, Cause::Traffic, count_consumed, "A queue gave a message to a consumer.");
-pub(crate) const SETTLE: EventForm =
-    event("settle", Role::Client, Cause::Traffic, count_consumed, "A consumer acknowledged, rejected or gave back a message.");
+pub(crate) const SETTLE: EventForm = event(
+    "settle",
+    Role::Client,
+    Cause::Traffic,
+    count_consumed,
+    "A consumer acknowledged, rejected or gave back a message.",
+);
 pub(crate) const REMOVE: EventForm =
     event("remove", Role::Broker, Cause::Traffic, count_consumed, "A message left its queue, and is no dead letter.");
-pub(crate) const DEAD_LETTER: EventForm =
-    event("dead-letter", Role::Broker, Cause::Traffic, count_dead_letters, "A message left its queue as a dead letter.");
+pub(crate) const DEAD_LETTER: EventForm = event(
+    "dead-letter",
+    Role::Broker,
+    Cause::Traffic,
+    count_dead_letters,
+    "A message left its queue as a dead letter.",
+);
 pub(crate) const SUBSCRIBE: EventForm = event(
     "subscribe",
     Role::Broker,

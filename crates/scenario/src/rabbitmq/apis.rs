@@ -43,7 +43,11 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
         (replicates, &["AppendEntries", "AppendEntriesReply"], Cause::Traffic),
         (has_elections, &["PreVote", "RequestVote", "LeaderChange"], ELECTION),
         (has_elections, &["TimeoutNow"], HANDOVER),
-        (has_peers && count_owned(plan) > 0 && !plan.queueing.is_rabbitmq_3(), &["MetadataCommand"], OWNER_RECONNECTION),
+        (
+            has_peers && count_owned(plan) > 0 && !plan.queueing.is_rabbitmq_3(),
+            &["MetadataCommand"],
+            OWNER_RECONNECTION,
+        ),
     ];
     for (_, names, cause) in between_brokers.into_iter().filter(|(is_used, ..)| *is_used) {
         let (from, to) = match cause {
@@ -51,7 +55,14 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
             // The sender of a rare message is not known beforehand.
             _ => (Selector::Group("brokers".into()), Selector::Group("brokers".into())),
         };
-        apis.extend(names.iter().map(|api| UsedApi { api, from: from.clone(), to: to.clone(), side: Side::Request, cause, period }));
+        apis.extend(names.iter().map(|api| UsedApi {
+            api,
+            from: from.clone(),
+            to: to.clone(),
+            side: Side::Request,
+            cause,
+            period,
+        }));
     }
     apis
 }

@@ -63,7 +63,10 @@ fn count_peers(plan: &Plan) -> u64 {
 }
 
 pub(super) fn count_owned(plan: &Plan) -> u64 {
-    count_if(plan.queueing.queues.iter().any(|it| it.owner.is_some() && (it.exclusive || it.auto_delete || !it.durable)), 1)
+    count_if(
+        plan.queueing.queues.iter().any(|it| it.owner.is_some() && (it.exclusive || it.auto_delete || !it.durable)),
+        1,
+    )
 }
 
 fn draw_raft_leader(plan: &Plan, stream: &mut Stream) -> (Selector, Duration) {
@@ -82,5 +85,9 @@ fn draw_home(plan: &Plan, stream: &mut Stream) -> (Selector, Duration) {
 
 fn draw_owner(plan: &Plan, stream: &mut Stream) -> (Selector, Duration) {
     let owners: Vec<&String> = plan.queueing.queues.iter().filter_map(|queue| queue.owner.as_ref()).collect();
-    if owners.is_empty() { draw_home(plan, stream) } else { (shared::any_of(stream.pick(owners.as_slice()).as_str()), Duration::ZERO) }
+    if owners.is_empty() {
+        draw_home(plan, stream)
+    } else {
+        (shared::any_of(stream.pick(owners.as_slice()).as_str()), Duration::ZERO)
+    }
 }

@@ -22,7 +22,10 @@ const FROM_BOTH: [&str; 3] = ["basic.ack", "basic.nack", "basic.cancel"];
 /// Checks that a `hold` fault names frames that exist: `response` selects the frames to clients.
 pub(crate) fn check_hold(method: &str, response: bool) -> Result<(), Problem> {
     if is_between_brokers(method) && response {
-        Err(Problem::with_help(format!("{method} goes from `from` to `to`, and has no response"), "leave `response` out"))
+        Err(Problem::with_help(
+            format!("{method} goes from `from` to `to`, and has no response"),
+            "leave `response` out",
+        ))
     } else if ONLY_FROM_BROKERS.contains(&method) && !response {
         Err(Problem::with_help(format!("only brokers send {method}"), "add response = true"))
     } else if response

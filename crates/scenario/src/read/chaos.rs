@@ -78,12 +78,26 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         }
     }
     table.finish(&mut reader.report);
-    Some(Chaos { kinds, gap, max_down, weights, vary, swarm, unrestricted, buggify, correlated, at_events, holds_all_apis, long_outages })
+    Some(Chaos {
+        kinds,
+        gap,
+        max_down,
+        weights,
+        vary,
+        swarm,
+        unrestricted,
+        buggify,
+        correlated,
+        at_events,
+        holds_all_apis,
+        long_outages,
+    })
 }
 
 /// Reads a key with two values, of which the first is the default.
 fn is_second(table: &mut Table<'_>, key: &'static str, [first, second]: [&str; 2], report: &mut Report) -> bool {
-    let read = |entry: &Entry| one_of(&entry.item, &format!("value for `{key}`"), &[(first, false), (second, true)], report);
+    let read =
+        |entry: &Entry| one_of(&entry.item, &format!("value for `{key}`"), &[(first, false), (second, true)], report);
     table.entry(key).and_then(read).unwrap_or(false)
 }
 

@@ -37,7 +37,8 @@ impl<'a> Effective<'a> {
     /// The scenario with further `PATH=VALUE` overrides, and its draft plan. `None` if it is invalid.
     pub(crate) fn with(&self, overrides: &[String]) -> Option<(Effective<'a>, Plan)> {
         let flags: Vec<String> = self.flags.iter().chain(overrides).cloned().collect();
-        let (mut document, mut reader) = (self.document.clone(), Reader::new(Report::new(self.file, self.text, &flags)));
+        let (mut document, mut reader) =
+            (self.document.clone(), Reader::new(Report::new(self.file, self.text, &flags)));
         for (index, flag) in flags.iter().enumerate().skip(self.flags.len()) {
             apply_flag(&mut document, index + 1, flag, &mut reader.report);
         }

@@ -91,9 +91,13 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
         reader.report.check(api_span, check_hold(reader.names.system, api, from, *response));
     }
     let (targets, other_side) = kind.selectors();
-    if matches!(trigger, Some(Trigger::At(_))) && other_side.into_iter().chain([targets]).any(|it| reader.names.uses_emitter(it)) {
+    if matches!(trigger, Some(Trigger::At(_)))
+        && other_side.into_iter().chain([targets]).any(|it| reader.names.uses_emitter(it))
+    {
         let help = "write a condition such as when = \"events(KIND) >= 1\" instead of `at`";
-        reader.report.error(kind_span, Problem::with_help("`emitter` requires `when`: it is the node of an event", help));
+        reader
+            .report
+            .error(kind_span, Problem::with_help("`emitter` requires `when`: it is the node of an event", help));
     }
     let is_stub = |name: &str| reader.names.stubs.contains(name);
     reader.report.check(kind_span, crate::program::faults::check(&kind, &reader.programs, &is_stub));

@@ -1,16 +1,18 @@
 //! Reads `[chaos] swarm`.
 
 use super::Reader;
+use crate::Problem;
 use crate::chaos::swarm::families;
 use crate::diagnostic::unknown;
 use crate::table::{Spanned, Table};
-use crate::Problem;
 
 /// Reads the names of the families of settings.
 pub(super) fn swarm(reader: &mut Reader, chaos: &mut Table<'_>) -> Vec<String> {
     let known = families(reader.names.system);
     let mut names = Vec::new();
-    for Spanned { value: name, span } in chaos.optional::<Vec<Spanned<String>>>("swarm", &mut reader.report).unwrap_or_default() {
+    for Spanned { value: name, span } in
+        chaos.optional::<Vec<Spanned<String>>>("swarm", &mut reader.report).unwrap_or_default()
+    {
         if !known.contains(&name.as_str()) {
             reader.report.error(span, unknown("family of settings", &name, known.iter().copied()));
         } else if names.contains(&name) {

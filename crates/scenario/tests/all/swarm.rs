@@ -138,7 +138,8 @@ fn an_unknown_family_and_a_cluster_without_nodes_or_topology_are_errors() {
 fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_draws_nothing() {
     for &system in System::ALL {
         let (reads, writes) = (vec!["in".into()], vec!["out".into()]);
-        let program = ProgramTemplate { system, name: "s".into(), command: vec!["s".into()], dir: ".".into(), reads, writes };
+        let program =
+            ProgramTemplate { system, name: "s".into(), command: vec!["s".into()], dir: ".".into(), reads, writes };
         for written in [system.template("s"), program.render()] {
             let text = written.clone() + &system.search_variant(false);
             assert_eq!(plans(&text, &[], 1), plans(&written, &[], 1));

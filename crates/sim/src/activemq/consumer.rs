@@ -39,7 +39,7 @@ pub async fn consume(
         kind: plan.queueing.client_kind(&consumer.name),
         options: plan.queueing.receiver(&consumer.name).expect("every consumer has its options"),
         inputs: sources.map(|source| Input { source, queue: Name::new(source.queue), audit: Rc::default() }).collect(),
-        keeps_prefetched_in_audit: flaws(plan).has(Flaw::RedeliveryTakenForDuplicate),
+        keeps_prefetched_in_audit: flaws(plan).is_on(Flaw::RedeliveryTakenForDuplicate),
         to_close: RefCell::default(),
     };
     let link = Link::new(&host, plan, (&consumer.name, instance), process.subscriber.heartbeat);

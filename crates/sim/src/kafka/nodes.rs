@@ -72,7 +72,7 @@ fn member_config(plan: &Plan, id: u32, members: BTreeMap<u32, Name>) -> MemberCo
     member.snap_count = config.integer("snapCount") as u32;
     member.min_session_timeout_ms = u32::try_from(config.integer("minSessionTimeout")).ok();
     member.max_session_timeout_ms = u32::try_from(config.integer("maxSessionTimeout")).ok();
-    member.flaws.snapshot_ahead_of_its_tree = flaws(plan).has(Flaw::SnapshotAheadOfItsTree);
+    member.flaws.snapshot_ahead_of_its_tree = flaws(plan).is_on(Flaw::SnapshotAheadOfItsTree);
     member
 }
 

@@ -120,7 +120,8 @@ fn zookeeper_times(plan: &Plan, settings: &Settings) -> ControlTimes {
     let tick = nanos(config, "tickTime");
     let ticks = |name| tick.saturating_mul(config.integer(name) as u64).min(1_000_000 * SECOND);
     let limit = |name, default| if config.integer(name) < 0 { default } else { nanos(config, name) };
-    let negotiate = |asked: u64| asked.max(limit("minSessionTimeout", 2 * tick)).min(limit("maxSessionTimeout", 20 * tick));
+    let negotiate =
+        |asked: u64| asked.max(limit("minSessionTimeout", 2 * tick)).min(limit("maxSessionTimeout", 20 * tick));
     // The leader expires sessions at the next tick, and learns of pings from followers twice a tick.
     let session_ns = negotiate(settings.longest("zookeeper.session.timeout.ms")) + 2 * tick;
     ControlTimes {

@@ -68,7 +68,7 @@ impl Destinations {
         let id = message
             .producer
             .as_ref()
-            .filter(|_| message.is_persistent && !self.config.flaws.has(Flaw::NoProducerAudit))?;
+            .filter(|_| message.is_persistent && !self.config.flaws.is_on(Flaw::NoProducerAudit))?;
         match self.audit.is_duplicate(id) {
             true => Some("producer-audit"),
             false => (self.cursor_audit.is_duplicate(id) || self.stored_copies.contains_key(id)).then_some("store"),

@@ -64,7 +64,7 @@ async fn end_with_epoch(
     let (producer, wall) = ((request.producer_id.0, request.producer_epoch), transactions.local.host.wall());
     let known = transactions.get(&request.transactional_id)?;
     let producer = match &known {
-        Some(known) if transactions.local.flaws.has(Flaw::DelayedEndtxn) => known.producer,
+        Some(known) if transactions.local.flaws.is_on(Flaw::DelayedEndtxn) => known.producer,
         _ => producer,
     };
     let is_exhausted = known.is_some_and(|known| known.is_exhausted() && known.producer == producer);

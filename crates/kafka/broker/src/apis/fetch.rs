@@ -267,7 +267,7 @@ fn read(
         }
         read.diverging = diverging(&replica, requested)?;
         let bound = match params.is_read_committed() {
-            true if partitions.local.flaws.has(Flaw::LsoOffByOne) => {
+            true if partitions.local.flaws.is_on(Flaw::LsoOffByOne) => {
                 (offsets.last_stable + 1).min(offsets.high_watermark)
             }
             true => offsets.last_stable,
@@ -285,7 +285,8 @@ fn read(
             }
         }
         // Only after the read: a fetch that is out of range or diverges proves nothing about the follower's log.
-        let updates_follower_state = read.diverging.is_none() || partitions.local.flaws.has(Flaw::DivergingFetchCounts);
+        let updates_follower_state =
+            read.diverging.is_none() || partitions.local.flaws.is_on(Flaw::DivergingFetchCounts);
         if follower >= 0 && params.first && updates_follower_state {
             if replica.update_follower_log_start(follower, requested.log_start_offset) {
                 partitions.delete_records_purgatory.changed(replica.partition, params.cause);

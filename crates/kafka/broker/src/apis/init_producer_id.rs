@@ -31,7 +31,9 @@ pub async fn handle(
     let producer = match &request.transactional_id {
         Some(empty) if empty.is_empty() => Err(ErrorCode::InvalidRequest),
         Some(id) => init_transactional(ids, store, transactions, id, request, &mut cause).await,
-        None => next_id(ids, store, &mut cause).await.map(|id| (id, transactions.local.settings.first_producer_epoch())),
+        None => {
+            next_id(ids, store, &mut cause).await.map(|id| (id, transactions.local.settings.first_producer_epoch()))
+        }
     };
     let response = match producer {
         Ok((id, epoch)) => {

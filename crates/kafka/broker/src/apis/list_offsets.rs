@@ -103,7 +103,7 @@ fn lookup(
     // A new leader's high watermark may be lower than the one its predecessor exposed. Clients must not see it until it
     // has reached the start of the epoch (KIP-207).
     let lagging = !follower && offsets.high_watermark < offsets.epoch_start;
-    let lagging = lagging && !partitions.local.flaws.has(Flaw::HwBackwardListOffsets);
+    let lagging = lagging && !partitions.local.flaws.is_on(Flaw::HwBackwardListOffsets);
     let (offset, timestamp) = match requested.timestamp {
         LATEST if lagging => return Err(ErrorCode::OffsetNotAvailable),
         LATEST => (bound, -1),

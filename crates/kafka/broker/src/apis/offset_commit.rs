@@ -120,7 +120,7 @@ async fn commit(
     let commit_ids: Vec<_> = accepted.iter().map(|_| groups.next_request_id()).collect();
     let checked = update_group(groups, index, group, *cause, |group, group_context| {
         // A producer may send only the group id, as all did before KIP-447.
-        let skips_generation_check = groups.local.flaws.has(Flaw::StaleGenerationCommit);
+        let skips_generation_check = groups.local.flaws.is_on(Flaw::StaleGenerationCommit);
         let has_no_member = generation < 0 && member.is_empty() && instance.is_none();
         let is_anonymous = producer.is_some() && (has_no_member || skips_generation_check);
         match &group.consumer {

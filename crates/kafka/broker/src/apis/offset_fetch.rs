@@ -88,7 +88,7 @@ fn fetch(
             let group = group.filter(|_| is_legal_topic(topic));
             let Some((group, topic)) = group.zip(Name::known(topic)) else { return Ok(None) };
             let partition = Partition { topic, index };
-            let require_stable = require_stable && !groups.local.flaws.has(Flaw::EosZombieByRebalance);
+            let require_stable = require_stable && !groups.local.flaws.is_on(Flaw::EosZombieByRebalance);
             if require_stable && group.offsets.is_unstable(partition) {
                 return Err(ErrorCode::UnstableOffsetCommit);
             }

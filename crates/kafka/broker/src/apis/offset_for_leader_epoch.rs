@@ -34,6 +34,6 @@ fn epoch_end(
     let end = replica.epoch_end(requested.leader_epoch);
     // Before KIP-279 the response had no epoch, so a follower assumed that the end offset belonged to the requested
     // epoch.
-    let epoch = if partitions.local.flaws.has(Flaw::FastFailoverDivergence) { -1 } else { end.epoch };
+    let epoch = if partitions.local.flaws.is_on(Flaw::FastFailoverDivergence) { -1 } else { end.epoch };
     Ok((epoch, end.end_offset))
 }

@@ -47,7 +47,7 @@ struct PendingAck {
 impl PendingAck {
     /// The partition's error code; `None` while it must wait.
     fn outcome(&self, partitions: &Partitions) -> Option<ErrorCode> {
-        if partitions.local.flaws.has(Flaw::AckAfterTermChange)
+        if partitions.local.flaws.is_on(Flaw::AckAfterTermChange)
             && self.replica.has_records_of_earlier_epoch(self.required, self.leader_epoch)
         {
             return Some(ErrorCode::None);

@@ -96,7 +96,7 @@ impl Partitions {
 
     /// Whether leaders verify a transaction with its coordinator before they append its first batch (KIP-890).
     pub fn verifies_transactions(&self) -> bool {
-        self.local.settings.transaction_partition_verification_enable && !self.local.flaws.has(Flaw::HangingTxn)
+        self.local.settings.transaction_partition_verification_enable && !self.local.flaws.is_on(Flaw::HangingTxn)
     }
 
     fn append_now(&self, replica: &Replica, entry: Entry, acks: i16, cause: EventId) -> Result<AppendInfo, ErrorCode> {
@@ -130,7 +130,7 @@ impl Partitions {
             }
             Entry::Marker(producer, marker) => {
                 let (id, epoch) = producer;
-                if !self.local.flaws.has(Flaw::VerifyThenAppendRace) {
+                if !self.local.flaws.is_on(Flaw::VerifyThenAppendRace) {
                     replica
                         .verified
                         .borrow_mut()

@@ -21,7 +21,7 @@ pub(crate) struct Canary(Cell<Option<u64>>);
 impl Canary {
     /// Draws whether this incarnation has the flaw, and at which batch.
     pub fn new(host: &Host, flaws: Flaws) -> Canary {
-        let drawn = flaws.has(Flaw::Canary).then(|| host.entropy("canary"));
+        let drawn = flaws.is_on(Flaw::Canary).then(|| host.entropy("canary"));
         let batch = drawn.and_then(|mut entropy| entropy.chance(CHANCE_PPM).then(|| entropy.below(MAX_BATCHES)));
         Canary(Cell::new(batch))
     }

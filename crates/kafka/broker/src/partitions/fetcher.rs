@@ -176,14 +176,14 @@ impl FetchLoop {
     /// Whether a truncation that the leader's response called for may still be applied.
     fn may_truncate(&self, target: &FetchTarget) -> bool {
         // Fetchers outlive leader epochs, so the partition may have been added again in a later epoch.
-        let is_added_again = self.partitions.local.flaws.has(Flaw::StaleEpochResponse)
+        let is_added_again = self.partitions.local.flaws.is_on(Flaw::StaleEpochResponse)
             && self.shared.borrow().partitions.contains_key(&target.0.partition);
         is_added_again || self.is_current(target)
     }
 
     /// The `current_leader_epoch` to send in a request.
     fn epoch_to_send(&self, epoch: i32) -> i32 {
-        if self.partitions.local.flaws.has(Flaw::UnfencedFetch) { -1 } else { epoch }
+        if self.partitions.local.flaws.is_on(Flaw::UnfencedFetch) { -1 } else { epoch }
     }
 
     fn update(&self, target: &FetchTarget, change: impl FnOnce(&mut PartitionFetchState)) {
@@ -274,10 +274,10 @@ impl FetchLoop {
             (end.epoch, end.end_offset)
         };
         let mut step = truncation(leader_epoch_end, replica.log_end(), replica.high_watermark(), local_epoch_end);
-        if self.partitions.local.flaws.has(Flaw::HwTruncationDivergence) {
+        if self.partitions.local.flaws.is_on(Flaw::HwTruncationDivergence) {
             step.to = step.to.max(replica.high_watermark());
         }
-        if self.partitions.local.flaws.has(Flaw::HaltOnAheadFollower) && step.to < replica.log_end() {
+        if self.partitions.local.flaws.is_on(Flaw::HaltOnAheadFollower) && step.to < replica.log_end() {
             return FatalError::TruncationNotAllowed(replica.partition).exit(&self.partitions.local.host, cause);
         }
         self.truncate_to(target, step.to, step.complete, cause).await;
@@ -414,7 +414,7 @@ impl FetchLoop {
             ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
                 let diverging = &data.diverging_epoch;
                 self.partitions.local.host.buggify_delay("broker/truncates-late", Duration::from_secs(1), cause).await;
-                if self.partitions.local.flaws.has(Flaw::HwBeforeTruncate) {
+                if self.partitions.local.flaws.is_on(Flaw::HwBeforeTruncate) {
                     target.0.update_follower_high_watermark(&self.partitions.local.host, data.high_watermark, cause);
                 }
                 self.truncate_to_epoch_end(target, (diverging.epoch, diverging.end_offset), cause).await;

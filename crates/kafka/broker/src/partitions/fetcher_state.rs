@@ -22,7 +22,7 @@ pub enum Stage {
 impl Stage {
     /// The initial stage of a new follower. `same_leader` is whether it followed the same broker before.
     pub fn first(local: &LocalNode, replica: &Replica, same_leader: bool) -> Stage {
-        if same_leader && local.flaws.has(Flaw::SameLeaderSkipTruncate) {
+        if same_leader && local.flaws.is_on(Flaw::SameLeaderSkipTruncate) {
             return Stage::Fetching;
         }
         // Without an epoch to send, the log can only be truncated to the high watermark.

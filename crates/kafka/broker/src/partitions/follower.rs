@@ -13,7 +13,7 @@ pub enum FirstStep {
 
 /// Chooses a follower's first step from its log's latest epoch and its high watermark.
 pub fn start_following(latest_epoch: Option<i32>, high_watermark: i64, flaws: Flaws) -> FirstStep {
-    if flaws.has(Flaw::HwTruncationLoss) {
+    if flaws.is_on(Flaw::HwTruncationLoss) {
         return FirstStep::TruncateTo(high_watermark);
     }
     // A log without an epoch has no records, because every batch carries its epoch.

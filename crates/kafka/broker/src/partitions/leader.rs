@@ -226,10 +226,10 @@ impl Leader {
         alive: impl Fn(i32) -> bool,
         flaws: Flaws,
     ) -> Option<i64> {
-        if self.isr.len() < min_isr && !flaws.has(Flaw::HwAdvancesUnderMinIsr) {
+        if self.isr.len() < min_isr && !flaws.is_on(Flaw::HwAdvancesUnderMinIsr) {
             return None;
         }
-        let optimistic = flaws.has(Flaw::OptimisticIsrHw) && self.pending.is_some();
+        let optimistic = flaws.is_on(Flaw::OptimisticIsrHw) && self.pending.is_some();
         let limits_high_watermark = |id: i32, progress: &Progress| match optimistic {
             true => self.isr.contains(&id),
             false => self.is_in_maximal_isr(id) || (progress.is_caught_up(leader_end, now, lag_max) && alive(id)),
@@ -253,7 +253,7 @@ impl Leader {
         flaws: Flaws,
     ) -> Option<IsrChange> {
         let progress = self.followers.get(&follower)?;
-        let epoch_start = if flaws.has(Flaw::IsrJoinBeforeEpochStart) { 0 } else { self.epoch_start };
+        let epoch_start = if flaws.is_on(Flaw::IsrJoinBeforeEpochStart) { 0 } else { self.epoch_start };
         let in_sync = progress.log_end >= high_watermark && progress.log_end >= epoch_start;
         if self.pending.is_some() || self.isr.contains(&follower) || !in_sync || !alive(follower) {
             return None;

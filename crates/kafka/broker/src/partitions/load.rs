@@ -47,7 +47,7 @@ impl Partitions {
         if checkpoints.recovery_points.keys().any(|partition| self.get(*partition).is_none()) {
             self.checkpoint_recovery_points().await?;
         }
-        if self.local.flaws.has(Flaw::CleanShutdownMarkerLateDelete) {
+        if self.local.flaws.is_on(Flaw::CleanShutdownMarkerLateDelete) {
             for directory_index in self.directories.online() {
                 checkpoint::take_clean_shutdown(&self.local.host.disk(), self.directories.path(directory_index))
                     .await?;
@@ -67,7 +67,7 @@ impl Partitions {
         disk.sync_dir("").await?;
         // Delete the marker before touching any log, so that a crash while loading does not count as a clean shutdown
         // (KAFKA-10471).
-        let clean = match self.local.flaws.has(Flaw::CleanShutdownMarkerLateDelete) {
+        let clean = match self.local.flaws.is_on(Flaw::CleanShutdownMarkerLateDelete) {
             true => checkpoint::is_clean_shutdown(&disk, directory_path),
             false => checkpoint::take_clean_shutdown(&disk, directory_path).await?,
         };

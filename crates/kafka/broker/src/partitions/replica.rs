@@ -321,7 +321,7 @@ impl Replica {
         let log_end = state.log.end_offset();
         // Cache the epoch now, not at the first append, or an epoch without records would be unknown later
         // (KAFKA-7415).
-        if !flaws.has(Flaw::EpochNotCachedOnElection) {
+        if !flaws.is_on(Flaw::EpochNotCachedOnElection) {
             state.log.start_epoch(assignment.leader_epoch).map_err(std::io::Error::other)?;
         }
         let before = match std::mem::replace(&mut state.role, Role::Idle) {

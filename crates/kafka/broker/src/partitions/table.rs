@@ -178,7 +178,7 @@ impl Partitions {
     }
 
     fn is_isr_eligible(&self, broker: i32) -> bool {
-        self.view.cache().is_isr_eligible(broker) || self.local.flaws.has(Flaw::FencedJoinsIsr)
+        self.view.cache().is_isr_eligible(broker) || self.local.flaws.is_on(Flaw::FencedJoinsIsr)
     }
 
     /// Applies new topic settings to a replica and its log.
@@ -210,12 +210,12 @@ impl Partitions {
             },
             delete_retention_ms: topic.delete_retention_ms,
             flaws: LogFlaws {
-                no_dir_fsync: self.local.flaws.has(Flaw::NoDirFsync),
-                epoch_zero_lost_in_recovery: self.local.flaws.has(Flaw::EpochZeroLostInRecovery),
-                torn_batch_kept: self.local.flaws.has(Flaw::TornBatchKept),
-                no_dedup: self.local.flaws.has(Flaw::NoDedupEpochBump),
-                sequences_outlive_aborts: self.local.flaws.has(Flaw::SeqReuseAcrossAbort),
-                markers_are_no_life: self.local.flaws.has(Flaw::ProducerExpiryRevertsCoordinatorEpoch),
+                no_dir_fsync: self.local.flaws.is_on(Flaw::NoDirFsync),
+                epoch_zero_lost_in_recovery: self.local.flaws.is_on(Flaw::EpochZeroLostInRecovery),
+                torn_batch_kept: self.local.flaws.is_on(Flaw::TornBatchKept),
+                no_dedup: self.local.flaws.is_on(Flaw::NoDedupEpochBump),
+                sequences_outlive_aborts: self.local.flaws.is_on(Flaw::SeqReuseAcrossAbort),
+                markers_are_no_life: self.local.flaws.is_on(Flaw::ProducerExpiryRevertsCoordinatorEpoch),
             },
         }
     }

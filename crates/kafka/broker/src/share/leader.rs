@@ -127,7 +127,7 @@ impl ShareLeader {
             self.state_epoch.set(stored.state_epoch);
             let mut state =
                 SharePartition::new(start_offset, &stored.batches.iter().map(from_stored).collect::<Vec<_>>());
-            if self.partitions.local.flaws.has(Flaw::ShareGapsSkipped) {
+            if self.partitions.local.flaws.is_on(Flaw::ShareGapsSkipped) {
                 state.skip_undelivered();
             }
             Ok(state)
@@ -257,7 +257,7 @@ impl ShareLeader {
                 cause = pending.iter().fold(cause, |cause, settlement| leader.emit_settled(settlement, cause));
             } else {
                 leader.loaded().roll_back(&pending);
-                if leader.partitions.local.flaws.has(Flaw::ShareLockLostInRollback) {
+                if leader.partitions.local.flaws.is_on(Flaw::ShareLockLostInRollback) {
                     leader.loaded().cancel_due_timeouts(&pending, leader.host().now());
                 }
                 leader.expire_locks();

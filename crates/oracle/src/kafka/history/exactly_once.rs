@@ -150,10 +150,11 @@ fn check(
 fn late_ended_inputs(ctx: &FinalContext, group: Name) -> Set<RecordId> {
     let (records, late) = (ctx.records, &ctx.records.late_end_txns);
     let members = late.producers().filter(|producer| records.group_of(*producer) == Some(group));
-    let outputs = members.filter_map(|member| Some((member, records.senders.get(&member)?))).flat_map(|(member, it)| {
-        let affected = it.records.iter().filter(move |(_, record)| late.affects(member, record.sent));
-        affected.map(move |(sequence, _)| (member, sequence))
-    });
+    let outputs =
+        members.filter_map(|member| Some((member, records.senders.get(&member)?))).flat_map(|(member, it)| {
+            let affected = it.records.iter().filter(move |(_, record)| late.affects(member, record.sent));
+            affected.map(move |(sequence, _)| (member, sequence))
+        });
     outputs.filter_map(|output| records.lineage.parent(output)).collect()
 }
 

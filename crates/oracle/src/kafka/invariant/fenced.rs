@@ -45,7 +45,8 @@ impl FencedBrokers {
     pub(super) fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
         match &event.kind {
-            EventKind::QuorumRoleChanged { role: QuorumRole::Leader, epoch } | EventKind::ControllerElected { epoch } => {
+            EventKind::QuorumRoleChanged { role: QuorumRole::Leader, epoch }
+            | EventKind::ControllerElected { epoch } => {
                 self.leader = self.leader.max(Some((*epoch, event.node)));
                 self.fenced.retain(|broker, _| self.down.contains(broker));
                 self.decided.values_mut().for_each(|decided| decided.may_be_stale = true);
@@ -74,7 +75,8 @@ impl FencedBrokers {
             EventKind::LeadershipDecided { partition, leader, isr, partition_epoch, .. } => {
                 findings.count_check();
                 let (partition_epoch, may_be_stale) = (*partition_epoch, false);
-                let decided = LastDecision { leader: *leader, isr: *isr, partition_epoch, event: event.id, may_be_stale };
+                let decided =
+                    LastDecision { leader: *leader, isr: *isr, partition_epoch, event: event.id, may_be_stale };
                 let fenced_member = self.fenced.iter().find(|(broker, _)| decided.relies_on(**broker));
                 if let Some((broker, since)) = fenced_member {
                     let action = if leader == broker { "to lead" } else { "into the ISR of" };

@@ -109,7 +109,8 @@ fn check_isr(ctx: &EventContext, fold: &PartitionFold, leader: &Replica, to: i64
     for (member, kind) in stored.map(|m| (m, "leader/isr-behind")).chain(proposed.map(|m| (m, "leader/joiner-behind")))
     {
         // A member may delete its replica together with the topic, after its last fetch.
-        let is_deleted = || fold.replica(member).is_some_and(|it| it.deleted) && ctx.world.was_deleted(fold.partition.topic);
+        let is_deleted =
+            || fold.replica(member).is_some_and(|it| it.deleted) && ctx.world.was_deleted(fold.partition.topic);
         if fold.was_moved_off(Some(member)) || is_deleted() {
             continue;
         }
@@ -265,6 +266,12 @@ mod tests {
     #[test]
     fn member_that_deleted_its_replica_with_the_topic_is_not_behind() {
         let mut run = TestRun::new("high-watermark");
-        run.produce(1, 1).replicate(1, 2).replicate(1, 3).delete_topic_kraft().delete_replica(2).hw(1, 1).assert_passes();
+        run.produce(1, 1)
+            .replicate(1, 2)
+            .replicate(1, 3)
+            .delete_topic_kraft()
+            .delete_replica(2)
+            .hw(1, 1)
+            .assert_passes();
     }
 }

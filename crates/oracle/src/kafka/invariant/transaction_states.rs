@@ -83,7 +83,8 @@ impl TransactionStates {
 
     fn on_stored(&mut self, ctx: &EventContext, findings: &mut Findings) {
         use TransactionState as S;
-        let EventKind::TransactionStored { id, producer_id, producer_epoch, state, partitions } = &ctx.event.kind else {
+        let EventKind::TransactionStored { id, producer_id, producer_epoch, state, partitions } = &ctx.event.kind
+        else {
             return;
         };
         let key = (ctx.event.node, *id);
@@ -118,7 +119,8 @@ impl TransactionStates {
         let is_transactional = ctx.world.transactions.get(id).is_some();
         if is_transactional && (other, other_incarnation) != (node, incarnation) && !may_have_lost_states(ctx.world) {
             let summary = format!("{node} gets epoch {epoch} of producer id {id}, which a process of {other} had");
-            findings.raise(ViolationDraft::at(ctx.event, None, "coordinator/epoch-reused", summary).with_evidence([proof]));
+            findings
+                .raise(ViolationDraft::at(ctx.event, None, "coordinator/epoch-reused", summary).with_evidence([proof]));
         }
     }
 
@@ -157,7 +159,9 @@ fn check_transition(before: &StoredState, next: &StoredState) -> Option<(&'stati
         S::PrepareCommit => next.state == S::CompleteCommit,
         S::PrepareAbort => next.state == S::CompleteAbort,
         // With transactions version 2, a producer may abort before it has added a partition.
-        S::Empty | S::CompleteCommit | S::CompleteAbort => matches!(next.state, S::Empty | S::Ongoing | S::PrepareAbort),
+        S::Empty | S::CompleteCommit | S::CompleteAbort => {
+            matches!(next.state, S::Empty | S::Ongoing | S::PrepareAbort)
+        }
     };
     let ((id_before, epoch_before), (id, epoch)) = (before.producer, next.producer);
     let dropped = before.partitions.iter().find(|it| before.state == S::Ongoing && !next.partitions.contains(it));

@@ -53,7 +53,8 @@ impl TestRun {
     #[track_caller]
     pub fn assert_overdue(&mut self, kinds: &[&str]) -> &mut TestRun {
         let (findings, _) = self.judge(&["liveness"]);
-        let found: Vec<&str> = findings.iter().filter_map(|it| it.signature.strip_prefix("liveness/recovery/")).collect();
+        let found: Vec<&str> =
+            findings.iter().filter_map(|it| it.signature.strip_prefix("liveness/recovery/")).collect();
         assert_eq!(found, kinds, "{findings:#?}");
         self
     }
@@ -104,7 +105,10 @@ impl TestRun {
     pub fn lead_internal_topic(&mut self, topic: &str) -> &mut TestRun {
         let (partition, isr) = (Partition::new(topic, 0), list(&[1]));
         self.emit_on_broker(1, EventKind::PartitionCreated { partition, replicas: isr });
-        self.emit_on_broker(1, EventKind::BecameLeader { partition, leader_epoch: 0, log_end: 0, isr, partition_epoch: 0 })
+        self.emit_on_broker(
+            1,
+            EventKind::BecameLeader { partition, leader_epoch: 0, log_end: 0, isr, partition_epoch: 0 },
+        )
     }
 
     /// Broker 1 loads the groups in the only partition of `topic`.

@@ -129,7 +129,8 @@ impl TestRun {
     }
 
     fn append_to(&mut self, partition: Partition, batch: Batch) {
-        let Batch { base: base_offset, producer_id, records, epoch: leader_epoch, crc, sequence, producer_epoch } = batch;
+        let Batch { base: base_offset, producer_id, records, epoch: leader_epoch, crc, sequence, producer_epoch } =
+            batch;
         let leading = true;
         let appended = EventKind::Appended {
             partition,

@@ -94,7 +94,13 @@ impl Group {
         Some(("term-regressed", format!("is in term {term} after term {earlier}"), evidence))
     }
 
-    fn on_role(&mut self, event: &Event, (role, term): (QuorumRole, u64), end: LogEnd, members: usize) -> Option<Problem> {
+    fn on_role(
+        &mut self,
+        event: &Event,
+        (role, term): (QuorumRole, u64),
+        end: LogEnd,
+        members: usize,
+    ) -> Option<Problem> {
         match role {
             // A candidate has voted for itself.
             QuorumRole::Candidate => return None,
@@ -108,32 +114,47 @@ impl Group {
         if let Some((_, _, elected)) = self.led.insert(event.node, (term, end.1, event.id)).filter(|it| it.0 == term) {
             return Some(("term-led-twice", format!("becomes the leader of term {term} for the second time"), elected));
         }
-        let may_have_voted = |(key, log): &(&(u64, Name), &LogEnd)| key.0 == term && key.1 != event.node && **log <= end;
+        let may_have_voted =
+            |(key, log): &(&(u64, Name), &LogEnd)| key.0 == term && key.1 != event.node && **log <= end;
         let votes = 1 + self.voters.iter().filter(may_have_voted).count();
-        let problem = || format!("leads term {term}, although at most {votes} of {members} members can have voted for it");
+        let problem =
+            || format!("leads term {term}, although at most {votes} of {members} members can have voted for it");
         (2 * votes <= members).then(|| ("no-majority", problem(), EventId::ROOT))
     }
 
     fn on_applied(&mut self, event: &Event, before: Member, (term, index): LogEnd) -> Option<Problem> {
         let (node, (last_index, last_term, last)) = (event.node, self.applied);
         if index <= before.applied {
-            return Some(("applied-out-of-order", format!("applies index {index} after {}", before.applied), EventId::ROOT));
+            return Some((
+                "applied-out-of-order",
+                format!("applies index {index} after {}", before.applied),
+                EventId::ROOT,
+            ));
         }
         if index <= last_index {
-            let (leader, _, applied) = self.inherited.take_if(|(leader, first, _)| *leader != node && index >= *first)?;
-            let problem = format!("applies index {index} of term {term}, which {leader} committed without an entry of its own term");
+            let (leader, _, applied) =
+                self.inherited.take_if(|(leader, first, _)| *leader != node && index >= *first)?;
+            let problem = format!(
+                "applies index {index} of term {term}, which {leader} committed without an entry of its own term"
+            );
             return Some(("old-term-committed", problem, applied));
         }
         self.applied = (index, term, event.id);
         if term < last_term {
-            return Some(("applied-out-of-order", format!("applies an entry of term {term} after one of term {last_term}"), last));
+            return Some((
+                "applied-out-of-order",
+                format!("applies an entry of term {term} after one of term {last_term}"),
+                last,
+            ));
         }
         let Some(&(own_term, inherited_end, elected)) = self.led.get(&node).filter(|_| before.is_leader) else {
             let problem = format!("applies index {index} of term {term}, which no leader has committed");
             return Some(("uncommitted-entry", problem, before.event));
         };
         self.inherited = if term < own_term { self.inherited.or(Some((node, index, event.id))) } else { None };
-        let problem = || format!("applies an entry of term {term} at index {index}, which its log of term {own_term} cannot have");
+        let problem = || {
+            format!("applies an entry of term {term} at index {index}, which its log of term {own_term} cannot have")
+        };
         ((term < own_term) != (index <= inherited_end)).then(|| ("uncommitted-entry", problem(), elected))
     }
 }

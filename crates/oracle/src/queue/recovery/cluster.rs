@@ -98,7 +98,9 @@ pub(super) fn check_activemq(
     let (store, shared) = (Name::new(STORE_NODE), &state.queueing.store);
     let reachable_since = |broker: Name| health.reachable_since(store, broker);
     let is_serving = |holder: &Name| shared.primaries.contains(holder);
-    if let Some((primary, since)) = shared.lock_holder.filter(is_serving).and_then(|it| Some((it, reachable_since(it)?))) {
+    if let Some((primary, since)) =
+        shared.lock_holder.filter(is_serving).and_then(|it| Some((it, reachable_since(it)?)))
+    {
         let served = state.queueing.queues.iter().filter(|(_, queue)| !queue.deleted && queue.leader == Some(primary));
         let leaders = served.map(|(name, _)| (*name, primary)).collect();
         // The primary may still wait for an attempt to connect that began during a fault.

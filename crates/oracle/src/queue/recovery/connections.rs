@@ -106,7 +106,8 @@ impl Connection {
                 *self.unsettled.entry(queue).or_default().entry(message).or_default() += 1;
             }
             // A JMS client keeps a message that it has rolled back, and delivers it again itself.
-            EventKind::MessageSettled { outcome: trace::Settlement::Requeue, .. } if ledger.context.is_jms(event.node) => {}
+            EventKind::MessageSettled { outcome: trace::Settlement::Requeue, .. }
+                if ledger.context.is_jms(event.node) => {}
             EventKind::MessageSettled { queue, message, .. } => {
                 let unsettled = self.unsettled.entry(queue).or_default();
                 if let Some(count) = unsettled.remove(&message).filter(|count| *count > 1) {

@@ -45,7 +45,8 @@ impl ActiveFault {
         let (kind, target) = (FaultType::parse(kind.as_str()), target.as_str());
         for arrow in [" <-> ", " -> ", " <- "] {
             if let Some((from, to)) = target.split_once(arrow) {
-                let effect = if kind == Some(T::Partition) && arrow == " <-> " { Effect::Cut } else { Effect::Impaired };
+                let effect =
+                    if kind == Some(T::Partition) && arrow == " <-> " { Effect::Cut } else { Effect::Impaired };
                 return ActiveFault::Links { from: parse_nodes(from), to: parse_nodes(to), effect };
             }
         }

@@ -153,12 +153,16 @@ impl Subject {
                 let may_be_full = queues.any(|queue| ledger.context.queue(*queue).is_some_and(rejects_when_full));
                 reason == PublishFailure::Returned || may_be_full
             }
-            (_, K::MessageReceived { queue, .. } | K::DuplicateSuppressed { queue, .. } | K::SubscriptionStarted { queue, .. }) => {
-                is_client && self.queue == Some(*queue)
-            }
+            (
+                _,
+                K::MessageReceived { queue, .. }
+                | K::DuplicateSuppressed { queue, .. }
+                | K::SubscriptionStarted { queue, .. },
+            ) => is_client && self.queue == Some(*queue),
             // Another consumer may be the active one.
             (Step::Deliver, &K::MessageAssigned { queue, .. }) => {
-                self.queue == Some(queue) && ledger.context.queue(queue).is_some_and(super::checks::has_single_active_consumer)
+                self.queue == Some(queue)
+                    && ledger.context.queue(queue).is_some_and(super::checks::has_single_active_consumer)
             }
             _ => false,
         }
@@ -171,18 +175,25 @@ impl Subject {
         let healthy = "although its path to the queue is healthy";
         match self.step {
             Step::Election => ("no-leader", format!("{queue} has no leader in a connected majority of its members")),
-            Step::Takeover => {
-                ("no-takeover", "no broker takes over, although one reaches the store and no other can keep the lock".into())
+            Step::Takeover => (
+                "no-takeover",
+                "no broker takes over, although one reaches the store and no other can keep the lock".into(),
+            ),
+            Step::Requeue(_) => {
+                ("not-requeued", format!("{queue} leaves messages with a consumer of {client} that is gone"))
             }
-            Step::Requeue(_) => ("not-requeued", format!("{queue} leaves messages with a consumer of {client} that is gone")),
             Step::Confirm => {
                 let (signature, response) =
                     (ledger.context.words("unconfirmed", "unanswered"), ledger.context.words("confirm", "response"));
                 (signature, format!("{client} gets no {response}, {healthy}"))
             }
             Step::Subscribe => ("unsubscribed", format!("{client} cannot subscribe to {queue}, {healthy}")),
-            Step::Cancel => ("consumer-forgotten", format!("{client} is not cancelled, although {queue} has no such consumer")),
-            Step::Deliver => ("no-deliveries", format!("{client} is idle and gets none of the messages in {queue}, {healthy}")),
+            Step::Cancel => {
+                ("consumer-forgotten", format!("{client} is not cancelled, although {queue} has no such consumer"))
+            }
+            Step::Deliver => {
+                ("no-deliveries", format!("{client} is idle and gets none of the messages in {queue}, {healthy}"))
+            }
         }
     }
 }

@@ -118,7 +118,11 @@ fn the_messages_of_a_silent_consumer_must_return_after_its_heartbeats() {
         run.store(1).deliver(1, false).emit("mailer-0", K::NodePaused);
         run
     };
-    frozen("heartbeat = \"10s\"").pass(38).assert_overdue(&[]).pass(7).assert_overdue(&["liveness/recovery/not-requeued"]);
+    frozen("heartbeat = \"10s\"")
+        .pass(38)
+        .assert_overdue(&[])
+        .pass(7)
+        .assert_overdue(&["liveness/recovery/not-requeued"]);
     frozen("heartbeat = \"10s\"").pass(30).requeue(1).pass(100).assert_overdue(&[]);
     frozen("heartbeat = \"0s\"").pass(300).assert_overdue(&[]);
 }
@@ -151,7 +155,8 @@ fn a_connected_consumer_must_agree_with_its_broker_on_its_subscription() {
 
 /// A run of ActiveMQ in chaos, in which broker-1 is the primary.
 fn with_primary() -> TestRun {
-    let text = "schema = 1\nname = 'a'\nintent = 'A.'\n[cluster]\nsystem = 'activemq'\nbrokers = 2\n[[queue]]\nname = 'mail'";
+    let text =
+        "schema = 1\nname = 'a'\nintent = 'A.'\n[cluster]\nsystem = 'activemq'\nbrokers = 2\n[[queue]]\nname = 'mail'";
     let plan = Scenario::parse("a.toml", text).expect("a valid scenario").resolve(1, None).expect("a plan");
     let context = Context::for_queues(&plan, Visibility::All);
     let mut run = TestRun { plan, context, events: Vec::new(), now: 0, queue: Name::new("mail") };

@@ -52,7 +52,8 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         cluster.zookeepers = 0;
     }
     let has_ensemble = cluster.controllers == 0;
-    let zookeepers = nodes(reader, &mut table, "zookeepers", has_ensemble && has_controllers.is_none()).filter(|_| has_ensemble);
+    let zookeepers =
+        nodes(reader, &mut table, "zookeepers", has_ensemble && has_controllers.is_none()).filter(|_| has_ensemble);
     cluster.zookeepers = zookeepers.unwrap_or(cluster.zookeepers);
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);

@@ -32,12 +32,16 @@ pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
         waits.push(request.plus(request));
         if let Some(group) = plan.share_group(&consumer.name) {
             let config = plan.group_config(group);
-            waits.push(config.duration("share.session.timeout.ms").plus(config.duration("share.record.lock.duration.ms")));
+            waits.push(
+                config.duration("share.session.timeout.ms").plus(config.duration("share.record.lock.duration.ms")),
+            );
         }
     }
     for (consumer, _) in members(plan) {
         let session = match &consumer.group {
-            Some(group) if consumer.uses_consumer_protocol() => plan.group_config(group).duration("consumer.session.timeout.ms"),
+            Some(group) if consumer.uses_consumer_protocol() => {
+                plan.group_config(group).duration("consumer.session.timeout.ms")
+            }
             _ => consumer.config.duration("session.timeout.ms"),
         };
         // A rebalance waits for a member that is gone, and a lost JoinGroup is repeated only after the rebalance timeout.

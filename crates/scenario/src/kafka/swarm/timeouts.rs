@@ -108,7 +108,13 @@ pub(super) fn draw_expirations(plan: &Plan, draw: &mut Draw<'_>) {
     }
     if draw.stream.one_in(5) {
         // A leader accepts any sequence number from a producer that it has forgotten (scenarios/hazards/producer-id-expires.toml).
-        let anomalies = ["duplicate", "out-of-order", "idempotence/appended-twice", "idempotence/sequence-gap", "idempotence/acked-elsewhere"];
+        let anomalies = [
+            "duplicate",
+            "out-of-order",
+            "idempotence/appended-twice",
+            "idempotence/sequence-gap",
+            "idempotence/acked-elsewhere",
+        ];
         expire(draw, "producer.id.expiration.ms", "producer.id.expiration.check.interval.ms").allow(&anomalies);
     }
     if has_transactions(plan) && draw.stream.one_in(3) {

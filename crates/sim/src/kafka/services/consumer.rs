@@ -85,12 +85,12 @@ pub(super) fn config(host: &Host, plan: &Plan, consumer: &scenario::Consumer) ->
     });
     let flaws = super::flaws(plan);
     config.flaws = ConsumerFlaws {
-        sticky_double_ownership: flaws.has(Flaw::StickyDoubleOwnership),
-        fetch_during_revocation_commit: flaws.has(Flaw::FetchDuringRevocationCommit),
-        store_offset_after_revoke: flaws.has(Flaw::StoreOffsetAfterRevoke),
-        reset_on_transient_error: flaws.has(Flaw::ResetOnTransientError),
-        topic_recreated_same_name: flaws.has(Flaw::TopicRecreatedSameName),
-        aborted_list_misfilter: flaws.has(Flaw::AbortedListMisfilter),
+        sticky_double_ownership: flaws.is_on(Flaw::StickyDoubleOwnership),
+        fetch_during_revocation_commit: flaws.is_on(Flaw::FetchDuringRevocationCommit),
+        store_offset_after_revoke: flaws.is_on(Flaw::StoreOffsetAfterRevoke),
+        reset_on_transient_error: flaws.is_on(Flaw::ResetOnTransientError),
+        topic_recreated_same_name: flaws.is_on(Flaw::TopicRecreatedSameName),
+        aborted_list_misfilter: flaws.is_on(Flaw::AbortedListMisfilter),
     };
     config
 }

@@ -157,11 +157,11 @@ pub(super) fn new_producer(host: &Host, plan: &Plan, name: &str, config: &Config
     let flaws = super::flaws(plan);
     config.flaws = ProducerFlaws {
         resends_in_doubt: is_java,
-        metadata_blip_resets_sequences: flaws.has(Flaw::MetadataBlipResetsSeq),
-        leaks_buffer_memory: flaws.has(Flaw::BufferMemoryLeak),
-        keeps_former_leader: flaws.has(Flaw::KeepsFormerLeader),
-        reuses_lost_sequences: flaws.has(Flaw::LateProduceJoinsNextTxn),
-        renews_epoch_within_transaction: flaws.has(Flaw::MidTxnEpochBump),
+        metadata_blip_resets_sequences: flaws.is_on(Flaw::MetadataBlipResetsSeq),
+        leaks_buffer_memory: flaws.is_on(Flaw::BufferMemoryLeak),
+        keeps_former_leader: flaws.is_on(Flaw::KeepsFormerLeader),
+        reuses_lost_sequences: flaws.is_on(Flaw::LateProduceJoinsNextTxn),
+        renews_epoch_within_transaction: flaws.is_on(Flaw::MidTxnEpochBump),
     };
     Producer::new(host.clone(), bootstrap(plan), config)
 }

@@ -263,7 +263,7 @@ impl Group {
             member.renew_session(context.now);
             self.pending_sync_members.insert(id);
         }
-        if !context.config.flaws.has(Flaw::SyncNeverArrives) {
+        if !context.config.flaws.is_on(Flaw::SyncNeverArrives) {
             self.sync_deadline = Some(context.now + self.rebalance_timeout());
         }
     }
@@ -545,7 +545,7 @@ impl Group {
     pub(super) fn expired_offsets(&self, context: &GroupContext) -> Vec<Partition> {
         let (wall, retention) = (context.wall, context.config.offsets_retention_ms);
         let committed = |it: &OffsetValue| it.commit_timestamp;
-        let is_managed = self.protocol_type.is_some() && !context.config.flaws.has(Flaw::OffsetsExpireWhileLive);
+        let is_managed = self.protocol_type.is_some() && !context.config.flaws.is_on(Flaw::OffsetsExpireWhileLive);
         match self.state {
             _ if self.consumer.is_some() => {
                 self.offsets.expired(wall, retention, committed, |it| self.is_subscribed_to(it.topic.as_str()))

@@ -149,7 +149,7 @@ pub fn on_resignation(groups: &Rc<GroupCoordinator>, index: i32, leader_epoch: i
         let offsets = group.offsets.all().iter();
         leftover_offsets.extend(offsets.map(|(partition, committed)| (name.clone(), *partition, committed.clone())));
     }
-    if groups.local.flaws.has(Flaw::LoadStaleCache) {
+    if groups.local.flaws.is_on(Flaw::LoadStaleCache) {
         groups.stale_offsets.borrow_mut().insert(index, leftover_offsets);
     }
 }

@@ -122,7 +122,7 @@ impl Group {
 
     /// The member id that holds a `group.instance.id`.
     fn static_member_id(&self, instance: &str, flaws: Flaws) -> Option<&String> {
-        self.static_members.get(instance).filter(|_| !flaws.has(Flaw::StaticDuplicateInstance))
+        self.static_members.get(instance).filter(|_| !flaws.is_on(Flaw::StaticDuplicateInstance))
     }
 
     fn join_new(&mut self, join: JoinRequest, context: &mut GroupContext) {
@@ -232,7 +232,7 @@ impl Group {
             }
             GroupState::Stable => self.prepare_rebalance(context),
             // The leader may be assigning to the old id, so the group must rebalance (KAFKA-9801).
-            GroupState::CompletingRebalance if context.config.flaws.has(Flaw::StaticJoinDuringCompleting) => {
+            GroupState::CompletingRebalance if context.config.flaws.is_on(Flaw::StaticJoinDuringCompleting) => {
                 let result = JoinGroupResult { leader: replacement.leader, ..self.join_result(&new, false) };
                 self.members.get_mut(&new).expect("the member exists").awaiting_join = None;
                 context.complete_join(join.request_id, result);
@@ -245,7 +245,7 @@ impl Group {
 
     /// Stores a static member's new id without a rebalance, so that the next coordinator knows it (KAFKA-10284).
     fn store_replacement(&mut self, replacement: Replacement, context: &mut GroupContext) {
-        if context.config.flaws.has(Flaw::StaticRejoinNotPersisted) {
+        if context.config.flaws.is_on(Flaw::StaticRejoinNotPersisted) {
             return self.complete_replacement(&replacement, context);
         }
         let assignments = self.members.iter().map(|(id, it)| (id.clone(), it.assignment.clone())).collect();
@@ -399,7 +399,7 @@ impl Group {
         let is_within_grace_period = self.state_since.is_some_and(|since| context.wall < since.saturating_add(2_000));
         is_within_grace_period
             && generation.checked_add(1) == Some(self.generation)
-            && context.config.flaws.has(Flaw::FormerGenerationCommits)
+            && context.config.flaws.is_on(Flaw::FormerGenerationCommits)
     }
 
     /// Deletes these partitions' offsets unless a member subscribes to their topics. Returns each partition's error

@@ -66,7 +66,7 @@ pub async fn write_offsets(
     for (partition, value) in commits {
         batch.append(wall, Some(&offset_key(group, *partition)), Some(&value.encode()), &[]);
     }
-    let acks = if groups.local.flaws.has(Flaw::CommitAckedUnreplicated) { 1 } else { required_acks(groups) };
+    let acks = if groups.local.flaws.is_on(Flaw::CommitAckedUnreplicated) { 1 } else { required_acks(groups) };
     let written = append(groups, index, batch.build(0, -1), acks, cause).await;
     let (written, event) = written.map_err(|error| match error {
         // The commit may or may not have been stored.

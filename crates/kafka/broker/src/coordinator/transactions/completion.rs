@@ -65,7 +65,7 @@ pub async fn run_completion(
             _ => break,
         }
     }
-    if coordinator.local.flaws.has(Flaw::DuplicateCompletion) {
+    if coordinator.local.flaws.is_on(Flaw::DuplicateCompletion) {
         coordinator.local.host.sleep(BACKOFF).await;
         let phase = if kind == MarkerKind::Commit { Phase::CompleteCommit } else { Phase::CompleteAbort };
         let complete_again = |current: Option<&Transaction>| {
@@ -238,8 +238,8 @@ pub async fn run_timeouts(coordinator: Rc<TransactionCoordinator>) {
 
 /// Aborts a transaction that has timed out at `wall`.
 async fn abort_timed_out(coordinator: Rc<TransactionCoordinator>, id: String, wall: i64) {
-    let keeps_epoch = coordinator.local.flaws.has(Flaw::TimeoutAbortWithoutBump);
-    let consumes_epoch = coordinator.local.flaws.has(Flaw::EpochExhaustion);
+    let keeps_epoch = coordinator.local.flaws.is_on(Flaw::TimeoutAbortWithoutBump);
+    let consumes_epoch = coordinator.local.flaws.is_on(Flaw::EpochExhaustion);
     let expire = |current: Option<&Transaction>| {
         let expired = current.and_then(|current| current.expire(wall));
         let producer = current.filter(|_| keeps_epoch).map(|current| current.producer);

@@ -44,7 +44,7 @@ pub async fn run_applier(broker: Rc<KRaftBroker>) {
         if !has_started && applied > 0 {
             has_started = true;
             delete_stray_replicas(&broker, &image, cause);
-            if broker.local.flaws.has(Flaw::StrayOfRecreatedTopic) {
+            if broker.local.flaws.is_on(Flaw::StrayOfRecreatedTopic) {
                 let has_replica = |partition: &Partition| broker.applier.partitions.get(*partition).is_some();
                 changed.retain(|partition, _| !loaded.contains(partition) || has_replica(partition));
             }

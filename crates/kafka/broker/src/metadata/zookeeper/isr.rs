@@ -78,7 +78,7 @@ async fn store(zookeeper: &ZooKeeper, proposal: &Proposal) -> Option<(i32, Event
         leader_epoch: change.leader_epoch,
         isr: change.isr.clone(),
     };
-    let skips_version_check = zookeeper.local.flaws.has(Flaw::IsrBlindWrite);
+    let skips_version_check = zookeeper.local.flaws.is_on(Flaw::IsrBlindWrite);
     let expected = if skips_version_check { -1 } else { change.partition_epoch };
     zookeeper.local.host.buggify_delay("broker/isr-stored-late", Duration::from_secs(1), *event).await;
     while replica.is_isr_change_pending(change) {

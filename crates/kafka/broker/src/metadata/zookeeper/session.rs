@@ -63,7 +63,7 @@ async fn register(zookeeper: &ZooKeeper, session: u64, cause: EventId) -> Option
 async fn own_registration(zookeeper: &ZooKeeper, path: &str, session: u64, cause: &mut EventId) -> Option<u64> {
     let reply = zookeeper.client.exists(*cause, path, false).await.ok()?;
     *cause = reply.cause;
-    let ignores_owner = zookeeper.local.flaws.has(Flaw::EphemeralConflict);
+    let ignores_owner = zookeeper.local.flaws.is_on(Flaw::EphemeralConflict);
     let stat = reply.value.filter(|stat| ignores_owner || stat.ephemeral_owner == session)?;
     Some(stat.czxid)
 }
@@ -92,7 +92,7 @@ pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
                     .applier
                     .transactions
                     .never_resigns
-                    .set(zookeeper.local.flaws.has(Flaw::PartialBecomeFollower));
+                    .set(zookeeper.local.flaws.is_on(Flaw::PartialBecomeFollower));
                 zookeeper.enqueue(ControllerEvent::SessionExpired { cause });
             }
             ClientEvent::Watch { path, cause, .. } => match path.as_str() {

@@ -139,7 +139,12 @@ impl Control {
     }
 
     /// The view of the controller of a cluster with ZooKeeper, if one works. Adds the recoveries that are pending.
-    pub fn check_zookeeper(&self, health: &Health, spec: &RecoverySpec, out: &mut Vec<Recovery>) -> Option<ControlView> {
+    pub fn check_zookeeper(
+        &self,
+        health: &Health,
+        spec: &RecoverySpec,
+        out: &mut Vec<Recovery>,
+    ) -> Option<ControlView> {
         let unchanged = voters_certain_since(health, spec)?;
         let majority = find_majority(health, spec).filter(|majority| is_cut_off_from_rest(majority, health, spec))?;
         let members = || majority.iter().map(|voter| self.member(*voter));
@@ -201,7 +206,8 @@ fn standing(node: Name, peers: &[Name], since: u64, health: &Health, spec: &Reco
 /// The time since which `leader` and a majority of voters work and are connected to it.
 fn quorum_since(leader: Name, health: &Health, spec: &RecoverySpec) -> Option<u64> {
     health.voter(leader).working_since()?;
-    let since = |voter: &Name| latest([health.voter(*voter), health.link(*voter, leader)].map(Condition::working_since));
+    let since =
+        |voter: &Name| latest([health.voter(*voter), health.link(*voter, leader)].map(Condition::working_since));
     let times: Vec<u64> = spec.voters.iter().filter_map(since).collect();
     times.iter().copied().max().filter(|_| times.len() * 2 > spec.voters.len())
 }

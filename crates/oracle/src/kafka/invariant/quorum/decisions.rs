@@ -147,7 +147,8 @@ impl Decisions {
         after.isr.iter().filter(|id| !before.isr.contains(*id) && !is_elected(*id)).find_map(|id| {
             let Some(proposed) = self.proposals.get(&(partition, before.partition_epoch, id)) else {
                 let epoch = before.partition_epoch;
-                let detail = format!("adds broker {id} to the ISR, which no leader proposed in partition epoch {epoch}");
+                let detail =
+                    format!("adds broker {id} to the ISR, which no leader proposed in partition epoch {epoch}");
                 return Some(("isr/not-proposed", detail));
             };
             let (proposed, stored) = ((*proposed)?, registrations?.stored_epoch(id));

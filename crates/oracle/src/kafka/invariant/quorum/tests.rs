@@ -196,7 +196,11 @@ fn change_after_an_unreported_one_is_not_judged() {
 #[test]
 fn replica_joins_the_isr_only_as_proposed_and_in_the_same_broker_epoch() {
     decided_run().propose(1, &[1, 2, 3]).decide(1, &[1, 2, 3]).assert_passes();
-    decided_run().propose(1, &[1, 2, 3]).decide(1, &[1, 2]).decide(1, &[1, 2, 3]).assert_violations(&["isr/not-proposed"]);
+    decided_run()
+        .propose(1, &[1, 2, 3])
+        .decide(1, &[1, 2])
+        .decide(1, &[1, 2, 3])
+        .assert_violations(&["isr/not-proposed"]);
     let mut run = decided_run();
     run.propose(1, &[1, 2, 3]).crash(3).register_again(3, false).decide(1, &[1, 2, 3]);
     run.assert_violations(&["isr/stale-broker-epoch"]);

@@ -107,7 +107,7 @@ impl ConsumerGroup {
         if request.epoch == 0 {
             self.check_instance_is_released(instance, context)?;
             self.admit(id, instance, &request.client_host, context);
-            if context.config.flaws.has(Flaw::RejoinRefused) {
+            if context.config.flaws.is_on(Flaw::RejoinRefused) {
                 self.check_epoch(request)?;
             }
         } else {
@@ -124,7 +124,7 @@ impl ConsumerGroup {
         self.report_state(context);
         let current = &self.members[id].current;
         // A full request may follow a lost response.
-        let resends = request.is_full() && !context.config.flaws.has(Flaw::AssignmentNotResent);
+        let resends = request.is_full() && !context.config.flaws.is_on(Flaw::AssignmentNotResent);
         let sends_assignment = request.epoch == 0 || resends || current.assigned != before;
         let assignment = sends_assignment.then(|| current.assigned.keys().copied().collect());
         Ok(HeartbeatResult { epoch: current.epoch, assignment })
@@ -171,7 +171,7 @@ impl ConsumerGroup {
             return Ok(());
         };
         let holder = &self.members[id];
-        let is_replaceable = holder.is_classic() && !context.config.flaws.has(Flaw::StaticUpgradeRefused);
+        let is_replaceable = holder.is_classic() && !context.config.flaws.is_on(Flaw::StaticUpgradeRefused);
         if is_replaceable || holder.current.epoch == STATIC_LEAVE_EPOCH {
             return Ok(());
         }

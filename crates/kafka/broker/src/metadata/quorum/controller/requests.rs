@@ -83,7 +83,7 @@ async fn handle_alter_partition(
 ) -> Reply {
     let refused =
         |error: ErrorCode| (AlterPartitionResponse::default().with_error_code(error.code()).into(), context.cause);
-    let ignores_broker_epochs = controller.flaws.has(Flaw::StaleBrokerEpochIsr);
+    let ignores_broker_epochs = controller.flaws.is_on(Flaw::StaleBrokerEpochIsr);
     let altered = controller.execute(context.cause, |it, _| {
         if !it.is_registered(request.broker_id.0, request.broker_epoch) {
             return Err(ErrorCode::StaleBrokerEpoch);

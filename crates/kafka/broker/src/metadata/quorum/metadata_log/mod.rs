@@ -92,8 +92,8 @@ impl MetadataLog {
         };
         let now = replica_context(&host, &settings, &entropy, log_end(&log, &snapshots));
         let flaws = quorum::Flaws {
-            isolated_leader_stays: flaws.has(Flaw::IsolatedControllerStays),
-            lone_voter_resigns: flaws.has(Flaw::LoneControllerResigns),
+            isolated_leader_stays: flaws.is_on(Flaw::IsolatedControllerStays),
+            lone_voter_resigns: flaws.is_on(Flaw::LoneControllerResigns),
         };
         let replica = Replica::new(id, voters.keys().copied().collect(), timing, known, now).with_flaws(flaws);
         if replica.is_voter() {

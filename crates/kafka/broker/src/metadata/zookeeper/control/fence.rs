@@ -29,11 +29,11 @@ impl ControlFence {
         own_broker_epoch: i64,
         flaws: Flaws,
     ) -> Result<(), ErrorCode> {
-        let newest = if flaws.has(Flaw::FutureEpochReject) { own_broker_epoch } else { i64::MAX };
+        let newest = if flaws.is_on(Flaw::FutureEpochReject) { own_broker_epoch } else { i64::MAX };
         if broker_epoch != -1 && !(own_broker_epoch..=newest).contains(&broker_epoch) {
             return Err(ErrorCode::StaleBrokerEpoch);
         }
-        if controller_epoch < self.controller_epoch && !flaws.has(Flaw::StaleLeaderAndIsr) {
+        if controller_epoch < self.controller_epoch && !flaws.is_on(Flaw::StaleLeaderAndIsr) {
             return Err(ErrorCode::StaleControllerEpoch);
         }
         self.controller_epoch = controller_epoch;

@@ -42,7 +42,7 @@ async fn admit(
     broker_epoch: i64,
 ) -> Result<EventId, ErrorCode> {
     let (host, flaws) = (&zookeeper.local.host, zookeeper.local.flaws);
-    let target_epoch = if flaws.has(Flaw::BouncedBrokerControlRequest) {
+    let target_epoch = if flaws.is_on(Flaw::BouncedBrokerControlRequest) {
         -1
     } else {
         zookeeper.await_registration().await;

@@ -252,7 +252,7 @@ impl ActiveController {
             self.context.brokers.insert(*id, live);
         }
         if !started.is_empty() {
-            if !self.zookeeper.local.flaws.has(Flaw::OfflineNotElectedOnReturn) {
+            if !self.zookeeper.local.flaws.is_on(Flaw::OfflineNotElectedOnReturn) {
                 self.reconcile(&mut batch, cause).await?;
             }
             batch.add_update_metadata(&self.context, []);

@@ -150,7 +150,7 @@ impl ControllerStore {
         cause: EventId,
         operations: Vec<Op>,
     ) -> Result<Result<Reply<Vec<OpResult>>, ZkError>, ResignReason> {
-        if self.zookeeper.local.flaws.has(Flaw::ZombieControllerZkWrite) {
+        if self.zookeeper.local.flaws.is_on(Flaw::ZombieControllerZkWrite) {
             let unfenced = || self.zookeeper.client.multi(cause, operations.clone());
             return Ok(self.zookeeper.retry_until_connected(unfenced).await);
         }
@@ -173,7 +173,7 @@ impl ControllerStore {
         next: &LeaderAndIsr,
     ) -> Result<WriteResult, ResignReason> {
         let version =
-            if self.zookeeper.local.flaws.has(Flaw::ControllerBlindWrite) { -1 } else { next.partition_epoch };
+            if self.zookeeper.local.flaws.is_on(Flaw::ControllerBlindWrite) { -1 } else { next.partition_epoch };
         let set = Op::SetData { path: znodes::state(partition), data: partition_state(next).encode(), version };
         Ok(match self.fenced_multi(cause, vec![set]).await? {
             Ok(reply) => match reply.value.last() {

@@ -97,7 +97,7 @@ impl ControllerState {
         let mut records = Records::new();
         let before = known.as_ref().map(|known| known.epoch);
         let unclean = !is_same_incarnation && before.is_some_and(|before| before != incoming.previous_epoch);
-        if unclean && !self.flaws.has(Flaw::UncleanStopStaysEligible) {
+        if unclean && !self.flaws.is_on(Flaw::UncleanStopStaysEligible) {
             self.remove_from_isrs(broker, Some(broker), &mut records);
         }
         let epoch = if is_same_incarnation { before.unwrap_or(next_offset) } else { next_offset };
@@ -196,7 +196,7 @@ impl ControllerState {
             self.sessions.iter().filter(is_expired).map(|(id, session)| (*id, *session)).collect();
         let (first, session) = *expired.iter().min_by_key(|(_, session)| session.last_contact)?;
         let mut records = Records::new();
-        if self.flaws.has(Flaw::ConcurrentExpirations) {
+        if self.flaws.is_on(Flaw::ConcurrentExpirations) {
             self.fence_concurrently(expired.iter().map(|(broker, _)| *broker), &mut records);
         } else {
             self.fence(first, &mut records);

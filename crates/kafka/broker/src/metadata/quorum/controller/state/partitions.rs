@@ -127,7 +127,7 @@ impl ControllerState {
         if requested.partition_epoch < state.partition_epoch {
             return Err(ErrorCode::InvalidUpdateVersion);
         }
-        let fenced_may_join = self.flaws.has(Flaw::FencedJoinsIsr);
+        let fenced_may_join = self.flaws.is_on(Flaw::FencedJoinsIsr);
         let may_join = |id: &i32| !state.lost.contains(id) && self.image.is_active(*id);
         match fenced_may_join || requested.isr.iter().all(may_join) {
             true => Ok(()),

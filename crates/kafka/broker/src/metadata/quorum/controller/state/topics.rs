@@ -61,7 +61,7 @@ impl ControllerState {
 
     fn new_partitions(&self, topic: Uuid, assigned: &ReplicaAssignment) -> Result<Records, ErrorCode> {
         let partition = |(index, replicas): (&i32, &Vec<i32>)| {
-            let is_in_sync = |id: &i32| self.image.is_active(*id) || self.flaws.has(Flaw::CreatedWithFenced);
+            let is_in_sync = |id: &i32| self.image.is_active(*id) || self.flaws.is_on(Flaw::CreatedWithFenced);
             let isr: Vec<i32> = replicas.iter().copied().filter(is_in_sync).collect();
             let leader = *isr.first().ok_or(ErrorCode::InvalidReplicaAssignment)?;
             let replicas = replicas.clone();
