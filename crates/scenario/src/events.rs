@@ -85,14 +85,21 @@ static OF_PROGRAMS: &[EventForm] = &[
     event("output", Role::Program, Cause::Traffic, |plan| count_if(plan.programs.iter().any(|it| !it.facts.is_empty()), 4), "A program printed a line."),
 ];
 
+/// The kind of event at which a `hold` has caught its frame.
+pub(crate) const FRAME_HELD: &str = "frame-held";
+
+/// The events of the network. `at_events` does not draw them, because they belong to the faults of `holds`.
+static OF_NETWORK: &[EventForm] =
+    &[event(FRAME_HELD, Role::Machine, Cause::Traffic, |_| 0, "A node sent the frame that a `hold` waits for.")];
+
 fn reports_facts(plan: &Plan) -> bool {
     !plan.stubs.is_empty() || plan.programs.iter().any(|program| !program.facts.is_empty())
 }
 
 impl System {
-    /// The kinds of event that `events(KIND)` can count: those of the system, then those of programs.
+    /// The kinds of event that `events(KIND)` can count: those of the system, of the network and of programs.
     pub fn events(self) -> impl Iterator<Item = &'static EventForm> {
-        self.catalogue().events.iter().chain(OF_PROGRAMS)
+        self.catalogue().events.iter().chain(OF_NETWORK).chain(OF_PROGRAMS)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Counts the protocol events that the conditions of a plan name in `events(KIND)`.
 
-use scenario::{Comparison, Condition, Duration, FaultKind, Plan, Trigger, Until};
-use trace::{Event, EventKind, Name, Phase};
+use scenario::{Comparison, Condition, Duration, FaultKind, FaultType, Plan, Trigger, Until};
+use trace::{Event, EventId, EventKind, Name, Phase};
 
 /// One counter for each kind and start that a condition names. Without such a condition no event is examined.
 #[derive(Default)]
@@ -13,6 +13,8 @@ pub struct EventCounts {
     chaos_began: Option<u64>,
     has_queues: bool,
     metadata_nodes: Vec<Name>,
+    /// The `FaultBegan` events of the holds that have not caught their frame yet.
+    waiting_holds: Vec<EventId>,
 }
 
 struct Counter {
@@ -41,6 +43,7 @@ impl EventCounts {
             chaos_began: None,
             has_queues: plan.has_queues(),
             metadata_nodes: metadata_nodes.iter().map(|node| Name::new(node)).collect(),
+            waiting_holds: Vec::new(),
         }
     }
 
@@ -71,8 +74,18 @@ impl EventCounts {
         has_changed
     }
 
-    fn kind_of(&self, event: &Event) -> Option<&'static str> {
+    fn kind_of(&mut self, event: &Event) -> Option<&'static str> {
         match event.kind {
+            EventKind::FaultBegan { kind, .. } if kind.as_str() == FaultType::Hold.name() => {
+                self.waiting_holds.push(event.id);
+                None
+            }
+            // Link faults hold frames too, and later frames wait behind the one that a hold has caught.
+            EventKind::FrameHeld(_) => {
+                let index = self.waiting_holds.iter().position(|hold| *hold == event.cause)?;
+                self.waiting_holds.swap_remove(index);
+                Some("frame-held")
+            }
             EventKind::Did { .. } => Some("fact"),
             EventKind::HttpRequested { .. } => Some("http-request"),
             EventKind::ProgramPrinted { .. } => Some("output"),

@@ -145,6 +145,8 @@ impl EventKind {
             | K::MetadataSnapshotTaken { .. }
             | K::RegistrationStored { .. }
             | K::ControlledShutdownBegan { .. }
+            | K::TopicIdApplied { .. }
+            | K::TopicIdDeleted { .. }
             | K::OffsetsStaged { .. }
             | crate::queue_events!() => None,
         }
@@ -294,6 +296,8 @@ impl EventKind {
             | K::MetadataSnapshotTaken { .. }
             | K::RegistrationStored { .. }
             | K::ControlledShutdownBegan { .. }
+            | K::TopicIdApplied { .. }
+            | K::TopicIdDeleted { .. }
             | K::EligibleReplicasStored { .. }
             | K::MarkerEpochStored { .. }
             | crate::queue_broker_events!() => Source::Other,
@@ -323,6 +327,8 @@ macro_rules! protocol_step_events {
             | $crate::EventKind::MetadataSnapshotTaken { .. }
             | $crate::EventKind::RegistrationStored { .. }
             | $crate::EventKind::ControlledShutdownBegan { .. }
+            | $crate::EventKind::TopicIdApplied { .. }
+            | $crate::EventKind::TopicIdDeleted { .. }
             | $crate::EventKind::EligibleReplicasStored { .. }
             | $crate::EventKind::MarkerEpochStored { .. }
             | $crate::EventKind::OffsetsStaged { .. }

@@ -1858,6 +1858,20 @@ pub enum EventKind {
         /// The consumed partition.
         partition: Partition,
     },
+    /// A KRaft broker creates a replica of the topic with this id. Its metadata may be older than the topic's deletion.
+    TopicIdApplied {
+        /// The topic's name.
+        topic: Name,
+        /// The lower half of the topic's id (KIP-516).
+        topic_id: u64,
+    },
+    /// The `TopicDeleted` that follows concerns the topic with this id.
+    TopicIdDeleted {
+        /// The topic's name.
+        topic: Name,
+        /// The lower half of the topic's id (KIP-516).
+        topic_id: u64,
+    },
 }
 
 impl EventKind {

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use serde::{Deserialize, Serialize};
 use sorted::Map;
+use state::SCREEN_WIDTH;
 
 use super::guided::UNLIMITED_SEEDS;
 use super::ledger::{self, KnownFailures};
@@ -152,7 +153,10 @@ impl Summary {
             &mut text,
             format!("{} runs were repeated: {} gave another fingerprint", self.rechecked, self.fingerprint_mismatches),
         );
-        self.coverage.lines().into_iter().for_each(|coverage| line(&mut text, coverage));
+        for coverage in self.coverage.lines() {
+            let options = textwrap::Options::new(usize::from(SCREEN_WIDTH)).subsequent_indent("  ");
+            textwrap::wrap(&coverage, options).into_iter().for_each(|part| text += &format!("{part}\n"));
+        }
         for missing in &self.missing {
             line(&mut text, format!("missing: {missing}"));
         }

@@ -6,7 +6,7 @@ use crate::random::Stream;
 use crate::{Fault, FaultKind, FaultType, Selector, Trigger};
 
 /// The time that a cluster gets to react to a change that it has noticed.
-const REACTION_MS: u64 = 2_000;
+pub(super) const REACTION_MS: u64 = 2_000;
 
 /// The means by which a [`Cause`] is brought about.
 #[derive(Default)]

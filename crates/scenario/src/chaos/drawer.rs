@@ -176,7 +176,7 @@ pub(super) fn role_of(plan: &Plan, node: &Selector) -> Role {
     match name {
         _ if plan.program(name).is_some() => Role::Program,
         _ if plan.clients().any(|(client, _)| client == name) => Role::Client,
-        "zk" | "controller" => Role::MetadataNode,
+        "zk" | "zookeepers" | "controller" | "controllers" => Role::MetadataNode,
         STORE => Role::Store,
         _ => Role::Broker,
     }

@@ -28,6 +28,7 @@ name = "search"
 [variant.set]                       # without the written faults, and with more time to recover
 fault               = []
 note                = []
+"chaos.weights"     = {{}}            # every kind of fault
 "phases.settle"     = "{settle}"
 "expect.sometimes"  = []
 "expect.eventually" = []

@@ -38,7 +38,7 @@ pub(super) static EVENTS: &[EventForm] = &[
     event("truncation", Broker, Cause::Split(profile::partition_leader), |plan| per_partition(plan).min(1), "A replica truncated its log."),
     event("isr-proposal", Broker, LEADER_FAILOVER, per_partition, "A leader proposed to shrink or expand an ISR."),
     event("isr-change", Machine, LEADER_FAILOVER, per_partition, "A proposed change of an ISR was stored."),
-    event("log-recovery", Broker, BROKER_RESTART, |plan| partitions(plan).min(4), "A starting broker loaded the log of a partition."),
+    event("log-recovery", Broker, Cause::AnyOf(&[BROKER_RESTART, Cause::Shutdown(profile::broker)]), |plan| partitions(plan).min(4), "A starting broker loaded the log of a partition."),
     event("log-cleaning", Broker, Traffic, |plan| count_if(has_compaction(plan), 2), "The cleaner compacted a log."),
     event("controlled-shutdown", MetadataNode, Cause::Shutdown(profile::broker), |plan| count_if(is_kraft(plan), 1), "KRaft: the controller began a broker's controlled shutdown."),
     event("logs-closed", Broker, Cause::Shutdown(profile::broker), |_| 1, "A broker that shuts down closed its logs."),

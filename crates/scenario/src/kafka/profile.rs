@@ -10,6 +10,9 @@ pub(super) const COORDINATOR_FAILOVER: Cause = Cause::Failover(coordinator);
 pub(super) const REBALANCE: Cause =
     Cause::AnyOf(&[Cause::Fault(FaultType::AddMember), Cause::Restart(member), Cause::Failover(member)]);
 
+/// The signatures of a late EndTxn with transactions version 1 (scenarios/hazards/late-end-of-transaction.toml).
+pub(super) const LATE_END_TXN: [&str; 2] = ["transaction-atomicity/torn/late-end-txn", "exactly-once/late-end-txn"];
+
 pub(super) fn is_kraft(plan: &Plan) -> bool {
     plan.cluster.controllers > 0
 }

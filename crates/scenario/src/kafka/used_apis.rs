@@ -1,6 +1,6 @@
 //! Lists the requests that the cluster and the clients of a Kafka plan send, for `holds = "all"`.
 
-use super::profile::{self, COORDINATOR_FAILOVER, LEADER_FAILOVER, QUORUM_FAILOVER, REBALANCE};
+use super::profile::{self, COORDINATOR_FAILOVER, LATE_END_TXN, LEADER_FAILOVER, QUORUM_FAILOVER, REBALANCE};
 use crate::chaos::holds::{Side, UsedApi};
 use crate::events::Cause::{self, Traffic};
 use crate::{Consumer, Duration, FaultType, Plan, Selector};
@@ -48,10 +48,11 @@ fn route<'a>(apis: &'a mut Vec<UsedApi>, from: &'a str, to: &'a str) -> Route<'a
 }
 
 /// With transactions version 1, a request that arrives after its retry may affect the next transaction
-/// (scenarios/hazards/late-end-of-transaction.toml), so only responses are held. That goes for all requests of such a
-/// producer, because a held request delays the later ones of its connection.
-fn safe_side(has_transactions_v1: bool) -> Side {
-    if has_transactions_v1 { Side::Response } else { Side::Both }
+/// (scenarios/hazards/late-end-of-transaction.toml), so only responses are held unless the plan allows that. This goes for all
+/// requests of such a producer, because a held request delays the later ones of its connection.
+fn safe_side(plan: &Plan, has_transactions_v1: bool) -> Side {
+    let allows_late_end = LATE_END_TXN.iter().all(|anomaly| plan.expect.allow.iter().any(|it| it == anomaly));
+    if has_transactions_v1 && !allows_late_end { Side::Response } else { Side::Both }
 }
 
 pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
@@ -101,6 +102,7 @@ fn add_zookeeper(plan: &Plan, apis: &mut Vec<UsedApi>) {
         .add_periodic("ping", Duration::from_nanos(session.nanos() / 3))
         .add(&["connect"], BROKER_RESTART)
         .add(&["getData", "multi"], LEADER_FAILOVER)
+        .add(&["multi"], BROKER_RESTART)
         .add_if(profile::is_replicated(plan), &["setData"], LEADER_FAILOVER);
     if plan.cluster.brokers > 1 {
         route(apis, BROKERS, BROKERS)
@@ -120,7 +122,7 @@ fn add_between_brokers(plan: &Plan, apis: &mut Vec<UsedApi>) {
         .add_if(plan.has_share_groups(), &["WriteShareGroupState"], Traffic)
         .add_if(plan.has_share_groups(), &["ReadShareGroupState"], LEADER_FAILOVER);
     let mut coordinators =
-        Route { side: safe_side(profile::has_transactions_v1(plan)), ..route(apis, BROKERS, BROKERS) };
+        Route { side: safe_side(plan, profile::has_transactions_v1(plan)), ..route(apis, BROKERS, BROKERS) };
     coordinators.add_if(profile::has_transactions(plan), &["AddPartitionsToTxn", "WriteTxnMarkers"], Traffic);
 }
 
@@ -128,7 +130,7 @@ fn add_producer(plan: &Plan, name: &str, apis: &mut Vec<UsedApi>) {
     let config = profile::transactional_clients(plan).find(|(client, _)| *client == name).map(|(_, config)| config);
     let has_v1 = config.is_some_and(|config| !profile::uses_transactions_v2(plan, name, config));
     let sends_offsets = plan.consumers.iter().any(|it| it.name == name && profile::is_exactly_once(it));
-    Route { side: safe_side(has_v1), ..route(apis, name, BROKERS) }
+    Route { side: safe_side(plan, has_v1), ..route(apis, name, BROKERS) }
         .add(&["Produce"], Traffic)
         .add(&["Metadata", "ApiVersions"], BROKER_RESTART)
         .add_if(config.is_some(), &["EndTxn"], Traffic)

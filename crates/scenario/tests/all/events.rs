@@ -146,6 +146,27 @@ fn holds_cover_the_apis_of_the_plan_and_no_others() {
 }
 
 #[test]
+fn a_fault_at_a_held_frame_follows_its_hold_and_ends_before_it() {
+    let mut count = 0;
+    for plan in plans(KRAFT, "keys = 4", "holds = 'all'\nweights = { hold = 9, crash = 1, isolate = 1 }") {
+        for inner in plan.faults.iter().filter(|fault| event_of(fault) == Some("frame-held")) {
+            let hold = plan.faults.iter().find(|fault| inner.id == format!("{}-inner", fault.id)).unwrap();
+            assert!(hold.kind.name() == "hold" && hold.kind.lasts() > inner.kind.lasts(), "{}", inner.id);
+            count += 1;
+        }
+    }
+    assert!(count > 20, "{count}");
+}
+
+#[test]
+fn requests_of_transactions_version_1_are_held_if_the_scenario_allows_a_late_end() {
+    let allow = "allow = ['transaction-atomicity/torn/late-end-txn', 'exactly-once/late-end-txn']";
+    let plans =
+        plans(ZOOKEEPER, "transaction = 5", &format!("holds = 'all'\nweights = {{ hold = 1 }}\n[expect]\n{allow}"));
+    assert!(held(&plans).contains(&("EndTxn", false)));
+}
+
+#[test]
 fn no_request_of_transactions_version_1_is_held() {
     for (cluster, client) in [(ZOOKEEPER, "java"), (KRAFT, "java-3")] {
         let plans =

@@ -57,6 +57,8 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("broker {broker} is registered with epoch {broker_epoch}")
         }
         K::ControlledShutdownBegan { broker, .. } => format!("broker {broker} is in controlled shutdown"),
+        K::TopicIdApplied { topic, topic_id } => format!("creates a replica of {topic} with topic id {topic_id:016x}"),
+        K::TopicIdDeleted { topic, topic_id } => format!("topic id {topic_id:016x} of {topic} is deleted"),
         K::EligibleReplicasStored { partition, eligible, last_known } => {
             format!("{partition} has the ELR {eligible} and the last known leader {last_known}")
         }

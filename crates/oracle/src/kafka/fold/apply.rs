@@ -97,6 +97,7 @@ impl World {
             }
             EventKind::CoordinatorLoaded { partition, .. } => self.reload_groups(*partition, event.node),
             EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
+            EventKind::TopicIdApplied { .. } | EventKind::TopicIdDeleted { .. } => self.topic_ids.observe(event),
             EventKind::BrokerFenced { broker, .. } => self.set_fenced(*broker, true),
             EventKind::BrokerUnfenced { broker, .. } => self.set_fenced(*broker, false),
             _ => group::apply(&mut self.groups, event),

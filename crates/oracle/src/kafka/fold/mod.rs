@@ -9,6 +9,7 @@ mod group;
 mod log;
 mod member_epochs;
 mod replica;
+mod topic_ids;
 mod transactions;
 
 use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
@@ -20,6 +21,7 @@ pub(crate) use member_epochs::MemberEpochs;
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
 pub(crate) use transactions::{TransactionStatus, Transactions};
 
+use self::topic_ids::TopicIds;
 use crate::faults::Faults;
 use crate::kafka::deletions::Deletions;
 use crate::sparse::{HintedTable, Table};
@@ -55,6 +57,7 @@ pub(crate) struct World {
     pub settle_at: Option<u64>,
     pub faults: Faults,
     deletions: Deletions,
+    topic_ids: TopicIds,
     /// Whether any partition was recreated after its topic was deleted.
     pub has_recreated_partitions: bool,
     pub partitions: Vec<PartitionFold>,
@@ -197,6 +200,9 @@ impl World {
     /// The index of the event's partition. Adds a fold for a new or recreated partition.
     pub fn locate(&mut self, event: &Event) -> Option<usize> {
         let partition = partition_of(&event.kind)?;
+        if let Some(index) = self.deleted_index(partition, event) {
+            return Some(index);
+        }
         if let Some(index) = self.partition_indexes.get(&partition)
             && !self.is_recreation(&self.partitions[*index], event)
         {
@@ -211,10 +217,22 @@ impl World {
         Some(self.partitions.len() - 1)
     }
 
+    /// The index of the deleted topic's partition, if the event's broker leads or follows under that topic's id.
+    fn deleted_index(&self, partition: Partition, event: &Event) -> Option<usize> {
+        if !matches!(event.kind, EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. }) {
+            return None;
+        }
+        let deletion = self.topic_ids.deletion(event.node, partition.topic)?;
+        let newest = self.partition_indexes.get(&partition).copied();
+        let mut indexes = std::iter::successors(newest, |index| self.partitions[*index].former);
+        indexes.find(|index| self.partitions[*index].recreated < Some(deletion))
+    }
+
     /// The index of the deleted topic's partition, if the event's broker still has it because it has not seen the
     /// deletion.
     fn former_index(&self, index: usize, event: &Event) -> Option<usize> {
-        if matches!(event.kind, EventKind::PartitionCreated { .. } | EventKind::LeadershipDecided { .. }) {
+        // A node may be a controller and a broker at once.
+        if is_controller_decision(&event.kind) {
             return None;
         }
         let former = |index: &usize| self.partitions[*index].former;
@@ -247,6 +265,16 @@ impl World {
             _ => false,
         }
     }
+}
+
+fn is_controller_decision(kind: &EventKind) -> bool {
+    matches!(
+        kind,
+        EventKind::PartitionCreated { .. }
+            | EventKind::LeadershipDecided { .. }
+            | EventKind::ReplicasPlaced { .. }
+            | EventKind::EligibleReplicasStored { .. }
+    )
 }
 
 /// The batch of an `Appended` event.

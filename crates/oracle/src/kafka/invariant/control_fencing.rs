@@ -2,6 +2,7 @@
 //!
 //! - A broker applies control requests only from the newest controller that it knows, and only for its current broker
 //!   epoch. Until it registers after a start, it applies none meant for an earlier registration.
+//! - A broker rejects a request for its broker epoch only if it has a newer one.
 //! - A deposed controller's decision is not stored after its successor's epoch is.
 //! - A controller epoch belongs to one broker.
 //!
@@ -9,7 +10,7 @@
 //! Legal: a request with a newer broker epoch than the broker's own (KAFKA-9839); a lower controller epoch after a
 //! restart, since it is kept only in memory; a decision that was stored in time and reported late (zxids decide, not
 //! the order of events).
-//! Not checked: rejected requests.
+//! Not checked: requests that are rejected for their controller epoch.
 
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition};
@@ -52,6 +53,9 @@ impl Oracle for ControlFencing {
                 let epochs = (*controller_epoch, *broker_epoch, *own_broker_epoch);
                 self.on_applied(ctx, *api, epochs, findings);
             }
+            EventKind::ControlRefused { api, broker_epoch, error, .. } if error.as_str() == "STALE_BROKER_EPOCH" => {
+                check_rejected(ctx, *api, *broker_epoch, findings);
+            }
             EventKind::ControllerElected { epoch } => self.on_elected(ctx, *epoch, findings),
             EventKind::ZnodeChanged { path, version, zxid, .. } => {
                 self.on_znode_changed(*path, *version, *zxid, ctx, findings)
@@ -66,6 +70,19 @@ impl Oracle for ControlFencing {
             }
             _ => {}
         }
+    }
+}
+
+/// The controller does not repeat a rejected request, so the broker would never learn of its roles (KAFKA-9839).
+fn check_rejected(ctx: &EventContext, api: Name, broker_epoch: i64, findings: &mut Findings) {
+    let Some(node) = ctx.world.node(ctx.event.node) else { return };
+    findings.count_check();
+    if broker_epoch >= node.broker_epoch {
+        let summary = format!(
+            "{} rejected {api} for its broker epoch {broker_epoch} as stale, and its own is {}",
+            ctx.event.node, node.broker_epoch
+        );
+        findings.raise(ViolationDraft::at(ctx.event, None, "rejected-current", summary));
     }
 }
 
@@ -167,6 +184,7 @@ fn parse_state_path(path: &str) -> Option<Partition> {
 #[cfg(test)]
 mod tests {
     use trace::ZnodeChange::{Created, DataChanged};
+    use trace::{EventKind, Name};
 
     use crate::kafka::testing::{STATE_ZNODE, TestRun};
 
@@ -187,6 +205,18 @@ mod tests {
     #[test]
     fn applying_a_request_of_an_older_controller_is_reported() {
         new_run().apply_control(2, 2, 102).apply_control(2, 1, 102).assert_violations(&["old-controller"]);
+    }
+
+    #[test]
+    fn rejecting_a_request_of_a_newer_broker_epoch_is_reported() {
+        let rejected = |broker_epoch| EventKind::ControlRefused {
+            api: Name::new("LeaderAndIsr"),
+            controller_epoch: 1,
+            broker_epoch,
+            error: Name::new("STALE_BROKER_EPOCH"),
+        };
+        new_run().emit_on_broker(2, rejected(90)).assert_passes();
+        new_run().emit_on_broker(2, rejected(110)).assert_violations(&["rejected-current"]);
     }
 
     #[test]

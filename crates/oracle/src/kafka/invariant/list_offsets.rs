@@ -1,6 +1,7 @@
 //! `list-offsets` (O19): checks the responses to ListOffsets.
 //!
 //! - The LATEST offset never decreases, within a leader epoch or across epochs.
+//! - A leader returns no LATEST offset until its high watermark has reached the start of its epoch.
 //! - No returned offset exceeds the broker's high watermark.
 //! - The EARLIEST offset is the broker's log start offset.
 //!
@@ -94,6 +95,15 @@ fn check_bounds(ctx: &EventContext, index: usize, timestamp: i64, offset: i64, f
         let summary = format!("{partition}: {name} told offset {offset}, and its high watermark is {hw}");
         findings.raise(ViolationDraft::at(ctx.event, Some(partition), "above-high-watermark", summary));
     }
+    let term = ctx.world.partitions[index].terms.iter().rfind(|term| term.epoch == replica.role.epoch());
+    if let Some(term) = term.filter(|term| timestamp == LATEST && hw < term.start.min(replica.log.end)) {
+        let summary = format!(
+            "{partition}: {name} told that the end is {offset}, before its high watermark had reached the start of its \
+             epoch at {}",
+            term.start
+        );
+        findings.raise(ViolationDraft::at(ctx.event, Some(partition), "latest/before-epoch-start", summary));
+    }
     if timestamp == EARLIEST && offset != start {
         let summary = format!("{partition}: {name} told that its log starts at {offset}; it starts at {start}");
         findings.raise(ViolationDraft::at(ctx.event, Some(partition), "earliest/not-log-start", summary));
@@ -120,7 +130,14 @@ mod tests {
     fn lower_latest_offset_from_a_new_leader_is_reported() {
         let mut run = new_run();
         run.commit(1).hw(2, 1).commit(1).list(1, LATEST, 2).crash(1).elect(2, &[2, 3]).list(2, LATEST, 1);
-        run.assert_violations(&["latest-went-back/after-election"]);
+        run.assert_violations(&["latest/before-epoch-start", "latest-went-back/after-election"]);
+    }
+
+    #[test]
+    fn latest_offset_before_the_start_of_the_epoch_is_reported_even_if_no_client_saw_a_higher_one() {
+        let mut run = new_run();
+        run.commit(1).hw(2, 1).commit(1).crash(1).elect(2, &[2, 3]).list(2, LATEST, 1);
+        run.assert_violations(&["latest/before-epoch-start"]);
     }
 
     #[test]

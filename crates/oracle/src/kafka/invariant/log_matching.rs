@@ -1,7 +1,9 @@
 //! `log-matching` (O2): checks that two replicas with the same offset and epoch have the same batch there and before
 //! it, and that they are equal below both high watermarks, whatever the epochs.
 //!
-//! Each append is compared with the other replicas, so by induction whole prefixes match.
+//! Each append is compared with the other replicas, so by induction whole prefixes match. The induction assumes that a
+//! follower truncates in each epoch before it copies that epoch's records (KIP-320), so it may append no batch of a newer
+//! epoch than the one in which it follows.
 //!
 //! Sources: Raft's Log Matching; `LogMatching` in Vanlightly/kafka-tlaplus; violated by the bugs of KIP-101, KIP-279,
 //! KAFKA-7164 and KAFKA-7415.
@@ -18,7 +20,9 @@ use trace::EventKind;
 
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{Batch, BatchLookup, Difference, MatchedOffsets, PartitionFold, Replica, appended_batch};
+use crate::kafka::fold::{
+    Batch, BatchLookup, Difference, MatchedOffsets, PartitionFold, Replica, Role, appended_batch,
+};
 use crate::sparse::Slots;
 use crate::traffic::Traffic;
 
@@ -41,6 +45,7 @@ impl Oracle for LogMatching {
         match &ctx.event.kind {
             EventKind::Appended { .. } => {
                 let batch = appended_batch(&ctx.event.kind).expect("the event is Appended");
+                check_follower_epoch(ctx, index, &batch, findings);
                 compare_append(ctx, fold, &batch, findings);
             }
             EventKind::HighWatermarkMoved { to, leader_epoch, .. } if fold.unclean.is_none() => {
@@ -98,6 +103,17 @@ impl LogMatching {
 
 fn describe(batch: &Batch) -> String {
     format!("a batch of {} at {} of epoch {} (crc {:08x})", batch.records, batch.base, batch.epoch, batch.crc)
+}
+
+fn check_follower_epoch(ctx: &EventContext, index: usize, batch: &Batch, findings: &mut Findings) {
+    let (node, partition) = (ctx.event.node, ctx.world.partitions[index].partition);
+    if let Some(Role::Follower { epoch }) = ctx.world.replica(index, node).map(|replica| replica.role)
+        && batch.epoch > epoch
+        && !ctx.world.was_ever_deleted(partition)
+    {
+        let summary = format!("{partition}: {node} follows in epoch {epoch}, and appended {}", describe(batch));
+        findings.raise(ViolationDraft::at(ctx.event, Some(partition), "unfenced-follower", summary));
+    }
 }
 
 fn compare_append(ctx: &EventContext, fold: &PartitionFold, batch: &Batch, findings: &mut Findings) {
@@ -163,6 +179,13 @@ mod tests {
             .hw(2, 6)
             .hw(3, 6)
             .assert_passes();
+    }
+
+    #[test]
+    fn follower_that_copies_a_batch_of_a_newer_epoch_than_its_own_is_reported() {
+        let mut run = new_run();
+        run.decide(1, &[1, 2]).become_leader(1).become_follower(2).produce(1, 1).replicate(1, 2).assert_passes();
+        run.replicate(1, 3).assert_violations(&["unfenced-follower"]);
     }
 
     #[test]

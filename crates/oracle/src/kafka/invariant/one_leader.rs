@@ -121,7 +121,9 @@ fn check_unique(
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use trace::EventKind;
+
+    use crate::kafka::testing::{TestRun, email};
 
     fn new_run() -> TestRun {
         TestRun::new("one-leader-per-epoch")
@@ -141,6 +143,18 @@ mod tests {
     fn recreated_topic_has_its_own_epochs_even_if_its_creation_is_unreported() {
         new_run().recreate_unreported(2).assert_passes();
         new_run().recreate_decided(2).assert_passes();
+    }
+
+    #[test]
+    fn broker_that_creates_a_replica_from_stale_metadata_leads_the_deleted_topic() {
+        let leads_topic_id = |topic_id: u64| {
+            let (mut run, topic) = (new_run(), email().topic);
+            run.delete_replica(1).emit_on_broker(2, EventKind::TopicIdDeleted { topic, topic_id: 7 }).recreate_kraft();
+            run.emit_on_broker(1, EventKind::TopicIdApplied { topic, topic_id }).become_leader_in(1, 0);
+            run
+        };
+        leads_topic_id(7).assert_passes();
+        leads_topic_id(8).assert_violations(&["two-led", "led-by-another"]);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Part of `producer-fencing` (O13): checks the state machine of transaction coordinators, and their epochs.
 //!
-//! - A transaction is decided once and completes as decided. It loses no partition, and its epoch does not go back.
+//! - A transaction is decided once and completes as decided. It loses no partition, and its epoch does not go back
+//!   or skip a value.
 //! - An abort after a timeout bumps the producer epoch. With transactions version 2, so does the end of every
 //!   transaction.
 //! - No two processes get the same producer id and epoch.
@@ -170,6 +171,8 @@ fn check_transition(before: &StoredState, next: &StoredState) -> Option<(&'stati
         Some(("coordinator/invalid-transition", String::new()))
     } else if id == id_before && epoch < epoch_before {
         Some(("coordinator/epoch-back", format!(", and from epoch {epoch_before} to {epoch}")))
+    } else if id == id_before && epoch > epoch_before.saturating_add(1) {
+        Some(("coordinator/epoch-skipped", format!(", and from epoch {epoch_before} to {epoch}")))
     } else if next.has_kept_epoch && next.bumps_epochs {
         Some(("coordinator/end-without-bump", format!(" and keeps epoch {epoch}, with transactions version 2")))
     } else {
@@ -216,6 +219,11 @@ mod tests {
     fn lost_partition_or_lower_epoch_is_reported() {
         new_run().store_state(PrepareCommit, 3, &[0]).assert_violations(&["coordinator/partition-dropped"]);
         new_run().store_state(PrepareCommit, 2, &[0, 1]).assert_violations(&["coordinator/epoch-back"]);
+    }
+
+    #[test]
+    fn epoch_that_rises_by_more_than_one_is_reported() {
+        new_run().store_state(PrepareAbort, 5, &[0, 1]).assert_violations(&["coordinator/epoch-skipped"]);
     }
 
     #[test]

@@ -1,18 +1,18 @@
 //! `share-window`: checks both ends of the offsets that a share group has in flight in a partition.
 //!
 //! - `start-went-back`: the stored start offset decreases.
-//! - `start-passed-unfinished`: the stored start offset passes a record that is held, available again, or was never given out.
+//! - `start-passed-unfinished`: the stored start offset passes a record that is held, available again, or reached no member.
 //! - `too-wide`: a leader gives out a new batch `share.partition.max.record.locks` or more offsets after an unfinished record.
 //!
 //! Sources: KIP-932, "In-flight records"; Kafka 4.3.2.
 //! Legal: a reset of the offsets, which raises the state epoch; an unclean election in `__share_group_state`; passing markers, aborted
-//! and deleted records, and records of an earlier leader, whose last write may have been stored without a response; a batch that begins
+//! and deleted records, and records that a member got from an earlier leader, whose last write may have been stored without a response; a batch that begins
 //! within the limit and ends beyond it.
 //! Not checked: the limit in a compacted topic, or of a group that the scenario does not declare; a topic after its deletion.
 
 use trace::{EventKind, Name, Partition};
 
-use super::SharePartition;
+use super::{ShareGroupSpec, SharePartition};
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{Batch, BatchLookup, TransactionStatus};
@@ -51,10 +51,14 @@ fn check_start(
 ) {
     let Some((previous, stored)) = state.stored_start else { return };
     findings.count_check();
+    // A program reports no receipts.
+    let reports_receipts = |spec: &&ShareGroupSpec| !spec.members.iter().any(|it| ctx.context.programs.contains(it));
+    let limit = ctx.context.share_groups.get(&group).filter(reports_receipts).map_or(1, |spec| spec.delivery_limit);
     let is_unfinished = |offset: &i64| {
         let history = state.history(*offset);
         let is_in_flight = state.newest_load().is_some_and(|load| load.unfinished.contains_key(offset));
-        history.finish.is_none() && (is_in_flight || (history.max_count == 0 && has_record(ctx, partition, *offset)))
+        let is_undelivered = history.received.is_none() && history.max_count < limit;
+        history.finish.is_none() && (is_in_flight || (is_undelivered && has_record(ctx, partition, *offset)))
     };
     let (kind, problem) = if start < previous {
         ("start-went-back", String::new())

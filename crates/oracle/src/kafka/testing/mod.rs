@@ -189,7 +189,7 @@ impl TestRun {
         self
     }
 
-    fn emit_on_broker(&mut self, id: i32, kind: EventKind) -> &mut TestRun {
+    pub fn emit_on_broker(&mut self, id: i32, kind: EventKind) -> &mut TestRun {
         self.emit(&broker(id), kind)
     }
 

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use super::{ClientConfig, members, readers, writers};
 use crate::chaos::swarm::Draw;
+use crate::kafka::profile::LATE_END_TXN;
 use crate::{ClientLibrary, Consumer, Plan};
 
 const COOPERATIVE: &str = "cooperative-sticky";
 const STRATEGY: &str = "partition.assignment.strategy";
 const INSTANCE_ID: &str = "group.instance.id";
 
-/// Draws each producer's idempotence and batches.
+/// Draws each producer's idempotence, batches and buffer.
 pub(super) fn draw_producers(plan: &Plan, draw: &mut Draw<'_>) {
     // The oracles expect no uniqueness and no order from a producer without idempotence, unless the scenario names them.
     let is_required = plan.expect.named_oracles().any(|it| matches!(it, "duplicate" | "out-of-order" | "idempotence"));
@@ -24,6 +25,10 @@ pub(super) fn draw_producers(plan: &Plan, draw: &mut Draw<'_>) {
         draw.choice().set(settings.path("max.in.flight.requests.per.connection"), in_flight);
         if draw.stream.one_in(2) {
             draw.number(settings.path("batch.size"), 64, 16_384);
+        }
+        // A buffer of a few batches is full in every outage.
+        if draw.stream.one_in(4) {
+            draw.number(settings.path("buffer.memory"), 32 * 1_024, 256 * 1_024);
         }
         if draw.stream.one_in(3) {
             draw.duration(settings.path("linger.ms"), 1, 200);
@@ -92,7 +97,7 @@ pub(super) fn allow_late_end_txn(plan: &Plan, draw: &mut Draw<'_>) {
     let has_version_2 = super::is_kraft(plan) && plan.cluster.is_at_least(4, 0);
     let is_old = |library| !has_version_2 || matches!(library, ClientLibrary::Java3 | ClientLibrary::Librdkafka);
     if writers(plan).iter().any(|it| it.is_transactional && is_old(it.settings.config.library())) {
-        draw.choice().allow(&["transaction-atomicity/torn/late-end-txn", "exactly-once/late-end-txn"]);
+        draw.choice().allow(&LATE_END_TXN);
     }
 }
 

@@ -35,9 +35,9 @@ impl Coordinators {
         match &event.kind {
             EventKind::GroupTypeChanged { group, group_type } => self.group(*group).group_type = Some(*group_type),
             EventKind::MemberJoined { group, member, client, .. } => {
-                drop(self.group(*group).members.insert(*member, *client))
+                self.group(*group).members.insert(*member, *client);
             }
-            EventKind::MemberLeft { group, member, .. } => drop(self.group(*group).members.remove(member)),
+            EventKind::MemberLeft { group, member, .. } => _ = self.group(*group).members.remove(member),
             EventKind::GroupStateChanged { group: name, state, members, .. } => {
                 let group = self.group(*name);
                 let state = [

@@ -88,9 +88,9 @@ impl PartitionState {
                 }
             }
             EventKind::BecameFollower { leader_epoch, .. } => {
-                drop(self.replicas.insert(event.node, (leader_epoch, false)))
+                self.replicas.insert(event.node, (leader_epoch, false));
             }
-            EventKind::ReplicaStopped { .. } => drop(self.replicas.remove(&event.node)),
+            EventKind::ReplicaStopped { .. } => _ = self.replicas.remove(&event.node),
             EventKind::Truncated { to, from, .. } if to < from => self.was_truncated = true,
             _ => return false,
         }

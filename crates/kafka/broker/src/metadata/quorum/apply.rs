@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use sorted::{Map, Set};
-use trace::{EventId, Partition};
+use trace::{EventId, EventKind, Partition};
 use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
@@ -160,6 +160,10 @@ async fn apply_partition(
     }
     if is_lost {
         return;
+    }
+    if partitions.get(partition).is_none_or(|replica| replica.topic_id.get() != topic) {
+        let topic_id = topic.as_u64_pair().1;
+        broker.local.host.emit(cause, EventKind::TopicIdApplied { topic: partition.topic, topic_id });
     }
     let settings = broker.view.topic_settings(partition.topic.as_str());
     let Ok(replica) = partitions.get_or_create(partition, topic, settings).await else { return partitions.halt(cause) };

@@ -17,9 +17,10 @@ pub(super) fn emit_events(
     controller_epoch: i32,
     cause: EventId,
 ) {
-    if let Delta::TopicRemoved(_, partitions) = delta
+    if let Delta::TopicRemoved(id, partitions) = delta
         && let Some(partition) = partitions.first()
     {
+        host.emit(cause, EventKind::TopicIdDeleted { topic: partition.topic, topic_id: id.as_u64_pair().1 });
         host.emit(cause, EventKind::TopicDeleted { topic: partition.topic });
     }
     match record {
