@@ -209,7 +209,10 @@ impl World {
             return Some(self.former_index(*index, event).unwrap_or(*index));
         }
         let known = self.partition_indexes.get(&partition).copied();
-        let recreated = known.map(|_| event.id);
+        // A recreated topic may have partitions that the deleted one lacked.
+        let follows_deletion = self.deletions.completed(partition.topic).is_some()
+            && self.topic_ids.deletion(event.node, partition.topic).is_none();
+        let recreated = (known.is_some() || follows_deletion).then_some(event.id);
         let former = known.filter(|_| self.deletions.is_immediate(partition.topic));
         self.has_recreated_partitions |= recreated.is_some();
         self.partitions.push(PartitionFold { recreated, former, ..PartitionFold::new(partition) });

@@ -130,13 +130,13 @@ mod tests {
     fn lower_latest_offset_from_a_new_leader_is_reported() {
         let mut run = new_run();
         run.commit(1).hw(2, 1).commit(1).list(1, LATEST, 2).crash(1).elect(2, &[2, 3]).list(2, LATEST, 1);
-        run.assert_violations(&["latest/before-epoch-start", "latest-went-back/after-election"]);
+        run.assert_violations(&["latest-went-back/after-election"]);
     }
 
     #[test]
     fn latest_offset_before_the_start_of_the_epoch_is_reported_even_if_no_client_saw_a_higher_one() {
         let mut run = new_run();
-        run.commit(1).hw(2, 1).commit(1).crash(1).elect(2, &[2, 3]).list(2, LATEST, 1);
+        run.commit(1).produce(1, 1).replicate(1, 2).replicate(1, 3).crash(1).elect(2, &[2, 3]).list(2, LATEST, 1);
         run.assert_violations(&["latest/before-epoch-start"]);
     }
 

@@ -45,6 +45,12 @@ impl Oracle for Recovery {
                     *known = end.max(*known);
                 }
             }
+            // A reassignment may move the replica away and back.
+            EventKind::ReplicaStopped { deleted: true, .. } => {
+                if let Some(broker) = ctx.world.node(event.node).and_then(|node| node.broker) {
+                    self.acknowledged.at(index).swap_remove(&broker);
+                }
+            }
             EventKind::Truncated { to, .. } => {
                 let broker = ctx.world.node(event.node).and_then(|node| node.broker);
                 if let Some(known) = broker.and_then(|broker| self.acknowledged.at(index).get_mut(&broker)) {
@@ -109,6 +115,13 @@ mod tests {
 
     fn new_run() -> TestRun {
         TestRun::new("recovery")
+    }
+
+    #[test]
+    fn replica_that_is_deleted_and_created_again_may_lack_what_it_acknowledged() {
+        let mut run = new_run();
+        run.flush_every_message().commit(2).produce_acked(1, 0).elect(2, &[2, 3]).delete_replica(1);
+        run.become_follower_at(1, 0).crash(1).restart(1, 0).assert_passes();
     }
 
     #[test]

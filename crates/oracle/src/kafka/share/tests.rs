@@ -85,12 +85,13 @@ fn received_record_must_have_been_sent() {
 }
 
 #[test]
-fn start_offset_passes_only_finished_records_and_those_of_an_earlier_leader() {
+fn start_offset_passes_only_finished_records_and_those_received_from_an_earlier_leader() {
     let run = || first_acquired("share-window");
     run().store_start(1, 1).assert_violations(&["start-passed-unfinished"]);
     run().settle_share(1, 0, Accepted, true).store_start(1, 1).assert_passes();
     run().settle_share(1, 0, Accepted, true).store_start(2, 1).assert_violations(&["start-passed-unfinished"]);
-    run().elect(2, &[2, 3]).load_share(2, 0).store_start(1, 1).assert_passes();
+    run().receive("a", 0, 1).elect(2, &[2, 3]).load_share(2, 0).store_start(1, 1).assert_passes();
+    run().elect(2, &[2, 3]).load_share(2, 0).store_start(1, 1).assert_violations(&["start-passed-unfinished"]);
     run().log_start(1, 3).store_start(3, 1).assert_passes();
 }
 

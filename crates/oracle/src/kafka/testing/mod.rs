@@ -51,7 +51,7 @@ pub(crate) struct TestRun {
     end: EndOfRun,
 }
 
-fn email() -> Partition {
+pub(crate) fn email() -> Partition {
     Partition::new("email", 0)
 }
 
