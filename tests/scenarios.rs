@@ -25,9 +25,10 @@ const SCHEDULE_DEPENDENT: [&str; 7] = [
     "flaws/aborted-list-misfilter",
 ];
 
-/// Scenarios about a race between single records or requests. They have snapshots, but under another schedule only the verdict must
-/// stay the same.
-const RACES: [&str; 4] = [
+/// Scenarios that depend on a race between single records or requests, or on the broker that gets an internal topic. They have snapshots,
+/// but under another schedule only the verdict must stay the same.
+const RACES: [&str; 5] = [
+    "share-group-or-queue",
     "flaws/same-leader-skip-truncate",
     "flaws/verify-then-append-race",
     "flaws/stale-generation-commit",
