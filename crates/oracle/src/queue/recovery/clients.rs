@@ -100,7 +100,7 @@ impl ClientCheck<'_> {
             return (is_served && !context.is_jms(client)).then(|| wait(Step::Subscribe, self.serving.disconnected_by));
         }
         let is_own = |it: &state::QueueConsumer| it.client == client && it.broker == connection.broker;
-        let Some((id, _)) = queue.consumers.iter().filter(|(_, it)| is_own(it)).last() else {
+        let Some((id, _)) = queue.consumers.iter().rfind(|(_, it)| is_own(it)) else {
             return (!context.is_activemq()).then(|| wait(Step::Cancel, self.serving.disconnected_by));
         };
         // With the other modes, a consumer that holds no delivery may still be busy.
