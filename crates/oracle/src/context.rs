@@ -22,6 +22,8 @@ pub struct Context {
     /// Whether every broker runs with `log.flush.interval.messages = 1`, so that acknowledged records are on the
     /// leader's disk.
     pub flush_every_message: bool,
+    /// Whether every broker runs with `transaction.partition.verification.enable`, and reports its verifications.
+    pub verifies_transactions: bool,
     /// Whether a coordinator may acknowledge unreplicated offset commits (`offsets.commit.required.acks` other than
     /// all).
     pub lone_commits: bool,

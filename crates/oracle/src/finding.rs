@@ -219,11 +219,17 @@ impl Findings<'_> {
         self.stats.facts += count as u64;
     }
 
+    /// Whether the scenario allows violations with this signature, given without the oracle's slug.
+    pub fn allows(&self, kind: &str) -> bool {
+        let slug = self.stats.slug;
+        self.allow.iter().any(|pattern| permits(pattern, slug, &format!("{slug}/{kind}")))
+    }
+
     /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
     pub fn raise(&mut self, draft: ViolationDraft) {
         let slug = self.stats.slug;
         let signature = format!("{slug}/{}", draft.kind);
-        if self.allow.iter().any(|pattern| permits(pattern, slug, &signature)) {
+        if self.allows(&draft.kind) {
             self.stats.allowed += draft.count;
             return;
         }

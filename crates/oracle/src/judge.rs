@@ -116,7 +116,7 @@ impl Judge {
         if let EventKind::RecordSent { .. } = kind {
             self.dispatch_sent(range, findings);
         } else if is_observed(kind)
-            || (self.world.has_recreated_partitions && is_metadata_frame(kind))
+            || ((self.world.has_recreated_partitions || self.context.core.is_some()) && is_metadata_frame(kind))
             || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
             || matches!(kind, EventKind::ProgramWarned { .. })
             || (self.queues.is_some() && matches!(kind, EventKind::ConnectionClosed { .. }))

@@ -128,7 +128,10 @@ pub struct Allowance {
 pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "redelivery", meaning: "A consumer may process a record again, after a rebalance or a restart." },
     Allowance { slug: "duplicate", meaning: "Without idempotence, a retry may write a record twice." },
-    Allowance { slug: "duplicate/forgotten", meaning: "A restarted leader knows only each producer's last batch, so a retry of an earlier one is written twice." },
+    Allowance { slug: "duplicate/forgotten", meaning: "A restarted leader knows only each producer's last batch, and a recreated topic none, so a retry of an earlier one is written twice." },
+    Allowance { slug: "liveness/lag/static-leader-restarted", meaning: "A static group leader that restarts before it notices new partitions never assigns them. Before Kafka 3.2 it misses later ones too (KIP-814)." },
+    Allowance { slug: "liveness/stray-log", meaning: "With ZooKeeper, a broker that was down or had a failed log directory may keep the log of a deleted topic. It then cannot hold a new topic of that name." },
+    Allowance { slug: "recovery/stray-log", meaning: "Such a broker loads the deleted topic's log in place of the new one." },
     Allowance { slug: "last-stable-offset/unmarked/forgotten", meaning: "A new transaction coordinator responds based on its whole log, including a tail that other replicas may lack. If that tail is lost, a partition has no marker until the producer's next transaction." },
     Allowance { slug: "transaction-atomicity/torn/late-end-txn", meaning: "With transactions version 1, an EndTxn request that arrives after its retry ends the producer's next transaction (KAFKA-17754)." },
     Allowance { slug: "exactly-once/late-end-txn", meaning: "Such a request separates a processor's output from its offsets, so an input record has two outputs or none." },

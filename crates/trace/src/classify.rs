@@ -147,6 +147,7 @@ impl EventKind {
             | K::ControlledShutdownBegan { .. }
             | K::TopicIdApplied { .. }
             | K::TopicIdDeleted { .. }
+            | K::TransactionVerified { .. }
             | K::OffsetsStaged { .. }
             | crate::queue_events!() => None,
         }
@@ -298,6 +299,7 @@ impl EventKind {
             | K::ControlledShutdownBegan { .. }
             | K::TopicIdApplied { .. }
             | K::TopicIdDeleted { .. }
+            | K::TransactionVerified { .. }
             | K::EligibleReplicasStored { .. }
             | K::MarkerEpochStored { .. }
             | crate::queue_broker_events!() => Source::Other,
@@ -329,6 +331,7 @@ macro_rules! protocol_step_events {
             | $crate::EventKind::ControlledShutdownBegan { .. }
             | $crate::EventKind::TopicIdApplied { .. }
             | $crate::EventKind::TopicIdDeleted { .. }
+            | $crate::EventKind::TransactionVerified { .. }
             | $crate::EventKind::EligibleReplicasStored { .. }
             | $crate::EventKind::MarkerEpochStored { .. }
             | $crate::EventKind::OffsetsStaged { .. }

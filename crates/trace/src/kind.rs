@@ -1865,12 +1865,19 @@ pub enum EventKind {
         /// The lower half of the topic's id (KIP-516).
         topic_id: u64,
     },
-    /// The `TopicDeleted` that follows concerns the topic with this id.
+    /// A KRaft node applies the deletion of the topic with this id. Each node does so, and again when it replays the log.
     TopicIdDeleted {
         /// The topic's name.
         topic: Name,
         /// The lower half of the topic's id (KIP-516).
         topic_id: u64,
+    },
+    /// A leader learns from the coordinator that a partition is in the producer's transaction (KIP-890).
+    TransactionVerified {
+        /// The partition that the producer writes to.
+        partition: Partition,
+        /// The id of the transaction's producer.
+        producer_id: i64,
     },
 }
 

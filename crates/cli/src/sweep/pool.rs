@@ -174,7 +174,7 @@ impl<'a> Runner<'a> {
             if options.fail_fast {
                 stop.store(true, Ordering::Relaxed);
             }
-        } else if item.seed % RECHECK_EVERY == 0 {
+        } else if item.seed.is_multiple_of(RECHECK_EVERY) {
             line.same = Some(match worker.try_run(&job, options.timeout) {
                 Ok(again) => again.record.fingerprint == line.record.fingerprint,
                 Err(_) => false,

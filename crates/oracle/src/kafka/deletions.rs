@@ -20,16 +20,27 @@ struct Deletion {
 /// early, since it may fail. The removal of the first replica is too late, since groups drop the topic's offsets before
 /// that.
 #[derive(Default)]
-pub(crate) struct Deletions(Table<Name, Deletion>);
+pub(crate) struct Deletions {
+    topics: Table<Name, Deletion>,
+    /// The first event that reported the deletion of each topic id (KRaft).
+    topic_ids: Table<u64, EventId>,
+}
 
 impl Deletions {
     pub fn observe(&mut self, event: &Event) {
-        if let EventKind::TopicDeleted { topic } = &event.kind {
-            self.0.insert(*topic, Deletion { completed: Some(event.id), immediate: true, ..Deletion::default() });
+        let immediate = Deletion { completed: Some(event.id), immediate: true, ..Deletion::default() };
+        match event.kind {
+            EventKind::TopicIdDeleted { topic, topic_id } if !self.topic_ids.contains_key(&topic_id) => {
+                self.topic_ids.insert(topic_id, event.id);
+                self.topics.insert(topic, immediate);
+            }
+            // Older traces and those of real clusters have no topic ids.
+            EventKind::TopicDeleted { topic } if self.topic_ids.is_empty() => _ = self.topics.insert(topic, immediate),
+            _ => {}
         }
         let EventKind::ZnodeChanged { path, change, zxid, .. } = &event.kind else { return };
         let Some(topic) = path.as_str().strip_prefix("/admin/delete_topics/") else { return };
-        let deletion = self.0.entry(Name::new(topic)).or_default();
+        let deletion = self.topics.entry(Name::new(topic)).or_default();
         if *zxid > deletion.zxid {
             let is_complete = *change == ZnodeChange::Deleted;
             let completed = if is_complete { Some(event.id) } else { deletion.completed };
@@ -39,26 +50,31 @@ impl Deletions {
 
     /// Whether no topic was ever deleted, and none is being deleted.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.topics.is_empty()
     }
 
     /// Whether the topic was deleted once, or is being deleted.
     pub fn contains(&self, topic: Name) -> bool {
-        self.0.contains_key(&topic)
+        self.topics.contains_key(&topic)
     }
 
     /// Whether the topic is being deleted.
     pub fn is_in_progress(&self, topic: Name) -> bool {
-        self.0.get(&topic).is_some_and(|deletion| deletion.in_progress)
+        self.topics.get(&topic).is_some_and(|deletion| deletion.in_progress)
     }
 
     /// Whether brokers may still have the deleted topic when it is recreated. KRaft does not wait for them.
     pub fn is_immediate(&self, topic: Name) -> bool {
-        self.0.get(&topic).is_some_and(|deletion| deletion.immediate)
+        self.topics.get(&topic).is_some_and(|deletion| deletion.immediate)
+    }
+
+    /// The event that deleted the topic with this id.
+    pub fn of_topic_id(&self, topic_id: u64) -> Option<EventId> {
+        self.topic_ids.get(&topic_id).copied()
     }
 
     /// The event that completed the topic's last deletion.
     pub fn completed(&self, topic: Name) -> Option<EventId> {
-        self.0.get(&topic).and_then(|deletion| deletion.completed)
+        self.topics.get(&topic).and_then(|deletion| deletion.completed)
     }
 }

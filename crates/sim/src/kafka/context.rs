@@ -89,6 +89,9 @@ pub(super) fn context(plan: &Plan) -> Context {
                 .iter()
                 .flat_map(|topic| plan.versions(topic))
                 .any(|topic| topic.effective_config(&plan.cluster).boolean("unclean.leader.election.enable")),
+        verifies_transactions: brokers
+            .clone()
+            .all(|config| config.boolean("transaction.partition.verification.enable")),
         flush_every_message: brokers.into_iter().all(|config| config.integer("log.flush.interval.messages") == 1),
         kraft: plan.cluster.controllers > 0,
         combined: (1..=plan.cluster.controllers)

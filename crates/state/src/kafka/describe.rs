@@ -272,6 +272,9 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::OffsetsStaged { group, producer_id, .. } => {
             format!("holds offsets of group {group} until the transaction of producer {producer_id} ends")
         }
+        K::TransactionVerified { partition, producer_id } => {
+            format!("has verified that {partition} is in the transaction of producer {producer_id}")
+        }
         K::StableOffsetServed { group, partition } => format!("serves {partition} of group {group} as stable"),
         K::TransactionBegan { id } => format!("begins a transaction as {id}"),
         K::TransactionEnded { id, committed } => {

@@ -65,8 +65,10 @@ impl StoredRun {
     }
 }
 
+type Runs = Map<Key, Arc<StoredRun>>;
+
 /// Finished runs, in memory and in a file.
-pub struct RunStore(Mutex<(Map<Key, Arc<StoredRun>>, JsonLines<StoredRun>)>);
+pub struct RunStore(Mutex<(Runs, JsonLines<StoredRun>)>);
 
 impl RunStore {
     pub fn open(path: &Path) -> Result<RunStore, CliError> {

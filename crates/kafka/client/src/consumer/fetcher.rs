@@ -324,7 +324,9 @@ impl Shared {
             error_action => {
                 let (backoff, random) = (self.network.config().retry_policy(), self.network.random());
                 state.back_off(self.host.now(), |failures| backoff.delay(failures, random));
-                if error_action == ErrorAction::Refresh {
+                // As in Java's `OffsetFetcher`, every retry of a reset or a validation refreshes the metadata.
+                let is_offset_query = matches!(query.target, Target::Offset(_) | Target::EpochEnd(_));
+                if error_action == ErrorAction::Refresh || is_offset_query {
                     self.network.request_refresh(cause);
                 }
             }

@@ -92,7 +92,9 @@ impl Removals {
                 let topic = target.as_str().split(',').next().unwrap_or_default();
                 self.delete_faults.insert(Name::new(topic), event.id);
             }
-            EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
+            EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } | EventKind::TopicIdDeleted { .. } => {
+                self.deletions.observe(event);
+            }
             EventKind::PartitionCreated { partition, .. } => {
                 // A controller that dies may leave no event of the deletion, so the fault alone is enough here.
                 let (topic, before) = (partition.topic, self.creations.insert(*partition, event.id));

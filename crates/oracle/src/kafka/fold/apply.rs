@@ -96,8 +96,10 @@ impl World {
                 self.on_fault(event.id, *kind, *target);
             }
             EventKind::CoordinatorLoaded { partition, .. } => self.reload_groups(*partition, event.node),
-            EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
-            EventKind::TopicIdApplied { .. } | EventKind::TopicIdDeleted { .. } => self.topic_ids.observe(event),
+            EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } | EventKind::TopicIdDeleted { .. } => {
+                self.deletions.observe(event);
+            }
+            EventKind::TopicIdApplied { topic, topic_id } => _ = self.topic_ids.insert((event.node, *topic), *topic_id),
             EventKind::BrokerFenced { broker, .. } => self.set_fenced(*broker, true),
             EventKind::BrokerUnfenced { broker, .. } => self.set_fenced(*broker, false),
             _ => group::apply(&mut self.groups, event),

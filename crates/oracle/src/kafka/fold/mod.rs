@@ -9,7 +9,6 @@ mod group;
 mod log;
 mod member_epochs;
 mod replica;
-mod topic_ids;
 mod transactions;
 
 use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
@@ -21,7 +20,6 @@ pub(crate) use member_epochs::MemberEpochs;
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
 pub(crate) use transactions::{TransactionStatus, Transactions};
 
-use self::topic_ids::TopicIds;
 use crate::faults::Faults;
 use crate::kafka::deletions::Deletions;
 use crate::sparse::{HintedTable, Table};
@@ -57,7 +55,9 @@ pub(crate) struct World {
     pub settle_at: Option<u64>,
     pub faults: Faults,
     deletions: Deletions,
-    topic_ids: TopicIds,
+    /// By broker and topic name, the topic id under which the broker last created a replica. A KRaft broker with stale
+    /// metadata may create a replica of a topic that is already deleted.
+    topic_ids: Table<(Name, Name), u64>,
     /// Whether any partition was recreated after its topic was deleted.
     pub has_recreated_partitions: bool,
     pub partitions: Vec<PartitionFold>,
@@ -130,6 +130,13 @@ impl World {
         }
         let recreated = self.partition(partition).and_then(|fold| fold.recreated);
         self.deletions.is_in_progress(partition.topic) || self.deletions.completed(partition.topic) > recreated
+    }
+
+    /// A broker to which the partition is assigned, and that may still have the log of a deleted topic of the same name.
+    pub fn stray_log(&self, partition: Partition) -> Option<i32> {
+        let fold = self.partition(partition)?;
+        let has_replica = |broker: &i32| fold.assigned.contains(*broker) || fold.replica(*broker).is_some();
+        fold.stray_logs.iter().copied().find(has_replica)
     }
 
     /// Whether any topic was deleted.
@@ -211,13 +218,20 @@ impl World {
         let known = self.partition_indexes.get(&partition).copied();
         // A recreated topic may have partitions that the deleted one lacked.
         let follows_deletion = self.deletions.completed(partition.topic).is_some()
-            && self.topic_ids.deletion(event.node, partition.topic).is_none();
+            && self.deletion_of_applied(event.node, partition.topic).is_none();
         let recreated = (known.is_some() || follows_deletion).then_some(event.id);
         let former = known.filter(|_| self.deletions.is_immediate(partition.topic));
         self.has_recreated_partitions |= recreated.is_some();
-        self.partitions.push(PartitionFold { recreated, former, ..PartitionFold::new(partition) });
+        let deleted = known.filter(|_| former.is_none()).map(|index| &self.partitions[index]);
+        let stray_logs = deleted.map(PartitionFold::undeleted_logs).unwrap_or_default();
+        self.partitions.push(PartitionFold { recreated, former, stray_logs, ..PartitionFold::new(partition) });
         self.partition_indexes.insert(partition, self.partitions.len() - 1);
         Some(self.partitions.len() - 1)
+    }
+
+    /// The event that deleted the topic of which `broker` last created a replica.
+    fn deletion_of_applied(&self, broker: Name, topic: Name) -> Option<EventId> {
+        self.deletions.of_topic_id(*self.topic_ids.get(&(broker, topic))?)
     }
 
     /// The index of the deleted topic's partition, if the event's broker leads or follows under that topic's id.
@@ -225,7 +239,7 @@ impl World {
         if !matches!(event.kind, EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. }) {
             return None;
         }
-        let deletion = self.topic_ids.deletion(event.node, partition.topic)?;
+        let deletion = self.deletion_of_applied(event.node, partition.topic)?;
         let newest = self.partition_indexes.get(&partition).copied();
         let mut indexes = std::iter::successors(newest, |index| self.partitions[*index].former);
         indexes.find(|index| self.partitions[*index].recreated < Some(deletion))
@@ -239,7 +253,12 @@ impl World {
             return None;
         }
         let former = |index: &usize| self.partitions[*index].former;
-        let mut former_indexes = std::iter::successors(former(&index), former);
+        let mut former_indexes = std::iter::successors(Some(former(&index)?), former);
+        // A power loss can remove the old replica without an event.
+        let applied = self.topic_ids.get(&(event.node, self.partitions[index].partition.topic));
+        if applied.is_some_and(|id| self.deletions.of_topic_id(*id).is_none()) {
+            return None;
+        }
         former_indexes.find(|index| self.replica(*index, event.node).is_some_and(|replica| !replica.deleted))
     }
 

@@ -156,6 +156,9 @@ pub(crate) struct PartitionFold {
     pub recreated: Option<EventId>,
     /// The index of the deleted topic's partition, if brokers may still have it (KRaft).
     pub former: Option<usize>,
+    /// The brokers that never deleted their log of a deleted topic of this name (ZooKeeper). The controller does not wait
+    /// for a replica that was reassigned while its broker was down, or that is in a failed log directory.
+    pub stray_logs: Vec<i32>,
     pub assigned: BrokerList,
     pub replicas: Vec<Replica>,
     /// In the order they began.
@@ -179,6 +182,7 @@ impl PartitionFold {
             partition,
             recreated: None,
             former: None,
+            stray_logs: Vec::new(),
             assigned: BrokerList::default(),
             replicas: Vec::new(),
             terms: Vec::new(),
@@ -187,6 +191,12 @@ impl PartitionFold {
             rewritten: None,
             cleaned: 0,
         }
+    }
+
+    /// The brokers that still have a log of this partition, or of an earlier one of the same name.
+    pub(super) fn undeleted_logs(&self) -> Vec<i32> {
+        let own = self.replicas.iter().filter(|replica| !replica.deleted).map(|replica| replica.broker);
+        own.chain(self.stray_logs.iter().copied()).collect()
     }
 
     /// The replica on `broker`.

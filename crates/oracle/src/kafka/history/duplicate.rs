@@ -2,7 +2,8 @@
 //!
 //! The signature says whether the copies were polled or found by the final read. It has the prefix `forgotten` if the
 //! leader restarted after it stored the first copy. Kafka's brokers then remember only each producer's last batch and
-//! reject the retry of an earlier one, and the producer resends it under its next epoch (KIP-360).
+//! reject the retry of an earlier one, and the producer resends it under its next epoch (KIP-360). A recreated topic
+//! that takes a later batch before the retry of an earlier one has the same effect.
 //!
 //! Sources: Jepsen's Kafka workload; KIP-98.
 //! Legal: duplicates from retries without idempotence (the tally counts them), unless the scenario expects this
@@ -54,13 +55,21 @@ impl Duplicate {
     ) -> (String, &'static str) {
         let (first, second) = (offsets.0.min(offsets.1), offsets.0.max(offsets.1));
         let replicas = world.partition(partition).map_or(&[][..], |fold| &fold.replicas);
-        let producer_key = replicas.iter().find_map(|replica| match replica.log.at(second) {
-            BatchLookup::Batch(batch) => Some((partition, batch.producer_id, batch.producer_epoch)),
-            _ => None,
-        });
+        let key_at = |offset| {
+            replicas.iter().find_map(|replica| match replica.log.at(offset) {
+                BatchLookup::Batch(batch) => Some((partition, batch.producer_id, batch.producer_epoch)),
+                _ => None,
+            })
+        };
+        let producer_key = key_at(second);
+        let is_recreated = world.partition(partition).is_some_and(|fold| fold.recreated.is_some());
         let opened_at = producer_key.and_then(|epoch| self.log_end_at_leader_start.get(&epoch));
         if opened_at.is_some_and(|end| first < *end) {
             let suffix = "; its leader had restarted in between, and knew only the last batch of each producer";
+            (format!("forgotten/{source}"), suffix)
+        } else if is_recreated && key_at(first).zip(producer_key).is_some_and(|(first, second)| first != second) {
+            let suffix =
+                "; the topic was created again without the producer's state, and the producer began a new epoch";
             (format!("forgotten/{source}"), suffix)
         } else {
             (source.to_owned(), "")

@@ -2,6 +2,7 @@
 //!
 //! - In each generation a partition is assigned to at most one member, and only to members.
 //! - A member takes over a partition only when no other member of that generation owns it.
+//! - A classic generation becomes stable only with the members that its leader was given (KAFKA-9801).
 //! - A `group.instance.id` belongs to one member.
 //! - With the consumer protocol, the same holds by member epoch, and no epoch goes back (see `reconciliation`).
 //!
@@ -53,13 +54,18 @@ struct GroupAssignments {
     joined: Table<Name, (Name, i32)>,
     /// Static members that others have replaced.
     replaced: Table<Name, Replacement>,
+    /// By coordinator, a member that joined while the leader was assigning, with that event.
+    joined_late: Table<Name, (Name, EventId)>,
 }
 
 struct Replacement {
-    /// Whether the replacement is persisted in the group's log.
-    persisted: bool,
-    /// The first JoinGroup response in the group after the replacement.
-    response: Option<EventId>,
+    coordinator: Name,
+    event: EventId,
+    /// The group's generation, if the group was stable.
+    stable_generation: Option<i32>,
+    successor: Option<Name>,
+    /// The event that shows that the replacement is in the group's log.
+    persisted: Option<EventId>,
 }
 
 #[derive(Default)]
@@ -82,25 +88,24 @@ impl Oracle for Assignment {
                 let is_reloaded = |group: &Name| ctx.world.offsets_partition(*group) == Some(*partition);
                 // Replacements that the previous coordinator had not persisted are lost.
                 for (_, assigned) in self.groups.iter_mut().filter(|(group, _)| is_reloaded(group)) {
-                    assigned.replaced.retain(|_, it| it.persisted);
+                    assigned.replaced.retain(|_, it| it.persisted.is_some());
+                    assigned.joined_late.swap_remove(&event.node);
                 }
             }
-            EventKind::GroupStateChanged { group, state: GroupState::CompletingRebalance, generation, .. } => {
-                self.groups.entry(*group).or_default().begun.insert(event.node, (*generation, event.id));
-            }
-            EventKind::GroupStateChanged { group, state: GroupState::Stable, .. } => {
-                self.groups.entry(*group).or_default().replaced.values_mut().for_each(|it| it.persisted = true);
+            EventKind::GroupStateChanged { group, state, generation, .. } => {
+                self.groups.entry(*group).or_default().change_state(event, *group, (*state, *generation), findings);
             }
             EventKind::MemberJoined { group, member, instance, .. } => {
-                // A replacement that could not be persisted is undone.
-                self.groups.entry(*group).or_default().replaced.swap_remove(member);
+                let view = ctx.world.groups.get(group).and_then(|group| group.view(event.node));
+                let is_assigning = view.is_some_and(|view| view.state == GroupState::CompletingRebalance);
+                self.groups.entry(*group).or_default().add_member(event, *member, is_assigning);
                 self.check_instance(ctx, *group, (*member, *instance), findings);
             }
             EventKind::MemberLeft { group, member, reason, .. } => {
                 self.check_replaced(ctx, *group, *member, findings);
                 let view = ctx.world.groups.get(group).and_then(|group| group.view(event.node));
-                let is_stable = view.is_some_and(|view| view.state == GroupState::Stable);
-                self.groups.entry(*group).or_default().remove_member(*member, *reason, is_stable);
+                let stable_generation = view.filter(|it| it.state == GroupState::Stable).map(|it| it.generation);
+                self.groups.entry(*group).or_default().remove_member(event, (*member, *reason), stable_generation);
             }
             EventKind::MemberAssigned { group, member, generation, partitions } => {
                 let assigned = self.groups.entry(*group).or_default();
@@ -110,7 +115,11 @@ impl Oracle for Assignment {
             EventKind::GroupJoined { group, member, generation, .. } => {
                 let assigned = self.groups.entry(*group).or_default();
                 assigned.joined.insert(event.node, (*member, *generation));
-                assigned.replaced.values_mut().for_each(|it| it.response = it.response.or(Some(event.id)));
+                for replacement in assigned.replaced.values_mut() {
+                    if replacement.successor == Some(*member) && replacement.stable_generation == Some(*generation) {
+                        replacement.persisted.get_or_insert(event.id);
+                    }
+                }
             }
             EventKind::PartitionsAssigned { group, member, generation, partitions } => {
                 let assigned = self.groups.entry(*group).or_default();
@@ -151,8 +160,7 @@ impl Assignment {
         findings.count_check();
         let has_read_since =
             |response: &EventId| self.loads.get(&ctx.event.node).is_some_and(|loaded| loaded > response);
-        let must_be_gone = replaced.persisted && !self.may_have_lost_state;
-        if let Some(response) = replaced.response.filter(|response| must_be_gone && has_read_since(response)) {
+        if let Some(response) = replaced.persisted.filter(|it| !self.may_have_lost_state && has_read_since(it)) {
             let summary = format!(
                 "{group}: {} still knew {member}, and its successor was told that it had replaced it",
                 ctx.event.node
@@ -204,9 +212,52 @@ fn check_member(ctx: &EventContext, group: Name, member: Name, partitions: &[Par
 }
 
 impl GroupAssignments {
-    fn remove_member(&mut self, member: Name, reason: Name, persisted: bool) {
+    fn change_state(
+        &mut self,
+        event: &Event,
+        group: Name,
+        (state, generation): (GroupState, i32),
+        findings: &mut Findings,
+    ) {
+        let joined_late = self.joined_late.swap_remove(&event.node);
+        if state == GroupState::CompletingRebalance {
+            self.begun.insert(event.node, (generation, event.id));
+        }
+        if state != GroupState::Stable {
+            return;
+        }
+        if let Some((member, joined)) = joined_late {
+            let summary = format!(
+                "{group}: generation {generation} is stable with {member}, which joined after its leader was given the members"
+            );
+            findings.raise(ViolationDraft::at(event, None, "joined-while-assigning", summary).with_evidence([joined]));
+        }
+        // The assignment of a generation is persisted with its members.
+        let begun = self.begun.get(&event.node).filter(|(begun, _)| *begun == generation).map(|(_, begun)| *begun);
+        for replacement in
+            self.replaced.values_mut().filter(|it| it.coordinator == event.node && Some(it.event) < begun)
+        {
+            replacement.persisted.get_or_insert(event.id);
+        }
+    }
+
+    fn add_member(&mut self, event: &Event, member: Name, is_assigning: bool) {
+        for replacement in self.replaced.values_mut().filter(|it| it.coordinator == event.node) {
+            replacement.successor.get_or_insert(member);
+        }
+        // A replacement that could not be persisted is undone, in whatever state the group is by then.
+        if self.replaced.swap_remove(&member).is_none() && is_assigning {
+            self.joined_late.insert(event.node, (member, event.id));
+        }
+    }
+
+    fn remove_member(&mut self, event: &Event, (member, reason): (Name, Name), stable_generation: Option<i32>) {
         if reason.as_str() == "replaced" {
-            self.replaced.insert(member, Replacement { persisted, response: None });
+            let (coordinator, event) = (event.node, event.id);
+            self.replaced.insert(
+                member,
+                Replacement { coordinator, event, stable_generation, successor: None, persisted: None },
+            );
         }
         for generation in &mut self.generations {
             generation.owners.retain(|_, (owner, _)| *owner != member);
@@ -427,6 +478,25 @@ mod tests {
             .generation(2, &[("a-1", &[0])])
             .leave_group("a-1", "rebalance-timeout")
             .assert_passes();
+    }
+
+    #[test]
+    fn replaced_member_may_reappear_if_only_a_later_member_got_a_response() {
+        let mut run = new_run();
+        run.join_group("a-1", "i").leave_group("a-1", "replaced").join_group("a-2", "i");
+        run.leave_group("a-2", "replaced").join_group("a-3", "i").join_response("a-3", 2);
+        run.elect_coordinator(2).leave_group("a-1", "session-timeout").assert_passes();
+    }
+
+    #[test]
+    fn generation_that_becomes_stable_with_a_late_member_is_reported() {
+        let joined_late = || {
+            let mut run = new_run();
+            run.group_state(GroupState::CompletingRebalance, 2).join_group("b", "");
+            run
+        };
+        joined_late().group_state(GroupState::Stable, 2).assert_violations(&["joined-while-assigning"]);
+        joined_late().group_state(GroupState::PreparingRebalance, 2).generation(3, &[("b", &[0])]).assert_passes();
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! `last-stable-offset` (O12): checks that a `read_committed` consumer is served nothing at or after the first record
-//! of an open transaction, and that a coordinator will end every transaction that is open in a partition.
+//! of an open transaction, and that a coordinator will end every transaction that is open in a partition. A leader
+//! must ask the coordinator before it opens one.
 //!
 //! Sources: KIP-98; KIP-890 and KAFKA-14402 (a late write opens a hanging transaction), Redpanda 3036 (an inclusive
 //! end). Kafka 4 still has `unmarked/forgotten`: a new coordinator responds based on its whole log, whose end other
@@ -9,7 +10,7 @@
 //! that are not replicated yet.
 
 use sorted::{Map, Set};
-use trace::{EventId, EventKind, Partition, TransactionState};
+use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
@@ -39,6 +40,8 @@ pub(crate) struct LastStableOffset {
     /// Partitions, each with a producer id, that a coordinator had added to a transaction and no longer had when it
     /// ended. The producer's next marker in the partition ends that transaction too.
     forgotten: Set<(Partition, i64)>,
+    /// The verifications that no batch has used yet, by leader, partition and producer id.
+    verified: Set<(Name, Partition, i64)>,
 }
 
 impl Oracle for LastStableOffset {
@@ -69,6 +72,9 @@ impl Oracle for LastStableOffset {
                 S::Empty => {}
             }
         }
+        if let EventKind::TransactionVerified { partition, producer_id } = ctx.event.kind {
+            self.verified.insert((ctx.event.node, partition, producer_id));
+        }
         let Some(index) = ctx.partition_index else { return };
         if ctx.world.is_deposed(index, ctx.event) {
             return;
@@ -86,6 +92,13 @@ impl Oracle for LastStableOffset {
                     let partition = ctx.world.partitions[index].partition;
                     if !is_known_to_coordinator(ctx.world, partition, *producer_id) {
                         raise_hanging(ctx, partition, (*producer_id, *base_offset), findings);
+                    }
+                    let leader = ctx.event.node;
+                    if !self.verified.remove(&(leader, partition, *producer_id)) && ctx.context.verifies_transactions {
+                        let summary = format!(
+                            "{partition}: {leader} opens a transaction of producer id {producer_id} without asking its coordinator"
+                        );
+                        findings.raise(ViolationDraft::at(ctx.event, Some(partition), "unverified", summary));
                     }
                 }
             }
@@ -226,6 +239,21 @@ mod tests {
         let mut late = new_run();
         late.prepare_transaction(false).write_marker(false).complete_transaction(false).produce_in_transaction(1, 1);
         late.assert_violations(&["hanging", "hanging/to-the-end"]);
+    }
+
+    #[test]
+    fn transaction_opened_without_a_verification_is_reported() {
+        let opened = |is_verified: bool| {
+            let mut run = TestRun::with_transactions("last-stable-offset");
+            run.require_verification().add_to_transaction(&[0]);
+            if is_verified {
+                run.verify_transaction(1);
+            }
+            run.produce_in_transaction(1, 1);
+            run
+        };
+        opened(true).assert_passes();
+        opened(false).assert_violations(&["unverified"]);
     }
 
     #[test]

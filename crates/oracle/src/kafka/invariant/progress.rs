@@ -3,13 +3,15 @@
 //! A stuck producer sends nothing, so none of its records is missing. Only its silence reveals a leaked buffer or an
 //! endless wait. (A stuck consumer lags, which `liveness` checks directly.)
 
+use scenario::OracleId;
 use trace::{Event, EventId, EventKind, EventRange, Name};
 
-use crate::Context;
+use super::liveness::stale_metadata::MetadataSources;
 use crate::finding::{Findings, ViolationDraft};
 use crate::kafka::fold::World;
 use crate::kafka::records::Records;
 use crate::sparse::Table;
+use crate::{Context, LivenessExemption};
 
 #[derive(Default)]
 pub(super) struct Progress {
@@ -28,10 +30,10 @@ impl Progress {
     /// Checks every producer once the clients have stopped.
     pub fn conclude(
         &self,
-        world: &World,
-        records: &Records,
+        (world, records): (&World, &Records),
         context: &Context,
         event: &Event,
+        sources: &MetadataSources,
         findings: &mut Findings,
     ) {
         let Some(settle) = world.settle_at else { return };
@@ -42,12 +44,15 @@ impl Progress {
             let Some(sender) = records.senders.get(name).filter(|_| has_work && is_running) else { continue };
             let used_partitions = sender.records.iter().filter(|(_, record)| record.sent != EventId::ROOT);
             let mut used_partitions = used_partitions.map(|(_, record)| records.partition(record.partition));
-            if used_partitions.all(|partition| world.is_deleted(partition)) {
-                continue;
-            }
+            let Some(partition) = used_partitions.find(|partition| !world.is_deleted(*partition)) else { continue };
             findings.count_check();
             let last = self.acked.get(name).copied().unwrap_or((0, EventId::ROOT));
-            if last.0 < settle {
+            if last.0 < settle
+                && let Some(proof) = sources.prove_stale(context, *name)
+                && !context.is_requested(OracleId::Liveness.slug())
+            {
+                findings.stats.exemptions.push(LivenessExemption { partition, group: Some(*name), proof });
+            } else if last.0 < settle {
                 let summary = format!(
                     "{name} got no record acknowledged since everything was healed; the last one was at {:.3} s",
                     last.0 as f64 / 1e9
@@ -61,6 +66,13 @@ impl Progress {
 #[cfg(test)]
 mod tests {
     use crate::kafka::testing::TestRun;
+
+    #[test]
+    fn producer_without_metadata_from_a_live_core_need_not_be_acknowledged() {
+        let mut run = TestRun::new("liveness");
+        run.set_live_core(&["broker-1", "broker-2", "broker-3"]);
+        run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31).verify().assert_passes();
+    }
 
     #[test]
     fn producer_without_an_acknowledgement_after_healing_is_reported() {

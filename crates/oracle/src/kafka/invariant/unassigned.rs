@@ -9,14 +9,20 @@
 //!
 //! The group leader also triggers a rebalance when a topic gets partitions. A static leader that restarts before it
 //! does so assumes that the assignment was based on the current metadata (`ConsumerCoordinator.onLeaderElected` with
-//! `skipAssignment`).
+//! `skipAssignment`). Before KIP-814 it does not know that it leads, and misses all later partitions too. A partition
+//! that was added is then reported under a signature of its own, because the group never reads it.
 
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, GroupState, Name, Partition};
+use trace::{Event, EventId, EventKind, GroupState, Name, Partition, Phase};
 
 /// The last generation of each group.
 #[derive(Default)]
-pub(super) struct UnassignedPartitions(Map<Name, Generation>);
+pub(super) struct UnassignedPartitions {
+    groups: Map<Name, Generation>,
+    /// The event that last created each partition during chaos or later.
+    added: Map<Partition, EventId>,
+    has_chaos_begun: bool,
+}
 
 #[derive(Default)]
 struct Generation {
@@ -34,23 +40,27 @@ struct Generation {
 impl UnassignedPartitions {
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
+            EventKind::PhaseBegan { phase: Phase::Chaos } => self.has_chaos_begun = true,
+            EventKind::PartitionCreated { partition, .. } if self.has_chaos_begun => {
+                self.added.insert(*partition, event.id);
+            }
             EventKind::GroupStateChanged { group, state: GroupState::CompletingRebalance, .. } => {
-                let known = self.0.entry(*group).or_default();
+                let known = self.groups.entry(*group).or_default();
                 let last_owner = std::mem::take(&mut known.last_owner);
                 *known = Generation { last_owner, begun: Some(event.id), ..Generation::default() };
             }
             // With the consumer protocol the coordinator assigns every partition.
-            EventKind::GroupTypeChanged { group, .. } => _ = self.0.remove(group),
+            EventKind::GroupTypeChanged { group, .. } => _ = self.groups.remove(group),
             EventKind::GroupJoined { group, member, leads: true, .. } => {
-                self.0.entry(*group).or_default().leaders.insert(*member);
+                self.groups.entry(*group).or_default().leaders.insert(*member);
             }
             EventKind::MemberAssigned { group, member, partitions, .. } => {
-                let known = self.0.entry(*group).or_default();
+                let known = self.groups.entry(*group).or_default();
                 known.owned.extend(partitions.iter().copied());
                 known.last_owner.extend(partitions.iter().map(|partition| (*partition, *member)));
             }
             EventKind::MemberLeft { group, member, reason, .. } if reason.as_str() == "replaced" => {
-                self.0.entry(*group).or_default().replaced.insert(*member, event.id);
+                self.groups.entry(*group).or_default().replaced.insert(*member, event.id);
             }
             _ => {}
         }
@@ -59,7 +69,7 @@ impl UnassignedPartitions {
     /// The proof that no member of `group` can read `partition`; `None` if one should. `created` is the event that
     /// recreated the partition, if any.
     pub fn prove_unassigned(&self, group: Name, partition: Partition, created: Option<EventId>) -> Option<String> {
-        let Generation { owned, begun, leaders, replaced, last_owner } = self.0.get(&group)?;
+        let Generation { owned, begun, leaders, replaced, last_owner } = self.groups.get(&group)?;
         if owned.contains(&partition) {
             return None;
         }
@@ -73,10 +83,20 @@ impl UnassignedPartitions {
             "its topic was created again, and the group's leader, a static member, was restarted before it noticed";
         missed.then(|| format!("{partition} has no owner in group {group}: {reason}"))
     }
+
+    /// Whether the partition was added during the run, and a restart of the group's static leader has hidden it.
+    pub fn is_missed_by_static_leader(&self, group: Name, partition: Partition) -> bool {
+        let Some((generation, added)) = self.groups.get(&group).zip(self.added.get(&partition)) else { return false };
+        let mut replacements = generation.leaders.iter().map(|leader| generation.replaced.get(leader));
+        let is_leader_unaware = !generation.leaders.is_empty() && replacements.clone().all(|event| event.is_some());
+        !generation.owned.contains(&partition) && (is_leader_unaware || replacements.any(|event| event > Some(added)))
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use trace::{EventKind, Partition, Phase};
+
     use crate::kafka::testing::TestRun;
 
     /// Static member `a-1` must revoke `email/0` for `b`, so it is unassigned. A second record is waiting there.
@@ -122,6 +142,24 @@ mod tests {
         missed(true, false).assert_passes();
         missed(true, true).assert_violations(&["lag"]);
         missed(false, false).assert_violations(&["lag"]);
+    }
+
+    #[test]
+    fn added_partition_that_a_restarted_static_leader_misses_has_its_own_signature() {
+        let missed = |restarts: bool| {
+            let mut run = TestRun::with_group("liveness");
+            run.join_group("a-1", "i").generation(2, &[("a-1", &[])]).leader_join_response("a-1", 2);
+            run.emit_on_broker(1, EventKind::PhaseBegan { phase: Phase::Chaos });
+            let (partition, replicas) = (Partition::new("email", 0), trace::BrokerList::new([1, 2, 3]));
+            run.emit_on_broker(1, EventKind::PartitionCreated { partition, replicas }).commit(1);
+            if restarts {
+                run.leave_group("a-1", "replaced").join_group("a-2", "i").leader_join_response("a-2", 2);
+            }
+            run.settle().wait(31).verify();
+            run
+        };
+        missed(true).assert_violations(&["lag/static-leader-restarted"]);
+        missed(false).assert_violations(&["lag"]);
     }
 
     #[test]

@@ -391,6 +391,14 @@ impl TestRun {
         self.decide_as(1, 0, &[1, 2, 3], 0, 1).become_leader(1).become_follower(2).become_follower(3)
     }
 
+    /// The topic is deleted and recreated, and broker `id`, which is down, keeps its log.
+    pub fn recreate_without_deleting_on(&mut self, id: i32) -> &mut TestRun {
+        let others: Vec<i32> = (1..=3).filter(|other| *other != id).collect();
+        self.delete_topic().delete_replica(others[0]).delete_replica(others[1]).deletion_znode(ZnodeChange::Deleted);
+        self.emit_on_broker(1, EventKind::PartitionCreated { partition: email(), replicas: list(&[1, 2, 3]) });
+        self.decide_as(others[0], 0, &others, 0, 1).become_leader(others[0]).become_follower(others[1])
+    }
+
     /// The topic is recreated in KRaft mode, which does not wait for brokers. Only 2 and 3 know of it, and 2 leads the
     /// new topic.
     pub fn recreate_kraft(&mut self) -> &mut TestRun {

@@ -42,6 +42,18 @@ impl TestRun {
         self.store_transaction(TransactionState::Ongoing, partitions)
     }
 
+    /// Leaders must verify transactions.
+    pub fn require_verification(&mut self) -> &mut TestRun {
+        self.context.verifies_transactions = true;
+        self
+    }
+
+    /// Broker `id` has verified that `email/0` is in the transaction.
+    pub fn verify_transaction(&mut self, id: i32) -> &mut TestRun {
+        let partition = Partition::new("email", 0);
+        self.emit_on_broker(id, EventKind::TransactionVerified { partition, producer_id: PRODUCER_ID })
+    }
+
     /// The coordinator stores PrepareCommit or PrepareAbort.
     pub fn prepare_transaction(&mut self, committed: bool) -> &mut TestRun {
         self.prepare_transaction_in(0, committed)

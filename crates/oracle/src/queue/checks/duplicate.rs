@@ -27,10 +27,15 @@ impl QueueOracle for Duplicate {
             };
             findings.count_check();
             let (kind, why) = match copies.len() > life.attempts() {
-                _ if context.is_audited(life, producer_nodes) => (
-                    "not-suppressed",
-                    "the jms client sent it again, and the broker's producer audit did not recognise it",
-                ),
+                // The audit is kept with the stored messages, and a subscription that is not durable stores none.
+                _ if context.is_audited(life, producer_nodes)
+                    && !context.is_non_durable_subscription(account.queue) =>
+                {
+                    (
+                        "not-suppressed",
+                        "the jms client sent it again, and the broker's producer audit did not recognise it",
+                    )
+                }
                 true => {
                     ("not-resent", context.words("its publisher sent it less often", "its producer sent it less often"))
                 }

@@ -8,7 +8,7 @@ use trace::Name;
 use super::cluster::ServingBrokers;
 use super::connections::{Connection, Connections, Holder};
 use super::health::Health;
-use super::timeouts::RecoveryTimeouts;
+use super::timeouts::{COMMAND_TIMEOUT_MARGIN, METADATA_TIMEOUT, RecoveryTimeouts};
 use super::{Step, Wait};
 use crate::queue::context::service_of;
 use crate::queue::ledger::Ledger;
@@ -42,7 +42,9 @@ impl ClientCheck<'_> {
         for name in self.serving.leaders.keys() {
             let ids: Set<u64> = queues[name].copy().into_iter().flat_map(|it| it.unacked.values().copied()).collect();
             for (id, holder) in ids.iter().filter_map(|id| Some((*id, self.connections.holders.get(id)?))) {
-                let wait = |from| Wait::new(Step::Requeue(id), Some(*name), Some(holder.client), from, 0);
+                let wait = |from| {
+                    Wait::new(Step::Requeue(id), Some(*name), Some(holder.client), from, self.deletion_timeout(*name))
+                };
                 waits.extend(self.known_gone_by(holder).map(wait));
             }
         }
@@ -68,6 +70,19 @@ impl ClientCheck<'_> {
         if is_permanent && connection.used_queues.contains(&queue) { 0 } else { self.serving.disconnected_by }
     }
 
+    /// The time for which a queue that has ended with its consumer may stay in the metadata.
+    fn deletion_timeout(&self, queue: Name) -> u64 {
+        let context = &self.ledger.context;
+        let has_owner = context.queue(queue).is_some_and(|it| it.owner.is_some());
+        if has_owner && !context.is_activemq() { METADATA_TIMEOUT } else { 0 }
+    }
+
+    /// The time for which a channel's first command to a queue may wait for a deposed leader, which never responds.
+    fn command_timeout(&self, connection: &Connection, queue: Name) -> u64 {
+        let is_first = !connection.used_queues.contains(&queue) && !self.ledger.context.is_activemq();
+        if is_first { self.timeouts.net_tick + COMMAND_TIMEOUT_MARGIN } else { 0 }
+    }
+
     fn check_publisher(&self, client: Name, connection: &Connection, since: u64) -> Option<Wait> {
         let cluster = &self.ledger.state.queueing;
         let publisher = cluster.publishers.get(&client).filter(|it| it.blocked.pending() > 0)?;
@@ -76,12 +91,14 @@ impl ClientCheck<'_> {
         }
         // The alarm of a silent broker ends with the connection to it.
         let mut from = if publisher.is_blocked_by_alarm { since.max(self.serving.disconnected_by) } else { since };
+        let mut limit = 0;
         // One queue that does not respond stops the whole channel.
         for (name, _) in cluster.queues.iter().filter(|(_, queue)| queue.blocked.contains_key(&client)) {
             self.serving.leaders.get(name)?;
             from = from.max(self.reaches_leader_from(connection, *name));
+            limit = limit.max(self.deletion_timeout(*name)).max(self.command_timeout(connection, *name));
         }
-        Some(Wait::new(Step::Confirm, None, Some(client), from, 0))
+        Some(Wait::new(Step::Confirm, None, Some(client), from, limit))
     }
 
     fn check_consumer(
@@ -92,7 +109,8 @@ impl ClientCheck<'_> {
         (name, queue): (Name, &QueueState),
     ) -> Option<Wait> {
         let (context, last) = (&self.ledger.context, self.ledger.state.last);
-        let wait = |step, from: u64| Wait::new(step, Some(name), Some(client), since.max(from), 0);
+        let wait =
+            |step, from: u64| Wait::new(step, Some(name), Some(client), since.max(from), self.deletion_timeout(name));
         let is_served = self.serving.leaders.contains_key(&name);
         let subscription = self.ledger.subscription(name, client, trace::EventId(last.0 + 1));
         if subscription.is_none_or(|it| it.ended.is_some()) {

@@ -13,6 +13,10 @@ pub(super) const STORE_CONNECT: u64 = 16 * SECOND;
 pub(super) const NODE_CONNECT: u64 = 8 * SECOND;
 /// `quorum_tick_interval`, at which a follower restarts an election that a late message has cancelled.
 const RAFT_TICK: u64 = 5 * SECOND;
+/// `khepri_default_timeout`, for which a change waits if a deposed leader of the metadata store has taken it.
+pub(super) const METADATA_TIMEOUT: u64 = 30 * SECOND;
+/// The time beyond the net tick for which a synchronous command waits if a deposed leader of a quorum queue has taken it.
+pub(super) const COMMAND_TIMEOUT_MARGIN: u64 = 5 * SECOND;
 /// The longest sequence of election timeouts: the wait for the leader, a pre-vote of a member with a short log, and a lost request.
 const ELECTION_ROUNDS: u64 = 3;
 /// The slowest links and disks that count as healthy, by their 99th percentiles.

@@ -46,7 +46,8 @@ fn draw_segments(plan: &Plan, draw: &mut Draw<'_>) {
     // Brokers refuse a batch that is larger than a segment.
     let largest_batch = super::writers(plan).iter().map(|it| it.settings.config.integer("batch.size")).max();
     let values = plan.producers.iter().filter_map(|it| match it.payload {
-        crate::Payload::Bytes(size) => Some(size.0),
+        // A fetch ends at a segment's end, so a consumer catches up only if a segment holds a second of records or more.
+        crate::Payload::Bytes(size) => Some(size.0 * 1_000_000_000u64.div_ceil(it.rate.interval().nanos().max(1))),
         _ => None,
     });
     let min = values.chain(largest_batch.map(|bytes| bytes as u64)).max().unwrap_or(0).max(1_024) * 2;

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use trace::{EventId, Partition};
+use trace::{EventId, EventKind, Partition};
 use wire::kafka::messages::AddPartitionsToTxnRequest;
 use wire::kafka::messages::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 use wire::kafka::{Api, ErrorCode, ProducerId, Response, StrBytes, TransactionalId};
@@ -52,7 +52,8 @@ pub async fn verify(
             reply => break reply,
         }
     };
-    allowed.map_err(|error| {
+    let verified = EventKind::TransactionVerified { partition: replica.partition, producer_id: producer.0 };
+    allowed.map(|cause| coordinator.local.host.emit(cause, verified)).map_err(|error| {
         replica.verified.borrow_mut().remove(&producer.0);
         match error {
             ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch => ErrorCode::InvalidProducerEpoch,

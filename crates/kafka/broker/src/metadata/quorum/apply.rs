@@ -8,6 +8,7 @@ use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
 use super::clean_shutdown;
+use super::controller::events::emit_deleted_topic_id;
 use super::image::{Delta, MetadataImage};
 use super::kraft_broker::KRaftBroker;
 use super::publish::publish;
@@ -36,6 +37,7 @@ pub async fn run_applier(broker: Rc<KRaftBroker>) {
             let (records, end) = broker.metadata_log.read_committed(&image, applied);
             for (_, record) in records {
                 let delta = image.apply(&record);
+                emit_deleted_topic_id(&broker.local.host, &delta, cause);
                 publish(&image, &delta, Some(broker.local.id), &broker.view);
                 apply_change(&broker, &image, delta, &mut changed, cause);
             }

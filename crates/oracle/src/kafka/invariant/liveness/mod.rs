@@ -20,6 +20,7 @@
 //! - partitions of a topic that was deleted and not recreated, and records with sequence numbers for a deleted topic;
 //! - a broker that exits during a fault, on request, or because it cannot reach a controller to register with;
 //! - with a live core, partitions that provably cannot recover (see `exemption`);
+//! - with a live core, clients that get metadata from no broker of the core (see `stale_metadata`);
 //! - lag on a partition that provably has no owner (see `unassigned`).
 //!
 //! A partition that recovers and becomes unhealthy again is checked only when the clients stop.
@@ -27,12 +28,14 @@
 
 mod programs;
 mod shares;
+pub(super) mod stale_metadata;
 pub(crate) mod stuck;
 
 use scenario::{FaultType, OracleId};
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
+use self::stale_metadata::MetadataSources;
 use super::convergence::Convergence;
 use super::deadlines::Deadlines;
 use super::exemption::prove_unrecoverable;
@@ -40,6 +43,7 @@ use super::outage::Outages;
 use super::progress::Progress;
 use super::rebalance::Rebalances;
 use super::stale_sequence::is_blocked_by_stale_sequence;
+use super::stray_log::name_stray_log;
 use super::unassigned::UnassignedPartitions;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
@@ -53,6 +57,9 @@ const IN_PROGRESS_THRESHOLD: u64 = 1_000_000_000;
 /// A lagging reader that polled a new record this shortly before the end is slow rather than stuck, in nanoseconds.
 const STILL_READING_THRESHOLD: u64 = 2_000_000_000;
 
+/// The signature of lag on a partition that a restarted static leader never assigns.
+const MISSED_BY_STATIC_LEADER: &str = "lag/static-leader-restarted";
+
 #[derive(Default)]
 pub(crate) struct Liveness {
     /// Partitions that were healthy once since settle began.
@@ -60,8 +67,8 @@ pub(crate) struct Liveness {
     deadline_passed: bool,
     concluded: bool,
     controller: Option<Name>,
-    /// The last `FatalError` with its message.
-    fatal: Option<(EventId, Box<str>)>,
+    /// The last `FatalError` with its name and message.
+    fatal: Option<(EventId, Name, Box<str>)>,
     /// Partitions that provably cannot recover.
     excused: Set<Partition>,
     /// The events that requested a broker's shutdown, which may finish after healing.
@@ -74,6 +81,7 @@ pub(crate) struct Liveness {
     rebalances: Rebalances,
     convergence: Convergence,
     unassigned: UnassignedPartitions,
+    metadata_sources: MetadataSources,
 }
 
 impl Oracle for Liveness {
@@ -105,7 +113,8 @@ impl Oracle for Liveness {
                 && !self.try_excuse(ctx.world, ctx.context, read.partition, findings)
             {
                 let summary = format!("{} cannot be read to its end: {error}", read.partition);
-                findings.raise(ViolationDraft::at_end(ctx.end, Some(read.partition), "unreadable", summary));
+                let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), "unreadable", summary);
+                findings.raise(name_stray_log(ctx.world, draft));
             }
         }
     }
@@ -119,6 +128,7 @@ impl Liveness {
         self.rebalances.observe(event, ctx.context, findings);
         self.deadlines.observe(ctx);
         self.unassigned.observe(event);
+        self.metadata_sources.observe(ctx);
         self.convergence.observe(event);
         match event.kind {
             EventKind::ControllerElected { .. } => self.controller = Some(event.node),
@@ -138,7 +148,7 @@ impl Liveness {
             EventKind::FatalError { .. } if self.shutdown_requests.contains(&event.cause) => {
                 self.shutdown_requests.insert(event.id);
             }
-            EventKind::FatalError { ref message, .. } => self.fatal = Some((event.id, message.clone())),
+            EventKind::FatalError { error, ref message } => self.fatal = Some((event.id, error, message.clone())),
             EventKind::ControllerResigned { .. } if self.controller == Some(event.node) => self.controller = None,
             _ => {}
         }
@@ -154,10 +164,17 @@ impl Liveness {
             && !self.shutdown_requests.contains(&event.cause)
             && !self.cannot_reach_controller(ctx)
         {
-            let fatal = self.fatal.as_ref().filter(|(id, _)| *id == event.cause);
-            let reason = fatal.map_or(String::new(), |(_, message)| format!(": {message}"));
+            let fatal = self.fatal.as_ref().filter(|(id, ..)| *id == event.cause);
+            let reason = fatal.map_or(String::new(), |(.., message)| format!(": {message}"));
             let summary = format!("{} ended by itself, although everything is healed{reason}", event.node);
-            findings.raise(ViolationDraft::at(event, None, "halted", summary));
+            let has_stray_log = fatal.is_some_and(|(_, error, _)| error.as_str() == "duplicate-log-dirs")
+                && ctx.world.current().any(|(_, fold)| ctx.world.stray_log(fold.partition).is_some());
+            findings.raise(ViolationDraft::at(
+                event,
+                None,
+                if has_stray_log { "stray-log/halted" } else { "halted" },
+                summary,
+            ));
         }
         if !self.deadline_passed {
             // A state lasts until the event that changes it, so checking just before each change covers every state.
@@ -244,14 +261,15 @@ impl Liveness {
         true
     }
 
-    /// Whether the partition provably has no owner in the consumer's group, which exempts its lag. Always false if the
-    /// scenario names `liveness`.
+    /// Whether the partition provably has no owner in the consumer's group, or the consumer cannot learn its leader.
+    /// Always false if the scenario names `liveness`.
     fn try_excuse_lag(&self, context: &Context, consumer: Name, fold: &PartitionFold, findings: &mut Findings) -> bool {
         let partition = fold.partition;
         let group = context.clients.get(&consumer).and_then(|spec| spec.group);
-        let Some(group) = group.filter(|_| !context.is_requested(OracleId::Liveness.slug())) else { return false };
-        let Some(proof) = self.unassigned.prove_unassigned(group, partition, fold.recreated) else { return false };
-        findings.stats.exemptions.push(LivenessExemption { partition, group: Some(group), proof });
+        let proof = group.and_then(|group| self.unassigned.prove_unassigned(group, partition, fold.recreated));
+        let proof = proof.or_else(|| self.metadata_sources.prove_stale(context, consumer));
+        let Some(proof) = proof.filter(|_| !context.is_requested(OracleId::Liveness.slug())) else { return false };
+        findings.stats.exemptions.push(LivenessExemption { partition, group: Some(group.unwrap_or(consumer)), proof });
         true
     }
 
@@ -270,7 +288,7 @@ impl Liveness {
             if let Some((kind, detail)) = problem {
                 let seconds = context.bounds.liveness() / 1_000_000_000;
                 let summary = format!("{partition} {detail}, {seconds} s after everything was healed");
-                findings.raise(ViolationDraft::at(event, Some(partition), kind, summary));
+                findings.raise(name_stray_log(world, ViolationDraft::at(event, Some(partition), kind, summary)));
             } else {
                 self.recovered.insert(partition);
             }
@@ -299,7 +317,8 @@ impl Liveness {
                     && !self.try_excuse(world, context, partition, findings)
                 {
                     let summary = format!("{partition} recovered, but at the end it {detail}");
-                    findings.raise(ViolationDraft::at(event, Some(partition), format!("relapsed/{kind}"), summary));
+                    let draft = ViolationDraft::at(event, Some(partition), format!("relapsed/{kind}"), summary);
+                    findings.raise(name_stray_log(world, draft));
                 }
             }
         }
@@ -313,7 +332,7 @@ impl Liveness {
             })
         };
         if self.excused.is_empty() && !context.core.as_ref().is_some_and(cannot_write) {
-            self.progress.conclude(world, records, context, event, findings);
+            self.progress.conclude((world, records), context, event, &self.metadata_sources, findings);
         }
         let stuck = stuck::check(world, records, context, event, findings);
         // The record on which a reader is stuck explains its lag.
@@ -366,7 +385,9 @@ impl Liveness {
                 let is_recent = event.at.saturating_sub(record.sent_at) < IN_PROGRESS_THRESHOLD;
                 let kind = if is_recent { "unresolved-sends/still-sending" } else { "unresolved-sends" };
                 let draft = ViolationDraft::at(event, Some(partition), kind, summary);
-                findings.raise(draft.with_evidence([record.sent]).with_count(unresolved.len() as u64));
+                findings.raise(
+                    name_stray_log(world, draft).with_evidence([record.sent]).with_count(unresolved.len() as u64),
+                );
             }
         }
     }
@@ -387,7 +408,12 @@ impl Liveness {
             findings.count_check();
             let index = records.partitions.get_index_of(&fold.partition).map(|index| index as u32);
             let positions = members.iter().filter_map(|name| records.positions.get(&(*name, index?)));
-            // A position in a deleted topic does not apply to the recreated one.
+            // A reader that keeps its position in a deleted topic has nothing to fetch at the end of the new log. `unseen`
+            // reports the records that it passes over.
+            if fold.recreated.is_some() && positions.clone().any(|position| position.next == leader.hw) {
+                continue;
+            }
+            // Any other position in a deleted topic does not apply to the recreated one.
             let positions = positions.filter(|position| fold.recreated < Some(position.event));
             let advanced_at = positions.clone().filter_map(|position| position.advanced_at).max();
             let is_reading = advanced_at.is_some_and(|at| event.at.saturating_sub(at) < STILL_READING_THRESHOLD);
@@ -405,11 +431,23 @@ impl Liveness {
                     "{}: {live_member} stands at offset {position}, and the high watermark is {}",
                     fold.partition, leader.hw
                 );
+                let group = reader.and_then(|spec| spec.group);
+                let is_missed = group.is_some_and(|it| self.unassigned.is_missed_by_static_leader(it, fold.partition));
                 let (kind, summary) = match is_reading {
+                    _ if is_missed => (
+                        MISSED_BY_STATIC_LEADER,
+                        summary
+                            + "; the group's leader, a static member, was restarted and never noticed this new partition",
+                    ),
                     true => ("lag/still-reading", summary + ": it is still reading, and needs a longer `settle`"),
                     false => ("lag", summary),
                 };
-                findings.raise(ViolationDraft::at(event, Some(fold.partition), kind, summary));
+                if is_missed && findings.allows(kind) {
+                    // `unseen` would report the same records.
+                    let (partition, proof) = (fold.partition, summary.clone());
+                    findings.stats.exemptions.push(LivenessExemption { partition, group, proof });
+                }
+                findings.raise(name_stray_log(world, ViolationDraft::at(event, Some(fold.partition), kind, summary)));
             }
         }
     }

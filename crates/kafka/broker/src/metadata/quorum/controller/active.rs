@@ -11,7 +11,7 @@ use trace::{EventId, EventKind};
 use wire::kafka::ErrorCode;
 use wire::metadata::MetadataRecord;
 
-use super::events::emit_events;
+use super::events::{emit_deleted_topic_id, emit_events};
 use super::state::ControllerState;
 use crate::Flaws;
 use crate::config::{Settings, milliseconds};
@@ -186,6 +186,7 @@ pub async fn run_controller(controller: Rc<QuorumController>) {
             for (offset, record) in &records {
                 let before = image.changed_partition(record).cloned();
                 let delta = image.apply(record);
+                emit_deleted_topic_id(&metadata_log.host, &delta, metadata_log.cause());
                 if let Some((cause, epoch)) = controller.cause_of(*offset) {
                     emit_events(&metadata_log.host, &image, (record, &delta), before.as_ref(), epoch, cause);
                 }

@@ -7,6 +7,16 @@ use wire::metadata::{MetadataRecord, PartitionChange};
 use crate::metadata::quorum::image::{Delta, MetadataImage, PartitionRegistration};
 use crate::util::broker_list;
 
+/// Emits `TopicIdDeleted` for a deletion. Every node does so, because the active controller may die before it applies
+/// the record, or apply it after a broker.
+pub(in crate::metadata::quorum) fn emit_deleted_topic_id(host: &Host, delta: &Delta, cause: EventId) {
+    if let Delta::TopicRemoved(id, partitions) = delta
+        && let Some(partition) = partitions.first()
+    {
+        host.emit(cause, EventKind::TopicIdDeleted { topic: partition.topic, topic_id: id.as_u64_pair().1 });
+    }
+}
+
 /// Emits the events for a committed record. `image` already includes it; `before` is the changed partition's previous
 /// state.
 pub(super) fn emit_events(
@@ -17,10 +27,9 @@ pub(super) fn emit_events(
     controller_epoch: i32,
     cause: EventId,
 ) {
-    if let Delta::TopicRemoved(id, partitions) = delta
+    if let Delta::TopicRemoved(_, partitions) = delta
         && let Some(partition) = partitions.first()
     {
-        host.emit(cause, EventKind::TopicIdDeleted { topic: partition.topic, topic_id: id.as_u64_pair().1 });
         host.emit(cause, EventKind::TopicDeleted { topic: partition.topic });
     }
     match record {
