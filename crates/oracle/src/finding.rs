@@ -1,5 +1,6 @@
 //! The judge's results (violations, reports and exemptions), and its input at the end of a run.
 
+use crate::kafka::fold::World;
 use indexmap::IndexMap;
 use serde::Serialize;
 use sorted::Set;
@@ -111,6 +112,10 @@ pub struct FreshRead {
     pub error: Option<String>,
 }
 
+/// The end of every signature on a partition that is assigned to a broker with the log of a deleted topic of the same
+/// name. With ZooKeeper only an operator removes such a log, and until then the broker rejects the new replica.
+const STRAY_LOG: &str = "stray-log";
+
 /// The maximum number of findings reported per signature and partition. Further ones are only counted.
 const MAX_REPORTS_PER_SIGNATURE: u64 = 3;
 
@@ -141,6 +146,8 @@ pub(crate) struct Findings<'a> {
     pub stats: &'a mut OracleStats,
     pub allow: &'a Set<String>,
     pub out: &'a mut Vec<Finding>,
+    /// `None` on a queue broker.
+    pub world: Option<&'a World>,
 }
 
 /// A violation under construction. [`Findings::raise`] adds the oracle's slug.
@@ -226,10 +233,15 @@ impl Findings<'_> {
     }
 
     /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
-    pub fn raise(&mut self, draft: ViolationDraft) {
+    pub fn raise(&mut self, mut draft: ViolationDraft) {
+        let stray_log = self.world.zip(draft.partition).and_then(|(world, partition)| world.stray_log(partition));
+        if let Some(broker) = stray_log {
+            draft.kind = format!("{}/{STRAY_LOG}", draft.kind);
+            draft.summary += &format!("; broker {broker} still has the log of a deleted topic of this name");
+        }
         let slug = self.stats.slug;
         let signature = format!("{slug}/{}", draft.kind);
-        if self.allows(&draft.kind) {
+        if self.allows(&draft.kind) || (stray_log.is_some() && self.allow.contains(STRAY_LOG)) {
             self.stats.allowed += draft.count;
             return;
         }

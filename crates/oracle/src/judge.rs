@@ -156,7 +156,7 @@ impl Judge {
         let ctx = EventContext { event, range, world, records, context, partition_index, position };
         let mut observe = |slot: &mut OracleSlot| {
             let OracleSlot { oracle, stats, .. } = slot;
-            oracle.observe(&ctx, &mut Findings { stats, allow: &context.allow, out: findings });
+            oracle.observe(&ctx, &mut Findings { stats, allow: &context.allow, out: findings, world: Some(ctx.world) });
         };
         match traffic {
             Some(traffic) => subscribers[traffic as usize].iter().for_each(|index| observe(&mut slots[*index])),
@@ -165,7 +165,12 @@ impl Judge {
                 if let Some(event) = &share::as_consumer_event(event) {
                     let ctx = EventContext { event, range: EventRange::of(event), ..ctx };
                     for slot in slots.iter_mut().filter(|slot| share::CONSUMER_ORACLES.contains(&slot.id)) {
-                        let mut findings = Findings { stats: &mut slot.stats, allow: &context.allow, out: findings };
+                        let mut findings = Findings {
+                            stats: &mut slot.stats,
+                            allow: &context.allow,
+                            out: findings,
+                            world: Some(ctx.world),
+                        };
                         slot.oracle.observe(&ctx, &mut findings);
                     }
                 }
@@ -214,7 +219,7 @@ impl Judge {
         let fates = fates::compute(&ctx);
         let mut ctx = FinalContext { fates: &fates, ..ctx };
         for OracleSlot { id, oracle, stats } in slots {
-            oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out: findings });
+            oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out: findings, world: Some(ctx.world) });
             if stats.violations + stats.allowed > 0 {
                 ctx.reported.push(*id);
             }

@@ -4,10 +4,12 @@ use oracle::{Context, Tally};
 use sorted::Map;
 use trace::{Event, EventKind, Name};
 
-/// The number of generations of each group, as the verdict counts them. Only `GroupStateChanged` events are needed.
+/// The number of generations of each group, as the verdict counts them. Only the events of a group's state and type are needed.
 pub fn count_generations<'a>(events: impl IntoIterator<Item = &'a Event>) -> Map<Name, u64> {
     let mut tally = Tally::new(&Context::default());
-    let changes = events.into_iter().filter(|event| matches!(event.kind, EventKind::GroupStateChanged { .. }));
+    let changes = events
+        .into_iter()
+        .filter(|event| matches!(event.kind, EventKind::GroupStateChanged { .. } | EventKind::GroupTypeChanged { .. }));
     changes.for_each(|event| tally.observe(event));
     tally.summary().groups.iter().map(|row| (row.group, row.generations)).collect()
 }

@@ -272,8 +272,11 @@ impl World {
             || !self.deletions.is_in_progress(topic) && self.deletions.completed(topic) > fold.recreated;
         match &event.kind {
             // A decision stored before the deletion concerns the deleted topic, however late the controller reports it.
-            EventKind::LeadershipDecided { .. } => {
-                is_deletion_complete() && self.deletions.completed(topic) < Some(event.cause)
+            EventKind::LeadershipDecided { partition_epoch, .. } => {
+                // With KRaft, another node may apply the deletion before the controller reports an earlier decision.
+                let continues = self.deletions.is_immediate(topic)
+                    && fold.decided.is_some_and(|decided| *partition_epoch > decided.partition_epoch);
+                is_deletion_complete() && self.deletions.completed(topic) < Some(event.cause) && !continues
             }
             EventKind::PartitionCreated { .. } => {
                 is_deletion_complete() || fold.replicas.iter().any(|replica| replica.deleted)

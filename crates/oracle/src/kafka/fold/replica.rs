@@ -195,7 +195,9 @@ impl PartitionFold {
 
     /// The brokers that still have a log of this partition, or of an earlier one of the same name.
     pub(super) fn undeleted_logs(&self) -> Vec<i32> {
-        let own = self.replicas.iter().filter(|replica| !replica.deleted).map(|replica| replica.broker);
+        let was_missed = |replica: &&Replica| !self.assigned.contains(replica.broker) || replica.role == Role::None;
+        let own =
+            self.replicas.iter().filter(|replica| !replica.deleted).filter(was_missed).map(|replica| replica.broker);
         own.chain(self.stray_logs.iter().copied()).collect()
     }
 

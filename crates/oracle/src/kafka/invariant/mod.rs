@@ -29,7 +29,6 @@ pub(crate) mod recovery;
 mod recreated_topic;
 pub(crate) mod retention;
 mod stale_sequence;
-mod stray_log;
 pub(crate) mod transaction_atomicity;
 mod transaction_states;
 mod unassigned;

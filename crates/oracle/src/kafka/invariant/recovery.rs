@@ -11,7 +11,6 @@
 
 use trace::EventKind;
 
-use super::stray_log::name_stray_log;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::sparse::{Slots, Table};
@@ -76,7 +75,7 @@ impl Recovery {
         findings.count_check();
         let mut report = |kind: &str, problem: String| {
             let summary = format!("{partition}: {name} {problem}");
-            findings.raise(name_stray_log(ctx.world, ViolationDraft::at(ctx.event, Some(partition), kind, summary)));
+            findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary));
         };
         if clean && node.crashed_with_logs {
             report("recovery-skipped", "believed its shutdown clean after a crash and recovered nothing".to_owned());
@@ -129,7 +128,8 @@ mod tests {
     fn log_that_outlived_its_topic_is_named() {
         let mut run = new_run();
         run.commit(3).crash(2).recreate_without_deleting_on(2).restart(2, 0).become_follower(2).crash(2).restart(2, 3);
-        run.assert_violations(&["stray-log/invented/after-restart"]);
+        run.assert_violations(&["invented/after-restart/stray-log"]);
+        run.allow("stray-log").assert_passes();
     }
 
     #[test]

@@ -29,7 +29,6 @@ use self::metadata::Metadata;
 use self::reads::Reads;
 pub use self::spec::RecoverySpec;
 use self::transactions::Transactions;
-use super::stray_log::name_stray_log;
 use crate::Context;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
@@ -197,7 +196,7 @@ impl Deadlines {
             let mut timer = known.copied().unwrap_or(Timer { since: now, version, progress, is_reported: false });
             let deadline = timer.since.max(recovery.ready).saturating_add(recovery.takes + spec.margin_ns);
             if now >= deadline && !std::mem::replace(&mut timer.is_reported, true) {
-                findings.raise(name_stray_log(ctx.world, draft_violation(ctx, &recovery, timer.since, deadline)));
+                findings.raise(draft_violation(ctx, &recovery, timer.since, deadline));
             }
             timers.push((subject, timer));
         }

@@ -43,7 +43,6 @@ use super::outage::Outages;
 use super::progress::Progress;
 use super::rebalance::Rebalances;
 use super::stale_sequence::is_blocked_by_stale_sequence;
-use super::stray_log::name_stray_log;
 use super::unassigned::UnassignedPartitions;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
@@ -114,7 +113,7 @@ impl Oracle for Liveness {
             {
                 let summary = format!("{} cannot be read to its end: {error}", read.partition);
                 let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), "unreadable", summary);
-                findings.raise(name_stray_log(ctx.world, draft));
+                findings.raise(draft);
             }
         }
     }
@@ -167,14 +166,10 @@ impl Liveness {
             let fatal = self.fatal.as_ref().filter(|(id, ..)| *id == event.cause);
             let reason = fatal.map_or(String::new(), |(.., message)| format!(": {message}"));
             let summary = format!("{} ended by itself, although everything is healed{reason}", event.node);
-            let has_stray_log = fatal.is_some_and(|(_, error, _)| error.as_str() == "duplicate-log-dirs")
-                && ctx.world.current().any(|(_, fold)| ctx.world.stray_log(fold.partition).is_some());
-            findings.raise(ViolationDraft::at(
-                event,
-                None,
-                if has_stray_log { "stray-log/halted" } else { "halted" },
-                summary,
-            ));
+            let is_duplicate = fatal.is_some_and(|(_, error, _)| error.as_str() == "duplicate-log-dirs");
+            let mut partitions = ctx.world.current().map(|(_, fold)| fold.partition);
+            let stray = partitions.find(|partition| is_duplicate && ctx.world.stray_log(*partition).is_some());
+            findings.raise(ViolationDraft::at(event, stray, "halted", summary));
         }
         if !self.deadline_passed {
             // A state lasts until the event that changes it, so checking just before each change covers every state.
@@ -288,7 +283,7 @@ impl Liveness {
             if let Some((kind, detail)) = problem {
                 let seconds = context.bounds.liveness() / 1_000_000_000;
                 let summary = format!("{partition} {detail}, {seconds} s after everything was healed");
-                findings.raise(name_stray_log(world, ViolationDraft::at(event, Some(partition), kind, summary)));
+                findings.raise(ViolationDraft::at(event, Some(partition), kind, summary));
             } else {
                 self.recovered.insert(partition);
             }
@@ -318,7 +313,7 @@ impl Liveness {
                 {
                     let summary = format!("{partition} recovered, but at the end it {detail}");
                     let draft = ViolationDraft::at(event, Some(partition), format!("relapsed/{kind}"), summary);
-                    findings.raise(name_stray_log(world, draft));
+                    findings.raise(draft);
                 }
             }
         }
@@ -385,9 +380,7 @@ impl Liveness {
                 let is_recent = event.at.saturating_sub(record.sent_at) < IN_PROGRESS_THRESHOLD;
                 let kind = if is_recent { "unresolved-sends/still-sending" } else { "unresolved-sends" };
                 let draft = ViolationDraft::at(event, Some(partition), kind, summary);
-                findings.raise(
-                    name_stray_log(world, draft).with_evidence([record.sent]).with_count(unresolved.len() as u64),
-                );
+                findings.raise(draft.with_evidence([record.sent]).with_count(unresolved.len() as u64));
             }
         }
     }
@@ -447,7 +440,7 @@ impl Liveness {
                     let (partition, proof) = (fold.partition, summary.clone());
                     findings.stats.exemptions.push(LivenessExemption { partition, group, proof });
                 }
-                findings.raise(name_stray_log(world, ViolationDraft::at(event, Some(fold.partition), kind, summary)));
+                findings.raise(ViolationDraft::at(event, Some(fold.partition), kind, summary));
             }
         }
     }
