@@ -134,6 +134,7 @@ pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "last-stable-offset/unmarked/forgotten", meaning: "A new transaction coordinator responds based on its whole log, including a tail that other replicas may lack. If that tail is lost, a partition has no marker until the producer's next transaction." },
     Allowance { slug: "transaction-atomicity/torn/late-end-txn", meaning: "With transactions version 1, an EndTxn request that arrives after its retry ends the producer's next transaction (KAFKA-17754)." },
     Allowance { slug: "exactly-once/late-end-txn", meaning: "Such a request separates a processor's output from its offsets, so an input record has two outputs or none." },
+    Allowance { slug: "transaction-atomicity/marker/undecided/repeated", meaning: "Up to Kafka 4.1, a marker that arrives after its retry ends the producer's next transaction in that partition (KAFKA-19446)." },
     Allowance { slug: "out-of-order", meaning: "Without idempotence, retries with several requests in flight may change the order." },
     Allowance { slug: "lost-write", meaning: "With acks=1 or 0, or unclean election, an acked record may be lost." },
     Allowance { slug: "unseen", meaning: "An acked record may stay unread." },

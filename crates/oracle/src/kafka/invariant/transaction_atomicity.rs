@@ -6,7 +6,8 @@
 //!
 //! Sources: KIP-98, KIP-890; KAFKA-17754 (a delayed EndTxn decides the next transaction), KAFKA-10080 (a completion
 //! written twice).
-//! Kafka still has `torn/late-end-txn` with transactions version 1.
+//! Kafka still has `torn/late-end-txn` with transactions version 1, and up to 4.1 `marker/undecided/repeated`: a marker
+//! that arrives after its retry ends the producer's next transaction (KAFKA-19446).
 //! Legal: a repeated marker that ends nothing; appends by a deposed leader; records that are no longer in the log; a
 //! marker that is still on its way when the run ends, since EndTxn is answered before the markers are written.
 //! Not checked: the records of a program that has several transactions open at once, or that got no result.
@@ -45,6 +46,8 @@ pub(crate) struct TransactionAtomicity {
     last_ids: Table<Name, Name>,
     /// The programs that had two transactions open. Events do not say to which of them a record belongs.
     interleaving: Set<Name>,
+    /// The producer epoch and the outcome of the last marker, by partition and producer id.
+    last_markers: Table<(Partition, i64), (i16, bool)>,
 }
 
 impl Oracle for TransactionAtomicity {
@@ -73,10 +76,12 @@ impl Oracle for TransactionAtomicity {
             }
             EventKind::TransactionEnded { committed, .. } => self.end(ctx, Some(*committed)),
             EventKind::NodeStopped { .. } => self.end(ctx, None),
-            EventKind::TransactionMarked { .. }
+            &EventKind::TransactionMarked { partition, producer_id, producer_epoch, committed, .. }
                 if ctx.partition_index.is_some_and(|index| !ctx.world.is_deposed(index, event)) =>
             {
-                check_marker(ctx, findings);
+                let marker = (producer_epoch, committed);
+                let is_repeated = self.last_markers.insert((partition, producer_id), marker) == Some(marker);
+                check_marker(ctx, is_repeated, findings);
             }
             _ => {}
         }
@@ -197,7 +202,7 @@ fn locate_records(ctx: &FinalContext) -> RecordLocations {
 }
 
 /// Checks that a marker that ends records matches the coordinator's decision.
-fn check_marker(ctx: &EventContext, findings: &mut Findings) {
+fn check_marker(ctx: &EventContext, is_repeated: bool, findings: &mut Findings) {
     let EventKind::TransactionMarked { partition, offset, producer_id, committed, .. } = &ctx.event.kind else {
         return;
     };
@@ -216,10 +221,14 @@ fn check_marker(ctx: &EventContext, findings: &mut Findings) {
     };
     if ends_records && decided != Some(*committed) {
         let outcome_text = if *committed { "committed" } else { "aborted" };
-        let kind = if decided.is_none() { "marker/undecided" } else { "marker/otherwise" };
+        let (kind, suffix) = match decided {
+            None if is_repeated => ("marker/undecided/repeated", "; it repeats the marker of the transaction before"),
+            None => ("marker/undecided", ""),
+            Some(_) => ("marker/otherwise", ""),
+        };
         let summary = format!(
             "{partition}: the marker at offset {offset} says that the transaction of producer id {producer_id} is {outcome_text}, and its \
-             coordinator has not decided so"
+             coordinator has not decided so{suffix}"
         );
         findings.raise(ViolationDraft::at(ctx.event, Some(*partition), kind, summary).with_evidence([stored.event]));
     }
@@ -251,6 +260,13 @@ mod tests {
         new_run().write_marker(true).assert_violations(&["marker/undecided"]);
         new_run().prepare_transaction(false).write_marker(true).assert_violations(&["marker/otherwise"]);
         new_run().prepare_transaction(true).write_marker(true).write_marker(false).assert_passes();
+    }
+
+    #[test]
+    fn repeated_marker_that_ends_the_next_transaction_has_its_own_signature() {
+        let mut run = new_run();
+        run.prepare_transaction(true).write_marker(true).complete_transaction(true).add_to_transaction(&[0]);
+        run.produce_in_transaction(1, 1).write_marker(true).assert_violations(&["marker/undecided/repeated"]);
     }
 
     #[test]

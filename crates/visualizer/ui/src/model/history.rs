@@ -50,7 +50,7 @@ pub struct History {
     pub(crate) captioned: Vec<(u32, CaptionKind)>,
     /// The events of sends that were acknowledged, failed and ended with an unknown outcome, each in order.
     pub(crate) operations: [Vec<u32>; 3],
-    /// The events at which a consumer group changed its state, in order.
+    /// The events at which a consumer group changed its state or its type, in order.
     pub(super) group_changes: Vec<u32>,
     leader_tracker: LeaderTracker,
 }

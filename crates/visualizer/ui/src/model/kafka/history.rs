@@ -85,7 +85,9 @@ impl History {
                     BatchState { base_offset: *base_offset, records: *records, leader_epoch: *leader_epoch, crc: *crc };
                 self.check_agreement(event.node, *partition, &batch, before);
             }
-            EventKind::GroupStateChanged { .. } => self.group_changes.push(index as u32),
+            EventKind::GroupStateChanged { .. } | EventKind::GroupTypeChanged { .. } => {
+                self.group_changes.push(index as u32);
+            }
             EventKind::Truncated { partition, to, .. } => self.push_removal(index, event.node, *partition, *to, before),
             EventKind::LogLoaded { partition, log_end, .. } => {
                 self.push_removal(index, event.node, *partition, *log_end, before);
