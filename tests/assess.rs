@@ -220,3 +220,13 @@ fn every_sample_is_understood_alike_in_other_encodings_and_line_endings() {
         other.iter().zip(&outputs[0]).for_each(|(other, utf_8)| assert_eq!(other, utf_8, "encoding {index}"));
     }
 }
+
+#[test]
+fn a_well_configured_compose_file_has_no_finding() {
+    let (folder, compose) =
+        (Folder::new("assess-well-configured"), file("tests/cases/assess/compose-well-configured.yml"));
+    let output = odradek(&folder.0, &["assess", compose.to_str().unwrap(), "--json"]);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!((items(&report["findings"]), output.status.code()), (&[][..], Some(0)));
+    assert_eq!(report["cluster"]["brokers"], 3);
+}

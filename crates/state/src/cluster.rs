@@ -83,6 +83,8 @@ pub struct ClusterState {
     /// The event and oracle name of each violation.
     pub violations: Vec<(EventId, Name)>,
     pub(crate) zxid_filter: ZxidFilter,
+    /// The newest coordinator of each partition of `__consumer_offsets`.
+    pub(crate) coordinators: Map<Partition, crate::kafka::CoordinatorLoad>,
 }
 
 impl ClusterState {

@@ -4,7 +4,7 @@ use trace::{Event, EventKind, EventRange, broker_id};
 
 use super::metadata::zxid_of;
 use super::partition::is_running;
-use super::{Membership, ReplicaRole, groups, transactions};
+use super::{Membership, ReplicaRole, transactions};
 use crate::ClusterState;
 
 impl ClusterState {
@@ -14,9 +14,13 @@ impl ClusterState {
             return;
         }
         self.apply_share(event);
+        // The leader epochs of a new partition start at 0 again.
+        if let EventKind::PartitionCreated { partition, .. } = &event.kind {
+            self.coordinators.remove(partition);
+        }
         match &event.kind {
             EventKind::TransactionStored { .. } => transactions::apply(&mut self.transactions, event),
-            kind if kind.is_coordinator_event() => groups::apply(&mut self.groups, event),
+            kind if kind.is_coordinator_event() => self.apply_coordinator(event),
             EventKind::GroupJoined { .. }
             | EventKind::PartitionsAssigned { .. }
             | EventKind::PartitionsRevoked { .. } => {

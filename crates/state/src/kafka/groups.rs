@@ -3,6 +3,11 @@
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, GroupState, GroupType, Name, Partition};
 
+use super::partition_for;
+use crate::ClusterState;
+
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
+
 /// A consumer group, as reported by its coordinator.
 #[derive(Clone, Debug)]
 pub struct ConsumerGroup {
@@ -200,8 +205,49 @@ pub(crate) fn group_of(kind: &EventKind) -> Option<Name> {
     }
 }
 
+/// The latest load of a partition of `__consumer_offsets`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CoordinatorLoad {
+    broker: Name,
+    leader_epoch: i32,
+    event: EventId,
+}
+
+impl ClusterState {
+    /// Applies a group coordinator's event, unless a successor has loaded the group. A paused or isolated coordinator
+    /// still expires members and completes old commits.
+    pub(super) fn apply_coordinator(&mut self, event: &Event) {
+        if let EventKind::CoordinatorLoaded { partition, leader_epoch, .. } = event.kind
+            && self.coordinators.get(&partition).is_none_or(|known| known.leader_epoch <= leader_epoch)
+        {
+            self.coordinators.insert(partition, CoordinatorLoad { broker: event.node, leader_epoch, event: event.id });
+        }
+        let Some(group) = group_of(&event.kind) else { return };
+        let load = self.offsets_partition(group).and_then(|partition| self.coordinators.get(&partition));
+        match (load.filter(|load| load.broker != event.node), &event.kind) {
+            (None, _) => apply(&mut self.groups, event),
+            // A completed commit is replicated, so the successor has loaded it. It holds until the successor's first.
+            (Some(successor), EventKind::OffsetCommitted { partition, .. }) => {
+                if let Some(group) = self.groups.get_mut(&group)
+                    && group.committed.get(partition).is_none_or(|known| known.event < successor.event)
+                {
+                    group.apply(event);
+                }
+            }
+            (Some(_), _) => {}
+        }
+    }
+
+    /// The partition of `__consumer_offsets` that stores a group.
+    pub(super) fn offsets_partition(&self, group: Name) -> Option<Partition> {
+        let all = Partition::new(OFFSETS_TOPIC, 0)..=Partition::new(OFFSETS_TOPIC, i32::MAX);
+        let (last, _) = self.partitions.range(all).next_back()?;
+        Some(Partition { topic: last.topic, index: partition_for(group.as_str(), last.index + 1)? })
+    }
+}
+
 /// Applies a group coordinator's event.
-pub(crate) fn apply(groups: &mut Map<Name, ConsumerGroup>, event: &Event) {
+fn apply(groups: &mut Map<Name, ConsumerGroup>, event: &Event) {
     if let Some(name) = group_of(&event.kind) {
         let group = groups.entry(name).or_insert_with(|| ConsumerGroup::new(event.node));
         group.coordinator = event.node;
@@ -325,6 +371,39 @@ mod tests {
         let mail = fold_group(&[joined("broker-1"), loaded.clone(), listed, stable.clone()]);
         assert_eq!(mail.members[&member].describe_assignment(), "orders/0, orders/1");
         assert!(fold_group(&[joined("broker-1"), loaded, stable]).members.is_empty());
+    }
+
+    #[test]
+    fn events_of_a_deposed_coordinator_do_not_change_the_group() {
+        let (group, member, _) = names();
+        let (offsets, partition) = (Partition::new(OFFSETS_TOPIC, 0), Partition::new("orders", 0));
+        let loaded = |node, leader_epoch| {
+            event(node, EventKind::CoordinatorLoaded { partition: offsets, leader_epoch, groups: 1, offsets: 0 })
+        };
+        let commit = |node, offset| {
+            event(node, EventKind::OffsetCommitted { group, partition, offset, member, generation: 1, at: 0 })
+        };
+        let replicas = trace::BrokerList::new([1, 2]);
+        let events = [
+            event("broker-1", EventKind::PartitionCreated { partition: offsets, replicas }),
+            loaded("broker-2", 1),
+            state("broker-2", GroupState::Stable, 2),
+            commit("broker-2", 90),
+            loaded("broker-1", 0),
+            state("broker-1", GroupState::Empty, 2),
+            commit("broker-1", 11),
+        ];
+        let fold = |skipped: u64| {
+            let mut cluster = ClusterState::default();
+            for (id, event) in (1..).zip(&events).filter(|(id, _)| *id != skipped) {
+                cluster.apply(&Event { id: EventId(id), ..event.clone() });
+            }
+            cluster.groups[&group].clone()
+        };
+        assert_eq!(fold(4).committed[&partition].offset, 11, "the successor has no commit of its own");
+        let mail = fold(0);
+        assert_eq!((mail.coordinator.as_str(), mail.state), ("broker-2", GroupState::Stable));
+        assert_eq!(mail.committed[&partition].offset, 90);
     }
 
     #[test]

@@ -37,4 +37,5 @@ pub(crate) use describe::describe;
 pub(crate) use difference::{compare_controller, compare_state};
 pub(crate) use digest::KafkaChanges;
 pub(crate) use divergence::story_entry;
+pub(crate) use groups::CoordinatorLoad;
 pub(crate) use metadata::ZxidFilter;

@@ -88,15 +88,6 @@ impl ClusterState {
         let event = self.clients.get(&owner.client).map_or(state.event, |client| client.event);
         Some(Obstacle::new(event, format!("{}, which owns {partition}, does not get on", owner.client)))
     }
-
-    /// The partition of `__consumer_offsets` that stores a group: Java's `abs(group.hashCode()) % partitions`.
-    fn offsets_partition(&self, group: Name) -> Option<Partition> {
-        let topic = Name::new("__consumer_offsets");
-        let count = self.partitions.keys().filter(|partition| partition.topic == topic).count() as i32;
-        let step = |hash: i32, unit: u16| hash.wrapping_mul(31).wrapping_add(i32::from(unit));
-        let hash = group.as_str().encode_utf16().fold(0, step).checked_abs().unwrap_or(0);
-        Some(Partition { topic, index: hash.checked_rem(count)? })
-    }
 }
 
 #[cfg(test)]
