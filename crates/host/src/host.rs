@@ -188,6 +188,15 @@ impl Host {
         }
     }
 
+    /// Returns whether no node of the run has passed `key` before, so that replicas can trace a shared fact once. `None`
+    /// on the real host, whose nodes share no memory. The result must decide nothing but events.
+    pub fn is_first_to_trace(&self, key: String) -> Option<bool> {
+        match &self.0 {
+            Kind::Simulated(host) => Some(host.is_first_to_trace(key)),
+            Kind::Real(_) => None,
+        }
+    }
+
     /// Returns whether the trace keeps the texts of records.
     #[inline]
     pub fn wants_text(&self) -> bool {

@@ -1865,7 +1865,7 @@ pub enum EventKind {
         /// The lower half of the topic's id (KIP-516).
         topic_id: u64,
     },
-    /// A KRaft node applies the deletion of the topic with this id. Each node does so, and again when it replays the log.
+    /// The deletion of the topic with this id is committed in KRaft. A trace may report it more than once.
     TopicIdDeleted {
         /// The topic's name.
         topic: Name,

@@ -155,6 +155,10 @@ impl SimHost {
         if self.0.is_dead() { cause } else { self.0.world.record_with(self.0.node.name, cause, kind) }
     }
 
+    pub fn is_first_to_trace(&self, key: String) -> bool {
+        !self.0.is_dead() && self.0.world.traced_keys.borrow_mut().insert(key)
+    }
+
     #[inline]
     pub fn wants_text(&self) -> bool {
         self.0.world.options.trace == trace::Mode::Full

@@ -6,7 +6,7 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
-use sorted::Map;
+use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, EventRanges, Name, Recorder, StopReason};
 
 use super::clock::NodeClock;
@@ -69,6 +69,8 @@ pub(super) struct Inner {
     pub executor: Executor,
     pub heap: TimerHeap,
     pub recorder: RefCell<Recorder>,
+    /// See [`crate::Host::is_first_to_trace`].
+    pub traced_keys: RefCell<Set<String>>,
     pub net: net::Net,
     pub shared_buffers: disk::SharedBuffers,
     pub failure: Failure,
@@ -96,6 +98,7 @@ impl Inner {
             heap: TimerHeap::new(&executor),
             executor,
             recorder: RefCell::new(Recorder::new(options.trace)),
+            traced_keys: RefCell::default(),
             net: net::Net::new(&options),
             shared_buffers: disk::SharedBuffers::default(),
             failure: Failure::default(),

@@ -13,6 +13,7 @@ use crate::fatal::FatalError;
 use crate::framing::kafka_framing;
 use crate::local::LocalNode;
 use crate::metadata::quorum::controller::active::{QuorumController, run_controller, run_writer};
+use crate::metadata::quorum::controller::events::trace_commits;
 use crate::metadata::quorum::controller::requests;
 use crate::metadata::quorum::controller::store::QuorumStore;
 use crate::metadata::quorum::elections::run_elections;
@@ -55,6 +56,7 @@ pub fn run_controller_node(host: Host, config: BrokerConfig) -> LocalBoxFuture<(
 pub(crate) async fn start_controller(local: Rc<LocalNode>, metadata_log: Rc<MetadataLog>, port: u16) -> io::Result<()> {
     let (host, view) = (local.host.clone(), Rc::new(MetadataView::new(local.settings.clone())));
     let controller = Rc::new(QuorumController::new(metadata_log.clone(), view.clone(), local.flaws));
+    trace_commits(&controller);
     let listener = host.listen(port, kafka_framing()).await?;
     let topics = Topics { local, view, store: Rc::new(QuorumStore(controller.clone())) };
     let service = ControllerService { voter: Voter::new(metadata_log.clone()), controller: controller.clone(), topics };

@@ -130,7 +130,7 @@ declare_faults! {
             node: Selector => "node", Selector, "The nodes whose disk is affected.";
             lasts: Option<Duration> => "for", Duration, "How long the fault lasts; default: until settle.";
         }
-        DiskError("disk-error", "rust", "Reads, writes and syncs fail. Heals after `for`; a process that exited starts again then.", lasts) {
+        DiskError("disk-error", "rust", "Reads, writes and syncs fail. Heals after `for`; a process that exited starts again then. A broker with several `log.dirs` is restarted if a replica is out of sync.", lasts) {
             node: Selector => "node", Selector, "The nodes whose disk is affected.";
             lasts: Option<Duration> => "for", Duration, "How long the fault lasts; default: until settle.";
         }

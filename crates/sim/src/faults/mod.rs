@@ -259,7 +259,7 @@ impl Injector {
             HealAction::Links(_) => world.heal(active.begun),
             HealAction::Disks(nodes) => {
                 world.heal(active.begun);
-                nodes.into_iter().for_each(|node| self.start_node(node, ended));
+                nodes.into_iter().for_each(|node| self.resume_after_disk_fault(&fault.kind, node, ended));
             }
             HealAction::Directories(nodes) => {
                 world.heal(active.begun);
@@ -321,6 +321,22 @@ impl Injector {
             HealAction::Release if !world.hold_hit(active.begun) => Effect::Nothing("no such frame was sent".into()),
             HealAction::Release => Effect::Hit,
         }
+    }
+
+    /// Starts a node that has exited. Restarts a broker that may have taken one of several log directories offline, since
+    /// only a restart brings that directory back.
+    fn resume_after_disk_fault(&self, kind: &FaultKind, node: Name, cause: EventId) {
+        let (run, system) = (&self.0.run, &self.0.system);
+        let may_lack_directory = matches!(kind, FaultKind::DiskError { .. } | FaultKind::FullDisk { .. })
+            && run.plan.cluster.log_dirs() > 1
+            && trace::broker_id(node).is_some()
+            && run.world.is_up(node)
+            && self.0.judge.view(|view| system.is_recovering(view.state, node));
+        if !may_lack_directory {
+            return self.start_node(node, cause);
+        }
+        let injector = self.clone();
+        run.world.spawn(async move { injector.restart(node, cause).await });
     }
 
     /// Requests a node's shutdown as an operator would, kills it after a timeout, and starts it again.

@@ -288,6 +288,8 @@ impl FetchLoop {
             return;
         }
         if self.partitions.truncate(&target.0, to, cause).await.is_err() {
+            // Another task stops the replicas of a failed directory, and runs only if this loop waits.
+            self.delay(target);
             return self.partitions.disk_failed(&target.0, cause);
         }
         let can_fetch = complete || self.truncates_on_fetch;

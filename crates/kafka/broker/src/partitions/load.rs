@@ -116,7 +116,9 @@ impl Partitions {
             let epochs = log.epochs().entries().iter().map(|entry| (entry.epoch, entry.start_offset)).collect();
             self.local.host.emit(loaded, EventKind::EpochsLoaded { partition, epochs });
             let replica = self.insert(self.replica((partition, directory_index), topic_id, settings, log));
-            let _ = replica.topic_id_written.set(());
+            if !topic_id.is_nil() {
+                let _ = replica.topic_id_written.set(());
+            }
         }
         checkpoints.log_start_offsets.extend(log_start_offsets);
         checkpoints.cleaned.extend(cleaned);
@@ -136,6 +138,10 @@ impl Partitions {
         settings: Rc<TopicSettings>,
     ) -> io::Result<Rc<Replica>> {
         if let Some(replica) = self.get(partition) {
+            // A crash can leave a new log without its topic id. As in Kafka, it takes that of its next assignment.
+            if replica.topic_id.get().is_nil() {
+                replica.topic_id.set(topic_id);
+            }
             return Ok(replica);
         }
         let disk = self.local.host.disk();
@@ -172,9 +178,12 @@ impl Partitions {
     /// # Errors
     /// If the disk fails.
     pub(super) async fn write_topic_id(&self, replica: &Replica) -> io::Result<()> {
+        if replica.topic_id.get().is_nil() {
+            return Ok(());
+        }
         let write = async || {
             let (id, directory) = (replica.topic_id.get(), self.log_path(replica.partition, replica.directory));
-            if id.is_nil() || replica.deleted.get() {
+            if replica.deleted.get() {
                 return Ok(());
             }
             let written = checkpoint::write_topic_id(&self.local.host.disk(), &directory, id).await;

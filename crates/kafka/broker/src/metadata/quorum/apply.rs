@@ -8,7 +8,6 @@ use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
 use super::clean_shutdown;
-use super::controller::events::emit_deleted_topic_id;
 use super::image::{Delta, MetadataImage};
 use super::kraft_broker::KRaftBroker;
 use super::publish::publish;
@@ -34,10 +33,11 @@ pub async fn run_applier(broker: Rc<KRaftBroker>) {
         let cause = broker.metadata_log.cause();
         let mut changed: Map<Partition, Uuid> = Map::new();
         while applied < broker.metadata_log.high_watermark() {
-            let (records, end) = broker.metadata_log.read_committed(&image, applied);
+            let Some((records, end)) = broker.metadata_log.read_committed(&image, applied) else {
+                return broker.metadata_log.halt().await;
+            };
             for (_, record) in records {
                 let delta = image.apply(&record);
-                emit_deleted_topic_id(&broker.local.host, &delta, cause);
                 publish(&image, &delta, Some(broker.local.id), &broker.view);
                 apply_change(&broker, &image, delta, &mut changed, cause);
             }

@@ -124,7 +124,8 @@ impl LogServer {
                 }
             }
             match metadata_log.with_replica(Replica::is_leader) {
-                true => FetchPartitionData::default().with_records(Some(metadata_log.read(end.offset, i64::MAX))),
+                true => FetchPartitionData::default()
+                    .with_records(Some(metadata_log.read(end.offset, i64::MAX).unwrap_or_default())),
                 false => refused(ErrorCode::NotLeaderOrFollower),
             }
         };

@@ -300,10 +300,15 @@ impl Shared {
         let expired = std::iter::from_fn(|| self.topics.borrow_mut().pop_if(|queued| expiry(queued) <= now));
         let completed = expired.map(|queued| self.fail_queued(queued, Name::new("DELIVERY_TIMEOUT"))).collect();
         self.apply_effects(Effects { completed, ..Effects::default() });
-        let topics = self.topics.borrow();
-        let Some(oldest) = topics.oldest() else { return Time::NEVER };
+        let mut topics = self.topics.borrow_mut();
+        let mut scan = topics.next_scan(now).unwrap_or(Time::NEVER);
+        if scan <= now {
+            self.network.request_refresh(self.last_cause.get());
+            scan = topics.next_scan(now).unwrap_or(Time::NEVER);
+        }
+        let Some(oldest) = topics.oldest() else { return scan };
         self.network.request_refresh_once(oldest.record.cause);
-        expiry(oldest)
+        expiry(oldest).min(scan)
     }
 
     pub(super) fn fail_unassigned(&self, error: Name, effects: &mut Effects) {

@@ -37,6 +37,7 @@ pub(in crate::producer) struct Topics {
     unassigned_bytes: usize,
     /// The version of the metadata with which `unassigned` was last partitioned.
     metadata_version: u64,
+    next_scan: Option<Time>,
 }
 
 impl Topics {
@@ -60,6 +61,18 @@ impl Topics {
 
     pub(super) fn is_nonexistent(&self, topic: Name) -> bool {
         self.topics.get(&topic).is_some_and(|topic| topic.is_nonexistent)
+    }
+
+    /// The time at which to ask for the topics that do not exist, if there are any. librdkafka's topic scan asks every second.
+    pub(super) fn next_scan(&mut self, now: Time) -> Option<Time> {
+        const SCAN_INTERVAL: Duration = Duration::from_secs(1);
+        if !self.topics.values().any(|topic| topic.is_nonexistent) {
+            self.next_scan = None;
+            return None;
+        }
+        let due = self.next_scan.unwrap_or(now + SCAN_INTERVAL);
+        self.next_scan = Some(if due <= now { now + SCAN_INTERVAL } else { due });
+        Some(due)
     }
 
     /// Applies a version of the metadata. Returns whether it is new.

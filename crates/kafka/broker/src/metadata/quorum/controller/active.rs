@@ -11,7 +11,6 @@ use trace::{EventId, EventKind};
 use wire::kafka::ErrorCode;
 use wire::metadata::MetadataRecord;
 
-use super::events::{emit_deleted_topic_id, emit_events};
 use super::state::ControllerState;
 use crate::Flaws;
 use crate::config::{Settings, milliseconds};
@@ -182,14 +181,11 @@ pub async fn run_controller(controller: Rc<QuorumController>) {
     let (mut image, mut applied) = (MetadataImage::default(), 0);
     loop {
         while applied < metadata_log.high_watermark() {
-            let (records, end) = metadata_log.read_committed(&image, applied);
-            for (offset, record) in &records {
-                let before = image.changed_partition(record).cloned();
+            let Some((records, end)) = metadata_log.read_committed(&image, applied) else {
+                return metadata_log.halt().await;
+            };
+            for (_, record) in &records {
                 let delta = image.apply(record);
-                emit_deleted_topic_id(&metadata_log.host, &delta, metadata_log.cause());
-                if let Some((cause, epoch)) = controller.cause_of(*offset) {
-                    emit_events(&metadata_log.host, &image, (record, &delta), before.as_ref(), epoch, cause);
-                }
                 publish(&image, &delta, None, &controller.view);
             }
             applied = end.max(applied + 1);
@@ -207,17 +203,12 @@ pub async fn run_controller(controller: Rc<QuorumController>) {
 }
 
 impl QuorumController {
-    /// The cause of a committed record and the current epoch, if this controller should trace it. `None` if this node
-    /// does not lead, or if the record was in the log before this process started.
-    fn cause_of(&self, offset: i64) -> Option<(EventId, i32)> {
-        let epoch = self.metadata_log.with_replica(Replica::epoch);
-        if self.metadata_log.existed_at_start(offset) || !self.metadata_log.is_leader_in(epoch) {
-            return None;
-        }
+    /// The event that caused the decision at `offset`, or else the latest change of the log.
+    pub(super) fn cause_of(&self, offset: i64) -> EventId {
         let active_state = self.active_state.borrow();
         let causes = active_state.as_ref().map_or(&[][..], |active_state| &active_state.causes);
         let known = causes.iter().rev().find(|(from, _)| *from <= offset).map(|(_, cause)| *cause);
-        Some((known.unwrap_or(self.metadata_log.cause()), epoch))
+        known.unwrap_or(self.metadata_log.cause())
     }
 
     fn activate_or_resign(&self, image: &MetadataImage, applied: i64) {

@@ -1,25 +1,72 @@
-//! Emits trace events for the active controller's committed records.
+//! Emits trace events for committed records.
+//!
+//! The leader emits them at the instant of the commit. The controller's own task would be too late: it may be writing a
+//! snapshot while brokers act on the records, or the node may stop or lose its leadership first.
+
+use std::cell::RefCell;
+use std::rc::Rc;
 
 use host::Host;
+use quorum::Replica;
 use trace::{EventId, EventKind, Partition};
 use wire::metadata::{MetadataRecord, PartitionChange};
 
+use super::active::QuorumController;
 use crate::metadata::quorum::image::{Delta, MetadataImage, PartitionRegistration};
+use crate::metadata::quorum::metadata_log::MetadataLog;
 use crate::util::broker_list;
 
-/// Emits `TopicIdDeleted` for a deletion. Every node does so, because the active controller may die before it applies
-/// the record, or apply it after a broker.
-pub(in crate::metadata::quorum) fn emit_deleted_topic_id(host: &Host, delta: &Delta, cause: EventId) {
-    if let Delta::TopicRemoved(id, partitions) = delta
-        && let Some(partition) = partitions.first()
-    {
-        host.emit(cause, EventKind::TopicIdDeleted { topic: partition.topic, topic_id: id.as_u64_pair().1 });
+/// Makes the controller trace the records that it is the first to commit.
+pub fn trace_commits(controller: &Rc<QuorumController>) {
+    let (weak, tracer) = (Rc::downgrade(controller), RefCell::new(CommitTracer::default()));
+    controller.metadata_log.on_commit(move |known_committed| {
+        if let Some(controller) = weak.upgrade() {
+            tracer.borrow_mut().catch_up(&controller, known_committed);
+        }
+    });
+}
+
+/// The metadata as of the last record that this node committed as the leader.
+#[derive(Default)]
+struct CommitTracer {
+    image: MetadataImage,
+    applied: i64,
+}
+
+impl CommitTracer {
+    fn catch_up(&mut self, controller: &QuorumController, known_committed: i64) {
+        let metadata_log = &controller.metadata_log;
+        let epoch = metadata_log.with_replica(Replica::epoch);
+        while self.applied < metadata_log.high_watermark() {
+            // An earlier leader has traced the records of a snapshot.
+            let is_snapshot = self.applied < metadata_log.start_offset();
+            // After a disk failure the node exits, and the next leader traces the records.
+            let Some((records, end)) = metadata_log.read_committed(&self.image, self.applied) else { return };
+            for (offset, record) in records.iter().filter(|(_, record)| *record != MetadataRecord::NoOp) {
+                let before = self.image.changed_partition(record).cloned();
+                let delta = self.image.apply(record);
+                if !is_snapshot && is_untraced(metadata_log, (*offset, record), known_committed) {
+                    let cause = controller.cause_of(*offset);
+                    emit_events(&metadata_log.host, &self.image, (record, &delta), before.as_ref(), epoch, cause);
+                }
+            }
+            self.applied = end.max(self.applied + 1);
+        }
     }
+}
+
+/// Whether no leader has traced this record. A real node cannot know that, and traces the records that it has received
+/// since it started, from its previous high watermark `known_committed` on.
+fn is_untraced(metadata_log: &MetadataLog, (offset, record): (i64, &MetadataRecord), known_committed: i64) -> bool {
+    // The record is part of the key because a quorum that lost its disks uses the same offsets and epochs again.
+    let key = format!("metadata {offset} {} {record:?}", metadata_log.epoch_of(offset));
+    let is_first = metadata_log.host.is_first_to_trace(key);
+    is_first.unwrap_or_else(|| offset >= known_committed && !metadata_log.existed_at_start(offset))
 }
 
 /// Emits the events for a committed record. `image` already includes it; `before` is the changed partition's previous
 /// state.
-pub(super) fn emit_events(
+fn emit_events(
     host: &Host,
     image: &MetadataImage,
     (record, delta): (&MetadataRecord, &Delta),
@@ -27,9 +74,10 @@ pub(super) fn emit_events(
     controller_epoch: i32,
     cause: EventId,
 ) {
-    if let Delta::TopicRemoved(_, partitions) = delta
+    if let Delta::TopicRemoved(id, partitions) = delta
         && let Some(partition) = partitions.first()
     {
+        host.emit(cause, EventKind::TopicIdDeleted { topic: partition.topic, topic_id: id.as_u64_pair().1 });
         host.emit(cause, EventKind::TopicDeleted { topic: partition.topic });
     }
     match record {

@@ -5,7 +5,7 @@
 //! [`requests`] handles requests from brokers, and [`store`] those from administrators.
 
 pub mod active;
-pub(super) mod events;
+pub mod events;
 pub mod requests;
 pub mod state;
 pub mod store;

@@ -54,14 +54,15 @@ impl MetadataLog {
 
     /// Returns the committed records from offset `from` on, and the next offset. If `from` is before the log start,
     /// returns the records that turn `image` into the snapshot's image.
-    pub fn read_committed(&self, image: &MetadataImage, from: i64) -> (Vec<(i64, MetadataRecord)>, i64) {
+    /// `None` if the disk fails.
+    pub fn read_committed(&self, image: &MetadataImage, from: i64) -> Option<(Vec<(i64, MetadataRecord)>, i64)> {
         if from >= self.start_offset() {
-            return records::read(self.read(from, self.high_watermark()), from);
+            return Some(records::read(self.read(from, self.high_watermark())?, from));
         }
         let snapshot = self.snapshot().expect("a snapshot covers the records before the log start");
         let now = snapshot.image().expect("the snapshot was validated when it was written or read");
         let records = image.records_to_reach(&now).into_iter().map(|record| (snapshot.end.offset - 1, record));
-        (records.collect(), snapshot.end.offset)
+        Some((records.collect(), snapshot.end.offset))
     }
 
     /// Writes a snapshot of the cluster as of offset `applied`, if the log has grown enough since the last one.
@@ -75,7 +76,7 @@ impl MetadataLog {
         if !is_due || self.snapshots.snapshot.borrow().as_ref().is_some_and(|last| last.end.offset >= applied) {
             return;
         }
-        let epoch = self.log.borrow().epochs().epoch_of(applied - 1).unwrap_or(0);
+        let epoch = self.epoch_of(applied - 1);
         let snapshot = Snapshot::from_image(image, OffsetAndEpoch { epoch, offset: applied }, self.host.wall());
         self.host.emit(self.cause(), snapshot.taken_event(image));
         self.store_snapshot(snapshot).await;

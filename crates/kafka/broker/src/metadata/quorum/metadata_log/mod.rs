@@ -2,7 +2,7 @@
 
 mod compaction;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::future::pending;
 use std::io;
@@ -48,6 +48,8 @@ pub struct MetadataLog {
     /// The event that caused the latest change.
     cause: Cell<EventId>,
     change_notify: Notify,
+    /// See [`MetadataLog::on_commit`].
+    commit_listener: OnceCell<Box<dyn Fn(i64)>>,
     entropy: RefCell<Entropy>,
     snapshots: SnapshotState,
 }
@@ -121,6 +123,7 @@ impl MetadataLog {
             committed_at_start: committed,
             cause: Cell::new(host.started()),
             change_notify: Notify::new(),
+            commit_listener: OnceCell::new(),
             entropy,
             snapshots,
             settings,
@@ -218,7 +221,7 @@ impl MetadataLog {
         }
     }
 
-    async fn halt(&self) {
+    pub async fn halt(&self) {
         FatalError::MetadataLogDirFailed.exit(&self.host, self.cause.get());
         pending().await
     }
@@ -261,8 +264,23 @@ impl MetadataLog {
     pub fn update_end_offset(&self, replica: i32, end: i64, cause: EventId) {
         if self.update_replica(cause, |own, now| own.update_end_offset(replica, end, now.time)) {
             let committed = self.with_replica(Replica::high_watermark).expect("the high watermark just advanced");
+            let previous = self.high_watermark();
             self.advance_high_watermark(committed, cause);
+            if let Some(listener) = self.commit_listener.get() {
+                listener(previous);
+            }
         }
+    }
+
+    /// Calls `listener` with the previous high watermark whenever this replica commits records as the leader, before any
+    /// other task can act on them.
+    pub fn on_commit(&self, listener: impl Fn(i64) + 'static) {
+        assert!(self.commit_listener.set(Box::new(listener)).is_ok(), "a node has one controller");
+    }
+
+    /// The leader epoch in which the record at `offset` was written.
+    pub fn epoch_of(&self, offset: i64) -> i32 {
+        self.log.borrow().epochs().epoch_of(offset).unwrap_or(0)
     }
 
     /// Truncates to the diverging epoch, if any, and then appends the leader's records.
@@ -326,9 +344,10 @@ impl MetadataLog {
     }
 
     /// Reads whole batches from offset `from` up to `bound`, exclusive.
-    pub fn read(&self, from: i64, bound: i64) -> Bytes {
+    /// `None` if the disk fails or the log lacks that offset.
+    pub fn read(&self, from: i64, bound: i64) -> Option<Bytes> {
         const MAX_BYTES: usize = 1 << 20;
-        self.log.borrow().read(from, MAX_BYTES, bound, true).map(|read| read.bytes).unwrap_or_default()
+        self.log.borrow().read(from, MAX_BYTES, bound, true).map(|read| read.bytes).ok()
     }
 
     /// The last epoch that a follower shares with this log, and its end offset here. `None` if the logs do not diverge.

@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sorted::{Map, Set};
-use trace::{EventId, EventKind, Name, Partition};
+use trace::{EventId, Name, Partition};
 use wire::kafka::ErrorCode;
 
 use super::channels::ControllerChannelManager;
@@ -17,7 +17,7 @@ use crate::metadata::election::{self, LeaderAndIsr, RequestedIsr};
 use crate::metadata::reassignment::Placement;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::metadata::zookeeper::znodes::{self, Content, IsrChangeNotification};
-use crate::util::{broker_list, join_all};
+use crate::util::join_all;
 
 /// The state that exists only while this broker is the controller.
 pub(super) struct ActiveController {
@@ -56,6 +56,7 @@ impl ActiveController {
         self.send(first, cause);
         let (topics, _) = self.store.children(cause, znodes::TOPICS).await?;
         self.load_topics(&topics, cause).await?;
+        self.emit_untraced(cause);
         let mut batch = RequestBatch::default();
         // As in Kafka, a new controller first removes dead brokers, leaders included, from the ISRs, and then elects in
         // the next leader epoch.
@@ -151,9 +152,7 @@ impl ActiveController {
         for ((partition, leadership), write) in first.into_iter().zip(writes) {
             match write? {
                 WriteResult::Stored(version, stored) => {
-                    let replicas = broker_list(self.context.replicas(partition));
-                    let created =
-                        self.zookeeper.local.host.emit(stored, EventKind::PartitionCreated { partition, replicas });
+                    let created = self.emit_created(partition, stored);
                     self.record_decision(partition, leadership, version, false, created);
                     batch.add_leader_and_isr(&self.context, partition, true);
                 }
@@ -171,17 +170,9 @@ impl ActiveController {
         unclean: bool,
         cause: EventId,
     ) {
-        let decided = EventKind::LeadershipDecided {
-            partition,
-            leader: next.leader,
-            leader_epoch: next.leader_epoch,
-            isr: broker_list(&next.isr),
-            partition_epoch: version,
-            controller_epoch: next.controller_epoch,
-            unclean,
-        };
-        self.zookeeper.local.host.emit(cause, decided);
-        self.context.leadership.insert(partition, LeaderAndIsr { partition_epoch: version, ..next });
+        let stored = LeaderAndIsr { partition_epoch: version, ..next };
+        self.emit_decision(partition, &stored, unclean, cause);
+        self.context.leadership.insert(partition, stored);
     }
 
     /// Decides for all partitions that `trigger` affects.

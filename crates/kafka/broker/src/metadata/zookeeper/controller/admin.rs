@@ -1,6 +1,6 @@
 //! Handles administrators' leader elections and partition reassignments (KIP-455).
 
-use trace::{EventId, EventKind, Partition};
+use trace::{EventId, Partition};
 use wire::kafka::ErrorCode;
 
 use super::active::ActiveController;
@@ -10,7 +10,6 @@ use crate::metadata::controller_context::{ControllerContext, ElectionTrigger};
 use crate::metadata::election;
 use crate::metadata::reassignment::Placement;
 use crate::metadata::store::PartitionResults;
-use crate::util::broker_list;
 
 impl ActiveController {
     /// Handles ElectLeaders for the partitions that do not have the desired leader yet.
@@ -95,13 +94,7 @@ impl ActiveController {
             }
         }
         let stored = self.store.write_placement(cause, partition, &placement).await?;
-        let placed = EventKind::ReplicasPlaced {
-            partition,
-            replicas: broker_list(&placement.replicas),
-            adding: broker_list(&placement.adding),
-            removing: broker_list(&placement.removing),
-        };
-        self.zookeeper.local.host.emit(stored, placed);
+        self.emit_placement(partition, &placement, stored);
         let before = self.context.replicas(partition).to_vec();
         let removed_replicas: Vec<i32> = before.into_iter().filter(|id| !placement.replicas.contains(id)).collect();
         if let Some(topic) = self.context.topics.get_mut(&partition.topic) {

@@ -12,6 +12,7 @@ mod deletion;
 mod directories;
 pub mod event;
 mod event_loop;
+mod events;
 mod requests;
 mod store;
 
