@@ -112,10 +112,6 @@ pub struct FreshRead {
     pub error: Option<String>,
 }
 
-/// The end of every signature on a partition that is assigned to a broker with the log of a deleted topic of the same
-/// name. With ZooKeeper only an operator removes such a log, and until then the broker rejects the new replica.
-const STRAY_LOG: &str = "stray-log";
-
 /// The maximum number of findings reported per signature and partition. Further ones are only counted.
 const MAX_REPORTS_PER_SIGNATURE: u64 = 3;
 
@@ -234,14 +230,14 @@ impl Findings<'_> {
 
     /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
     pub fn raise(&mut self, mut draft: ViolationDraft) {
-        let stray_log = self.world.zip(draft.partition).and_then(|(world, partition)| world.stray_log(partition));
-        if let Some(broker) = stray_log {
-            draft.kind = format!("{}/{STRAY_LOG}", draft.kind);
-            draft.summary += &format!("; broker {broker} still has the log of a deleted topic of this name");
-        }
         let slug = self.stats.slug;
+        let cause = self.world.and_then(|world| world.known_cause(slug, &draft.kind, draft.partition));
+        if let Some(cause) = &cause {
+            draft.kind = format!("{}/{}", draft.kind, cause.name);
+            draft.summary += &format!("; {}", cause.explanation);
+        }
         let signature = format!("{slug}/{}", draft.kind);
-        if self.allows(&draft.kind) || (stray_log.is_some() && self.allow.contains(STRAY_LOG)) {
+        if self.allows(&draft.kind) || cause.is_some_and(|cause| self.allow.contains(cause.name)) {
             self.stats.allowed += draft.count;
             return;
         }

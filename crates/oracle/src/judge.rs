@@ -117,11 +117,15 @@ impl Judge {
             self.dispatch_sent(range, findings);
         } else if is_observed(kind)
             || ((self.world.has_recreated_partitions || self.context.core.is_some()) && is_metadata_frame(kind))
+            || (self.context.core.is_some()
+                && matches!(kind, EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. }))
             || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
             || matches!(kind, EventKind::ProgramWarned { .. })
             || (self.queues.is_some() && matches!(kind, EventKind::ConnectionClosed { .. }))
         {
             self.dispatch_other(range, findings);
+        } else {
+            self.world.apply_transport(range.first());
         }
     }
 
@@ -139,6 +143,24 @@ impl Judge {
             // Only the oracles of queues need to know a client's broker.
             (None, ..) if matches!(range.first().kind, EventKind::ConnectionOpened { .. }) => {}
             _ => self.dispatch(range, traffic, findings),
+        }
+    }
+
+    /// Exempts the partitions whose leader is outside the live core, and whose final read ended before that leader's high
+    /// watermark. The brokers of the core may know only a deposed leader.
+    fn exempt_stale_reads(&mut self, end: &EndOfRun) {
+        let liveness = self.slots.iter_mut().find(|slot| slot.id == OracleId::Liveness);
+        let (Some(core), Some(liveness)) = (&self.context.core, liveness) else { return };
+        for read in &end.reads {
+            let Some(leader) = self.world.partition(read.partition).and_then(|fold| fold.leader()) else { continue };
+            let (partition, name) = (read.partition, trace::broker_name(leader.broker));
+            let is_short = read.records.last().map_or(0, |(offset, ..)| offset + 1) < leader.hw;
+            let is_exempt = liveness.stats.exemptions.iter().any(|it| it.partition == partition && it.group.is_none());
+            if read.error.is_none() && is_short && !core.contains(&name) && !is_exempt {
+                let proof =
+                    format!("the final read of {partition} did not reach its leader {name}, which is not in the core");
+                liveness.stats.exemptions.push(LivenessExemption { partition, group: None, proof });
+            }
         }
     }
 
@@ -187,6 +209,7 @@ impl Judge {
             self.fates = tally.fate_rows();
             return;
         }
+        self.exempt_stale_reads(end);
         // Ignore the final read of a partition that cannot recover: a deposed leader may have served it.
         let exemptions: Vec<LivenessExemption> = self.exemptions().cloned().collect();
         let excused =

@@ -1,7 +1,7 @@
 //! Tracks topic deletions. ZooKeeper keeps a znode under `/admin/delete_topics` until the topic is completely gone. In
 //! KRaft a deletion takes effect immediately.
 
-use trace::{Event, EventId, EventKind, Name, ZnodeChange};
+use trace::{Event, EventId, EventKind, Name, Partition, ZnodeChange};
 
 use crate::sparse::Table;
 
@@ -24,6 +24,8 @@ pub(crate) struct Deletions {
     topics: Table<Name, Deletion>,
     /// The first event that reported the deletion of each topic id (KRaft).
     topic_ids: Table<u64, EventId>,
+    /// The zxid that last created each partition's znode, for topics that were deleted before.
+    created_partitions: Table<Partition, u64>,
 }
 
 impl Deletions {
@@ -39,6 +41,13 @@ impl Deletions {
             _ => {}
         }
         let EventKind::ZnodeChanged { path, change, zxid, .. } = &event.kind else { return };
+        if *change == ZnodeChange::Created
+            && !self.topics.is_empty()
+            && let Some(partition) = partition_at(path.as_str())
+        {
+            let known = self.created_partitions.entry(partition).or_default();
+            *known = (*known).max(*zxid);
+        }
         let Some(topic) = path.as_str().strip_prefix("/admin/delete_topics/") else { return };
         let deletion = self.topics.entry(Name::new(topic)).or_default();
         if *zxid > deletion.zxid {
@@ -68,6 +77,12 @@ impl Deletions {
         self.topics.get(&topic).is_some_and(|deletion| deletion.immediate)
     }
 
+    /// Whether ZooKeeper has stored the partition since its topic was last deleted.
+    pub fn is_stored_again(&self, partition: Partition) -> bool {
+        let deleted = self.topics.get(&partition.topic).map(|deletion| &deletion.zxid);
+        self.created_partitions.get(&partition) > deleted
+    }
+
     /// The event that deleted the topic with this id.
     pub fn of_topic_id(&self, topic_id: u64) -> Option<EventId> {
         self.topic_ids.get(&topic_id).copied()
@@ -77,4 +92,10 @@ impl Deletions {
     pub fn completed(&self, topic: Name) -> Option<EventId> {
         self.topics.get(&topic).and_then(|deletion| deletion.completed)
     }
+}
+
+/// The partition whose znode has this path.
+fn partition_at(path: &str) -> Option<Partition> {
+    let (topic, index) = path.strip_prefix("/brokers/topics/")?.split_once("/partitions/")?;
+    Some(Partition::new(topic, index.parse().ok()?))
 }

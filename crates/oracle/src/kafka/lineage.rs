@@ -2,6 +2,8 @@
 //!
 //! The cause of an output's `RecordSent` event is the `RecordProcessed` event of its input.
 
+use std::collections::VecDeque;
+
 use sorted::Set;
 use trace::{Event, EventId, EventRange, Name};
 
@@ -15,8 +17,9 @@ pub(crate) type RecordId = (Name, u64);
 #[derive(Default)]
 pub(crate) struct Lineage {
     processors: Set<Name>,
-    /// The record that each processor processed last.
-    last: Table<Name, (EventId, RecordId)>,
+    /// The records that each processor has processed, from the input of its last output on. A send that waits for metadata
+    /// is reported after later records are processed.
+    recent: Table<Name, VecDeque<(EventId, RecordId)>>,
     parents: Table<RecordId, RecordId>,
 }
 
@@ -30,20 +33,20 @@ impl Lineage {
     #[inline]
     pub fn on_processed(&mut self, range: EventRange<'_>, producer: Name) {
         let service = range.first().node;
-        if self.processors.contains(&service)
-            && let Some((processed_event, _, sequence)) = range.records().last()
-        {
-            self.last.insert(service, (processed_event, (producer, sequence)));
+        if self.processors.contains(&service) {
+            let processed = range.records().map(|(event, _, sequence)| (event, (producer, sequence)));
+            self.recent.entry(service).or_default().extend(processed);
         }
     }
 
     /// Notes that a service sent its record `sequence`.
     #[inline]
     pub fn on_sent(&mut self, event: &Event, sequence: u64) {
-        if let Some((_, parent)) =
-            self.last.get(&event.node).filter(|(processed_event, _)| *processed_event == event.cause)
+        if let Some(recent) = self.recent.get_mut(&event.node)
+            && let Ok(index) = recent.binary_search_by_key(&event.cause, |(processed, _)| *processed)
         {
-            self.parents.insert((event.node, sequence), *parent);
+            self.parents.insert((event.node, sequence), recent[index].1);
+            recent.drain(..index);
         }
     }
 

@@ -184,6 +184,8 @@ pub(crate) struct Records {
     pub repeats: Table<(usize, Name, u64), Repeat>,
     /// By group and partition.
     committed: Table<(Name, u32), Committed>,
+    /// The transactional commits that have no `OffsetCommitted` yet, and whether a coordinator has loaded them since.
+    staged: Table<(Name, Partition), bool>,
     reader_history: ReaderHistory,
     /// The highest log start offset of any replica, by partition.
     log_starts: Table<u32, i64>,
@@ -328,6 +330,11 @@ impl Records {
         self.skips.iter().filter(|skip| (skip.reader, skip.partition) == (reader, partition)).find(covers)
     }
 
+    /// Whether the group's last commit may have no event: a coordinator that loads a transaction's marker reports none.
+    pub fn may_have_unreported_commit(&self, group: Name, partition: Partition) -> bool {
+        self.staged.get(&(group, partition)) == Some(&true)
+    }
+
     /// The group's last committed offset for a partition.
     pub fn committed(&self, group: Name, partition: Partition) -> Option<&Committed> {
         let index = self.partitions.get_index_of(&partition)?;
@@ -449,7 +456,12 @@ impl Records {
                     self.skips.push(Skip { reader, partition, from, to, log_start, reason: moved, event, at });
                 }
             }
+            EventKind::OffsetsStaged { group, partitions, .. } => {
+                self.staged.extend(partitions.iter().map(|partition| ((*group, *partition), false)));
+            }
+            EventKind::CoordinatorLoaded { .. } => self.staged.values_mut().for_each(|is_loaded| *is_loaded = true),
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
+                self.staged.swap_remove(&(*group, *partition));
                 let partition = self.partition_index(*partition);
                 let new_commit = Committed { offset: *offset, event: event.id, final_offset: *offset };
                 let committed =

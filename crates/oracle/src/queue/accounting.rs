@@ -183,7 +183,10 @@ impl Trace<'_> {
     fn ordered_deletion(&self, rules: &Rules, arrival: Arrival) -> Option<Name> {
         let history = self.ledger.history(arrival.queue)?;
         if self.ledger.context.sees_brokers() {
-            let deletion = history.deletions.iter().find(|it| it.event > arrival.from.event)?;
+            // An earlier attempt of the publisher may predate a deletion that did not affect the message.
+            let enqueued = self.life.steps_in(arrival.queue).rfind(|step| step.kind == StepKind::Enqueued);
+            let since = enqueued.map_or(arrival.from.event, |step| step.event.max(arrival.from.event));
+            let deletion = history.deletions.iter().find(|it| it.event > since)?;
             return rules.permit_deletion(deletion.name.as_str()).then_some(deletion.name);
         }
         let mut subscriptions = history.subscriptions.values().flatten();

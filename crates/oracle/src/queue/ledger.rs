@@ -110,6 +110,10 @@ impl Ledger {
         self.observe_failures(event);
         match MessageStep::of(event) {
             Some(_) if self.context.visibility == Visibility::Brokers => {}
+            // A primary that was paused reports a copy that its successor has already recovered.
+            Some((message, step)) if self.is_reported(event) => {
+                self.record_step(message, MessageStep { kind: StepKind::Recovered, ..step }, event);
+            }
             Some((message, step)) => self.record_step(message, step, event),
             None => self.record_other(event),
         }
@@ -157,6 +161,10 @@ impl Ledger {
             }
             self.record_storage(key, step, event);
         }
+    }
+
+    fn is_reported(&self, event: &Event) -> bool {
+        matches!(event.kind, EventKind::MessageEnqueued { queue, entry, .. } if self.reported_entries.contains(&(queue, entry)))
     }
 
     fn record_storage(&mut self, id: u64, step: MessageStep, event: &Event) {

@@ -60,5 +60,8 @@ fn derive_settle(plan: &Plan, draw: &mut Draw<'_>) {
     let heartbeat = super::heartbeats(plan).max().unwrap_or_default().millis();
     // Without heartbeats, a client waits for TCP's next retransmission.
     let reconnect = if super::heartbeats(plan).any(|it| it == Duration::ZERO) { 120_000 } else { 3 * heartbeat };
-    swarm::propose_settle(plan, draw, Duration::from_millis(reconnect.min(120_000).max(tick * 3 / 2)));
+    // Only a change of the metadata replaces a consumer's queue, and a deposed leader may hold that for `khepri_default_timeout`.
+    let has_owned_queues = plan.queueing.queues.iter().any(|queue| queue.owner.is_some());
+    let metadata = if has_owned_queues { 30_000 } else { 0 };
+    swarm::propose_settle(plan, draw, Duration::from_millis(reconnect.min(120_000).max(tick * 3 / 2).max(metadata)));
 }

@@ -29,7 +29,15 @@ pub(super) fn context(plan: &Plan) -> Context {
     let mut clients = Map::new();
     for producer in &plan.producers {
         let spec = ClientSpec {
-            interval_ns: if producer.direct.is_none() { producer.rate.interval().nanos() } else { 0 },
+            // One failed record fails the rest of its transaction.
+            interval_ns: match &producer.direct {
+                None => producer
+                    .rate
+                    .interval()
+                    .nanos()
+                    .saturating_mul(producer.transactions.as_ref().map_or(1, |it| it.records.into())),
+                Some(_) => 0,
+            },
             transactional: producer.transactions.is_some(),
             ..producer_spec(&producer.config)
         };

@@ -34,7 +34,7 @@ impl World {
     }
 
     #[inline]
-    fn node_mut(&mut self, name: Name) -> &mut Node {
+    pub(super) fn node_mut(&mut self, name: Name) -> &mut Node {
         match self.nodes.get_index_of(&name) {
             Some(index) => &mut self.nodes[index],
             None => self.add_node(name),
@@ -59,11 +59,18 @@ impl World {
             broker_epoch: -1,
             in_session: true,
             session: 0,
+            had_disk_error: false,
+            metadata_connection: 0,
+            has_late_metadata: false,
+            moved: None,
+            has_registered: false,
+            is_superseded: false,
         })
     }
 
     fn apply_to_node(&mut self, event: &Event) {
         match &event.kind {
+            EventKind::QuorumRoleChanged { .. } => self.is_kraft = true,
             EventKind::LogsClosed => self.node_mut(event.node).closed_logs = true,
             EventKind::PhaseBegan { phase } => {
                 self.phase = Some(*phase);
@@ -75,7 +82,8 @@ impl World {
                 let node = self.node_mut(event.node);
                 node.alive = true;
                 node.incarnation = *incarnation;
-                node.closed_logs = false;
+                node.has_late_metadata = false;
+                (node.closed_logs, node.has_registered, node.is_superseded) = (false, false, false);
                 node.registered = node.last_stop.is_none();
             }
             EventKind::NodeStopped { reason } => self.on_stopped(event.node, *reason),
@@ -83,7 +91,11 @@ impl World {
             EventKind::BrokerRegistered { broker_epoch, session } => {
                 let node = self.node_mut(event.node);
                 (node.registered, node.broker_epoch, node.session) = (true, *broker_epoch, *session);
-                node.in_session = true;
+                (node.in_session, node.has_registered, node.is_superseded) = (true, true, false);
+            }
+            EventKind::RegistrationStored { broker, broker_epoch, .. } => {
+                let node = self.node_mut(trace::broker_name(*broker));
+                node.is_superseded = node.has_registered && *broker_epoch > node.broker_epoch;
             }
             EventKind::SessionEnded { session, .. } => {
                 for node in self.nodes.values_mut().filter(|node| node.session == *session && *session != 0) {
@@ -147,17 +159,27 @@ impl World {
     }
 
     fn on_fault(&mut self, event: EventId, kind: Name, target: Name) {
-        let Some(fault_type) = FaultType::parse(kind.as_str()).filter(|it| it.destroys_data()) else { return };
+        let Some(fault_type) = FaultType::parse(kind.as_str()) else { return };
+        self.has_faults = true;
+        self.has_moved_clock |= fault_type == FaultType::Clock;
         for name in target.as_str().split([',', ' ']).filter(|word| !word.is_empty()).map(Name::new) {
-            if fault_type == FaultType::ReplaceDisk {
-                self.wipe(event, name);
-            } else {
-                self.node_mut(name).bad_disk = true;
+            match fault_type {
+                FaultType::ReplaceDisk => self.wipe(event, name),
+                FaultType::DiskError | FaultType::LogDirError => self.node_mut(name).had_disk_error = true,
+                FaultType::NewAddress => self.node_mut(name).moved = Some(event),
+                _ if fault_type.destroys_data() => self.node_mut(name).bad_disk = true,
+                _ => {}
             }
         }
     }
 
     fn wipe(&mut self, event: EventId, name: Name) {
+        let broker = self.node_mut(name).broker.filter(|_| !self.is_kraft);
+        for fold in &mut self.partitions {
+            // The loss of the only member's disk needs no further explanation.
+            let isr = fold.decided.map(|decided| decided.isr).filter(|isr| isr.len() > 1);
+            fold.new_disks_in_isr.extend(broker.filter(|broker| isr.is_some_and(|isr| isr.contains(*broker))));
+        }
         for replica in self.replicas_on(name) {
             let from = replica.log.end;
             replica.losses.push(Loss { event, to: 0, from, cause: LossCause::DiskReplaced });
@@ -169,6 +191,9 @@ impl World {
 
     /// Applies an event that concerns the partition as a whole. Returns false for any other event.
     fn apply_to_partition(&mut self, event: &Event, index: usize, broker: Option<i32>) -> bool {
+        if let EventKind::ReplicaStopped { deleted: true, .. } = event.kind {
+            self.partitions[index].late_replicas.retain(|late| Some(*late) != broker);
+        }
         match &event.kind {
             EventKind::PartitionCreated { replicas, .. } | EventKind::ReplicasPlaced { replicas, .. } => {
                 self.partitions[index].assigned = *replicas;
@@ -212,6 +237,7 @@ impl World {
                 replica.hw = *high_watermark;
             }
             EventKind::BecameLeader { leader_epoch, log_end, isr, partition_epoch, .. } => {
+                self.note_late_request(index, broker, *leader_epoch);
                 self.ensure_loaded(event.id, index, broker, *log_end);
                 self.become_leader(event, index, broker, (*leader_epoch, *isr));
                 // If a controller dies before its write is confirmed, the decision first appears when a broker applies
@@ -227,6 +253,7 @@ impl World {
                 self.store_decision(index, applied);
             }
             EventKind::BecameFollower { leader_epoch, log_end, .. } => {
+                self.note_late_request(index, broker, *leader_epoch);
                 self.ensure_loaded(event.id, index, broker, *log_end);
                 let replica = self.partitions[index].replica_mut(broker);
                 replica.hw_may_fall |= replica.role.epoch() != *leader_epoch;
@@ -270,9 +297,24 @@ impl World {
     /// Keeps the decision with the highest partition epoch (znode version). Writers may report their writes in any
     /// order.
     fn store_decision(&mut self, index: usize, decision: Decision) {
-        let newest = &mut self.partitions[index].decided;
-        if newest.is_none_or(|known| decision.partition_epoch > known.partition_epoch) {
-            *newest = Some(decision);
+        let fold = &mut self.partitions[index];
+        if fold.decided.is_none_or(|known| decision.partition_epoch > known.partition_epoch) {
+            fold.decided = Some(decision);
+            fold.new_disks_in_isr.retain(|broker| decision.isr.contains(*broker));
+        }
+    }
+
+    /// Notes a role in `epoch` that is meant for a replica which no longer exists. ZooKeeper's controller resends a request
+    /// on a new connection after a timeout, and the first copy may still arrive.
+    fn note_late_request(&mut self, index: usize, broker: i32, epoch: i32) {
+        let fold = &self.partitions[index];
+        let Some(decided) = fold.decided.filter(|_| !self.is_kraft) else { return };
+        let is_new = fold.replica(broker).is_none_or(|replica| replica.deleted);
+        let is_for_removed =
+            self.is_deleted(fold.partition) || (fold.was_moved_off(Some(broker)) && epoch < decided.epoch);
+        let is_for_former_topic = fold.recreated.is_some() && epoch > decided.epoch;
+        if (is_new && is_for_removed) || is_for_former_topic {
+            self.partitions[index].late_replicas.push(broker);
         }
     }
 
@@ -303,6 +345,9 @@ impl World {
         let partition = &mut self.partitions[index];
         // Followers take the high watermark of a new leader, which may be lower than theirs.
         partition.replicas.iter_mut().for_each(|replica| replica.hw_may_fall |= replica.broker != broker);
+        if partition.new_disks_in_isr.contains(&broker) {
+            partition.elected_with_new_disk.get_or_insert(broker);
+        }
         let unclean = partition.unclean.is_some();
         let replica = partition.replica_mut(broker);
         let is_repeated = replica.role.is_leader() && replica.role.epoch() == epoch;

@@ -46,6 +46,8 @@ impl CoordinatorView {
 /// A consumer group's members, and each coordinator's view of it.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Group {
+    /// The state that any coordinator reported last.
+    pub latest_state: Option<GroupState>,
     pub members: Table<Name, Member>,
     views: Table<Name, CoordinatorView>,
     /// By broker, for the brokers on which the group has the consumer protocol.
@@ -87,6 +89,7 @@ impl Group {
     }
 
     fn set_state(&mut self, event: &Event, state: GroupState, generation: i32) {
+        self.latest_state = Some(state);
         self.views.insert(event.node, CoordinatorView { state, generation, event: event.id });
     }
 }

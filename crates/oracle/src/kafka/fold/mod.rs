@@ -6,6 +6,7 @@
 mod apply;
 mod compare;
 mod group;
+mod known_causes;
 mod log;
 mod member_epochs;
 mod replica;
@@ -45,6 +46,17 @@ pub(crate) struct Node {
     /// Whether the session of the last registration is alive. It may outlast the process.
     pub in_session: bool,
     session: u64,
+    /// Whether a fault has ever made the node's writes fail.
+    pub had_disk_error: bool,
+    /// The newest connection on which this process got an UpdateMetadata request, and whether one came on an older one since.
+    metadata_connection: u32,
+    has_late_metadata: bool,
+    /// The last `new-address` fault on the node.
+    moved: Option<EventId>,
+    /// Whether this process has registered, and whether KRaft has stored a newer registration since. The process never
+    /// registers again.
+    has_registered: bool,
+    is_superseded: bool,
 }
 
 /// The state of all nodes, partitions, groups and transactions, folded from events.
@@ -54,6 +66,14 @@ pub(crate) struct World {
     /// The start of settle, in nanoseconds.
     pub settle_at: Option<u64>,
     pub faults: Faults,
+    /// Whether a node has taken a role in KRaft's quorum.
+    is_kraft: bool,
+    /// Whether any fault has begun.
+    has_faults: bool,
+    /// Whether a client still connects to a broker's former address, long after settle began.
+    is_old_address_in_use: bool,
+    /// Whether a fault has changed a clock.
+    has_moved_clock: bool,
     deletions: Deletions,
     /// By broker and topic name, the topic id under which the broker last created a replica. A KRaft broker with stale
     /// metadata may create a replica of a topic that is already deleted.
@@ -132,11 +152,12 @@ impl World {
         self.deletions.is_in_progress(partition.topic) || self.deletions.completed(partition.topic) > recreated
     }
 
-    /// A broker to which the partition is assigned, and that may still have the log of a deleted topic of the same name.
-    pub fn stray_log(&self, partition: Partition) -> Option<i32> {
-        let fold = self.partition(partition)?;
-        let has_replica = |broker: &i32| fold.assigned.contains(*broker) || fold.replica(*broker).is_some();
-        fold.stray_logs.iter().copied().find(has_replica)
+    /// The batch that any replica is known to have at `offset`.
+    pub fn batch_at(&self, partition: Partition, offset: i64) -> Option<Batch> {
+        self.partition(partition)?.replicas.iter().find_map(|replica| match replica.log.at(offset) {
+            BatchLookup::Batch(batch) => Some(*batch),
+            _ => None,
+        })
     }
 
     /// Whether any topic was deleted.
@@ -224,7 +245,16 @@ impl World {
         self.has_recreated_partitions |= recreated.is_some();
         let deleted = known.filter(|_| former.is_none()).map(|index| &self.partitions[index]);
         let stray_logs = deleted.map(PartitionFold::undeleted_logs).unwrap_or_default();
-        self.partitions.push(PartitionFold { recreated, former, stray_logs, ..PartitionFold::new(partition) });
+        let had_records = |replica: &&Replica| replica.losses.iter().any(|loss| loss.from > 0);
+        let former_followers = deleted.iter().flat_map(|fold| &fold.replicas).filter(had_records);
+        let former_followers = former_followers.map(|replica| replica.broker).collect();
+        self.partitions.push(PartitionFold {
+            recreated,
+            former,
+            stray_logs,
+            former_followers,
+            ..PartitionFold::new(partition)
+        });
         self.partition_indexes.insert(partition, self.partitions.len() - 1);
         Some(self.partitions.len() - 1)
     }
@@ -285,7 +315,9 @@ impl World {
             EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => {
                 let replica = || fold.replica(self.node(event.node)?.broker?);
                 let is_stale = || self.deletions.is_immediate(topic) && replica().is_some_and(|it| !it.deleted);
-                is_deletion_complete() && !is_stale()
+                // With ZooKeeper, a request about the deleted topic may arrive at any later time.
+                let exists = self.deletions.is_immediate(topic) || self.deletions.is_stored_again(fold.partition);
+                is_deletion_complete() && exists && !is_stale()
             }
             _ => false,
         }

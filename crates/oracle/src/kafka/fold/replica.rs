@@ -159,6 +159,15 @@ pub(crate) struct PartitionFold {
     /// The brokers that never deleted their log of a deleted topic of this name (ZooKeeper). The controller does not wait
     /// for a replica that was reassigned while its broker was down, or that is in a failed log directory.
     pub stray_logs: Vec<i32>,
+    /// The brokers that created a replica for a LeaderAndIsr request which arrived after that replica or its topic was
+    /// deleted (ZooKeeper). Only a further StopReplica request removes it.
+    pub late_replicas: Vec<i32>,
+    /// The brokers that had records of the deleted topic of this name (ZooKeeper).
+    pub former_followers: Vec<i32>,
+    /// The brokers that have been in the ISR ever since their disk was replaced.
+    pub new_disks_in_isr: Vec<i32>,
+    /// The first of those that became the leader. With ZooKeeper, only a controller that sees a broker go removes it.
+    pub elected_with_new_disk: Option<i32>,
     pub assigned: BrokerList,
     pub replicas: Vec<Replica>,
     /// In the order they began.
@@ -183,6 +192,10 @@ impl PartitionFold {
             recreated: None,
             former: None,
             stray_logs: Vec::new(),
+            late_replicas: Vec::new(),
+            former_followers: Vec::new(),
+            new_disks_in_isr: Vec::new(),
+            elected_with_new_disk: None,
             assigned: BrokerList::default(),
             replicas: Vec::new(),
             terms: Vec::new(),
@@ -198,7 +211,7 @@ impl PartitionFold {
         let was_missed = |replica: &&Replica| !self.assigned.contains(replica.broker) || replica.role == Role::None;
         let own =
             self.replicas.iter().filter(|replica| !replica.deleted).filter(was_missed).map(|replica| replica.broker);
-        own.chain(self.stray_logs.iter().copied()).collect()
+        own.chain(self.stray_logs.iter().chain(&self.late_replicas).copied()).collect()
     }
 
     /// The replica on `broker`.

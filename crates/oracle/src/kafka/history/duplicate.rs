@@ -5,6 +5,9 @@
 //! reject the retry of an earlier one, and the producer resends it under its next epoch (KIP-360). A recreated topic
 //! that takes a later batch before the retry of an earlier one has the same effect.
 //!
+//! The prefix is `late-attempt` if the leader stored the first copy after the producer had begun its next epoch. A leader
+//! learns of that epoch only from its first batch, and takes a delayed request of the old one until then.
+//!
 //! Sources: Jepsen's Kafka workload; KIP-98.
 //! Legal: duplicates from retries without idempotence (the tally counts them), unless the scenario expects this
 //! violation; polling one offset twice, which is redelivery.
@@ -12,13 +15,14 @@
 //! `resends`; records sent before their topic was deleted (brokers drop the producer state with the topic, so a retry
 //! may reach the recreated topic).
 
-use trace::{EventKind, Name, Partition};
+use sorted::Set;
+use trace::{Event, EventKind, Name, Partition};
 
 use super::first_polls::FirstPolls;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::kafka::final_read::ReadRecord;
-use crate::kafka::fold::{BatchLookup, World};
+use crate::kafka::fold::World;
 use crate::kafka::records::Record;
 use crate::sparse::Table;
 use crate::traffic::Traffic;
@@ -30,10 +34,39 @@ pub(crate) struct Duplicate {
     /// By partition, producer id and producer epoch: the log end offset that the leader had loaded at its start, noted
     /// when that producer epoch began.
     log_end_at_leader_start: Table<(Partition, i64, i16), i64>,
+    /// The same for the leader that last rejected a sequence number. Its successor may store the first batch of the next epoch.
+    log_end_at_rejection: Table<Partition, i64>,
+    /// Each producer's current id and epoch.
+    current_epochs: Table<Name, (i64, i16)>,
+    /// The ids and epochs that producers have left.
+    former_epochs: Set<(i64, i16)>,
+    /// The base offsets of the batches that were stored in such an epoch.
+    late_batches: Set<(Partition, i64)>,
 }
 
 impl Duplicate {
+    fn note_late_attempt(&mut self, event: &Event) {
+        match event.kind {
+            EventKind::ProducerInitialized { producer_id, producer_epoch } => {
+                let former = self.current_epochs.insert(event.node, (producer_id, producer_epoch));
+                self.former_epochs.extend(former.filter(|former| *former != (producer_id, producer_epoch)));
+            }
+            EventKind::Appended { leading: true, partition, base_offset, producer_id, producer_epoch, .. }
+                if self.former_epochs.contains(&(producer_id, producer_epoch)) =>
+            {
+                self.late_batches.insert((partition, base_offset));
+            }
+            _ => {}
+        }
+    }
+
     fn note_epoch(&mut self, ctx: &EventContext) {
+        if let EventKind::ProduceRefused { partition, error, .. } = &ctx.event.kind
+            && error.as_str() == "OUT_OF_ORDER_SEQUENCE_NUMBER"
+        {
+            let replica = ctx.world.find(*partition).and_then(|(index, _)| ctx.world.replica(index, ctx.event.node));
+            self.log_end_at_rejection.insert(*partition, replica.map_or(0, |replica| replica.opened_at));
+        }
         let EventKind::Appended { leading: true, partition, producer_id, producer_epoch, sequence: 0, .. } =
             &ctx.event.kind
         else {
@@ -41,7 +74,8 @@ impl Duplicate {
         };
         let replica = ctx.partition_index.and_then(|index| ctx.world.replica(index, ctx.event.node));
         if let Some(replica) = replica.filter(|_| *producer_epoch > 0) {
-            self.log_end_at_leader_start.insert((*partition, *producer_id, *producer_epoch), replica.opened_at);
+            let end = replica.opened_at.max(self.log_end_at_rejection.get(partition).copied().unwrap_or(0));
+            self.log_end_at_leader_start.insert((*partition, *producer_id, *producer_epoch), end);
         }
     }
 
@@ -54,13 +88,8 @@ impl Duplicate {
         source: &str,
     ) -> (String, &'static str) {
         let (first, second) = (offsets.0.min(offsets.1), offsets.0.max(offsets.1));
-        let replicas = world.partition(partition).map_or(&[][..], |fold| &fold.replicas);
-        let key_at = |offset| {
-            replicas.iter().find_map(|replica| match replica.log.at(offset) {
-                BatchLookup::Batch(batch) => Some((partition, batch.producer_id, batch.producer_epoch)),
-                _ => None,
-            })
-        };
+        let key_at =
+            |offset| world.batch_at(partition, offset).map(|it| (partition, it.producer_id, it.producer_epoch));
         let producer_key = key_at(second);
         let is_recreated = world.partition(partition).is_some_and(|fold| fold.recreated.is_some());
         let opened_at = producer_key.and_then(|epoch| self.log_end_at_leader_start.get(&epoch));
@@ -71,6 +100,13 @@ impl Duplicate {
             let suffix =
                 "; the topic was created again without the producer's state, and the producer began a new epoch";
             (format!("forgotten/{source}"), suffix)
+        } else if world.batch_at(partition, first).is_some_and(|it| self.late_batches.contains(&(partition, it.base)))
+            && key_at(first) != producer_key
+        {
+            (
+                format!("late-attempt/{source}"),
+                "; a delayed request was stored after the producer had begun a new epoch",
+            )
         } else {
             (source.to_owned(), "")
         }
@@ -84,6 +120,7 @@ impl Oracle for Duplicate {
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         self.note_epoch(ctx);
+        self.note_late_attempt(ctx.event);
         let EventKind::RecordPolled { partition, producer, .. } = &ctx.event.kind else { return };
         if !ctx.records.guarantees(*producer).unique {
             return;

@@ -112,7 +112,9 @@ fn count_inputs(
         input.offset = *offset;
         match *offset {
             offset if offset < committed.0 => input.committed_copies += 1,
-            offset if offset < committed.1 => input.late_copies += 1,
+            offset if offset < committed.1 || ctx.records.may_have_unreported_commit(group, read.partition) => {
+                input.late_copies += 1
+            }
             _ => input.uncommitted_copies += 1,
         }
     }

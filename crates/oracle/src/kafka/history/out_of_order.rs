@@ -8,11 +8,12 @@
 //! - later copies of a duplicate;
 //! - records in flight when their topic was deleted, since brokers drop its producer state;
 //! - records in flight when the producer's process stopped, which may arrive after those of the next process;
+//! - a record on which the producer gave up, and whose request arrives late, unless the same producer id fences it;
 //! - records that the service itself resent.
 //!
 //! Not checked: one key in two partitions (after partitions were added); order between producers.
 
-use trace::Name;
+use trace::{EventId, Name};
 
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
@@ -52,7 +53,11 @@ impl Oracle for OutOfOrder {
                         ctx.records.senders.get(producer).expect("the producer of a known record has a history");
                     let later =
                         ctx.records.record(*producer, known.0).expect("a record that was read earlier has a history");
-                    if sender.was_in_flight_at_stop(record, later) || record.sent > later.sent {
+                    let producer_id =
+                        |offset| ctx.world.batch_at(read.partition, offset).map(|batch| batch.producer_id);
+                    let is_fenced = producer_id(*offset).is_some_and(|id| id >= 0 && Some(id) == producer_id(known.1));
+                    let is_late = !record.was_acked() && record.resolved != EventId::ROOT && !is_fenced;
+                    if is_late || sender.was_in_flight_at_stop(record, later) || record.sent > later.sent {
                         continue;
                     }
                     let summary = format!(

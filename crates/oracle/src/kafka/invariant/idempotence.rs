@@ -142,7 +142,8 @@ fn check_acked_offsets(ctx: &FinalContext, read: &PartitionRead, findings: &mut 
     findings.count_checks(copies.len());
     for ReadRecord { offset, producer, sequence, record, .. } in misplaced.into_iter().chain(copies.into_values()) {
         let record = record.expect("a checked record has a history");
-        if record.offset != offset {
+        // A late retry may reach the recreated topic.
+        if record.offset != offset && !ctx.world.predates_deletion(read.partition, record.sent) {
             let summary = format!(
                 "{}: {producer} was told that its record {sequence} is at offset {}, and it is at {offset}",
                 read.partition, record.offset

@@ -99,7 +99,7 @@ fn check_min_isr(ctx: &EventContext, fold: &PartitionFold, to: i64, findings: &m
         return;
     };
     // A request for a deleted topic may auto-create it with the broker's settings instead of the scenario's.
-    if fold.recreated.is_some() {
+    if fold.recreated.is_some() || ctx.world.is_deleted(fold.partition) {
         return;
     }
     findings.count_check();
@@ -120,7 +120,7 @@ fn check_member(
     leader: &PresumedLeader,
     findings: &mut Findings,
 ) {
-    if fold.unclean.is_some() || member.lost_data {
+    if fold.unclean.is_some() || member.lost_data || ctx.world.is_deleted(fold.partition) {
         return;
     }
     findings.count_check();

@@ -39,7 +39,8 @@ impl Oracle for LogMatching {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let Some(index) = ctx.partition_index else { return };
         let fold = &ctx.world.partitions[index];
-        if fold.rewritten.is_some() {
+        // A new controller makes the deleted replicas of a topic lead again, with empty logs.
+        if fold.rewritten.is_some() || ctx.world.is_deleted(fold.partition) {
             return;
         }
         match &ctx.event.kind {

@@ -174,7 +174,7 @@ mod tests {
             .delete_replica(1)
             .become_leader(1)
             .become_leader_in(2, 0)
-            .assert_violations(&["two-led", "led-by-another"]);
+            .assert_violations(&["two-led/stray-log", "led-by-another/stray-log"]);
     }
 
     #[test]

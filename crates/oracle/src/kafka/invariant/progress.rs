@@ -57,7 +57,11 @@ impl Progress {
                     "{name} got no record acknowledged since everything was healed; the last one was at {:.3} s",
                     last.0 as f64 / 1e9
                 );
-                findings.raise(ViolationDraft::at(event, None, "stands-still", summary).with_evidence([last.1]));
+                // A known cause on any of the producer's partitions can fill its buffer.
+                let has_cause =
+                    |it: &trace::Partition| world.known_cause("liveness", "stands-still", Some(*it)).is_some();
+                let partition = std::iter::once(partition).chain(used_partitions).find(has_cause);
+                findings.raise(ViolationDraft::at(event, partition, "stands-still", summary).with_evidence([last.1]));
             }
         }
     }
@@ -71,7 +75,16 @@ mod tests {
     fn producer_without_metadata_from_a_live_core_need_not_be_acknowledged() {
         let mut run = TestRun::new("liveness");
         run.set_live_core(&["broker-1", "broker-2", "broker-3"]);
-        run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31).verify().assert_passes();
+        run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().fail_to_connect(1);
+        run.wait(31).verify().assert_passes();
+    }
+
+    #[test]
+    fn producer_that_never_asks_a_live_core_for_metadata_must_be_acknowledged() {
+        let mut run = TestRun::new("liveness");
+        run.set_live_core(&["broker-1", "broker-2", "broker-3"]);
+        run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31).verify();
+        run.assert_violations(&["stands-still"]);
     }
 
     #[test]

@@ -44,6 +44,11 @@ impl Reconciliations {
                 self.groups.swap_remove(group);
                 return;
             }
+            // A converted group continues from the classic generation, which may have started again.
+            EventKind::GroupTypeChanged { group, .. } if is_classic(ctx, *group) => {
+                self.groups.swap_remove(group);
+                return;
+            }
             EventKind::MemberLeft { group, member, .. } | EventKind::MemberJoined { group, member, .. } => {
                 if let Some(history) = self.groups.get_mut(group) {
                     history.granted.swap_remove(member);
@@ -94,6 +99,12 @@ impl History {
         let summary = format!("{group}: {subject} is {epoch} on {}, and was {before}", ctx.event.node);
         findings.raise(ViolationDraft::at(ctx.event, None, "epoch-went-back", summary).with_evidence([*proof]));
     }
+}
+
+/// Whether the event's broker has reported the group as a classic one since it last loaded it.
+fn is_classic(ctx: &EventContext, group: Name) -> bool {
+    let broker = ctx.event.node;
+    ctx.world.groups.get(&group).is_some_and(|it| it.view(broker).is_some() && it.member_epochs(broker).is_none())
 }
 
 /// Whether another broker was elected to lead the group's partition of `__consumer_offsets`.

@@ -69,7 +69,10 @@ impl Recovery {
         let name = ctx.event.node;
         let Some(node) = ctx.world.node(name).filter(|node| !node.bad_disk) else { return };
         let Some(replica) = ctx.world.replica(index, name) else { return };
-        if replica.log.end == 0 && node.last_stop.is_none() {
+        // The deletion of a log fails together with its directory.
+        if (replica.log.end == 0 && node.last_stop.is_none())
+            || (replica.deleted && !replica.lost_data && node.had_disk_error)
+        {
             return;
         }
         findings.count_check();

@@ -33,6 +33,10 @@ struct Generation {
     leaders: Set<Name>,
     /// The old ids of static members that rejoined under a new one, with the event of the replacement.
     replaced: Map<Name, EventId>,
+    /// The new ids of those members, with the same event.
+    successors: Map<Name, EventId>,
+    /// The replacement whose new member has not been reported yet.
+    pending_replacement: Option<EventId>,
     /// Each partition's last owner, in this generation or an earlier one.
     last_owner: Map<Partition, Name>,
 }
@@ -60,7 +64,13 @@ impl UnassignedPartitions {
                 known.last_owner.extend(partitions.iter().map(|partition| (*partition, *member)));
             }
             EventKind::MemberLeft { group, member, reason, .. } if reason.as_str() == "replaced" => {
-                self.groups.entry(*group).or_default().replaced.insert(*member, event.id);
+                let known = self.groups.entry(*group).or_default();
+                known.replaced.insert(*member, event.id);
+                known.pending_replacement = Some(event.id);
+            }
+            EventKind::MemberJoined { group, member, .. } => {
+                let known = self.groups.entry(*group).or_default();
+                known.successors.extend(known.pending_replacement.take().map(|replacement| (*member, replacement)));
             }
             _ => {}
         }
@@ -69,7 +79,7 @@ impl UnassignedPartitions {
     /// The proof that no member of `group` can read `partition`; `None` if one should. `created` is the event that
     /// recreated the partition, if any.
     pub fn prove_unassigned(&self, group: Name, partition: Partition, created: Option<EventId>) -> Option<String> {
-        let Generation { owned, begun, leaders, replaced, last_owner } = self.groups.get(&group)?;
+        let Generation { owned, begun, leaders, replaced, last_owner, .. } = self.groups.get(&group)?;
         if owned.contains(&partition) {
             return None;
         }
@@ -89,7 +99,10 @@ impl UnassignedPartitions {
         let Some((generation, added)) = self.groups.get(&group).zip(self.added.get(&partition)) else { return false };
         let mut replacements = generation.leaders.iter().map(|leader| generation.replaced.get(leader));
         let is_leader_unaware = !generation.leaders.is_empty() && replacements.clone().all(|event| event.is_some());
-        !generation.owned.contains(&partition) && (is_leader_unaware || replacements.any(|event| event > Some(added)))
+        // A coordinator that loads an older generation may have a leader whose first id is unknown here.
+        let has_returned = generation.leaders.iter().any(|leader| generation.successors.get(leader) > Some(added));
+        !generation.owned.contains(&partition)
+            && (is_leader_unaware || has_returned || replacements.any(|event| event > Some(added)))
     }
 }
 

@@ -28,7 +28,7 @@ impl Oracle for ShareWindow {
         match ctx.event.kind {
             EventKind::ShareStateStored { group, partition, start_offset, state_epoch } => {
                 let is_comparable = |it: &&SharePartition| it.state_epoch == state_epoch && !it.may_have_lost_state;
-                if let Some(state) = state_of(group, partition).filter(is_comparable) {
+                if let Some(state) = state_of(group, partition).filter(is_comparable).filter(|_| !may_be_deposed(ctx)) {
                     check_start(ctx, (group, partition), state, start_offset, findings);
                 }
             }
@@ -40,6 +40,13 @@ impl Oracle for ShareWindow {
             _ => {}
         }
     }
+}
+
+/// Whether the share coordinator still leads a partition that has a newer leader. It then completes old writes.
+fn may_be_deposed(ctx: &EventContext) -> bool {
+    let is_leading = |index| ctx.world.replica(index, ctx.event.node).is_some_and(|replica| replica.role.is_leader());
+    let mut folds = ctx.world.current().filter(|(_, fold)| fold.partition.topic.as_str() == "__share_group_state");
+    folds.any(|(index, _)| is_leading(index) && ctx.world.is_deposed(index, ctx.event))
 }
 
 fn check_start(

@@ -433,6 +433,8 @@ impl TestRun {
     /// The topic is recreated, but the controller dies before its write is confirmed. The first event is a broker
     /// becoming leader.
     pub fn recreate_unreported(&mut self, leader: i32) -> &mut TestRun {
-        self.complete_deletion().become_leader_unreported(leader, (0, 0), &[1, 2, 3])
+        let zxid = self.events.len() as u64 + 100;
+        self.complete_deletion().znode("/brokers/topics/email/partitions/0", ZnodeChange::Created, 0, 0, zxid);
+        self.become_leader_unreported(leader, (0, 0), &[1, 2, 3])
     }
 }

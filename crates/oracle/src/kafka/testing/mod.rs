@@ -262,6 +262,14 @@ impl TestRun {
         self.context.clients.get_mut(&Name::new(name)).expect("the test run has this client")
     }
 
+    /// The producer cannot connect to broker `id`.
+    pub fn fail_to_connect(&mut self, id: i32) -> &mut TestRun {
+        self.emit(
+            PRODUCER,
+            EventKind::ConnectFailed { peer: trace::broker_name(id), reason: trace::ConnectFailure::Refused },
+        )
+    }
+
     /// Sets the interval between the producer's records.
     pub fn publish_every(&mut self, seconds: u64) -> &mut TestRun {
         self.client(PRODUCER).interval_ns = seconds * SECOND;

@@ -76,7 +76,7 @@ fn draft(ctx: &FinalContext, kind: &str, summary: String) -> ViolationDraft {
 }
 
 /// Two running nodes of RabbitMQ 3.10 that do not count each other as running at the end of settle.
-fn lasting_partition(ctx: &FinalContext) -> Option<(Name, Name)> {
+pub(super) fn lasting_partition(ctx: &FinalContext) -> Option<(Name, Name)> {
     let brokers = &ctx.ledger.settled().queueing.brokers;
     let has_removed = |node: Name, peer: Name| {
         let view = brokers.get(&node).filter(|view| !view.is_paused_as_minority);

@@ -26,6 +26,7 @@ impl QueueOracle for Unseen {
             (*queue, (ctx.is_page_unselected(*queue, &consumers), consumers))
         };
         let consumed: Map<Name, (bool, Vec<Name>)> = queues.map(with_consumers).collect();
+        let is_partitioned = super::liveness::lasting_partition(ctx).is_some();
         let mut violations = Grouped::default();
         for (account, life) in ctx.accounts().filter(|(it, _)| !it.is_dead_letter) {
             let is_selected =
@@ -42,6 +43,7 @@ impl QueueOracle for Unseen {
                     true => {
                         ("behind-unselected", ": selectors see only maxPageSize messages, and none of those matches")
                     }
+                    false if is_partitioned => ("left-in-queue/partitioned", ": the brokers are still partitioned"),
                     false => ("left-in-queue", ""),
                 };
                 violations.add(account.queue, kind, &|kind| {

@@ -115,7 +115,14 @@ impl ClientCheck<'_> {
         let subscription = self.ledger.subscription(name, client, trace::EventId(last.0 + 1));
         if subscription.is_none_or(|it| it.ended.is_some()) {
             // A JMS client subscribes only when its listener has returned.
-            return (is_served && !context.is_jms(client)).then(|| wait(Step::Subscribe, self.serving.disconnected_by));
+            let mut wait = wait(Step::Subscribe, self.serving.disconnected_by);
+            // A deposed leader of a quorum queue may have taken the command, and never responds.
+            if queue.queue_type == Some(trace::QueueType::Quorum)
+                && self.ledger.history(name).is_some_and(|it| it.leaders.len() > 1)
+            {
+                wait.limit = wait.limit.max(self.timeouts.net_tick + COMMAND_TIMEOUT_MARGIN);
+            }
+            return (is_served && !context.is_jms(client)).then_some(wait);
         }
         let is_own = |it: &state::QueueConsumer| it.client == client && it.broker == connection.broker;
         let Some((id, _)) = queue.consumers.iter().rfind(|(_, it)| is_own(it)) else {

@@ -8,7 +8,7 @@ mod timeouts;
 mod topology;
 
 use crate::chaos::swarm::Step;
-use crate::{Config, Consumer, Plan};
+use crate::{Config, Consumer, Duration, Plan};
 
 /// The family with which a scenario may leave out its numbers of nodes.
 pub(crate) const TOPOLOGY: &str = "topology";
@@ -58,6 +58,9 @@ struct Writer<'a> {
     settings: ClientConfig<'a>,
     is_transactional: bool,
     is_processor: bool,
+    /// The time between two records, and the records of a transaction. Zero for a processor, which follows its input.
+    interval: Duration,
+    transaction_size: u32,
 }
 
 fn writers(plan: &Plan) -> Vec<Writer<'_>> {
@@ -66,11 +69,19 @@ fn writers(plan: &Plan) -> Vec<Writer<'_>> {
         settings: ClientConfig { service: format!("producer.{}", it.name), key: "config", config: &it.config },
         is_transactional: it.transactions.is_some(),
         is_processor: false,
+        interval: it.rate.interval(),
+        transaction_size: it.transactions.as_ref().map_or(0, |it| it.records),
     });
     let processors = readers(plan).filter_map(|(consumer, input)| {
         let output = consumer.output.as_ref()?;
         let settings = ClientConfig { service: input.service, key: "producer", config: &output.config };
-        Some(Writer { settings, is_transactional: output.exactly_once, is_processor: true })
+        Some(Writer {
+            settings,
+            is_transactional: output.exactly_once,
+            is_processor: true,
+            interval: Duration::ZERO,
+            transaction_size: 0,
+        })
     });
     producers.chain(processors).collect()
 }

@@ -6,6 +6,8 @@ use crate::{Duration, Plan};
 
 /// The time for elections, backoffs and backlogs, which no timeout bounds.
 const MARGIN: Duration = Duration::from_secs(15);
+/// The longest time that is added for a share consumer to catch up.
+const MAX_CATCH_UP: Duration = Duration::from_secs(30);
 
 /// After healing, the cluster waits for a session and a request to time out. Then each client waits for its own timeouts.
 pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
@@ -32,9 +34,16 @@ pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
         waits.push(request.plus(request));
         if let Some(group) = plan.share_group(&consumer.name) {
             let config = plan.group_config(group);
-            waits.push(
-                config.duration("share.session.timeout.ms").plus(config.duration("share.record.lock.duration.ms")),
-            );
+            let lock = config.duration("share.record.lock.duration.ms");
+            let max_poll_records = consumer.config.integer("max.poll.records").unsigned_abs();
+            // A poll that outlasts its locks is delivered and processed again.
+            let poll = Duration::from_nanos(consumer.process.nanos().saturating_mul(max_poll_records));
+            let repeated = if poll > lock { poll.min(MAX_CATCH_UP) } else { Duration::ZERO };
+            // Each poll of a backlog may wait for an idle broker's `fetch.max.wait.ms`.
+            let per_second = plan.producers.iter().map(|it| 1_000 / it.rate.interval().millis().max(1)).sum::<u64>();
+            let polls = plan.phases.chaos.millis() / 1_000 * per_second / max_poll_records.max(1);
+            let backlog = Duration::from_secs(polls).min(MAX_CATCH_UP);
+            waits.push(config.duration("share.session.timeout.ms").plus(lock).plus(repeated.max(backlog)));
         }
     }
     for (consumer, _) in members(plan) {

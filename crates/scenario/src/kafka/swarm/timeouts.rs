@@ -96,7 +96,9 @@ fn draw_producer(writer: &Writer<'_>, draw: &mut Draw<'_>) {
     let delivery = draw.stream.duration(min_delivery, 30_000);
     draw.choice().set_text(settings.path("delivery.timeout.ms"), delivery);
     if writer.is_transactional {
-        draw.duration(settings.path("transaction.timeout.ms"), 3_000, 20_000);
+        // A transaction that no fault delays must be able to commit.
+        let shortest = (writer.interval.millis() * u64::from(writer.transaction_size) + 1_000).max(3_000);
+        draw.duration(settings.path("transaction.timeout.ms"), shortest, shortest.max(20_000));
     }
 }
 
@@ -115,10 +117,18 @@ pub(super) fn draw_expirations(plan: &Plan, draw: &mut Draw<'_>) {
             "idempotence/sequence-gap",
             "idempotence/acked-elsewhere",
         ];
-        expire(draw, "producer.id.expiration.ms", "producer.id.expiration.check.interval.ms").allow(&anomalies);
+        expire(draw, 2_000, "producer.id.expiration.ms", "producer.id.expiration.check.interval.ms").allow(&anomalies);
     }
     if has_transactions(plan) && draw.stream.one_in(3) {
-        expire(draw, "transactional.id.expiration.ms", "transaction.remove.expired.transaction.cleanup.interval.ms");
+        // An id that expires between any two transactions makes each of them abort.
+        let pauses = writers(plan).into_iter().filter(|it| it.is_transactional).map(|it| it.interval.millis() + 1_000);
+        let shortest = pauses.max().unwrap_or(0).max(2_000);
+        expire(
+            draw,
+            shortest,
+            "transactional.id.expiration.ms",
+            "transaction.remove.expired.transaction.cleanup.interval.ms",
+        );
     }
     // A group without offsets starts over (scenarios/hazards/offsets-expire.toml), which is harmless only for a plain reader.
     let starts_over = |it: &crate::Consumer| {
@@ -131,7 +141,12 @@ pub(super) fn draw_expirations(plan: &Plan, draw: &mut Draw<'_>) {
     }
 }
 
-fn expire<'a>(draw: &'a mut Draw<'_>, expiration: &str, interval: &str) -> &'a mut crate::chaos::swarm::Choice {
-    let time = draw.stream.duration(2_000, 20_000);
+fn expire<'a>(
+    draw: &'a mut Draw<'_>,
+    shortest_ms: u64,
+    expiration: &str,
+    interval: &str,
+) -> &'a mut crate::chaos::swarm::Choice {
+    let time = draw.stream.duration(shortest_ms, shortest_ms.max(20_000));
     draw.choice().set_text(cluster(expiration), time).set_text(cluster(interval), third(time))
 }

@@ -8,10 +8,12 @@ use crate::{Cluster, Plan};
 pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {
     // A program's library may need a recent Kafka, and only the program knows.
     let may_have_zookeeper = plan.programs.is_empty();
+    // A voter with a new disk can lose committed metadata (scenarios/hazards/metadata-lost.toml).
+    let may_combine = !draw.gives("chaos.weights.replace-disk");
     let count = *draw.stream.pick(&[1, 3, 3, 3, 5]);
     match draw.stream.below(8) {
         0..3 if may_have_zookeeper => draw.choice().set("cluster.zookeepers", count),
-        3 => draw.choice().set_text("cluster.controllers", Cluster::COMBINED),
+        3 if may_combine => draw.choice().set_text("cluster.controllers", Cluster::COMBINED),
         _ => draw.choice().set("cluster.controllers", count),
     };
     let brokers = *draw.stream.pick(&[3, 3, 4, 4, 5]);

@@ -108,6 +108,10 @@ impl Health {
                     fault.nodes.iter().for_each(|node| self.change(*node, event.at).is_stopping = true);
                 }
             }
+            // A broker with several log directories may be restarted after a disk error.
+            EventKind::ReplicaStopped { deleted: false, .. } if self.is_under(event.node, Effect::FailsDisk) => {
+                self.change(event.node, event.at).is_stopping = true;
+            }
             // Settle restores the links within a live core without ending their faults.
             EventKind::PhaseBegan { phase: Phase::Settle } => {
                 let cuts = self.faults.values_mut().filter(|fault| fault.effect == Effect::CutsLinks);

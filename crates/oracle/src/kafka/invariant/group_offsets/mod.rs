@@ -185,6 +185,12 @@ fn check_committer(ctx: &EventContext, group: Name, member: Name, generation: i3
 /// Checks that no live member reads the topic of an expired or deleted offset.
 fn check_removed(ctx: &EventContext, (group, partition): (Name, Partition), reason: Name, findings: &mut Findings) {
     let Some(known) = ctx.world.groups.get(&group).filter(|_| !ctx.world.was_ever_deleted(partition)) else { return };
+    // A consumer group reports the removal of a member only when its record is replicated.
+    let offsets = ctx.world.offsets_partition(group).and_then(|it| ctx.world.find(it));
+    let replica = offsets.and_then(|(index, _)| ctx.world.replica(index, ctx.event.node));
+    if known.member_epochs(ctx.event.node).is_some() && replica.is_some_and(|it| it.hw < it.log.end) {
+        return;
+    }
     findings.count_check();
     let is_subscribed = |client: Name| {
         let spec = ctx.context.clients.get(&client);

@@ -137,7 +137,10 @@ impl Liveness {
                 self.shutdown_requests.insert(event.id);
             }
             EventKind::FaultBegan { fault, kind, .. }
-                if FaultType::parse(kind.as_str()) == Some(FaultType::LogDirError) =>
+                if matches!(
+                    FaultType::parse(kind.as_str()),
+                    Some(FaultType::LogDirError | FaultType::DiskError | FaultType::FullDisk)
+                ) =>
             {
                 self.log_dir_faults.insert(fault);
             }

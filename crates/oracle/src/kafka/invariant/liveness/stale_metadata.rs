@@ -10,25 +10,29 @@ use crate::Context;
 use crate::judge::EventContext;
 use crate::sparse::Table;
 
-/// The broker of each client's last Metadata response since settle began.
+/// The broker of each client's last Metadata response since settle began; `None` if the client has only failed to get one.
 #[derive(Default)]
-pub(in crate::kafka::invariant) struct MetadataSources(Table<Name, Name>);
+pub(in crate::kafka::invariant) struct MetadataSources(Table<Name, Option<Name>>);
 
 impl MetadataSources {
     pub fn observe(&mut self, ctx: &EventContext) {
-        if let EventKind::FrameDelivered(info) = &ctx.event.kind
-            && info.response
-            && info.api.as_str() == "Metadata"
-            && ctx.world.settle_at.is_some()
-        {
-            self.0.insert(ctx.event.node, info.peer);
+        match &ctx.event.kind {
+            _ if ctx.world.settle_at.is_none() => {}
+            EventKind::FrameDelivered(info) if info.response && info.api.as_str() == "Metadata" => {
+                self.0.insert(ctx.event.node, Some(info.peer));
+            }
+            EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. } => {
+                _ = self.0.entry(ctx.event.node).or_default()
+            }
+            _ => {}
         }
     }
 
-    /// The proof that `client` has no metadata from the core; `None` if it has, or if everything is healed.
+    /// The proof that `client` has no metadata from the core; `None` if it has, if it never tried to get any, or if
+    /// everything is healed.
     pub fn prove_stale(&self, context: &Context, client: Name) -> Option<String> {
         let core = context.core.as_ref()?;
-        match self.0.get(&client) {
+        match self.0.get(&client)? {
             None => Some(format!("{client} cannot learn the leaders: no broker that it knows responds")),
             Some(broker) if core.contains(broker) => None,
             Some(broker) => {
