@@ -361,7 +361,9 @@ impl<'a> FaultGenerator<'a> {
                 let replicas = (0..count).map(|_| brokers.remove(self.stream.below(brokers.len() as u64) as usize));
                 let replicas = replicas.collect();
                 let partition = self.stream.below(u64::from(declared.partitions)) as u32;
-                let throttle = self.stream.one_in(3).then(|| Bandwidth(self.stream.log_uniform(80_000, 80_000_000)));
+                let throttle = self.stream.one_in(3).then(|| self.stream.log_uniform(80_000, 80_000_000));
+                // A move that is throttled below the rate of writes never ends.
+                let throttle = throttle.map(|bits| Bandwidth(bits.max(4 * written_bits_per_second(plan))));
                 FaultKind::Reassign { topic, partition, replicas, throttle }
             }
         })
@@ -442,4 +444,16 @@ impl<'a> FaultGenerator<'a> {
         let data_loss_limit = (destroys_data && !self.chaos.unrestricted).then_some(1);
         if takes_machine_down(kind) { data_loss_limit.or(limit) } else { None }
     }
+}
+
+/// The rate at which the producers write filler values.
+fn written_bits_per_second(plan: &Plan) -> u64 {
+    let of = |producer: &crate::Producer| match producer.payload {
+        crate::Payload::Bytes(size) => {
+            (8 * size.0 * u64::from(producer.count)).saturating_mul(1_000_000)
+                / (producer.rate.interval().nanos() / 1_000).max(1)
+        }
+        _ => 0,
+    };
+    plan.producers.iter().map(of).fold(0, u64::saturating_add).min(u64::MAX / 4)
 }

@@ -23,7 +23,8 @@ impl World {
         if matches!(event.kind, EventKind::TransactionStored { .. } | EventKind::TransactionMarked { .. })
             && !self.is_of_former_coordinator(event)
         {
-            self.transactions.observe(event, index.filter(|index| !self.is_deposed(*index, event)));
+            let is_deposed = index.is_some_and(|index| self.is_deposed(index, event));
+            self.transactions.observe(event, index, is_deposed);
         }
         match (index, broker) {
             (Some(index), broker) if self.apply_to_partition(event, index, broker) => {}

@@ -81,8 +81,11 @@ impl World {
             return cause("old-address", explanation);
         }
         let is_former_leader = |it: &&Replica| it.role.is_leader() && fold.was_moved_off(Some(it.broker));
-        if let Some(replica) =
-            fold.replicas.iter().find(is_former_leader).filter(|_| oracle == "liveness" && !self.is_kraft)
+        if let Some(replica) = fold
+            .replicas
+            .iter()
+            .find(is_former_leader)
+            .filter(|_| matches!(oracle, "liveness" | "unseen") && !self.is_kraft)
         {
             let explanation = format!(
                 "broker {} was unreachable when its replica was moved away, and still leads it",

@@ -30,6 +30,8 @@ pub(crate) struct Transactions {
     stored: Map<i64, TransactionMetadata>,
     /// By partition index and marker offset: true for a commit marker.
     markers: Map<(usize, i64), bool>,
+    /// The same for deposed leaders, whose log survives if they are elected again.
+    deposed_markers: Map<(usize, i64), bool>,
 }
 
 impl Transactions {
@@ -43,7 +45,7 @@ impl Transactions {
         self.stored.get(&producer_id)
     }
 
-    pub(super) fn observe(&mut self, event: &Event, index: Option<usize>) {
+    pub(super) fn observe(&mut self, event: &Event, index: Option<usize>, is_deposed: bool) {
         match (&event.kind, index) {
             (EventKind::TransactionStored { producer_id, state, partitions, .. }, _) => {
                 let (state, event) = (*state, event.id);
@@ -55,7 +57,8 @@ impl Transactions {
                 self.stored.insert(*producer_id, TransactionMetadata { state, partitions, event });
             }
             (EventKind::TransactionMarked { offset, committed, .. }, Some(index)) => {
-                self.markers.insert((index, *offset), *committed);
+                let markers = if is_deposed { &mut self.deposed_markers } else { &mut self.markers };
+                markers.insert((index, *offset), *committed);
             }
             _ => {}
         }
@@ -71,6 +74,13 @@ impl World {
             && (reads_all || self.transaction_status(partition, batch.base) != Some(TransactionStatus::Aborted))
     }
 
+    /// The offset of the marker that ends the record at `offset`, in the leader's log.
+    pub fn marker_of(&self, partition: Partition, offset: i64) -> Option<i64> {
+        let log = &self.partition(partition)?.leader()?.log;
+        let BatchLookup::Batch(batch) = log.at(offset) else { return None };
+        first_marker_after(log, batch).map(|marker| marker.base)
+    }
+
     /// The status of the transaction of the record at `offset`; `None` if the record is not transactional or no log has
     /// it.
     pub fn transaction_status(&self, partition: Partition, offset: i64) -> Option<TransactionStatus> {
@@ -84,10 +94,13 @@ impl World {
         if batch.is_control() || self.transactions.get(batch.producer_id).is_none() {
             return None;
         }
-        let mut later = log.range(batch.end(), log.end).iter();
-        let marker = later.find(|later| later.is_control() && later.producer_id == batch.producer_id);
-        let Some(marker) = marker else { return Some(TransactionStatus::Open) };
-        let committed = self.transactions.markers.get(&(index, marker.base))?;
+        let Some(marker) = first_marker_after(log, batch) else { return Some(TransactionStatus::Open) };
+        let (markers, key) = (&self.transactions, (index, marker.base));
+        let committed = markers.markers.get(&key).or(markers.deposed_markers.get(&key))?;
         Some(if *committed { TransactionStatus::Committed } else { TransactionStatus::Aborted })
     }
+}
+
+fn first_marker_after<'a>(log: &'a super::log::ReplicaLog, batch: &Batch) -> Option<&'a Batch> {
+    log.range(batch.end(), log.end).iter().find(|later| later.is_control() && later.producer_id == batch.producer_id)
 }

@@ -101,7 +101,8 @@ impl Oracle for CommittedDurability {
 }
 
 fn is_exempt(world: &crate::kafka::fold::World, fold: &PartitionFold) -> bool {
-    fold.unclean.is_some() || world.is_deleted(fold.partition)
+    let is_of_former_topic = world.partition(fold.partition).is_some_and(|newest| newest.recreated != fold.recreated);
+    fold.unclean.is_some() || world.is_deleted(fold.partition) || is_of_former_topic
 }
 
 impl CommittedDurability {

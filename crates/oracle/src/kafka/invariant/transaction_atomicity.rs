@@ -46,8 +46,10 @@ pub(crate) struct TransactionAtomicity {
     last_ids: Table<Name, Name>,
     /// The programs that had two transactions open. Events do not say to which of them a record belongs.
     interleaving: Set<Name>,
-    /// The producer epoch and the outcome of the last marker, by partition and producer id.
-    last_markers: Table<(Partition, i64), (i16, bool)>,
+    /// The partition, producer id, producer epoch and outcome of the markers so far.
+    markers: Set<(Partition, i64, i16, bool)>,
+    /// The partitions and offsets of the repeated markers that ended records.
+    repeated_markers: Set<(Partition, i64)>,
 }
 
 impl Oracle for TransactionAtomicity {
@@ -76,12 +78,13 @@ impl Oracle for TransactionAtomicity {
             }
             EventKind::TransactionEnded { committed, .. } => self.end(ctx, Some(*committed)),
             EventKind::NodeStopped { .. } => self.end(ctx, None),
-            &EventKind::TransactionMarked { partition, producer_id, producer_epoch, committed, .. }
+            &EventKind::TransactionMarked { partition, offset, producer_id, producer_epoch, committed }
                 if ctx.partition_index.is_some_and(|index| !ctx.world.is_deposed(index, event)) =>
             {
-                let marker = (producer_epoch, committed);
-                let is_repeated = self.last_markers.insert((partition, producer_id), marker) == Some(marker);
-                check_marker(ctx, is_repeated, findings);
+                let is_repeated = !self.markers.insert((partition, producer_id, producer_epoch, committed));
+                if check_marker(ctx, is_repeated, findings) {
+                    self.repeated_markers.insert((partition, offset));
+                }
             }
             _ => {}
         }
@@ -109,6 +112,11 @@ impl Oracle for TransactionAtomicity {
                 (status != expected_status && !is_pending).then_some((sequence, partition, offset))
             });
             let Some((first, partition, offset)) = mismatched.next() else { continue };
+            // The marker's own violation covers the records that it ended.
+            let marker = ctx.world.marker_of(partition, offset).map(|marker| (partition, marker));
+            if marker.is_some_and(|marker| self.repeated_markers.contains(&marker)) {
+                continue;
+            }
             let count = mismatched.count() as u64 + 1;
             let outcome_text = if committed { "committed" } else { "aborted" };
             let summary = format!(
@@ -201,13 +209,13 @@ fn locate_records(ctx: &FinalContext) -> RecordLocations {
     reads.collect()
 }
 
-/// Checks that a marker that ends records matches the coordinator's decision.
-fn check_marker(ctx: &EventContext, is_repeated: bool, findings: &mut Findings) {
+/// Checks that a marker that ends records matches the coordinator's decision. Returns whether it reported a repeated one.
+fn check_marker(ctx: &EventContext, is_repeated: bool, findings: &mut Findings) -> bool {
     let EventKind::TransactionMarked { partition, offset, producer_id, committed, .. } = &ctx.event.kind else {
-        return;
+        return false;
     };
     findings.count_check();
-    let Some(stored) = ctx.world.transactions.get(*producer_id) else { return };
+    let Some(stored) = ctx.world.transactions.get(*producer_id) else { return false };
     let ends_records =
         ctx.partition_index.and_then(|index| ctx.world.replica(index, ctx.event.node)).is_some_and(|it| {
             let before = it.log.batches().iter().rev().skip_while(|batch| batch.base >= *offset);
@@ -222,7 +230,7 @@ fn check_marker(ctx: &EventContext, is_repeated: bool, findings: &mut Findings) 
     if ends_records && decided != Some(*committed) {
         let outcome_text = if *committed { "committed" } else { "aborted" };
         let (kind, suffix) = match decided {
-            None if is_repeated => ("marker/undecided/repeated", "; it repeats the marker of the transaction before"),
+            None if is_repeated => ("marker/undecided/repeated", "; it repeats the marker of an earlier transaction"),
             None => ("marker/undecided", ""),
             Some(_) => ("marker/otherwise", ""),
         };
@@ -232,6 +240,7 @@ fn check_marker(ctx: &EventContext, is_repeated: bool, findings: &mut Findings) 
         );
         findings.raise(ViolationDraft::at(ctx.event, Some(*partition), kind, summary).with_evidence([stored.event]));
     }
+    ends_records && decided.is_none() && is_repeated
 }
 
 #[cfg(test)]
@@ -260,6 +269,15 @@ mod tests {
         new_run().write_marker(true).assert_violations(&["marker/undecided"]);
         new_run().prepare_transaction(false).write_marker(true).assert_violations(&["marker/otherwise"]);
         new_run().prepare_transaction(true).write_marker(true).write_marker(false).assert_passes();
+    }
+
+    #[test]
+    fn marker_that_is_repeated_after_further_transactions_has_the_same_signature() {
+        let mut run = new_run();
+        run.prepare_transaction(false).write_marker(false).complete_transaction(false).add_to_transaction(&[0]);
+        run.produce_in_transaction(1, 1).prepare_transaction(true).write_marker(true).complete_transaction(true);
+        run.add_to_transaction(&[0]).produce_in_transaction(1, 1).write_marker(false);
+        run.assert_violations(&["marker/undecided/repeated"]);
     }
 
     #[test]
