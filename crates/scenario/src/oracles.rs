@@ -140,6 +140,7 @@ pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "clock-went-back", meaning: "A consumer group gets no new assignment until the coordinator's wall clock has passed the time of the last one. The signatures about unread records then end in this name." },
     Allowance { slug: "last-stable-offset/unmarked/forgotten", meaning: "A new transaction coordinator responds based on its whole log, including a tail that other replicas may lack. If that tail is lost, a partition has no marker until the producer's next transaction." },
     Allowance { slug: "transaction-atomicity/torn/late-end-txn", meaning: "With transactions version 1, an EndTxn request that arrives after its retry ends the producer's next transaction (KAFKA-17754)." },
+    Allowance { slug: "transaction-atomicity/torn/aborted/id-expired", meaning: "A transactional id expires while its producer still retries the EndTxn of a commit. The producer then gets a new producer id, and takes the committed transaction for aborted." },
     Allowance { slug: "exactly-once/late-end-txn", meaning: "Such a request separates a processor's output from its offsets, so an input record has two outputs or none." },
     Allowance { slug: "transaction-atomicity/marker/undecided/repeated", meaning: "Up to Kafka 4.1, a marker that arrives after its retry ends the producer's next transaction in that partition (KAFKA-19446)." },
     Allowance { slug: "out-of-order", meaning: "Without idempotence, retries with several requests in flight may change the order." },

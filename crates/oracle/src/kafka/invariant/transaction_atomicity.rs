@@ -33,6 +33,8 @@ struct ProducerTransaction {
     records: (u64, u64),
     /// `None` if the producer got no result, or stopped before it did.
     committed: Option<bool>,
+    /// Whether the producer got another producer id before the result, as it does when its transactional id has expired.
+    has_new_id: bool,
     event: EventId,
     at: u64,
 }
@@ -42,6 +44,9 @@ pub(crate) struct TransactionAtomicity {
     /// The sequence numbers in each client's open transaction; `None` while it has no records.
     open: Table<Name, Option<(u64, u64)>>,
     finished: Vec<ProducerTransaction>,
+    /// Each client's producer id, and the clients whose id has changed within their open transaction.
+    producer_ids: Table<Name, i64>,
+    with_new_id: Set<Name>,
     /// The `transactional.id` of each program's last transaction.
     last_ids: Table<Name, Name>,
     /// The programs that had two transactions open. Events do not say to which of them a record belongs.
@@ -75,6 +80,10 @@ impl Oracle for TransactionAtomicity {
                     let first = records.map_or(*sequence, |(first, _)| first);
                     *records = Some((first, sequence + 1));
                 }
+            }
+            EventKind::ProducerInitialized { producer_id, .. } => {
+                let former = self.producer_ids.insert(event.node, *producer_id);
+                self.with_new_id.extend(former.filter(|former| former != producer_id).map(|_| event.node));
             }
             EventKind::TransactionEnded { committed, .. } => self.end(ctx, Some(*committed)),
             EventKind::NodeStopped { .. } => self.end(ctx, None),
@@ -135,11 +144,13 @@ impl TransactionAtomicity {
     /// Closes the open transaction of the event's producer.
     fn end(&mut self, ctx: &EventContext, committed: Option<bool>) {
         let event = ctx.event;
+        let has_new_id = self.with_new_id.remove(&event.node);
         if let Some(Some(records)) = self.open.swap_remove(&event.node) {
             self.finished.push(ProducerTransaction {
                 producer: event.node,
                 records,
                 committed,
+                has_new_id,
                 event: event.id,
                 at: event.at,
             });
@@ -188,8 +199,13 @@ fn draft_torn(
 ) -> ViolationDraft {
     let record = ctx.records.record(transaction.producer, sequence);
     let is_late = record.is_some_and(|record| ctx.records.late_end_txns.affects(transaction.producer, record.sent));
-    let (kind, summary) =
-        if is_late { (late_end_txn::SIGNATURE, summary + late_end_txn::EXPLANATION) } else { (kind, summary) };
+    let (kind, summary) = match kind {
+        _ if is_late => (late_end_txn::SIGNATURE, summary + late_end_txn::EXPLANATION),
+        "aborted" if transaction.has_new_id => {
+            ("aborted/id-expired", summary + "; its transactional id expired before it got a response")
+        }
+        _ => (kind, summary),
+    };
     let evidence = record.into_iter().flat_map(|record| [record.sent, record.resolved]);
     ViolationDraft::at_end(ctx.end, Some(partition), format!("torn/{kind}"), summary)
         .caused_by(transaction.event, transaction.at)

@@ -128,7 +128,8 @@ pub(super) fn draw_expirations(plan: &Plan, draw: &mut Draw<'_>) {
             shortest,
             "transactional.id.expiration.ms",
             "transaction.remove.expired.transaction.cleanup.interval.ms",
-        );
+        )
+        .allow(&["transaction-atomicity/torn/aborted/id-expired"]);
     }
     // A group without offsets starts over (scenarios/hazards/offsets-expire.toml), which is harmless only for a plain reader.
     let starts_over = |it: &crate::Consumer| {
