@@ -2,7 +2,7 @@
 
 use anstyle::{AnsiColor, Style};
 use scenario::System;
-use sim::{Activity, RunRecord, ServiceRow, Terms, Verdict};
+use sim::{Activity, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
 
@@ -28,6 +28,7 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     if !details.is_empty() {
         screen.blank();
     }
+    warnings(&mut screen, "", &report.warnings);
     if let Some(programs) = &report.programs {
         program_warnings(&mut screen, &programs.summary.warnings);
         last_lines(&mut screen, "", &programs.summary.last_lines);
@@ -37,12 +38,19 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     screen
 }
 
+/// Adds the warnings of a run, each after `prefix`.
+pub fn warnings(screen: &mut Screen, prefix: &str, warnings: &[RunWarning]) {
+    warnings.iter().for_each(|it| warning(screen, &format!("{prefix}{}", it.message)));
+}
+
 /// Adds the warnings of programs.
 pub fn program_warnings(screen: &mut Screen, warnings: &Warnings) {
-    for paragraph in warnings.paragraphs() {
-        screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", &paragraph);
-        screen.blank();
-    }
+    warnings.paragraphs().iter().for_each(|paragraph| warning(screen, paragraph));
+}
+
+fn warning(screen: &mut Screen, text: &str) {
+    screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", text);
+    screen.blank();
 }
 
 /// Adds the lines of output that come with a failure, below a heading that begins with `prefix`.

@@ -14,7 +14,8 @@ use std::time::{Duration, Instant, SystemTime};
 use scenario::{Plan, Scenario, System};
 use serde::{Deserialize, Serialize};
 use sim::{
-    Coverage, DetailedOutcome, Extras, Measures, Outcome, Progress, RunError, RunOptions, RunRecord, ServiceRow,
+    Coverage, DetailedOutcome, Extras, Measures, Outcome, Progress, RunError, RunOptions, RunRecord, RunWarning,
+    ServiceRow,
 };
 use trace::{EventKind, Mode, TraceWriter, lines_of};
 
@@ -62,6 +63,8 @@ pub fn is_measured(scenario: &Scenario) -> bool {
 pub struct Report {
     /// The verdict and the counts, as in `verdict.json`.
     pub record: RunRecord,
+    /// The facts that limit the meaning of the verdict.
+    pub warnings: Vec<RunWarning>,
     /// The scenario, the seed and the cluster in one line.
     pub title: String,
     /// The story, with times.
@@ -100,6 +103,7 @@ impl Report {
         let violations = outcome.events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
         Report {
             record: outcome.record.clone(),
+            warnings: Vec::new(),
             title: outcome.digest.title.clone(),
             story: story::entries(&outcome.digest),
             services: outcome.services.clone(),
@@ -189,7 +193,7 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
         |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| std::process::exit(Status::Broken as i32));
     let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
     let run = || sim::run_plan_with_extras(&plan, &options, extras);
-    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, .. } =
+    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, .. } =
         with_progress(&progress, PROGRESS_INTERVAL, on_progress, run).map_err(|error| match error {
             RunError::Program(message) => WorkerError::Program(message),
             other => WorkerError::Runner(other.to_string()),
@@ -202,7 +206,7 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
     }
     let programs = ProgramReport::of(&plan, &outcome.record, &log);
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
-    let report = Report { measures, programs, coverage, consulted_flaws, ..Report::of(&plan, &outcome) };
+    let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
     Ok(Report { cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
 }
 

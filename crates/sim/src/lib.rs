@@ -44,6 +44,7 @@ mod user_services;
 mod vacuity;
 mod verdict;
 mod view;
+mod warnings;
 
 #[allow(deprecated)]
 pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
@@ -61,7 +62,7 @@ pub use progress::Progress;
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
 pub use run::{
     DetailedOutcome, RunError, run_plan, run_plan_detailed, run_plan_measured, run_plan_on, run_plan_on_sockets,
-    run_plan_with, run_plan_with_extras,
+    run_plan_with, run_plan_with_extras, run_plan_with_warnings,
 };
 pub use service_rows::{Activity, ServiceRow};
 pub use story::{initial_state, story};
@@ -71,3 +72,4 @@ pub use terms::Terms;
 #[cfg(madsim)]
 pub use user_process::{report_service_error, service_bootstrap, wait_for_sigterm};
 pub use user_services::{Broken, Check, CheckFn, Fact, ObserverFn, ServiceFn, UserServices};
+pub use warnings::RunWarning;

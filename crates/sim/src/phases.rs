@@ -14,6 +14,7 @@ use crate::progress::Progress;
 use crate::run_state::RunContext;
 use crate::supervisor;
 use crate::system::{ExternalNodeFn, System};
+use crate::warnings::{self, RunWarning};
 
 /// The data collected from a run, before its verdict is decided.
 pub(crate) struct RunData {
@@ -34,6 +35,7 @@ pub(crate) struct RunData {
     /// `None` on real sockets.
     pub fingerprint: Option<u64>,
     pub simulated_ns: u64,
+    pub warnings: Vec<RunWarning>,
 }
 
 /// Runs all phases. With `external`, external programs replace the cluster's nodes. Returns `None` if the judge needs a rerun.
@@ -160,7 +162,7 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
     let effects = injector.effects();
     let results = judge.into_results();
     let finished = run.world.finish();
-    RunData {
+    let run_data = RunData {
         measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, &results.fates)),
         consulted_flaws: scenario::consulted_flaws(),
         effects,
@@ -173,5 +175,7 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
         event_count: finished.event_count,
         fingerprint: Some(finished.fingerprint),
         simulated_ns,
-    }
+        warnings: Vec::new(),
+    };
+    RunData { warnings: warnings::find(&run.plan, &run_data, &run.state), ..run_data }
 }

@@ -23,6 +23,7 @@ use crate::real::Skipped;
 use crate::run_state::RunContext;
 use crate::system::ExternalNodeFn;
 use crate::user_services::UserServices;
+use crate::warnings::RunWarning;
 
 /// A failure of the runner itself, which leaves no verdict about the cluster.
 #[derive(Debug, thiserror::Error)]
@@ -57,6 +58,8 @@ pub struct DetailedOutcome {
     pub coverage: Option<Coverage>,
     /// The flaws whose switch the run has read. Switching on any other flaw gives the same run.
     pub consulted_flaws: Vec<&'static str>,
+    /// The facts that limit the meaning of the verdict.
+    pub warnings: Vec<RunWarning>,
 }
 
 /// Runs a plan in a simulated world.
@@ -72,10 +75,24 @@ pub fn run_plan(plan: &Plan, options: &RunOptions) -> Result<Outcome, RunError> 
 /// # Errors
 /// As [`run_plan`].
 pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServices) -> Result<Outcome, RunError> {
+    Ok(run_plan_with_warnings(plan, options, user_services)?.0)
+}
+
+/// Like [`run_plan_with`], and also returns the run's warnings.
+///
+/// # Errors
+/// As [`run_plan`].
+pub fn run_plan_with_warnings(
+    plan: &Plan,
+    options: &RunOptions,
+    user_services: &UserServices,
+) -> Result<(Outcome, Vec<RunWarning>), RunError> {
     if let Some(service) = user_services.services.keys().next().filter(|_| plan.has_queues()) {
         return Err(RunError::NeedsKafka(service.clone()));
     }
-    Ok(conclude(plan, options, simulate(plan, options, user_services, Extras::default())?))
+    let mut run_data = simulate(plan, options, user_services, Extras::default())?;
+    let warnings = std::mem::take(&mut run_data.warnings);
+    Ok((conclude(plan, options, run_data), warnings))
 }
 
 /// Like [`run_plan`], and measures the run for a comparison with other systems. Measuring does not change the run.
@@ -103,7 +120,9 @@ pub fn run_plan_with_extras(plan: &Plan, options: &RunOptions, extras: Extras) -
     let mut run_data = simulate(plan, options, &UserServices::default(), extras)?;
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, std::mem::take(&mut run_data.program_log));
-    Ok(DetailedOutcome { outcome: conclude(plan, options, run_data), measures, programs, coverage, consulted_flaws })
+    let warnings = std::mem::take(&mut run_data.warnings);
+    let outcome = conclude(plan, options, run_data);
+    Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings })
 }
 
 fn simulate(

@@ -141,6 +141,11 @@ impl RunState {
         self.next_numbers.borrow_mut().entry(host.name()).or_default().clone()
     }
 
+    /// The largest number of records that one node has created.
+    pub fn most_records_of_a_node(&self) -> u64 {
+        self.next_numbers.borrow().values().map(|next| next.get()).max().unwrap_or(0)
+    }
+
     /// Returns the node's next record number and increments it.
     pub fn take_number(&self, host: &Host) -> u64 {
         let next = self.next_number(host);

@@ -166,6 +166,9 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         } else {
             compare_settings(&mut screen, &rows.finish(), &done, arguments.verbose);
         }
+        for Report { record, warnings, .. } in done.iter().map(|done| &done.report) {
+            result::warnings(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), warnings);
+        }
         add_programs(&mut screen, &done);
         for record in done.iter().map(|done| &done.report.record) {
             result::verdict(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), record);
@@ -263,7 +266,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     let report = report?;
     draft.write(PLAN, &job.plan)?;
     draft.write_report(&report)?;
-    let record = location.verdict(&report.record, report.measures)?;
+    let record = location.verdict(&report.record, report.measures, &report.warnings)?;
     draft.write(VERDICT, &record)?;
     draft.commit()?;
     if arguments.json {
@@ -316,6 +319,7 @@ mod tests {
         let (title, digest, tables) = (String::new(), String::new(), String::new());
         Report {
             record,
+            warnings: Vec::new(),
             title,
             story: Vec::new(),
             services: Vec::new(),

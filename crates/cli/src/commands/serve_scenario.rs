@@ -55,7 +55,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     if let Some(trace) = &arguments.trace {
         write_trace(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;
     }
-    let record = directory::record_line(&outcome.record, None)?;
+    let record = directory::record_line(&outcome.record, None, &[])?;
     if let Some(draft) = draft {
         let trace = draft.trace();
         write_trace(&trace, &plan, &outcome).map_err(|error| CliError::file(&trace, "write", &error))?;

@@ -130,13 +130,13 @@ fn write_run(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> 
     job.again = format!("odradek replay {}", shell_quote(&run_directory.display().to_string()));
     draft.write(PLAN, &job.plan)?;
     // The failure being shrunk may itself be a hang or an abort.
-    let record = match Worker::start()?.try_run(&job, arguments.timeout) {
+    let (record, warnings) = match Worker::start()?.try_run(&job, arguments.timeout) {
         Ok(report) => {
             draft.write_report(&report)?;
-            report.record
+            (report.record, report.warnings)
         }
-        Err(error) => error_record(plan, &job, &error.unless_fatal()?),
+        Err(error) => (error_record(plan, &job, &error.unless_fatal()?), Vec::new()),
     };
-    draft.write(VERDICT, &location.verdict(&record, None)?)?;
+    draft.write(VERDICT, &location.verdict(&record, None, &warnings)?)?;
     draft.commit()
 }

@@ -80,7 +80,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         line.states = Some(lowest_seeds.add(scenario, line.seed(), &coverage));
         results.append(&line)?;
         if arguments.json {
-            stdout.write_all(directory::record_line(&line.record, line.measures)?.as_bytes())?;
+            stdout.write_all(directory::record_line(&line.record, line.measures, &line.warnings)?.as_bytes())?;
         }
         aggregate.add(&line);
         Ok(())

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use scenario::Continuation;
-use sim::{Measures, RunRecord};
+use sim::{Measures, RunRecord, RunWarning};
 
 use super::draft::{holds_plan, is_replaceable};
 use super::{EarlierRun, PLAN, VerdictFile, json_line};
@@ -97,10 +97,16 @@ impl Location {
     }
 
     /// Returns the content of `verdict.json` for a run in this location.
-    pub fn verdict(&self, record: &RunRecord, measures: Option<Measures>) -> Result<String, CliError> {
+    pub fn verdict(
+        &self,
+        record: &RunRecord,
+        measures: Option<Measures>,
+        warnings: &[RunWarning],
+    ) -> Result<String, CliError> {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
         json_line(&VerdictFile {
             record,
+            warnings: warnings.to_vec(),
             measures,
             commit: Some(COMMIT.into()),
             source: Some(self.source.clone()),

@@ -6,7 +6,7 @@ mod location;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use sim::{Measures, RunRecord};
+use sim::{Measures, RunRecord, RunWarning};
 
 pub use draft::Draft;
 pub use location::{Location, source_of};
@@ -44,6 +44,9 @@ pub fn protect(directory: &Path) {
 pub struct VerdictFile<Record = RunRecord> {
     #[serde(flatten)]
     pub record: Record,
+    /// The facts that limit the meaning of the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<RunWarning>,
     /// The figures for a comparison with other systems, if the scenario makes one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measures: Option<Measures>,
@@ -58,8 +61,13 @@ pub struct VerdictFile<Record = RunRecord> {
 }
 
 /// Serializes a record with this build's commit, for `verdict.json` and `--json`.
-pub fn record_line(record: &RunRecord, measures: Option<Measures>) -> Result<String, CliError> {
-    json_line(&VerdictFile { record, measures, commit: Some(COMMIT.into()), source: None, directory: None })
+pub fn record_line(
+    record: &RunRecord,
+    measures: Option<Measures>,
+    warnings: &[RunWarning],
+) -> Result<String, CliError> {
+    let warnings = warnings.to_vec();
+    json_line(&VerdictFile { record, warnings, measures, commit: Some(COMMIT.into()), source: None, directory: None })
 }
 
 fn json_line(recorded: &VerdictFile<&RunRecord>) -> Result<String, CliError> {

@@ -10,6 +10,7 @@ use super::ledger::FailedRun;
 use super::line::{Key, Line};
 use super::states::StateCounts;
 use super::summary::{Signature, Summary};
+use super::warnings::WarningCounts;
 use crate::programs::warnings::Warnings;
 use crate::table::Rows;
 
@@ -86,6 +87,7 @@ impl Aggregate {
             let marks = counts.expected_marks.iter().filter(|(_, reached)| !**reached);
             marks.map(|(mark, _)| format!("{name}: {mark}")).collect::<Vec<_>>()
         };
+        let warnings = self.by_name.iter().flat_map(|(name, counts)| counts.warnings.lines(name, counts.runs));
         let mut variants = self.rows.finish();
         variants.sort_by_cached_key(|row| format!("{}/{}", row.scenario, row.variant));
         Summary {
@@ -97,7 +99,8 @@ impl Aggregate {
             continued: self.continued,
             coverage: self.states.summary(overall.runs),
             missing: Vec::new(),
-            warnings: self.warnings.paragraphs(),
+            warnings: warnings.chain(self.warnings.paragraphs()).collect(),
+            warned_runs: overall.warnings.runs(),
             passed: overall.passed,
             failed: overall.failed,
             errors: overall.errors,
@@ -136,6 +139,7 @@ pub struct Counts {
     /// Whether each mark of `expect.sometimes` was reached.
     expected_marks: Map<String, bool>,
     signatures: Map<String, FailureGroup>,
+    warnings: WarningCounts,
 }
 
 /// The runs with one signature: their summary, the key of the fastest, and their total wall time.
@@ -178,6 +182,7 @@ impl Counts {
             Verdict::Fail => self.failed += 1,
             Verdict::Error => self.errors += 1,
         }
+        self.warnings.add(record.seed, &line.warnings);
         self.rechecked += u64::from(line.same.is_some());
         self.wall = self.wall.saturating_add(wall);
         self.simulated = self.simulated.saturating_add(duration(record.simulated_seconds));
@@ -268,6 +273,7 @@ mod tests {
             programs: None,
             states: None,
             guided: None,
+            warnings: Vec::new(),
             same: Some(seed != 5),
             record,
         }

@@ -172,6 +172,7 @@ mod tests {
                     programs: None,
                     states: None,
                     guided: None,
+                    warnings: Vec::new(),
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },
                 });

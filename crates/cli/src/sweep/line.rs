@@ -7,7 +7,7 @@ use std::path::Path;
 
 use scenario::{Plan, System};
 use serde::{Deserialize, Serialize};
-use sim::{Measures, Records, RunRecord, Verdict, ViolationRecord};
+use sim::{Measures, Records, RunRecord, RunWarning, Verdict, ViolationRecord};
 
 use super::Extent;
 use super::states::StateIds;
@@ -125,6 +125,9 @@ pub struct Line {
     pub states: Option<StateIds>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guided: Option<Guided>,
+    /// The facts that limit the meaning of the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<RunWarning>,
     pub record: RunRecord,
 }
 

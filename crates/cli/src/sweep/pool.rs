@@ -166,6 +166,7 @@ impl<'a> Runner<'a> {
             programs,
             states: None,
             guided: None,
+            warnings: report.as_ref().map(|report| report.warnings.clone()).unwrap_or_default(),
             record,
         };
         if let Some(signature) = line.signature() {
@@ -218,14 +219,14 @@ fn save_failing_run(
         draft.write_report(report)?;
     }
     let mut same = None;
-    let mut verdict = location.verdict(record, line.measures)?;
+    let mut verdict = location.verdict(record, line.measures, &line.warnings)?;
     if with_trace && record.verdict == Verdict::Fail {
         let job = Job { trace: Mode::Full, trace_file: Some(draft.trace()), ..job.clone() };
         let again: Result<Report, WorkerError> = worker.try_run(&job, options.timeout);
         if let Ok(report) = again {
             same = Some(report.record.fingerprint == record.fingerprint);
             draft.write_report(&report)?;
-            verdict = location.verdict(&report.record, report.measures)?;
+            verdict = location.verdict(&report.record, report.measures, &line.warnings)?;
         }
     }
     draft.write(VERDICT, &verdict)?;

@@ -66,9 +66,12 @@ pub struct Summary {
     /// Messages about missing runs, of the whole sweep or of a shard. Any entry fails the sweep.
     #[serde(default)]
     pub missing: Vec<String>,
-    /// The warnings of the programs in any run, each with its remedy.
+    /// The warnings of the runs and of their programs, each with its remedy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The number of runs with each signature of a warning.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    pub warned_runs: Map<String, u64>,
     /// Runs that passed.
     pub passed: u64,
     /// Runs in which an expectation failed.

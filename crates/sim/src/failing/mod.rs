@@ -3,7 +3,7 @@
 mod decision;
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use host::{Entropy, Host};
@@ -21,6 +21,15 @@ pub struct FailingRecords {
     first_failures: RefCell<BTreeMap<(Name, u64), i64>>,
     /// The original of each copy and the time at which it was made, by the copy's hash. A framework keeps these in headers.
     copies: RefCell<BTreeMap<u64, (RecordId, i64)>>,
+    /// The numbers of the records on which each consumer has failed.
+    failed_numbers: RefCell<BTreeMap<Name, BTreeSet<Option<u64>>>>,
+}
+
+impl FailingRecords {
+    /// The numbers of the records on which a consumer has failed; `None` for a record without a number.
+    pub fn failed_numbers(&self, consumer: &str) -> BTreeSet<Option<u64>> {
+        self.failed_numbers.borrow().get(&Name::new(consumer)).cloned().unwrap_or_default()
+    }
 }
 
 /// The failures of one process.
@@ -64,6 +73,7 @@ impl<'a> FailureHandler<'a> {
         let fails = decision::fails(&self.policy, self.seed, original, failing_for, &mut self.entropy.borrow_mut());
         if fails {
             first_failures.insert((self.consumer, original.hash), first);
+            self.records.failed_numbers.borrow_mut().entry(self.consumer).or_default().insert(original.number);
         }
         fails
     }
