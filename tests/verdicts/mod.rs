@@ -3,6 +3,7 @@
 
 mod accounting;
 mod causes;
+mod record_causes;
 mod vacuity;
 
 use scenario::{Options, Plan, Scenario, ScenarioError};

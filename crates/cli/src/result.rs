@@ -153,7 +153,14 @@ fn remarks(record: &RunRecord, system: System) -> Vec<String> {
             System::RabbitMq => "got no confirm:",
             System::ActiveMq => "were not accepted:",
         };
-        lines.extend(errors.failed.iter().map(|(error, count)| format!("{topic}: {count} {failed} {error}")));
+        lines.extend(errors.failed.iter().map(|(error, count)| {
+            // The meaning names the limit or timeout.
+            let known = scenario::WRITE_ERRORS.iter().find(|it| it.name == error);
+            format!(
+                "{topic}: {count} {failed} {error}{}",
+                known.map_or(String::new(), |it| format!(". {}", it.meaning))
+            )
+        }));
         lines.extend(errors.aborted.iter().map(|(reason, count)| format!("{topic}: {count} aborted: {reason}")));
     }
     for row in &record.fates {

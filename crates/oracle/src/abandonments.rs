@@ -82,6 +82,20 @@ impl<K: Copy + Eq + Hash> Abandonments<K> {
         if self.abandoned.is_empty() { None } else { self.abandoned.get(&record) }
     }
 
+    /// Whether no consumer has copied a record.
+    #[inline]
+    pub fn has_no_copies(&self) -> bool {
+        self.originals.is_empty()
+    }
+
+    /// The first record of the chain of retries that a copy belongs to; `None` for any other record, such as a dead letter.
+    pub fn retried_original(&self, copy: K) -> Option<K> {
+        let is_deferred = |record: &K| self.get(*record).is_none_or(|it| it.action == Abandonment::Deferred);
+        let parent = |record: &K| self.originals.get(record).copied().filter(is_deferred);
+        // The chain ends even in a damaged trace.
+        std::iter::successors(parent(&copy), parent).take(self.originals.len()).last()
+    }
+
     /// The abandoned records that are not copies.
     pub fn originals(&self) -> impl Iterator<Item = K> {
         self.abandoned.keys().copied().filter(|record| !self.originals.contains_key(record))

@@ -13,6 +13,7 @@ mod latency;
 mod queue;
 mod readers;
 mod registry;
+mod retry_order;
 mod sparse;
 mod traffic;
 
@@ -25,6 +26,7 @@ pub use kafka::accounting::{AbortReason, Tombstones};
 pub use kafka::fates::{Fate, FateCause, FateRow};
 pub use kafka::group_tally::GroupRow;
 pub use kafka::invariant::deadlines::RecoverySpec;
+pub use kafka::keys::SplitKeys;
 pub use kafka::share::ShareGroupSpec;
 pub use kafka::tally::{ClientRow, PartitionRow, ProgramRow, ReaderRow, RecordCounts, Summary, Tally, TopicRow};
 pub use latency::Latency;

@@ -9,6 +9,7 @@
 mod activemq;
 mod bounds;
 mod buggify;
+mod bursts;
 mod chaos;
 mod comparison;
 mod compat;
@@ -60,6 +61,7 @@ pub use activemq::{
 };
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
+pub use bursts::Burst;
 pub use chaos::Continuation;
 pub use comparison::{Comparison, Metrics, Operator, Target};
 #[allow(deprecated)]

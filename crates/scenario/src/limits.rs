@@ -5,6 +5,8 @@ use crate::{Duration, Size};
 
 /// The retries in place of a record that fails.
 pub const RETRIES: u32 = 1_000;
+/// Records in one burst of a producer node. A queue's producer buffers as many.
+pub(crate) const BURST: u32 = 100_000;
 /// Bytes of a scenario, a plan, a properties file or a description of topics. The program enforces this when it reads the file.
 pub const FILE_BYTES: u64 = 16 << 20;
 /// Bytes of one line of a trace, uncompressed. The reader of traces enforces this.
@@ -102,6 +104,7 @@ pub fn table() -> Vec<(String, String)> {
         row("bytes of a routing key, in which `{k}` counts as 10", &ROUTING_KEY_BYTES),
         row("bytes of the `headers` of a producer or a binding", &HEADER_BYTES),
         row("`rate` of a producer", &format!("{RATE}/s")),
+        row("`count` of a burst", &BURST),
         row("`value` of a producer", &Size(VALUE_BYTES)),
         row(&run_bytes, &Size(RUN_BYTES)),
         row("estimated memory of a run without a warning", &Size(MEMORY_WARNING_BYTES)),

@@ -114,7 +114,7 @@ pub struct Producer {
     pub direct: Option<String>,
     /// How often each node sends a record, with constant spacing.
     pub rate: Rate,
-    /// The number of distinct keys.
+    /// The number of distinct keys; 0 if the records have no key.
     pub keys: u32,
     /// The template of a key: `{k}` is its number, below `keys`.
     pub key: String,

@@ -38,6 +38,10 @@ pub struct Plan {
     pub producers: Vec<Producer>,
     /// The `delay` of each producer that has one, by its name.
     pub producer_delays: BTreeMap<String, crate::Duration>,
+    /// The `bursts` of each producer that has some, by its name; see [`Plan::bursts_of`].
+    pub bursts: BTreeMap<String, Vec<crate::Burst>>,
+    /// The `timestamp_age` of each producer that has one, by its name.
+    pub timestamp_ages: BTreeMap<String, crate::Duration>,
     /// The services that read, including processors.
     pub consumers: Vec<Consumer>,
     /// The `tombstones` of each producer that has some, by its name.

@@ -2,6 +2,7 @@
 
 use crate::grammar::Key;
 
+pub(crate) const BURSTS: &str = "In addition to `rate`, each node sends `count` at once, as fast as its client takes them. `at` counts from the start of chaos, as for a fault; default: 0s.";
 pub(crate) const FAILS: &str = "The records on which processing fails: a share such as \"5%\", drawn for each attempt, or the numbers of records that always fail. Each producer node counts from 0.";
 pub(crate) const FAILS_FOR: &str = "The time for which a record keeps failing after its first failure, or \"ever\". With this key, a share in `fails` is drawn once for each record.";
 pub(crate) const RETRIES: &str =
@@ -31,13 +32,15 @@ pub static SERVICE_KEYS: &[ServiceKey] = &[
     producer("topic", "\"orders\"", "The topic to write to."),
     producer("direct", "\"mail-service\"", "The consumer to call directly for each record, without a broker."),
     producer("rate", "\"20/s\"", "The rate at which each node sends records."),
+    producer("bursts", "[{ at = \"5s\", count = 1000 }]", BURSTS),
     producer("delay", "\"10s\"", "The time for which each node waits before its first record, so that consumers that start at `latest` miss none; default: 0s."),
-    producer("keys", "16", "The number of distinct keys; default: 64."),
+    producer("keys", "16", "The number of distinct keys, or 0 for records without a key; default: 64."),
     producer("key", "\"member-{k}\"", "The template of a key."),
     producer("value", "\"100B\"", "The size of a value, as an alternative to `template` or `fields`; default: 100B."),
     producer("template", "\"order {n} of {key}\"", "The template of a value."),
     producer("fields", "{ to = \"{key}@example.org\" }", "A JSON value with these fields, such as those of an email."),
     producer("tombstones", "\"10%\"", "The share of records that have no value, and so delete their key in a compacted topic; default: none."),
+    producer("timestamp_age", "\"10d\"", "The age of each record's timestamp when it is sent, as in a replay of old events. Retention counts from the timestamp; default: 0s."),
     producer("transaction", "10", "The number of records per transaction; default: no transactions."),
     producer("aborts", "\"10%\"", "The share of transactions that the producer aborts on purpose; default: none."),
     producer("resends", "true", "Whether the service sends a record again after Kafka's producer reported it as failed, as many services do; default: false."),

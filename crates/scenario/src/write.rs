@@ -193,6 +193,8 @@ impl Writer {
                 continue;
             }
             self.workload(producer);
+            crate::bursts::write(self, plan.bursts_of(&producer.name));
+            self.optional("timestamp_age", plan.timestamp_ages.get(&producer.name).map(quoted));
             self.optional("delay", plan.producer_delays.get(&producer.name).map(quoted));
             self.optional("tombstones", plan.tombstones.get(&producer.name).map(quoted));
             if let Some(transactions) = producer.transactions {
@@ -277,7 +279,7 @@ impl Writer {
     pub(crate) fn workload(&mut self, producer: &Producer) {
         self.key("rate", quoted(producer.rate));
         self.key("keys", producer.keys);
-        self.key("key", text(&producer.key));
+        self.optional("key", (producer.keys > 0).then(|| text(&producer.key)));
         match &producer.payload {
             Payload::Bytes(size) => self.key("value", quoted(size)),
             Payload::Template(template) => self.key("template", text(template)),

@@ -61,6 +61,8 @@ fn remove_unused_entries(plan: &mut Plan) {
     let is_producer = |name: &String| plan.producers.iter().any(|it| it.name == *name);
     plan.producer_delays.retain(|name, _| is_producer(name));
     plan.tombstones.retain(|name, _| is_producer(name));
+    plan.bursts.retain(|name, _| is_producer(name));
+    plan.timestamp_ages.retain(|name, _| is_producer(name));
     let is_consumer = |name: &String| plan.consumers.iter().any(|it| it.name == *name);
     plan.consumer_options.retain(|name, _| is_consumer(name));
     plan.failure_policies.retain(|name, _| is_consumer(name));
@@ -232,15 +234,17 @@ fn slower_clients(plan: &Plan) -> Vec<Plan> {
     (0..plan.producers.len()).filter_map(slower).collect()
 }
 
-/// Removes the faults' `max_down`, packet loss, the bandwidth limit, tombstones, or buggify marks.
+/// Removes the faults' `max_down`, packet loss, the bandwidth limit, tombstones, bursts, old timestamps, or buggify marks.
 pub fn without_extras(plan: &Plan) -> Vec<Plan> {
     let limits = candidate_with(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
     let loss = candidate_with(plan, |plan| plan.network.loss = scenario::Ratio(0));
     let bandwidth = candidate_with(plan, |plan| plan.network.bandwidth = None);
     let tombstones = candidate_with(plan, |plan| plan.tombstones.clear());
+    let bursts = candidate_with(plan, |plan| plan.bursts.clear());
+    let ages = candidate_with(plan, |plan| plan.timestamp_ages.clear());
     let marks = (0..plan.buggify.len()).map(|index| candidate_with(plan, |plan| drop(plan.buggify.remove(index))));
     let marks: Vec<_> = std::iter::once(candidate_with(plan, |plan| plan.buggify.clear())).chain(marks).collect();
-    [limits, loss, bandwidth, tombstones].into_iter().chain(marks).flatten().collect()
+    [limits, loss, bandwidth, tombstones, bursts, ages].into_iter().chain(marks).flatten().collect()
 }
 
 #[cfg(test)]

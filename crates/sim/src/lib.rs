@@ -30,6 +30,7 @@ mod reason;
 mod relevance;
 mod run;
 mod run_state;
+mod send_schedule;
 mod service_rows;
 mod shutdown;
 mod story;

@@ -99,6 +99,9 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     let mut internal: Map<(Name, String), usize> = Map::new();
     let mut index = first_new;
     while let Some(finding) = findings.get_mut(index) {
+        if finding.signature == "unseen/retry-delay" {
+            finding.summary += &describe_retry_delay(&finding.summary, view).unwrap_or_default();
+        }
         let Some(partition) = finding.partition.filter(|_| finding.oracle == "liveness") else {
             index += 1;
             continue;
@@ -131,6 +134,20 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
             first.summary = format!("{} ({} more partitions of {topic} too)", first.summary, count - 1);
         }
     }
+}
+
+/// Names the `delay` of the retry topic or queue in a finding, as a suffix. Several services may each have a delay for it.
+fn describe_retry_delay(summary: &str, view: &View<'_>) -> Option<String> {
+    let name = summary.split_once("next attempt in ")?.1.split(' ').next()?;
+    let stages = view
+        .plan
+        .failure_policies
+        .iter()
+        .flat_map(|(service, it)| it.retry_stages.iter().map(move |stage| (service, stage)));
+    let delays = stages
+        .filter(|(_, stage)| stage.to == name)
+        .map(|(service, it)| format!("{service} has delay = \"{}\"", it.delay));
+    Some(format!(": {} there; shorten it, or make `settle` longer", delays.reduce(|all, next| all + " and " + &next)?))
 }
 
 /// Finds the obstacle that keeps a group or a consumer from reading a partition.

@@ -15,6 +15,7 @@ use trace::{EventId, Name};
 
 use crate::measures::Meter;
 use crate::program::{self, Programs};
+use crate::send_schedule::BurstProgress;
 use crate::shutdown::ShutdownRequests;
 use crate::user_services::UserServices;
 
@@ -37,10 +38,11 @@ pub(crate) struct RunContext {
 
 impl RunContext {
     pub fn new(world: World, plan: Plan, user_services: UserServices) -> RunContext {
+        let state = RunState { bursts: BurstProgress::new(&world, &plan), ..RunState::default() };
         RunContext {
             world,
             plan: Rc::new(plan),
-            state: Rc::default(),
+            state: Rc::new(state),
             shutdowns: Rc::default(),
             user_services: Rc::new(user_services),
             meter: None,
@@ -90,6 +92,8 @@ pub struct RunState {
     pub services_stopped: Cell<bool>,
     /// The next record number of each producing node.
     next_numbers: RefCell<Map<Name, Rc<Cell<u64>>>>,
+    /// The records that each node has sent in bursts.
+    pub bursts: BurstProgress,
     /// The processing time per record of the consumers that a `slow-consumer` fault acts on.
     pub processing_times: RefCell<Map<Name, Duration>>,
     /// The nodes whose process exited on a fatal error, for the supervisor to restart.

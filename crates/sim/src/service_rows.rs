@@ -80,9 +80,15 @@ pub(crate) fn service_of(instance: Name) -> &'static str {
     instance.as_str().rsplit_once('-').map_or(instance.as_str(), |(service, _)| service)
 }
 
+/// Whether the service is in the row's group, and reads its topic. A program may read topics that it does not declare.
+pub(crate) fn is_reading_member(plan: &Plan, service: &scenario::Consumer, row: &FateRow) -> bool {
+    let reads = || plan.program(&service.name).is_some() || crate::failing::sources(plan, service).contains(&row.topic);
+    row.is_group && service.group.as_deref() == Some(row.reader.as_str()) && reads()
+}
+
 /// The row of a reader that is a program or has one among its members.
 fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
-    let members = plan.consumers.iter().filter(|it| row.is_group && it.group.as_deref() == Some(row.reader.as_str()));
+    let members = plan.consumers.iter().filter(|it| is_reading_member(plan, it, row));
     let services: Vec<&str> = if row.is_group {
         members.map(|it| it.name.as_str()).collect()
     } else {
@@ -124,7 +130,7 @@ fn producer(plan: &Plan, service: &str, topic: Name, summary: &Summary) -> Servi
 fn consumer(row: &FateRow, plan: &Plan, tally: &Tally) -> ServiceRow {
     let is_member = |it: &&scenario::Consumer| match plan.has_queues() {
         true => it.topics.iter().any(|queue| queue == row.topic.as_str()),
-        false => row.is_group && it.group.as_deref() == Some(row.reader.as_str()),
+        false => is_reading_member(plan, it, row),
     };
     let members: Vec<&str> = plan.consumers.iter().filter(is_member).map(|it| it.name.as_str()).collect();
     let is_instance = |client: Name| client == row.reader || members.contains(&service_of(client));

@@ -74,7 +74,7 @@ fn errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
         more => format!("{} (and {more} more)", first.describe(plan)),
     });
     let mut unwritable = summary.topics.iter().filter(|row| row.records.acked == 0);
-    let writes = unwritable.find_map(|row| client_errors::write_error(plan, row));
+    let writes = unwritable.find_map(|row| client_errors::write_error(plan, &run_data.results.tally, row));
     let is_all_aborted = summary.transactions_begun > 0 && summary.transactions_committed == 0;
     let aborts = aborted(summary).filter(|_| is_all_aborted);
     [clients, writes, aborts].into_iter().flatten().map(|error| format!("; {error}")).collect()

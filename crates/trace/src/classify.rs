@@ -29,6 +29,7 @@ impl EventKind {
             | K::Deduplicated { partition, .. }
             | K::Truncated { partition, .. }
             | K::LogStartMoved { partition, .. }
+            | K::RetentionApplied { partition, .. }
             | K::LogCleaned { partition, .. }
             | K::Flushed { partition, .. }
             | K::HighWatermarkMoved { partition, .. }
@@ -273,6 +274,7 @@ impl EventKind {
             | K::Deduplicated { .. }
             | K::Truncated { .. }
             | K::LogStartMoved { .. }
+            | K::RetentionApplied { .. }
             | K::LogCleaned { .. }
             | K::Flushed { .. }
             | K::HighWatermarkMoved { .. }
@@ -334,6 +336,7 @@ macro_rules! protocol_step_events {
             | $crate::EventKind::TransactionVerified { .. }
             | $crate::EventKind::EligibleReplicasStored { .. }
             | $crate::EventKind::MarkerEpochStored { .. }
+            | $crate::EventKind::RetentionApplied { .. }
             | $crate::EventKind::OffsetsStaged { .. }
             | $crate::EventKind::StableOffsetServed { .. }
     };

@@ -1879,6 +1879,19 @@ pub enum EventKind {
         /// The id of the transaction's producer.
         producer_id: i64,
     },
+    /// A replica deleted segments because of a retention limit. Follows its `LogStartMoved`.
+    RetentionApplied {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset that the limit keeps.
+        to: i64,
+        /// The topic's setting: `retention.ms` or `retention.bytes`.
+        setting: Name,
+        /// The setting's value at this broker.
+        limit: i64,
+        /// The topic's `message.timestamp.type`.
+        timestamp_type: Name,
+    },
 }
 
 impl EventKind {

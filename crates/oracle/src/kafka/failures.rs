@@ -1,11 +1,13 @@
 //! Tracks the records on which consumers failed, and what they did about them.
 
-use sorted::Map;
-use trace::{Event, EventId, EventKind, Name, Partition, StopReason};
+use sorted::{Map, Set};
+use trace::{Abandonment, Event, EventId, EventKind, Name, Partition, StopReason};
 
+use super::keys::NO_KEY;
 use super::lineage::RecordId;
 use super::records::Records;
 use crate::abandonments::{Abandoned, Abandonments, Resolution};
+use crate::retry_order::{RetryOrder, Success};
 
 /// A reader's failed attempts on one record.
 #[derive(Clone, Copy)]
@@ -28,6 +30,9 @@ pub(crate) struct Failures {
     pub abandonments: Abandonments<(Name, RecordId)>,
     /// The last record of each partition on which a reader failed, unless it gave the record up.
     pub latest: Map<(Name, Partition), Failure>,
+    pub order: RetryOrder,
+    /// Each reader with each topic to which it has copied a record for a later attempt.
+    pub retry_topics: Set<(Name, Name)>,
 }
 
 impl Failures {
@@ -45,6 +50,7 @@ impl Failures {
             EventKind::RecordAbandoned { partition, sequence, producer, action, to, .. } => {
                 self.abandonments.on_abandoned(event, (reader, (producer, sequence)), action, to);
                 self.latest.remove(&(reader, partition));
+                self.retry_topics.extend((action == Abandonment::Deferred).then_some((reader, to)));
             }
             EventKind::NodeStopped { reason } => {
                 for failure in self.latest.values_mut().filter(|it| it.node == Some(event.node)) {
@@ -63,6 +69,20 @@ impl Failures {
 }
 
 impl Records {
+    /// Notes a success on a record of `topic` for the order of processing. Call it before the record counts as processed.
+    pub(super) fn note_order(&mut self, reader: Name, id: RecordId, topic: Name, event: (EventId, u64)) {
+        let original = self.failures.abandonments.retried_original((reader, id)).map(|(_, original)| original);
+        let (producer, sequence) = original.unwrap_or(id);
+        let earlier = self.resolve_abandoned(reader, (producer, sequence)).map(|it| it.fate);
+        let is_repeated = matches!(earlier, Some(crate::Fate::Processed | crate::Fate::ProcessedAgain));
+        let Some(record) = self.record(producer, sequence).filter(|it| it.key != NO_KEY && !is_repeated) else {
+            return;
+        };
+        let (source, key, retried_in) =
+            (self.partition(record.partition).topic, record.key.into(), original.map(|_| topic));
+        self.failures.order.observe(Success { reader, source, producer, key, sequence, retried_in, event });
+    }
+
     /// The result of the reader's attempts on a record and its copies; `None` unless it gave the record up.
     pub fn resolve_abandoned(&self, reader: Name, record: RecordId) -> Option<Resolution> {
         self.failures.abandonments.resolve((reader, record), &|(_, record)| self.successes(reader, record))

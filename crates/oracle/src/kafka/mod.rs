@@ -3,6 +3,7 @@
 
 pub(crate) mod accounting;
 mod deletions;
+mod expirations;
 pub(crate) mod failures;
 pub(crate) mod fates;
 pub(crate) mod final_read;
@@ -10,10 +11,12 @@ pub(crate) mod fold;
 pub(crate) mod group_tally;
 pub(crate) mod history;
 pub(crate) mod invariant;
+pub(crate) mod keys;
 pub(crate) mod late_end_txn;
 mod lineage;
 mod moves;
 pub(crate) mod programs;
+mod read_spans;
 pub(crate) mod records;
 pub(crate) mod share;
 pub(crate) mod tally;

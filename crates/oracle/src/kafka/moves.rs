@@ -30,6 +30,7 @@ pub(crate) enum MoveReason {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Skip {
     pub reader: usize,
+    pub consumer: Name,
     pub partition: u32,
     pub from: i64,
     pub to: i64,

@@ -3,6 +3,7 @@
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase};
 
 use crate::kafka::accounting::Disposition;
+use crate::kafka::expirations::Expirations;
 use crate::kafka::failures::Failures;
 use crate::kafka::final_read::ReadStats;
 use crate::kafka::fold::{TransactionStatus, World};
@@ -10,6 +11,7 @@ use crate::kafka::late_end_txn::LateEndTxns;
 use crate::kafka::lineage::Lineage;
 use crate::kafka::moves::{MoveReason, ReaderHistory, Skip};
 use crate::kafka::programs::ProgramReads;
+use crate::kafka::read_spans::ReadSpans;
 use crate::kafka::share::ShareLedger;
 use crate::readers::{Overflow, ReadState, ReaderBits, bit};
 use crate::sparse::{HintedTable, Sparse, Table};
@@ -53,9 +55,10 @@ pub(crate) struct Record {
     pub outcome: Outcome,
     /// The producer's outcome, saved when `outcome` becomes `Aborted`.
     pub outcome_before_abort: Outcome,
-    /// Whether a service processed the record before its acknowledgement, or at another offset than the acknowledged
-    /// one.
-    pub processed_early: bool,
+    /// The lower 32 bits of the offset at which a service first processed the record.
+    first_processed: Option<u32>,
+    /// Whether the record was sent again after an error.
+    pub is_resent: bool,
     /// Whether one reader polled the record more than once.
     pub redelivered: bool,
     /// The state at the end of the run, if the record was acknowledged.
@@ -138,9 +141,7 @@ pub(crate) struct Position {
     pub next: i64,
     /// The event that set the position.
     pub event: EventId,
-    /// The reason for the last move without delivery.
-    pub moved: MoveReason,
-    /// The time of the last poll since that move of a record that was new to the reader, in nanoseconds.
+    /// The time of the last poll since the last reset of a record that was new to the reader, in nanoseconds.
     pub advanced_at: Option<u64>,
 }
 
@@ -158,8 +159,10 @@ pub(crate) struct Committed {
 /// The first time that a reader processed a record again.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Repeat {
-    /// The reason why the position went back; `None` if a retry had stored the record twice.
-    pub reason: Option<MoveReason>,
+    pub consumer: Name,
+    pub partition: Partition,
+    /// The offsets at which the reader processed the record the first and the second time.
+    pub offsets: (i64, i64),
     pub event: EventId,
     pub at: u64,
 }
@@ -182,6 +185,10 @@ pub(crate) struct Records {
     pub skips: Vec<Skip>,
     /// The first repeat of each record, by reader, producer and sequence number.
     pub repeats: Table<(usize, Name, u64), Repeat>,
+    /// The offset at which a reader first processed a record, where that is not [`Record::first_processed`].
+    other_first_offsets: Table<(usize, Name, u64), i64>,
+    pub spans: ReadSpans,
+    pub expirations: Expirations,
     /// By group and partition.
     committed: Table<(Name, u32), Committed>,
     /// The transactional commits that have no `OffsetCommitted` yet, and whether a coordinator has loaded them since.
@@ -383,6 +390,7 @@ impl Records {
         } else if matches!(record.outcome, Outcome::Failed | Outcome::Unknown) {
             // The service resends a record whose send failed or had an unknown outcome.
             sender.pending += 1;
+            record.is_resent = true;
             (record.partition, record.sent, record.outcome) = (partition, event.id, Outcome::Pending);
         }
     }
@@ -409,7 +417,7 @@ impl Records {
         let (_, offset, _) = range.records().next().expect("a range has at least one record");
         let (consumer, last) = (range.first().node, range.last_id());
         let reader = self.consumer(consumer).0;
-        let initial_position = Position { next: 0, event: last, moved: MoveReason::default(), advanced_at: None };
+        let initial_position = Position { next: 0, event: last, advanced_at: None };
         let position = self.positions.slot((consumer, partition), || initial_position);
         (position.next, position.event) = (range.end(offset), last);
         // Polls in the verify phase say nothing about the services.
@@ -433,8 +441,10 @@ impl Records {
     /// Applies an event that has no dedicated handler.
     pub fn observe(&mut self, event: &Event) {
         self.shares.observe(event);
+        self.expirations.observe(event);
         self.late_end_txns.observe(event);
         if !self.is_verifying() {
+            self.spans.observe(event);
             self.failures.observe(event, self.group_of(event.node).unwrap_or(event.node));
         }
         match &event.kind {
@@ -447,13 +457,27 @@ impl Records {
                 let is_group = self.groups.contains_key(&event.node);
                 let moved =
                     self.reader_history.classify(reason.as_str(), (reader, name, is_group), partition, event.id);
-                let position = Position { next: *to, event: event.id, moved, advanced_at: None };
+                let committed = self.committed.get(&(name, partition)).map_or(0, |it| it.offset);
+                if !self.is_verifying() {
+                    self.spans.begin(event, (name, self.partition(partition)), *to, moved, committed);
+                }
+                let position = Position { next: *to, event: event.id, advanced_at: None };
                 self.positions.insert((event.node, partition), position);
                 // Resuming at the committed offset is not a skip: the group has read everything below it.
                 if *to > *from && moved != MoveReason::Committed {
                     let log_start = self.log_starts.get(&partition).copied().unwrap_or(0);
-                    let (from, to, event, at) = ((*from).max(0), *to, event.id, event.at);
-                    self.skips.push(Skip { reader, partition, from, to, log_start, reason: moved, event, at });
+                    let (from, to, consumer, event, at) = ((*from).max(0), *to, event.node, event.id, event.at);
+                    self.skips.push(Skip {
+                        reader,
+                        consumer,
+                        partition,
+                        from,
+                        to,
+                        log_start,
+                        reason: moved,
+                        event,
+                        at,
+                    });
                 }
             }
             EventKind::OffsetsStaged { group, partitions, .. } => {
@@ -519,25 +543,33 @@ impl Records {
         self.lineage.on_processed(range, producer);
         let Event { node, at, .. } = *range.first();
         let reader = self.consumer(node).0;
-        let bit = bit(reader);
-        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verify_event.is_none()) else { return };
+        let (bit, name) = (bit(reader), self.readers[reader].name);
+        let (_, offset, _) = range.records().next().expect("a range has at least one record");
+        if self.is_verifying() {
+            return;
+        }
+        self.spans.on_processed((name, partition), node, range.end(offset));
+        if !self.failures.abandonments.has_no_copies() {
+            range
+                .records()
+                .for_each(|(event, _, n)| self.note_order(name, (producer, n), partition.topic, (event, at)));
+        }
+        let Some(sender) = self.senders.get_mut(&producer) else { return };
         for (event, offset, sequence) in range.records() {
             let record = sender.records.slot(sequence);
             let bits = self.overflow.bits_mut(&mut record.readers, &mut record.overflow, reader);
-            let is_first_repeat = bits.processed & bit & !bits.repeated != 0;
+            let (is_first, is_first_repeat) = (bits.processed & bit == 0, bits.processed & bit & !bits.repeated != 0);
             bits.processed |= bit;
+            let distance = record.first_processed.get_or_insert(offset as u32).wrapping_sub(offset as u32) as i32;
+            let id = (reader, producer, sequence);
             if is_first_repeat {
                 bits.repeated |= bit;
-                let index = self.partitions.get_index_of(&partition).unwrap_or(0) as u32;
-                let moved = self.positions.get(&(node, index)).map_or(MoveReason::default(), |position| position.moved);
-                // The acknowledged copy may be the second one. A reader that never went back has then processed the
-                // first copy earlier.
-                let is_second_copy = moved == MoveReason::First && record.processed_early;
-                let stored_twice = is_second_copy || (record.offset >= 0 && record.offset != offset);
-                let repeat = Repeat { reason: (!stored_twice).then_some(moved), event, at };
-                self.repeats.insert((reader, producer, sequence), repeat);
+                let first =
+                    self.other_first_offsets.get(&id).copied().unwrap_or(offset.saturating_add(distance.into()));
+                self.repeats.insert(id, Repeat { consumer: node, partition, offsets: (first, offset), event, at });
+            } else if is_first && distance != 0 {
+                self.other_first_offsets.insert(id, offset);
             }
-            record.processed_early |= record.offset != offset;
         }
     }
 

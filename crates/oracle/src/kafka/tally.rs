@@ -237,6 +237,7 @@ pub struct Tally {
     consumers: HintedTable<Name, ConsumerTotals>,
     accounting: Accounting,
     groups: GroupTally,
+    pub(super) keys: super::keys::KeyEvents,
     /// In a run on a queue broker, this replaces all other fields.
     pub(crate) queues: Option<Box<QueueTally>>,
 }
@@ -255,6 +256,7 @@ impl Tally {
             consumers: HintedTable::default(),
             accounting: Accounting::new(context),
             groups: GroupTally::new(context),
+            keys: Default::default(),
             queues: context.queues.as_ref().map(|queues| Box::new(QueueTally::new(queues))),
         }
     }
@@ -307,6 +309,7 @@ impl Tally {
         self.groups.observe(event);
         self.records.observe(event);
         self.accounting.observe(event);
+        self.keys.observe(event, &self.records);
         match &event.kind {
             EventKind::RecordFailed { partition, error, sequence }
             | EventKind::RecordUnknown { partition, error, sequence } => {

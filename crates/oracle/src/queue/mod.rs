@@ -15,6 +15,7 @@ mod loss;
 mod order;
 mod programs;
 mod recovery;
+mod retry_order;
 mod rules;
 mod tally;
 #[cfg(test)]

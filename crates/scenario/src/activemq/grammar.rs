@@ -36,6 +36,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("producer", "topic", "\"orders\"", "Instead of `queue`: the topic to send to."),
     key("producer", "client", "\"jms\"", CLIENT),
     key("producer", "rate", "\"20/s\"", "The rate at which each node sends messages."),
+    key("producer", "bursts", "[{ at = \"5s\", count = 1000 }]", crate::services::BURSTS),
     key("producer", "keys", "16", "The number of distinct keys, which `{k}` counts from 0; default: 64."),
     key("producer", "key", "\"member-{k}\"", "The template of `{key}` in the body."),
     key("producer", "value", "\"100B\"", "The size of the body, as an alternative to `template` or `fields`; default: 100B."),

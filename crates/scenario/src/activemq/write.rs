@@ -15,7 +15,10 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
         out.header("[[topic]]");
         out.key("name", text(&topic.name));
     }
-    plan.producers.iter().for_each(|it| producer(out, it, queueing, plan.program(&it.name)));
+    for it in &plan.producers {
+        producer(out, it, queueing, plan.program(&it.name));
+        crate::bursts::write(out, plan.bursts_of(&it.name));
+    }
     plan.consumers.iter().for_each(|it| consumer(out, plan, it));
 }
 

@@ -87,7 +87,7 @@ pub(crate) static CONSUMER: &[Setting] = &[
     millis(C, "session.timeout.ms", 45 * SECOND, 1, "A member that is silent for this long leaves the group."),
     millis(C, "heartbeat.interval.ms", 3 * SECOND, 1, "How often a member sends a heartbeat."),
     millis(C, "max.poll.interval.ms", 5 * MINUTE, 1, "A member that does not poll for this long leaves the group."),
-    switch(C, "enable.auto.commit", true, "Whether poll commits the offsets of records that earlier polls returned."),
+    switch(C, "enable.auto.commit", true, "Whether poll commits the offsets of records that earlier polls returned. librdkafka commits in the background, and includes the record in progress."),
     millis(C, "auto.commit.interval.ms", 5 * SECOND, 0, "How often offsets are committed automatically."),
     choice(C, "partition.assignment.strategy", &["range", "roundrobin", "sticky", "cooperative-sticky", "range,cooperative-sticky", "range,roundrobin"], "range,cooperative-sticky", "How partitions are assigned in a group: one assignor, or a comma-separated list in order of preference."),
     text(C, "group.instance.id", Fallback::Unset, "Identifies a member across restarts: static membership (KIP-345)."),

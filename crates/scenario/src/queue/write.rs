@@ -24,6 +24,7 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
             queueing.publisher(&it.name).expect("every producer has a publisher"),
             plan.program(&it.name),
         );
+        crate::bursts::write(out, plan.bursts_of(&it.name));
     }
     for it in &plan.consumers {
         consumer(out, plan, it, queueing.subscriber(&it.name).expect("every consumer has a subscriber"));

@@ -50,6 +50,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("producer", "exchange", "\"orders\"", "Instead of `queue`: the exchange to publish to."),
     key("producer", "routing_key", "\"order.{k}\"", "With `exchange`: the template of the routing key; default: empty."),
     key("producer", "rate", "\"20/s\"", "The rate at which each node publishes messages."),
+    key("producer", "bursts", "[{ at = \"5s\", count = 1000 }]", crate::services::BURSTS),
     key("producer", "keys", "16", "The number of distinct keys, which `{k}` counts from 0; default: 64."),
     key("producer", "key", "\"member-{k}\"", "The template of `{key}` in the body."),
     key("producer", "value", "\"100B\"", "The size of the body, as an alternative to `template` or `fields`; default: 100B."),

@@ -128,6 +128,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         reader.report.error(table.key_span("tombstones"), problem);
     }
     reader.tombstones.extend(tombstones.map(|share| (name.clone(), share)));
+    timestamp_age(reader, &mut table, &name);
     let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
     let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
@@ -172,18 +173,47 @@ pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str) -
             .report
             .error(table.value_span("rate"), Problem::new(format!("`rate` must be at most {}/s", limits::RATE)));
     }
+    crate::bursts::read(reader, table, name);
     let keys = table.optional::<u32>("keys", &mut reader.report).unwrap_or(64);
-    if keys == 0 {
-        reader.report.error(table.value_span("keys"), Problem::new("`keys` must be at least 1"));
-    }
     let key = table.optional::<Spanned<String>>("key", &mut reader.report);
     if let Some(key) = &key {
         check_placeholders(&key.value, key.span, &["k"], &mut reader.report);
     }
     reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
     let payload = payload(table, &mut reader.report);
+    if keys == 0 {
+        reader.report.check(table.value_span("keys"), check_keyless(reader.names.system, table, payload.as_ref()));
+    }
     let key = key.map_or_else(|| "key-{k}".to_string(), |key| key.value);
     Some(Workload { rate: rate?, keys, key, payload: payload? })
+}
+
+/// Checks that nothing else in the table of a producer with `keys = 0` needs a key.
+fn check_keyless(system: System, table: &Table<'_>, payload: Option<&Payload>) -> Result<(), Problem> {
+    if system != System::Kafka {
+        return Err(Problem::new("`keys` must be at least 1"));
+    }
+    let uses = |placeholder: &&str| match payload {
+        Some(Payload::Template(text)) => text.contains(placeholder),
+        Some(Payload::Fields(fields)) => fields.values().any(|text| text.contains(placeholder)),
+        Some(Payload::Bytes(_)) | None => false,
+    };
+    let conflict = ["key", "tombstones", "direct"].into_iter().find(|key| table.has(key));
+    conflict.or_else(|| ["{key}", "{k}"].into_iter().find(uses)).map_or(Ok(()), |other| {
+        let message = format!("`{other}` needs a key, and records have none with keys = 0");
+        Err(Problem::with_help(message, format!("remove `{other}`, or raise `keys`")))
+    })
+}
+
+fn timestamp_age(reader: &mut Reader, table: &mut Table<'_>, name: &str) {
+    let Some(age) = table.optional::<Duration>("timestamp_age", &mut reader.report) else { return };
+    let span = table.value_span("timestamp_age");
+    if table.has("direct") {
+        reader.report.error(span, Problem::new("`direct` and `timestamp_age` are mutually exclusive"));
+    } else if age > limits::TIME_TO_LIVE {
+        reader.report.error(span, Problem::new("`timestamp_age` must be at most 3650d"));
+    }
+    reader.timestamp_ages.insert(name.to_owned(), age);
 }
 
 fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {

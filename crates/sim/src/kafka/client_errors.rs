@@ -5,6 +5,9 @@ use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventKind, Name, Partition};
 
+/// The cause of `INVALID_RECORD` for a record without a key.
+pub(crate) const MISSING_KEY: &str = "the records have no key, which a topic with cleanup.policy=compact requires";
+
 /// An error that stopped a client, or one partition of a consumer.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientError {
@@ -14,11 +17,17 @@ pub struct ClientError {
     error: Name,
     /// The value of [`progress`] at the time of the error.
     progress: u64,
+    /// The `transaction.timeout.ms` at which the coordinator aborted the last transaction of the client, if it did.
+    timed_out_ms: Option<i32>,
 }
 
 /// The last error of each client, and of each partition of a consumer.
 #[derive(Default)]
-pub struct ClientErrors(Map<(Name, Option<Partition>), ClientError>);
+pub struct ClientErrors {
+    errors: Map<(Name, Option<Partition>), ClientError>,
+    /// The `transactional.id` of each client's last transaction, and the timeout that ended it, in milliseconds.
+    transactions: Map<Name, (Name, Option<i32>)>,
+}
 
 /// Counts a client's acknowledged and polled records. For a partition, counts the records that the whole group polled
 /// from it, since members take over from each other.
@@ -37,18 +46,27 @@ impl ClientErrors {
         let (position, error) = match event.kind {
             EventKind::ClientFailed { error } => (None, error),
             EventKind::FetchStopped { partition, offset, error } => (Some((partition, offset)), error),
+            EventKind::TransactionBegan { id } => {
+                self.transactions.insert(event.node, (id, None));
+                return;
+            }
+            EventKind::TransactionTimedOut { id, timeout_ms } => {
+                return self.transactions.values_mut().filter(|it| it.0 == id).for_each(|it| it.1 = Some(timeout_ms));
+            }
             _ => return,
         };
         let (node, partition) = (event.node, position.map(|(partition, _)| partition));
         if node.as_str() != super::services::AUDITOR {
             let progress = progress(before, node, partition);
-            self.0.insert((node, partition), ClientError { node, position, error, progress });
+            let timed_out_ms = self.transactions.get(&node).and_then(|it| it.1);
+            self.errors.insert((node, partition), ClientError { node, position, error, progress, timed_out_ms });
         }
     }
 
     /// The errors after which their client made no progress.
     pub fn unresolved(&self, state: &ClusterState) -> Vec<ClientError> {
-        let errors = self.0.iter().filter(|((node, partition), it)| progress(state, *node, *partition) == it.progress);
+        let errors =
+            self.errors.iter().filter(|((node, partition), it)| progress(state, *node, *partition) == it.progress);
         errors.map(|(_, error)| *error).collect()
     }
 }
@@ -61,6 +79,13 @@ impl ClientError {
             Some((partition, ..0)) => format!("cannot read {partition}"),
             Some((partition, offset)) => format!("cannot read {partition} at offset {offset}"),
         };
+        if let (Some(ms), "PRODUCER_FENCED" | "INVALID_PRODUCER_EPOCH") = (self.timed_out_ms, self.error.as_str()) {
+            let timeout = scenario::Duration::from_millis(ms.unsigned_abs().into());
+            return format!(
+                "{} {subject}: {} (its transaction exceeded transaction.timeout.ms={timeout})",
+                self.node, self.error
+            );
+        }
         let is_own = |service: &str| plan.group(service).unwrap_or_default().iter().any(|it| it == self.node.as_str());
         let producer = plan.producers.iter().find(|it| is_own(&it.name)).map(|it| &it.config);
         let output = plan.consumers.iter().find(|it| is_own(&it.name)).and_then(|it| it.output.as_ref());
@@ -71,20 +96,34 @@ impl ClientError {
 
 /// Describes the most frequent error of a topic's writes, with its setting. Prefers a broker error, which explains the
 /// producer's timeouts.
-pub(crate) fn write_error(plan: &Plan, row: &oracle::TopicRow) -> Option<String> {
+pub(crate) fn write_error(plan: &Plan, tally: &oracle::Tally, row: &oracle::TopicRow) -> Option<String> {
     let most_frequent =
         |errors: &Map<Name, u64>| errors.iter().max_by_key(|(_, count)| **count).map(|(error, _)| *error);
     let topic = row.topic.as_str();
-    let producer = plan.producers.iter().find(|it| it.topic == topic).map(|it| &it.config);
-    let mut outputs = plan.consumers.iter().filter_map(|it| it.output.as_ref());
-    let producer = producer.or_else(|| outputs.find(|it| it.to == topic).map(|it| &it.config));
-    let config = plan.topics.iter().find(|it| it.name == topic).map(|it| it.effective_config(&plan.cluster));
-    let describe = |error: Name| explain_error(error.as_str(), plan, producer, config.as_ref());
+    let producers = plan.producers.iter().filter(|it| it.topic == topic).map(|it| (&it.name, &it.config));
+    let outputs = plan
+        .consumers
+        .iter()
+        .filter_map(|it| Some((&it.name, &it.output.as_ref().filter(|it| it.to == topic)?.config)));
+    // A setting's value is given only if no other can have applied.
+    let producer =
+        only(producers.chain(outputs).map(|(name, config)| plan.program(name).is_none().then_some(config))).flatten();
+    let versions = plan.topics.iter().filter(|it| it.name == topic).flat_map(|it| plan.versions(it));
+    let config = only(versions.map(|it| it.effective_config(&plan.cluster)));
+    let describe = |error: Name| match error.as_str() {
+        "INVALID_RECORD" if tally.refused_without_key(row.topic) > 0 => format!("{error} ({MISSING_KEY})"),
+        error => explain_error(error, plan, producer, config.as_ref()),
+    };
     match (most_frequent(&row.refusals), most_frequent(&row.failures)) {
         (Some(refusal), _) => Some(format!("brokers refused writes to {topic}: {}", describe(refusal))),
         (None, Some(failure)) => Some(format!("writes to {topic} failed: {}", describe(failure))),
         (None, None) => None,
     }
+}
+
+/// The value of all items, if they are equal.
+fn only<T: PartialEq>(mut items: impl Iterator<Item = T>) -> Option<T> {
+    items.next().filter(|first| items.all(|other| other == *first))
 }
 
 /// Adds the responsible setting, if known, to an error of topic creation.

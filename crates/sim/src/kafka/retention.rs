@@ -77,6 +77,7 @@ fn max_bytes(plan: &Plan, topic: &Topic) -> Option<u64> {
             Payload::Fields(fields) => fields.iter().map(|(name, template)| text(name) + text(template)).sum(),
         };
         let records = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + 1;
+        let records = records + plan.burst_records(&producer.name);
         // Doubled to allow for duplicates from retries.
         let size = (value + text(&producer.key) + RECORD_OVERHEAD).saturating_mul(2);
         records.saturating_mul(producer.count.into()).saturating_mul(size)

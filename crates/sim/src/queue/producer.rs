@@ -11,6 +11,7 @@ use super::message::MessageSource;
 use super::outbox::{Attempt, Completion, Outbox};
 use crate::flows::Publish;
 use crate::run_state::RunState;
+use crate::send_schedule::SendSchedule;
 
 /// A producer stops writing while its connection has this many bytes that the socket has not taken.
 pub const MAX_UNSENT_BYTES: usize = 64 << 10;
@@ -25,10 +26,8 @@ pub struct Producer<'a> {
     plan: &'a Plan,
     state: &'a RunState,
     exchange: Name,
-    interval: Duration,
     is_blocking: bool,
-    /// The time of the next new message.
-    due: Time,
+    schedule: SendSchedule,
 }
 
 impl<'a> Producer<'a> {
@@ -48,9 +47,8 @@ impl<'a> Producer<'a> {
             plan,
             state,
             exchange: Name::new(&publisher.exchange),
-            interval,
             is_blocking: false,
-            due: host.now(),
+            schedule: SendSchedule::new(host, plan, producer, &state.bursts, Duration::ZERO),
         }
     }
 
@@ -62,7 +60,7 @@ impl<'a> Producer<'a> {
 
     /// The time at which to call [`Producer::create_message_if_due`].
     pub fn next_message(&self) -> Time {
-        if self.is_blocking && !self.outbox.is_empty() { Time::NEVER } else { self.due }
+        if self.is_blocking && !self.outbox.is_empty() { Time::NEVER } else { self.schedule.due() }
     }
 
     pub async fn create_messages_during<T>(&mut self, future: impl Future<Output = T>) -> T {
@@ -79,11 +77,11 @@ impl<'a> Producer<'a> {
     pub fn create_message_if_due(&mut self) {
         let now = self.host.now();
         if self.state.stop_producing.get() {
-            self.due = Time::NEVER;
+            self.schedule.stop();
         } else if self.next_message() <= now {
-            self.due += self.interval;
-            if self.is_blocking && self.due < now {
-                self.due = now + self.interval;
+            self.schedule.advance();
+            if self.is_blocking {
+                self.schedule.skip_overdue(now);
             }
             let number = self.state.take_number(self.host);
             let published = self.record_attempt(number, 0, self.host.started());

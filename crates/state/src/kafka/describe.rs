@@ -272,6 +272,9 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::OffsetsStaged { group, producer_id, .. } => {
             format!("holds offsets of group {group} until the transaction of producer {producer_id} ends")
         }
+        K::RetentionApplied { partition, to, setting, limit, .. } => {
+            format!("has deleted {partition} below offset {to}, by {setting}={limit}")
+        }
         K::TransactionVerified { partition, producer_id } => {
             format!("has verified that {partition} is in the transaction of producer {producer_id}")
         }

@@ -86,7 +86,10 @@ impl ClusterState {
             return Some(Obstacle::new(state.event, format!("no member of group {group} owns {partition}")));
         };
         let event = self.clients.get(&owner.client).map_or(state.event, |client| client.event);
-        Some(Obstacle::new(event, format!("{}, which owns {partition}, does not get on", owner.client)))
+        Some(Obstacle::new(
+            event,
+            format!("{}, which owns {partition}, makes no progress, and no event says why", owner.client),
+        ))
     }
 }
 

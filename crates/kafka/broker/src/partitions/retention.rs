@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use trace::EventKind;
+use trace::{EventKind, Name};
 
 use super::replica::{Replica, Role};
 use super::table::Partitions;
@@ -43,7 +43,8 @@ pub(super) async fn enforce(partitions: &Partitions, replica: &Rc<Replica>) {
     if is_stopped() {
         return;
     }
-    let (cause, expired) = (replica.role_event.get(), first_unexpired_offset(partitions, replica));
+    let (cause, limits) = (replica.role_event.get(), limits(partitions, replica));
+    let expired = limits.iter().map(|limit| limit.first_kept).max().unwrap_or(0);
     let first_kept = expired.max(first_needed_offset(replica));
     let is_flushed = {
         let log = &mut replica.state_mut().log;
@@ -63,11 +64,17 @@ pub(super) async fn enforce(partitions: &Partitions, replica: &Rc<Replica>) {
     let deleted = {
         let log = &mut replica.state_mut().log;
         let before = (log.start_offset(), log.segment_count());
-        log.delete_segments_before(first_kept).map(|to| (to, to > before.0, log.segment_count() < before.1))
+        log.delete_segments_before(first_kept).map(|to| (before.0, to, log.segment_count() < before.1))
     };
-    let Ok((to, has_moved, has_deleted_segments)) = deleted else { return partitions.disk_failed(replica, cause) };
-    if has_moved {
-        partitions.local.host.emit(cause, EventKind::LogStartMoved { partition: replica.partition, to });
+    let Ok((from, to, has_deleted_segments)) = deleted else { return partitions.disk_failed(replica, cause) };
+    if to > from {
+        let (host, partition) = (&partitions.local.host, replica.partition);
+        let moved = host.emit(cause, EventKind::LogStartMoved { partition, to });
+        let timestamp_type = Name::new(&replica.settings.borrow().message_timestamp_type);
+        for Limit { setting, value: limit, first_kept } in limits.into_iter().filter(|it| it.first_kept > from) {
+            let (to, setting) = (first_kept.min(to), Name::new(setting));
+            host.emit(moved, EventKind::RetentionApplied { partition, to, setting, limit, timestamp_type });
+        }
     }
     if has_deleted_segments {
         // The files are removed once the new log start is durable. `flush` handles a failure itself.
@@ -85,18 +92,28 @@ fn first_needed_offset(replica: &Replica) -> i64 {
     }
 }
 
-/// The offset below which `retention.ms` and `retention.bytes` keep nothing.
-fn first_unexpired_offset(partitions: &Partitions, replica: &Replica) -> i64 {
+/// A retention setting that applies to a replica.
+struct Limit {
+    setting: &'static str,
+    value: i64,
+    /// The offset below which the setting keeps nothing.
+    first_kept: i64,
+}
+
+fn limits(partitions: &Partitions, replica: &Replica) -> Vec<Limit> {
     let (settings, state) = (replica.settings.borrow(), replica.state());
-    let mut first = 0;
+    let limit =
+        |setting, value, offset: i64| Limit { setting, value, first_kept: offset.min(state.log.high_watermark()) };
+    let mut limits = Vec::new();
     if !settings.cleanup_policy.contains("delete") {
-        return first;
+        return limits;
     }
     if let Ok(bytes) = u64::try_from(settings.retention_bytes) {
-        first = first.max(state.log.offset_for_size(bytes));
+        limits.push(limit("retention.bytes", settings.retention_bytes, state.log.offset_for_size(bytes)));
     }
     if settings.retention_ms >= 0 {
-        first = first.max(state.log.offset_for_age(partitions.local.host.wall().saturating_sub(settings.retention_ms)));
+        let oldest = partitions.local.host.wall().saturating_sub(settings.retention_ms);
+        limits.push(limit("retention.ms", settings.retention_ms, state.log.offset_for_age(oldest)));
     }
-    first.min(state.log.high_watermark())
+    limits
 }

@@ -59,6 +59,7 @@ pub struct Consumer {
     shared: Rc<Shared>,
     fetcher: Task,
     group_task: Option<Task>,
+    commit_timer: Option<Task>,
 }
 
 struct Shared {
@@ -137,7 +138,12 @@ impl Consumer {
             let task_shared = shared.clone();
             host.spawn("kafka group member", async move { task_shared.run_group().await })
         });
-        Consumer { shared, fetcher, group_task }
+        // An interval of 0 switches librdkafka's timer off.
+        let commit_timer = shared.commit_timer_interval().filter(|interval| !interval.is_zero()).map(|interval| {
+            let task_shared = shared.clone();
+            host.spawn("kafka auto-commit", async move { task_shared.run_commit_timer(interval).await })
+        });
+        Consumer { shared, fetcher, group_task, commit_timer }
     }
 
     /// Makes polls return records without values and headers, which is faster for a reader that only needs their
@@ -462,7 +468,7 @@ impl Consumer {
 impl Drop for Consumer {
     fn drop(&mut self) {
         self.fetcher.cancel();
-        if let Some(task) = &self.group_task {
+        for task in self.group_task.iter().chain(&self.commit_timer) {
             task.cancel();
         }
         self.shared.network.close();

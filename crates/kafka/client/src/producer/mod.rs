@@ -310,7 +310,8 @@ impl Shared {
         error: Name,
     ) -> CompletedBatch {
         let key_hash = record.key.as_deref().map_or(0, key_hash);
-        let cause = self.emit_sent(record.cause, partition, record.sequence, key_hash, &record.body());
+        let cause =
+            self.emit_sent(record.cause, partition, record.sequence, key_hash, &record.body(), record.timestamp);
         CompletedBatch { partition, records: vec![pending], outcome: Outcome::Failed { error }, cause }
     }
 
@@ -448,7 +449,7 @@ impl Shared {
                 };
             }
         };
-        let sent = self.emit_sent(cause, partition, sequence, key, body);
+        let sent = self.emit_sent(cause, partition, sequence, key, body, timestamp);
         core.update_batch_cause(appended.batch, sent);
         if body.key.is_none()
             && let Some(sticky) = self.sticky.borrow_mut().get_mut(&partition.topic)
@@ -469,10 +470,11 @@ impl Shared {
         sequence: u64,
         key: u32,
         body: &RecordBody<'_>,
+        timestamp: Option<i64>,
     ) -> EventId {
         let lossy_text = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or_default()).into_owned();
         let text = self.host.wants_text().then(|| {
-            let timestamp = self.host.wall();
+            let timestamp = timestamp.unwrap_or_else(|| self.host.wall());
             Box::new(RecordText { key: lossy_text(body.key), value: lossy_text(body.value), timestamp })
         });
         self.host.emit_with(cause, || EventKind::RecordSent { partition, sequence, key, text: Text(text) })

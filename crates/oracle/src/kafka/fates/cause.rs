@@ -1,11 +1,12 @@
 //! Explains each fate in one line that names the responsible setting.
 
 use sorted::Map;
-use trace::EventId;
+use trace::{EventId, Name};
 
+use super::repeats::{RepeatCause, explain_handover};
 use super::{Fate, FateRow, Reason, RecordCount};
-use crate::Commits;
 use crate::judge::FinalContext;
+use crate::kafka::expirations::RetentionLimit;
 use crate::kafka::moves::MoveReason;
 use crate::kafka::share;
 
@@ -41,10 +42,10 @@ pub(super) fn causes(
     by_reason: &Map<(Fate, Reason), RecordCount>,
 ) -> Vec<FateCause> {
     let explained = by_reason.iter().filter_map(|((fate, why), record_count)| {
-        let share_group = ctx.context.share_groups.get(&row.reader).filter(|_| *why != Reason::StoredTwice);
+        let share_group = ctx.context.share_groups.get(&row.reader);
         let (text, detail) = match share_group.and_then(|spec| share::fates::explain(row.reader, spec, *fate)) {
             Some(text) => (text, String::new()),
-            None => CauseFormatter::new(ctx, row).explain(*fate, *why, record_count.at)?,
+            None => CauseFormatter::new(row, *why).explain(*fate, *why, record_count.at)?,
         };
         let (count, first, event) =
             (record_count.count, record_count.first.sent, (record_count.event, record_count.at));
@@ -53,33 +54,41 @@ pub(super) fn causes(
     explained.collect()
 }
 
+/// Explains records that were deleted before `reader` got them.
+pub(super) fn explain_deletion(reader: &str, limit: Option<RetentionLimit>) -> String {
+    match limit {
+        Some(limit) if limit.is_age() => format!("{limit} was over before {reader} read them"),
+        Some(limit) => format!("their partition exceeded {limit} before {reader} read them"),
+        None => {
+            format!("the log start offset passed them before {reader} read them, and no event names a retention limit")
+        }
+    }
+}
+
 /// Formats the causes for one reader of one topic.
 struct CauseFormatter {
     /// `group mail`, or a consumer's name.
     reader: String,
     /// For example `auto.offset.reset=latest`.
     reset: String,
-    /// For example `retention.ms=20s`.
-    retention: String,
-    commits: Commits,
+    name: Name,
 }
 
 impl CauseFormatter {
-    fn new(ctx: &FinalContext, row: &FateRow) -> CauseFormatter {
-        let mut members = ctx.context.clients.iter();
-        let member = members.find(|(name, spec)| spec.group.unwrap_or(**name) == row.reader).map(|(_, spec)| spec);
-        let reset = member.and_then(|spec| spec.offset_reset);
-        let retention = ctx.context.topics.get(&row.topic).and_then(|topic| topic.retention);
+    fn new(row: &FateRow, reason: Reason) -> CauseFormatter {
+        let reset = match reason {
+            Reason::Moved(_, reset) | Reason::Repeated(_, reset) => reset,
+            _ => None,
+        };
         CauseFormatter {
             reader: if row.is_group { format!("group {}", row.reader) } else { row.reader.to_string() },
             reset: reset.map_or("auto.offset.reset".into(), |reset| format!("auto.offset.reset={reset}")),
-            retention: retention.map_or("retention", |setting| setting.as_str()).to_owned(),
-            commits: member.map_or(Commits::Never, |spec| spec.commits),
+            name: row.reader,
         }
     }
 
     fn explain(&self, fate: Fate, reason: Reason, at: u64) -> Option<(String, String)> {
-        let CauseFormatter { reader, reset, retention, .. } = self;
+        let CauseFormatter { reader, reset, .. } = self;
         let seconds = at as f64 / 1e9;
         let time_suffix = format!(" (at {seconds:.1} s)");
         let without_detail = |text: String| Some((text, String::new()));
@@ -93,44 +102,40 @@ impl CauseFormatter {
             (Fate::DeadLettered | Fate::Dropped | Fate::AckedOnly | Fate::ProcessedAndDeadLettered, _) => None,
             (Fate::Committed | Fate::Uncommitted | Fate::Acknowledged | Fate::Unchecked, _) => None,
             (Fate::Processed | Fate::TopicDeleted | Fate::Lost | Fate::Rejected | Fate::GivenUp, _) => None,
-            (Fate::ProcessedAgain, Reason::StoredTwice) => {
-                without_detail("a retry had stored them twice, since enable.idempotence=false".to_owned())
-            }
-            (Fate::ProcessedAgain, Reason::Moved(moved)) => without_detail(self.explain_repeat(moved)),
-            (Fate::ProcessedAgain, _) => without_detail(format!("{reader} got them again")),
+            (Fate::ProcessedAgain, reason) => without_detail(match reason {
+                Reason::Repeated(RepeatCause::StoredTwice(text), _) => text.to_owned(),
+                Reason::Repeated(RepeatCause::Handover(commit, end), _) => explain_handover(reader, commit, end),
+                Reason::Repeated(RepeatCause::Moved(moved), _) => self.explain_repeat(moved),
+                Reason::Repeated(RepeatCause::Released(release), _) => {
+                    share::fates::explain_release(self.name, release)
+                }
+                _ => format!("{reader} got them again, and no event says why"),
+            }),
             (Fate::Unread, Reason::Unreadable) => {
                 without_detail("their partition cannot be read to its end".to_owned())
             }
             (Fate::Unread, Reason::ReaderDown) => without_detail(format!("no process of {reader} ran at the end")),
             (Fate::Unread, Reason::NeverAssigned) => without_detail(format!("{reader} never got a partition")),
+            (Fate::Unread, Reason::NeverPositioned) => without_detail(format!("{reader} never began to read")),
             (Fate::Unread, _) => without_detail(format!("{reader} was behind when the run ended")),
-            (Fate::DeletedUnread, _) => without_detail(format!("{retention} was over before {reader} read them")),
+            (Fate::DeletedUnread, Reason::Expired(limit)) => without_detail(explain_deletion(reader, limit)),
+            (Fate::DeletedUnread, _) => without_detail(explain_deletion(reader, None)),
             (Fate::Superseded, _) => without_detail("cleanup.policy=compact keeps the newest value only".to_owned()),
             (Fate::SentBeforeStart, _) => {
                 let detail = format!(", and first got its partitions at {seconds:.1} s");
                 Some((format!("{reader} starts at {reset}"), detail))
             }
-            (Fate::Skipped, Reason::Moved(moved)) => Some((self.explain_skip(moved), time_suffix)),
+            (Fate::Skipped, Reason::Moved(moved, _)) => Some((self.explain_skip(moved), time_suffix)),
             (Fate::Skipped, _) => without_detail(format!("their offsets held other records when {reader} read them")),
-            (Fate::CommittedOnly, _) => without_detail(match self.commits {
-                Commits::BeforeProcessing => format!("{reader} commits before it processes"),
-                Commits::Automatically => {
-                    format!("{reader} has enable.auto.commit, which commits what is not done yet")
-                }
-                Commits::AfterProcessing | Commits::Never => format!("{reader} committed a later offset"),
-            }),
+            (Fate::CommittedOnly, Reason::Committed(cause)) => without_detail(cause.explain(reader)),
+            (Fate::CommittedOnly, _) => None,
         }
     }
 
-    /// Explains why the reader processed records again.
+    /// Explains why the reader's position went back.
     fn explain_repeat(&self, moved: MoveReason) -> String {
         let CauseFormatter { reader, reset, .. } = self;
         match moved {
-            MoveReason::Committed if self.commits == Commits::Automatically => {
-                format!(
-                    "{reader} commits by a timer (auto.commit.interval.ms), and had not yet when their partition moved"
-                )
-            }
             MoveReason::Committed => format!("{reader} had not committed them yet when their partition moved"),
             MoveReason::NothingCommitted => format!("{reader} had committed nothing yet when their partition moved"),
             MoveReason::OffsetsExpired => {
@@ -140,7 +145,7 @@ impl CauseFormatter {
             MoveReason::OutOfRange => format!("the offset of {reader} was out of range, and it went on at {reset}"),
             MoveReason::LogTruncated => format!("the log was cut under {reader}"),
             MoveReason::Seek => format!("{reader} went back by itself"),
-            MoveReason::First => format!("two processes of {reader} had their partition at once"),
+            MoveReason::First => format!("{reader} began at {reset}"),
         }
     }
 

@@ -2,8 +2,10 @@
 //! without one.
 
 mod cause;
+pub(crate) mod early_commit;
 mod offsets;
 mod programs;
+mod repeats;
 
 use serde::{Deserialize, Serialize};
 use sorted::Map;
@@ -13,12 +15,16 @@ pub use cause::FateCause;
 
 use crate::judge::FinalContext;
 use crate::kafka::accounting::Disposition;
+use crate::kafka::expirations::RetentionLimit;
 use crate::kafka::invariant::liveness::stuck::stuck_partitions;
 use crate::kafka::moves::MoveReason;
+use crate::kafka::read_spans::SpanEnd;
 use crate::kafka::records::{Outcome, Record};
 use crate::kafka::share;
 use crate::sparse::{Table, recent_entry};
+use early_commit::EarlyCommit;
 use offsets::Offsets;
+use repeats::RepeatCause;
 
 /// The final outcome of an acknowledged record for one reader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -128,10 +134,14 @@ struct Reader {
 /// The reason for a record's fate. Each fate and reason gives one [`FateCause`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 enum Reason {
-    /// The reader's position moved.
-    Moved(MoveReason),
-    /// A retry had stored the record twice.
-    StoredTwice,
+    /// The reader's position moved. The name is the `auto.offset.reset` of the consumer that moved.
+    Moved(MoveReason, Option<Name>),
+    /// The reader processed the record again. The name is as in `Moved`.
+    Repeated(RepeatCause, Option<Name>),
+    /// The log start offset passed the record.
+    Expired(Option<RetentionLimit>),
+    /// The group committed the record without processing it.
+    Committed(EarlyCommit),
     /// The partition cannot be read to its end.
     Unreadable,
     /// The reader had passed the offset when it still held another record.
@@ -146,6 +156,8 @@ enum Reason {
     Tombstone,
     /// The reader never got a partition.
     NeverAssigned,
+    /// The reader never got a position or a record.
+    NeverPositioned,
     /// The reader is behind, or the fate needs no further reason.
     Unspecified,
 }
@@ -190,7 +202,7 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
                     let last = abandoned.expect("the record was abandoned").last;
                     (fate, Reason::Abandoned(last.to), (last.event, last.at))
                 }
-                Some(Fate::ProcessedAgain) => reprocessed_fate(ctx, reader, (producer, sequence)),
+                Some(Fate::ProcessedAgain) => reprocessed_fate(ctx, reader, (producer, sequence), record),
                 Some(fate) => (fate, Reason::Unspecified, (EventId::ROOT, 0)),
                 None => {
                     let found = offsets.find(ctx.end, partition, (producer, sequence));
@@ -262,10 +274,14 @@ fn reprocessed_fate(
     ctx: &FinalContext,
     reader: &Reader,
     (producer, sequence): (Name, u64),
+    record: &Record,
 ) -> (Fate, Reason, (EventId, u64)) {
     let repeat =
         reader.reader_index.and_then(|reader_index| ctx.records.repeats.get(&(reader_index, producer, sequence)));
-    let reason = repeat.map_or(Reason::Unspecified, |repeat| repeat.reason.map_or(Reason::StoredTwice, Reason::Moved));
+    let reason = match repeat.map(|repeat| repeats::find(ctx, reader.name, producer, record, repeat)) {
+        Some((cause @ RepeatCause::Moved(_), consumer)) => Reason::Repeated(cause, offset_reset(ctx, consumer)),
+        found => Reason::Repeated(found.map_or(RepeatCause::Unknown, |(cause, _)| cause), None),
+    };
     (Fate::ProcessedAgain, reason, repeat.map_or((EventId::ROOT, 0), |repeat| (repeat.event, repeat.at)))
 }
 
@@ -292,16 +308,17 @@ fn unprocessed_fate(
     let since = ctx.world.partition(partition).and_then(|fold| fold.recreated);
     let skip =
         reader.reader_index.and_then(|reader_index| ctx.records.skipped(reader_index, record.partition, offset, since));
+    let expired = || Reason::Expired(ctx.records.expirations.limit(partition, offset));
     if let Some(skip) = skip {
         let fate = match skip.reason {
-            _ if offset < skip.log_start => Fate::DeletedUnread,
+            _ if offset < skip.log_start => return (Fate::DeletedUnread, expired(), (skip.event, skip.at)),
             MoveReason::First => Fate::SentBeforeStart,
             _ => Fate::Skipped,
         };
-        return (fate, Reason::Moved(skip.reason), (skip.event, skip.at));
+        return (fate, Reason::Moved(skip.reason, offset_reset(ctx, skip.consumer)), (skip.event, skip.at));
     }
     match record.disposition {
-        Disposition::Expired => return (Fate::DeletedUnread, Reason::Unspecified, no_event),
+        Disposition::Expired => return (Fate::DeletedUnread, expired(), no_event),
         Disposition::Compacted => return (Fate::Superseded, Reason::Unspecified, no_event),
         _ => {}
     }
@@ -310,7 +327,8 @@ fn unprocessed_fate(
     }
     let committed = ctx.records.committed(reader.name, partition).filter(|it| Some(it.event) > since);
     if let Some(committed) = committed.filter(|committed| reader.is_group && committed.offset > offset) {
-        return (Fate::CommittedOnly, Reason::Unspecified, (committed.event, 0));
+        let cause = EarlyCommit::find(ctx, reader.name, record, offset);
+        return (Fate::CommittedOnly, Reason::Committed(cause), (committed.event, 0));
     }
     let reached =
         reader.reader_index.and_then(|reader_index| ctx.records.max_position(reader_index, record.partition, since));
@@ -320,12 +338,29 @@ fn unprocessed_fate(
     }
     let reason = match reader.reader_index {
         _ if found.is_none() => Reason::Unreadable,
-        None => Reason::NeverAssigned,
-        _ if stuck_partitions(ctx.world, ctx.records, ctx.context).any(|it| it.0 == reader.name) => Reason::Stuck,
+        None if !ctx.records.spans.was_assigned(reader.name) && share.is_none() && reader.is_group => {
+            Reason::NeverAssigned
+        }
+        None => Reason::NeverPositioned,
+        _ if is_behind_failure(ctx, reader.name, partition) => Reason::Stuck,
         Some(reader_index) if !ctx.records.readers[reader_index].alive => Reason::ReaderDown,
         Some(_) => Reason::Unspecified,
     };
     (Fate::Unread, reason, no_event)
+}
+
+fn offset_reset(ctx: &FinalContext, consumer: Name) -> Option<Name> {
+    ctx.context.clients.get(&consumer)?.offset_reset
+}
+
+/// Whether the last consumer of the partition is stuck on a failing record, there or in another of its partitions.
+fn is_behind_failure(ctx: &FinalContext, reader: Name, partition: Partition) -> bool {
+    let last = |partition| ctx.records.spans.last_reaching((reader, partition), i64::MAX);
+    let mut stuck = stuck_partitions(ctx.world, ctx.records, ctx.context).filter(|it| it.0 == reader);
+    stuck.any(|(_, blocked, failure)| {
+        let has_crashed = failure.crashes > 0 && last(partition).is_some_and(|it| it.end == Some(SpanEnd::Exited));
+        has_crashed || last(blocked).map(|it| it.consumer) == last(partition).map(|it| it.consumer)
+    })
 }
 
 #[cfg(test)]

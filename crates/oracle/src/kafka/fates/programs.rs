@@ -7,12 +7,13 @@ use super::offsets::Offsets;
 use super::{Fate, FateCause, FateRow};
 use crate::judge::FinalContext;
 use crate::kafka::accounting::Disposition;
+use crate::kafka::expirations::RetentionLimit;
 use crate::kafka::programs::Reading;
 use crate::kafka::records::{Outcome, Record};
 
 /// The fates of the reading's topic; `None` if it has no acknowledged record.
 pub(super) fn row(ctx: &FinalContext, reading: &Reading, offsets: &mut Offsets) -> Option<FateRow> {
-    let mut causes: Map<Fate, FateCause> = Map::new();
+    let mut causes: Map<(Fate, Option<RetentionLimit>), FateCause> = Map::new();
     let is_counted = |record: &Record| record.outcome == Outcome::Acked && record.disposition != Disposition::Aborted;
     for (producer, sequence, record) in ctx.records.iter().filter(|(.., record)| is_counted(record)) {
         let partition = ctx.records.partition(record.partition);
@@ -24,13 +25,15 @@ pub(super) fn row(ctx: &FinalContext, reading: &Reading, offsets: &mut Offsets) 
             acked => acked,
         };
         let fate = fate(ctx, reading, (partition, offset), record.disposition);
+        let limit = (fate == Fate::DeletedUnread).then(|| ctx.records.expirations.limit(partition, offset)).flatten();
         let cause = || {
-            let (why, detail) = (explain(reading, fate), String::new());
+            let (why, detail) = (explain(reading, fate, limit), String::new());
             FateCause { fate, count: 0, why, detail, first: record.sent, event: (EventId::ROOT, 0) }
         };
-        causes.entry(fate).or_insert_with(cause).count += 1;
+        causes.entry((fate, limit)).or_insert_with(cause).count += 1;
     }
-    let counts: Map<Fate, u64> = causes.values().map(|cause| (cause.fate, cause.count)).collect();
+    let mut counts: Map<Fate, u64> = Map::new();
+    causes.values().for_each(|cause| *counts.entry(cause.fate).or_default() += cause.count);
     let causes = causes.into_values().filter(|cause| !cause.why.is_empty()).collect();
     let (acked, is_group) = (counts.values().sum(), reading.is_declared_group);
     (acked > 0).then_some(FateRow { topic: reading.topic, reader: reading.reader, is_group, acked, counts, causes })
@@ -56,7 +59,7 @@ fn fate(ctx: &FinalContext, reading: &Reading, (partition, offset): (Partition, 
 }
 
 /// The cause of a fate; empty if it needs none.
-fn explain(reading: &Reading, fate: Fate) -> String {
+fn explain(reading: &Reading, fate: Fate, limit: Option<RetentionLimit>) -> String {
     let reader = reading.label();
     match fate {
         Fate::Uncommitted if reading.group.is_none() => {
@@ -66,7 +69,7 @@ fn explain(reading: &Reading, fate: Fate) -> String {
         Fate::Unread => format!("{reader} did not fetch them"),
         Fate::SentBeforeStart => format!("{reader} began to read after them, as with auto.offset.reset=latest"),
         Fate::Skipped => format!("{reader} committed past them, and no broker had sent them to it"),
-        Fate::DeletedUnread => format!("retention deleted them before {reader} fetched them"),
+        Fate::DeletedUnread => super::cause::explain_deletion(&reader, limit),
         Fate::Superseded => "cleanup.policy=compact keeps the newest value only".into(),
         Fate::Unchecked => "with acks=0 their offsets are unknown".into(),
         _ => String::new(),

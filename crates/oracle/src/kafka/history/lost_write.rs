@@ -4,7 +4,7 @@
 //! The signature has the producer's guarantee (`acked-all`, `acked-one`, `acked-none`) and the cause of the loss:
 //! - the first later election whose leader lacked the record, and what had shortened that leader's log;
 //! - a deposed leader that acknowledged the record;
-//! - retention before the record was due, because a clock was wrong.
+//! - retention before the record was due, because its timestamp was old or a clock was wrong.
 //!
 //! Module `accounting` decides which records are lost. Unreadable records are reported here only if `liveness` has
 //! reported nothing. Records of a committed transaction that is aborted in the log are reported only if
@@ -206,9 +206,7 @@ fn explain_without_election(ctx: &FinalContext, partition: Partition, record: &R
             EventId::ROOT,
             "its transaction was committed, and is aborted in the log".to_owned(),
         ),
-        (Disposition::ExpiredEarly, _) => {
-            ("by-retention", EventId::ROOT, "retention deleted it, and nothing was due".to_owned())
-        }
+        (Disposition::ExpiredEarly, _) => return Some(explain_early_expiry(ctx, partition, record)),
         (Disposition::Unreadable, _) => ("unreadable", EventId::ROOT, format!("the final read failed: {}", error()?)),
         (_, Some(event)) => (
             "after-metadata-loss",
@@ -218,6 +216,24 @@ fn explain_without_election(ctx: &FinalContext, partition: Partition, record: &R
         (_, None) => return None,
     };
     Some(LossExplanation { step, caused_by: (EventId::ROOT, 0), cause, text })
+}
+
+/// Explains the deletion of a record that had not been in the log for `retention.ms`.
+fn explain_early_expiry(ctx: &FinalContext, partition: Partition, record: &Record) -> LossExplanation {
+    let deletion = ctx.records.expirations.of(partition, record.offset);
+    let text = match deletion.and_then(|it| Some((it, it.limit?))) {
+        Some((it, limit)) if limit.is_age() => format!(
+            "retention deleted it {:.0} s after it was sent, because its timestamp (message.timestamp.type={}) was older than \
+             {limit} by the clock of {}",
+            it.at.saturating_sub(record.sent_at) as f64 / 1e9,
+            it.timestamp_type,
+            it.broker
+        ),
+        Some((_, limit)) => format!("retention deleted it, because its partition exceeded {limit}"),
+        None => "the log start offset passed it, and no event names a retention limit".to_owned(),
+    };
+    let caused_by = deletion.map_or((EventId::ROOT, 0), |it| (it.event, it.at));
+    LossExplanation { step: "by-retention", caused_by, cause: EventId::ROOT, text }
 }
 
 /// Explains a loss by an election whose leader lacked the record: the first one after the acknowledgement, or else the

@@ -10,6 +10,7 @@ pub(crate) mod nonmonotonic_poll;
 pub(crate) mod out_of_order;
 pub(crate) mod poll_skip;
 pub(crate) mod redelivery;
+mod retry_delay;
 pub(crate) mod skipped;
 pub(crate) mod uncommitted_read;
 pub(crate) mod unprocessed;

@@ -1,5 +1,6 @@
 //! `out-of-order`: reports records with the same key, producer and partition that are not stored in the order sent,
 //! although the producer guarantees order (idempotence, or one request in flight).
+//! If the scenario names this oracle, it also reports processing that a retry topic reordered (`retried`).
 //!
 //! Sources: Kafka's producer documentation (`max.in.flight.requests.per.connection`); KAFKA-5494.
 //! Legal:
@@ -25,6 +26,7 @@ pub(crate) struct OutOfOrder;
 
 impl Oracle for OutOfOrder {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        ctx.records.failures.order.check(ctx.context, ctx.end, crate::retry_order::RECORDS, findings);
         for read in ctx.reads {
             let recreated = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
             if read.stats.is_regular() && recreated.is_none() {

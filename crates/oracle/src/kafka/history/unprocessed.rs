@@ -4,7 +4,7 @@
 //! (`passed-over`), or accepted without success (`accepted`).
 //!
 //! The signature says if the topic was recreated. Brokers store offsets by topic name, so a late commit for the deleted
-//! topic applies to the new one.
+//! topic applies to the new one. It also says if auto-commit covered a record in progress, as librdkafka's does.
 //!
 //! Sources: the delivery semantics in Kafka's documentation.
 //! Legal: records in progress when a member that commits before processing dies (at most once), unless the scenario
@@ -13,11 +13,13 @@
 //! Not checked: offsets that are not committed at the end.
 
 use scenario::OracleId;
+use sorted::Map;
 use trace::{EventId, Name};
 
 use crate::Commits;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
+use crate::kafka::fates::early_commit::EarlyCommit;
 use crate::kafka::final_read::{PartitionRead, ReadRecord};
 use crate::kafka::records::Outcome;
 use crate::kafka::share;
@@ -61,8 +63,7 @@ fn check(
             ctx.records.skipped(reader_index, partition_index as u32, offset, since).is_some()
         })
     };
-    let mut missed = 0;
-    let mut first = None;
+    let mut missed_by_kind = Map::new();
     for ReadRecord { offset, producer, sequence, record, .. } in
         read.records().iter().filter(|it| it.offset < committed)
     {
@@ -72,18 +73,23 @@ fn check(
             continue;
         }
         if !ctx.records.read_state(record, reader_index).processed && (requested || !is_skipped(*offset)) {
-            missed += 1;
-            first.get_or_insert((*offset, *producer, *sequence, record));
+            let kind = match EarlyCommit::find(ctx, group, record, *offset) {
+                EarlyCommit::AutoCommitThenStopped => {
+                    ("committed/auto-commit", ": enable.auto.commit committed it in progress, and its consumer stopped")
+                }
+                _ if since.is_some() => ("committed/topic-created-again", ""),
+                _ => ("committed", ""),
+            };
+            missed_by_kind.entry(kind).or_insert((0, (*offset, *producer, *sequence, record))).0 += 1;
         }
     }
-    if let Some((offset, producer, sequence, record)) = first {
+    for ((kind, cause), (missed, (offset, producer, sequence, record))) in missed_by_kind {
         let others = if missed > 1 { format!(", nor for {} more", missed - 1) } else { String::new() };
         let summary = format!(
             "{}: group {group} committed up to {committed} and never did its work for {producer}'s record {sequence} at offset \
-             {offset}{others}",
+             {offset}{others}{cause}",
             read.partition,
         );
-        let kind = if since.is_some() { "committed/topic-created-again" } else { "committed" };
         let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), kind, summary);
         findings.raise(draft.with_evidence([record.sent, record.resolved]).with_count(missed));
     }

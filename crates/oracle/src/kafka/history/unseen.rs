@@ -27,12 +27,14 @@ impl Oracle for Unseen {
             for (reader_index, reader) in ctx.records.readers.iter().enumerate() {
                 if reader.alive
                     && !ctx.context.is_program_reader(reader.name)
+                    && !ctx.records.awaits_retry(reader.name, read.partition)
                     && should_read(ctx, reader, read.partition)
                 {
                     check(ctx, read, (reader_index, reader), findings);
                 }
             }
         }
+        super::retry_delay::check(ctx, findings);
     }
 }
 

@@ -18,6 +18,7 @@ use crate::Context;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::kafka::fold::{Batch, BatchLookup, PartitionFold, Replica, Term};
+use crate::kafka::records::Records;
 use crate::sparse::Slots;
 use crate::traffic::Traffic;
 
@@ -137,7 +138,7 @@ impl CommittedDurability {
         let later = fold.newest_term().filter(|term| term.epoch > epoch);
         if let Some(term) = later
             && let Some(replica) = fold.replica(term.broker)
-            && batch.base >= first_retained_offset(ctx.context, fold, replica)
+            && batch.base >= first_retained_offset(ctx.context, ctx.records, fold, replica)
             && !may_hold(replica, batch, fold.cleaned)
             && !is_exempt(ctx.world, fold)
         {
@@ -177,7 +178,7 @@ impl CommittedDurability {
             committed.commits.clear();
             return;
         }
-        let start = first_retained_offset(ctx.context, fold, leader);
+        let start = first_retained_offset(ctx.context, ctx.records, fold, leader);
         let required = committed.commits.iter().filter(|commit| commit.batch.base >= start);
         let missing: Vec<Commit> =
             required.filter(|commit| !may_hold(leader, &commit.batch, fold.cleaned)).copied().collect();
@@ -227,8 +228,13 @@ impl CommittedDurability {
 }
 
 /// The offset from which a replica must hold all committed batches.
-fn first_retained_offset(context: &Context, fold: &PartitionFold, replica: &Replica) -> i64 {
-    if context.may_expire(fold.partition.topic) { replica.log.start } else { 0 }
+fn first_retained_offset(context: &Context, records: &Records, fold: &PartitionFold, replica: &Replica) -> i64 {
+    match fold.partition.topic {
+        topic if context.may_expire(topic) => replica.log.start,
+        topic if state::is_internal(topic) => 0,
+        // `lost-write` reports the records that a retention limit deleted early, with their cause.
+        _ => replica.log.start.min(records.expirations.end(fold.partition)),
+    }
 }
 
 /// Whether a replica may hold the batch or its compacted remainder. False only if it certainly does not.
@@ -271,7 +277,7 @@ fn check_disk(
     let scanned = ctx.end.disks.iter().find(|scan| scan.node == name && scan.partition == fold.partition);
     let bad_disk = replica.is_disk_uncertain() || ctx.world.node(name).is_some_and(|node| node.bad_disk);
     let (Some(scanned), false) = (scanned, bad_disk) else { return true };
-    let start = first_retained_offset(ctx.context, fold, replica);
+    let start = first_retained_offset(ctx.context, ctx.records, fold, replica);
     for commit in committed.commits.iter().filter(|commit| commit.batch.base >= start) {
         findings.count_check();
         let batch = &commit.batch;
@@ -302,7 +308,8 @@ fn check_read(ctx: &FinalContext, fold: &PartitionFold, committed: &CommittedBat
     let mut offsets: Vec<i64> = read.records.iter().map(|(offset, ..)| *offset).collect();
     offsets.sort_unstable();
     let leader = fold.newest_term().and_then(|term| fold.replica(term.broker));
-    let start = leader.map_or(0, |leader| first_retained_offset(ctx.context, fold, leader)).max(fold.cleaned);
+    let start =
+        leader.map_or(0, |leader| first_retained_offset(ctx.context, ctx.records, fold, leader)).max(fold.cleaned);
     let is_due = |commit: &&Commit| {
         !commit.batch.is_control() && commit.batch.base >= start && ctx.records.is_before_verify(commit.by)
     };

@@ -3,7 +3,7 @@
 use scenario::OracleId;
 use trace::{EventId, Name, Partition, ShareOutcome};
 
-use super::{ShareGroupSpec, SharePartition};
+use super::{Release, ShareGroupSpec, SharePartition};
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::FinalContext;
 use crate::kafka::fates::{Fate, FateRow};
@@ -84,11 +84,6 @@ pub(crate) fn check_unprocessed(ctx: &FinalContext, findings: &mut Findings) {
 /// The explanation of a fate that only a share group has, or that it has for another reason than a consumer group.
 pub(crate) fn explain(group: Name, spec: &ShareGroupSpec, fate: Fate) -> Option<String> {
     Some(match fate {
-        Fate::ProcessedAgain => {
-            format!(
-                "share group {group} had not stored their acceptance when a lock expired, a member left or a leader changed"
-            )
-        }
         Fate::GivenUp => format!("share group {group} reached share.delivery.count.limit={}", spec.delivery_limit),
         Fate::Skipped => format!("the start offset of share group {group} passed them"),
         Fate::Rejected => format!("a member of share group {group} failed on them"),
@@ -96,6 +91,17 @@ pub(crate) fn explain(group: Name, spec: &ShareGroupSpec, fate: Fate) -> Option<
         Fate::SentBeforeStart => format!("share group {group} starts at share.auto.offset.reset={}", spec.offset_reset),
         _ => return None,
     })
+}
+
+/// The explanation of records that were processed again.
+pub(crate) fn explain_release(group: Name, release: Release) -> String {
+    let event = match release {
+        Release::ByMember => "a member released them",
+        Release::LockExpired => "their lock expired (share.record.lock.duration.ms)",
+        Release::SessionClosed => "the share session of their member ended",
+        Release::Reloaded => "a leader loaded their partition again",
+    };
+    format!("share group {group} had not stored their acceptance when {event}")
 }
 
 /// Whether the group must have received the record at this offset, for `unseen`.

@@ -3,6 +3,8 @@
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Partition, ShareOutcome};
 
+use crate::sparse::Table;
+
 /// The end of a record's deliveries, as a leader reported it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Finish {
@@ -17,6 +19,16 @@ impl Finish {
     pub fn is_stored(&self) -> bool {
         !matches!(self.outcome, ShareOutcome::LockExpired | ShareOutcome::Gap)
     }
+}
+
+/// The reason why a member lost a record that it had acquired.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
+pub(crate) enum Release {
+    ByMember,
+    LockExpired,
+    SessionClosed,
+    /// A leader loaded the partition, and locks are not stored.
+    Reloaded,
 }
 
 /// The history of one offset in one group.
@@ -35,6 +47,10 @@ pub(crate) struct OffsetHistory {
     pub has_open_failure: bool,
     /// A client's last acceptance or rejection, whatever its result. A failed one may have been stored.
     pub acknowledgement: Option<ShareOutcome>,
+    /// The node and event of the last acquisition, until a leader settles it.
+    held: Option<(Name, EventId)>,
+    /// The node and event of the first successful attempt.
+    first_success: Option<(Name, EventId)>,
 }
 
 /// The last acquisition of an offset since a leader loaded the partition.
@@ -68,6 +84,8 @@ pub(crate) struct SharePartition {
     pub offsets: Map<i64, OffsetHistory>,
     /// Whether an unclean election may have discarded stored state.
     pub may_have_lost_state: bool,
+    /// By offset and node: the event of each acquisition that ended without an acceptance or rejection.
+    releases: Table<(i64, Name), Vec<(EventId, Release)>>,
 }
 
 impl SharePartition {
@@ -79,6 +97,21 @@ impl SharePartition {
     /// The load of the most recent leader.
     pub fn newest_load(&self) -> Option<&Load> {
         self.loads.values().max_by_key(|load| (load.leader_epoch, load.event))
+    }
+
+    /// The end of the acquisition in which a record was processed in vain. `repeat` is the second success, which belongs to
+    /// the earlier acquisition if its member was slow.
+    pub fn release_of_processed(&self, offset: i64, repeat: (Name, EventId)) -> Option<Release> {
+        let before = |(node, success)| self.releases.get(&(offset, node))?.iter().rfind(|it| it.0 < success).copied();
+        [self.history(offset).first_success?, repeat].into_iter().find_map(before).map(|(_, release)| release)
+    }
+
+    /// Replaces the offset's holder, and notes why the previous one lost the record.
+    fn set_holder(&mut self, offset: i64, next: Option<(Name, EventId)>, release: Option<Release>) {
+        let held = std::mem::replace(&mut self.offsets.entry(offset).or_default().held, next);
+        if let Some(((node, acquired), release)) = held.zip(release) {
+            self.releases.entry((offset, node)).or_default().push((acquired, release));
+        }
     }
 
     fn apply(&mut self, event: &Event) {
@@ -115,6 +148,7 @@ impl SharePartition {
             EventKind::ShareRecordProcessed { offset, succeeded, .. } => {
                 let history = self.offsets.entry(offset).or_default();
                 history.is_processed |= succeeded;
+                history.first_success = history.first_success.or(succeeded.then_some((event.node, event.id)));
                 history.has_open_failure = !succeeded;
             }
             EventKind::ShareAcknowledged { first, last, outcome, .. } => {
@@ -129,6 +163,8 @@ impl SharePartition {
     }
 
     fn acquire(&mut self, broker: Name, offset: i64, acquisition: Acquisition) {
+        let is_new = self.loads.get(&broker).is_none_or(|load| !load.unfinished.contains_key(&offset));
+        self.set_holder(offset, acquisition.holder.zip(Some(acquisition.event)), is_new.then_some(Release::Reloaded));
         let load = self.loads.entry(broker).or_default();
         load.unfinished.insert(offset, acquisition);
         let history = self.offsets.entry(offset).or_default();
@@ -137,6 +173,13 @@ impl SharePartition {
     }
 
     fn settle(&mut self, event: &Event, offset: i64, outcome: ShareOutcome, is_finished: bool) {
+        let release = match outcome {
+            ShareOutcome::Released => Some(Release::ByMember),
+            ShareOutcome::LockExpired => Some(Release::LockExpired),
+            ShareOutcome::SessionClosed => Some(Release::SessionClosed),
+            ShareOutcome::Accepted | ShareOutcome::Rejected | ShareOutcome::Gap => None,
+        };
+        self.set_holder(offset, None, release);
         let load = self.loads.entry(event.node).or_default();
         let history = self.offsets.entry(offset).or_default();
         if is_finished {

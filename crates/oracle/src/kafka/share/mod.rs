@@ -13,7 +13,7 @@ pub(crate) mod window;
 use scenario::OracleId;
 use trace::{Event, EventKind, Name};
 
-pub(crate) use ledger::{ShareLedger, SharePartition};
+pub(crate) use ledger::{Release, ShareLedger, SharePartition};
 
 /// The settings and members of a share group that oracles depend on.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -1,4 +1,5 @@
 //! `out-of-order`: reports a first delivery that a consumer gets after one that the same publisher sent later.
+//! If the scenario names this oracle, it also reports processing that a retry queue reordered (`retried`).
 //!
 //! Sources: AMQP 0-9-1, section 4.7.
 //! Legal: messages that were sent again, or that may have travelled on an earlier connection of their publisher, unless
@@ -58,5 +59,6 @@ impl QueueOracle for OutOfOrder {
             }
         }
         violations.raise(findings);
+        ctx.tally.retry_order().check(ctx.context, ctx.end, crate::retry_order::MESSAGES, findings);
     }
 }

@@ -107,9 +107,13 @@ pub(super) fn draw_libraries(plan: &Plan, draw: &mut Draw<'_>) {
     for writer in writers(plan).iter().filter(|it| !it.is_processor) {
         draw.one_of(format!("{}.client", writer.settings.service), &names);
     }
-    for (_, settings) in readers(plan) {
+    for (consumer, settings) in readers(plan) {
         let library = *draw.stream.pick(&ClientLibrary::ALL);
-        draw.choice().set_text(format!("{}.client", settings.service), library.name());
+        let choice = draw.choice().set_text(format!("{}.client", settings.service), library.name());
+        // librdkafka's timer commits the record in progress (`rd_kafka_cgrp_offset_commit_tmr_cb`).
+        if library == ClientLibrary::Librdkafka && consumer.commit == crate::Commit::Auto {
+            choice.allow(&["unprocessed/committed/auto-commit"]);
+        }
         if library != ClientLibrary::Librdkafka && draw.stream.one_in(2) {
             draw.number(settings.path("max.poll.records"), 10, 100);
         }

@@ -13,8 +13,9 @@ use trace::{EventId, EventKind, Name};
 
 use super::transactional::{FatalError, TransactionBatcher};
 use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
+use crate::send_schedule::SendSchedule;
 
-/// Produces at a constant rate until `stop_producing` is set. Record n depends only on (seed, client, n).
+/// Produces until `stop_producing` is set. Record n depends only on (seed, client, n).
 pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: u32, state: SharedState) {
     let producer = &plan.producers[producer_index];
     while !state.has_topic(plan, &producer.topic) {
@@ -38,21 +39,24 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
         Destination::Kafka(kafka) if producer.resends => Some(kafka.deliveries()),
         _ => None,
     };
-    let interval = Duration::from_nanos(producer.rate.interval().nanos());
     let mut source = RecordSource {
         topic: Name::new(&producer.topic),
         renderer: producer.renderer(plan.seed, index),
         tombstones: tombstones(plan, &producer.name, host.name()),
+        has_keys: producer.keys > 0,
+        timestamp_age_ms: plan.timestamp_ages.get(&producer.name).map(|age| age.millis() as i64),
+        host: host.clone(),
     };
     let next = state.next_number(&host);
     let delay = plan.producer_delays.get(&producer.name).filter(|_| next.get() == 0);
-    let mut due = host.now() + Duration::from_nanos(delay.map_or(0, |delay| delay.nanos()));
+    let delay = Duration::from_nanos(delay.map_or(0, |delay| delay.nanos()));
+    let mut schedule = SendSchedule::new(&host, plan, producer, &state.bursts, delay);
     for n in next.get().. {
-        host.sleep_until(due).await;
-        due += interval;
+        host.sleep_until(schedule.due()).await;
         if state.stop_producing.get() {
             break;
         }
+        schedule.advance();
         next.set(n + 1);
         match &destination {
             // Fast path for most records, which creates no future.
@@ -176,14 +180,17 @@ struct RecordSource {
     topic: Name,
     renderer: Renderer,
     tombstones: Option<Tombstones>,
+    has_keys: bool,
+    timestamp_age_ms: Option<i64>,
+    host: Host,
 }
 
 impl RecordSource {
     /// Sends record `n` if that is possible without waiting. The client adds the record's identity as a header.
     fn try_send(&mut self, kafka: &Producer, n: u64) -> bool {
-        let is_tombstone = self.is_tombstone(n);
+        let is_plain = self.has_keys && self.timestamp_age_ms.is_none() && !self.is_tombstone(n);
         let (key, value) = self.renderer.render(n);
-        !is_tombstone && kafka.try_send(self.topic, n, key, value)
+        is_plain && kafka.try_send(self.topic, n, key, value)
     }
 
     fn is_tombstone(&self, n: u64) -> bool {
@@ -196,8 +203,10 @@ impl RecordSource {
             let has_value = !self.is_tombstone(n);
             let (key, value) = self.renderer.render(n);
             let value = has_value.then(|| value.to_vec().into());
+            let key = self.has_keys.then(|| key.to_vec().into());
+            let timestamp = self.timestamp_age_ms.map(|age| (self.host.wall() - age).max(0));
             // A failure is recorded as an event, and the service continues with the next record.
-            let _ = Box::pin(kafka.send(Record { value, ..Record::new(self.topic, n).key(key.to_vec()) })).await;
+            let _ = Box::pin(kafka.send(Record { key, value, timestamp, ..Record::new(self.topic, n) })).await;
         }
     }
 }

@@ -30,13 +30,38 @@ impl Shared {
     }
 
     /// With `enable.auto.commit`, commits the records returned by earlier polls once the interval has passed.
+    /// librdkafka does not commit in a poll; see [`Shared::run_commit_timer`].
     pub(in crate::consumer) fn maybe_auto_commit(&self, group: &Group) {
-        let Some(interval) = group.config.auto_commit else { return };
+        let Some(interval) = group.config.auto_commit.filter(|_| self.commit_timer_interval().is_none()) else {
+            return;
+        };
         let now = self.host.now();
         if now < group.next_auto_commit.get() || !group.membership.borrow().can_auto_commit() {
             return;
         }
         group.next_auto_commit.set(now + interval);
+        self.auto_commit(group);
+    }
+
+    /// `auto.commit.interval.ms` of a consumer that imitates librdkafka and has `enable.auto.commit`.
+    pub(in crate::consumer) fn commit_timer_interval(&self) -> Option<Duration> {
+        self.group.as_ref()?.config.auto_commit.filter(|_| self.config.client.library == Library::Librdkafka)
+    }
+
+    /// Commits in the background, except during a rebalance. librdkafka stores a record's offset when a poll returns the
+    /// record (`enable.auto.offset.store`), so the commit covers the record that is still in progress.
+    pub(in crate::consumer) async fn run_commit_timer(&self, interval: Duration) {
+        let group = self.group.as_ref().expect("auto-commit needs a group.id");
+        loop {
+            self.host.sleep(interval).await;
+            let is_steady = !group.is_subscribed() || group.membership.borrow().is_steady();
+            if is_steady && group.membership.borrow().can_auto_commit() {
+                self.auto_commit(group);
+            }
+        }
+    }
+
+    fn auto_commit(&self, group: &Group) {
         let mut offsets = self.consumed_offsets();
         // Partitions being revoked were committed already, or must not be committed any more.
         offsets.retain(|partition, _| self.partitions.borrow().get(partition).is_some_and(|state| !state.revoking));

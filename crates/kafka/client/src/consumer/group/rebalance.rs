@@ -123,7 +123,9 @@ impl Shared {
         });
         self.maybe_auto_commit(group);
         let paced_limit = self.pace.as_ref().map_or(usize::MAX, |pace| pace.borrow_mut().begin_poll(self.host.now()));
-        let limit = paced_limit.min(self.config.max_poll_records);
+        // The timer commits the positions, which must not be ahead of the record in progress.
+        let limit =
+            if self.commit_timer_interval().is_some() { 1 } else { paced_limit.min(self.config.max_poll_records) };
         loop {
             let poll_wakeup = self.poll_wakeup.notified();
             let wake_at = match self.advance_rebalance(group)? {

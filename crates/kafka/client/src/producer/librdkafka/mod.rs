@@ -252,7 +252,14 @@ impl Shared {
         let (partition, body) = (Partition { topic: record.topic, index }, record.body());
         let timestamp = record.timestamp.expect("an accepted record has a timestamp");
         let appended = self.core.borrow_mut().append_accepted(enqueued, timestamp, partition, &body, pending);
-        let sent = self.emit_sent(record.cause, partition, record.sequence, body.key.map_or(0, key_hash), &body);
+        let sent = self.emit_sent(
+            record.cause,
+            partition,
+            record.sequence,
+            body.key.map_or(0, key_hash),
+            &body,
+            record.timestamp,
+        );
         self.core.borrow_mut().update_batch_cause(appended.batch, sent);
         if appended.wake_sender {
             self.wake.notify_one();

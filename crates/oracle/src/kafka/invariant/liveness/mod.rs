@@ -402,6 +402,10 @@ impl Liveness {
         for (_, fold) in world.current().filter(|(_, fold)| topics.contains(&fold.partition.topic)) {
             let Some(leader) = fold.leader() else { continue };
             findings.count_check();
+            // `unseen` reports the records that wait for a retry.
+            if records.group_of(*live_member).is_some_and(|group| records.awaits_retry(group, fold.partition)) {
+                continue;
+            }
             let index = records.partitions.get_index_of(&fold.partition).map(|index| index as u32);
             let positions = members.iter().filter_map(|name| records.positions.get(&(*name, index?)));
             // A reader that keeps its position in a deleted topic has nothing to fetch at the end of the new log. `unseen`

@@ -1,0 +1,57 @@
+//! Warns about records that lose the order of their key, or that need a key and have none.
+
+use oracle::SplitKeys;
+use scenario::Plan;
+use trace::Name;
+
+use super::RunWarning;
+use crate::kafka::client_errors::MISSING_KEY;
+use crate::phases::RunData;
+use crate::run_state::RunState;
+use crate::service_rows::service_of;
+
+pub(super) fn check(plan: &Plan, run_data: &RunData, _: &RunState) -> Vec<RunWarning> {
+    let (tally, mut warnings) = (&run_data.results.tally, Vec::new());
+    let topics: sorted::Set<Name> = tally.written_partitions().iter().map(|partition| partition.topic).collect();
+    for topic in topics.into_iter().filter(|_| !plan.has_queues()) {
+        if let count @ 1.. = tally.refused_without_key(topic) {
+            let message = format!("{topic}: {count} failed with INVALID_RECORD: {MISSING_KEY}");
+            warnings.push(RunWarning::new("missing-key", topic.as_str(), message));
+        }
+        if let Some(split) = may_differ(plan, run_data, topic).then(|| tally.split_keys(topic)).flatten() {
+            warnings.push(RunWarning::new("split-keys", topic.as_str(), describe(plan, run_data, &split)));
+        }
+    }
+    // A scenario that names `out-of-order` has a violation instead.
+    if run_data.results.findings.iter().all(|it| it.signature != "out-of-order/retried") {
+        let help = "To fail such a run, write always = [\"default\", \"out-of-order\"] in [expect]";
+        let reordered = tally.describe_retry_order().into_iter();
+        warnings.extend(
+            reordered.map(|(source, text)| RunWarning::new("retry-order", source.as_str(), format!("{text}. {help}"))),
+        );
+    }
+    warnings
+}
+
+/// False if a single built-in producer writes to the topic, which spares most runs a pass over all records.
+fn may_differ(plan: &Plan, run_data: &RunData, topic: Name) -> bool {
+    plan.producers.iter().filter(|it| it.topic == topic.as_str()).count() != 1
+        || plan.consumers.iter().any(|it| it.output.as_ref().is_some_and(|output| output.to == topic.as_str()))
+        || !(plan.programs.is_empty() && plan.failure_policies.is_empty() && run_data.user_services.is_empty())
+}
+
+fn describe(plan: &Plan, run_data: &RunData, split: &SplitKeys) -> String {
+    let [first, second] = split.example.map(|(node, number, partition)| {
+        let service = service_of(node);
+        let is_built_in = plan.program(service).is_none() && run_data.user_services.iter().all(|it| it != service);
+        let producer = plan.producers.iter().find(|it| it.name == service && is_built_in);
+        let partitioner = producer.and_then(|it| it.config.text("partitioner"));
+        let partitioner = partitioner.map_or(String::new(), |name| format!(" (partitioner={name})"));
+        format!("{node}'s record {number} is in {partition}{partitioner}")
+    });
+    format!(
+        "producers put one key into different partitions, so its records have no order: {first}, and {second}. Keys affected: {}. \
+         Give all producers the same partitioner; librdkafka matches Java with partitioner=murmur2_random",
+        split.count
+    )
+}
