@@ -5,6 +5,7 @@ mod accounting;
 mod causes;
 mod record_causes;
 mod vacuity;
+mod workloads;
 
 use scenario::{Options, Plan, Scenario, ScenarioError};
 use sim::{Outcome, Verdict};

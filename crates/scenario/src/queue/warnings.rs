@@ -5,8 +5,10 @@ use crate::{Ack, Failures, OnFailure, Plan, Problem, Subscriber};
 pub(crate) fn ineffective_failures(plan: &Plan, subscriber: &Subscriber) -> Option<Problem> {
     let (name, reaction) = (&subscriber.name, subscriber.on_failure.name());
     let time = u128::from(plan.phases.producers_stop().nanos());
-    let sent =
-        plan.producers.iter().map(|it| time * u128::from(it.rate.count) / u128::from(it.rate.per.nanos())).max()?;
+    let sent = plan.producers.iter().map(|it| {
+        time * u128::from(it.rate.count) / u128::from(it.rate.per.nanos()) + u128::from(plan.burst_records(&it.name))
+    });
+    let sent = sent.max()?;
     match &subscriber.fails {
         Failures::Never => None,
         _ if subscriber.ack != Ack::AfterProcessing && subscriber.on_failure != OnFailure::Crash => {

@@ -2,7 +2,10 @@
 //!
 //! Each kind of warning is a function in [`CHECKS`].
 
+mod bursts;
 mod failures;
+mod keys;
+mod shared_readers;
 
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
@@ -30,6 +33,12 @@ impl RunWarning {
 type Check = fn(&Plan, &RunData, &RunState) -> Vec<RunWarning>;
 
 const CHECKS: &[Check] = &[
+    // A burst was not sent completely.
+    bursts::check,
+    // Records lack a key, or lose the order of their key.
+    keys::check,
+    // Different services share a group or a queue.
+    shared_readers::check,
     // A record of `fails` did not reach its consumer.
     failures::check,
 ];
