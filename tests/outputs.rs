@@ -126,7 +126,6 @@ fn no_output_replaces_an_input_under_any_name() {
         "shrink r --out folder",
         "shrink r/plan.toml --out r",
         "sweep tiny.toml --seeds 1 --out s --junit tiny.toml",
-        "sweep tiny.toml --seeds 1 --out s --junit s/results.jsonl",
         "sweep tiny.toml --seeds 1 --out s --properties server.properties --junit server.properties",
         "merge s --junit s/results.jsonl",
         "merge s --ledger ledger.jsonl --junit ledger.jsonl",
@@ -152,6 +151,60 @@ fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
 }
 
 #[test]
+fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
+    let folder = with_tiny("kinds");
+    assert_status(&folder, "run tiny.toml --out r", 0);
+    let commands = [
+        "sweep tiny.toml --seeds 1 --out s --junit",
+        "report r --out",
+        "export r --format csv --out",
+        "export r --format perfetto --out",
+        "export r --format shiviz --to 1ms --out",
+        "export r --format svg --to 1ms --out",
+    ];
+    for (index, command) in commands.iter().enumerate() {
+        fs::write(folder.0.join(format!("out-{index}")), "").unwrap();
+        (0..2).for_each(|_| _ = assert_status(&folder, &format!("{command} out-{index}"), 0));
+    }
+    assert_status(&folder, "merge s --junit out-0", 0);
+    let before = contents(&folder.0);
+    for (index, command) in commands.iter().enumerate() {
+        let other = (index + 1) % commands.len();
+        assert!(assert_status(&folder, &format!("{command} out-{other}"), 2).contains("that Odradek wrote"));
+    }
+    assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
+}
+
+#[test]
+fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
+    let folder = with_tiny("forgotten-name");
+    assert_status(&folder, "run tiny.toml --out r", 0);
+    assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
+    fs::write(folder.0.join("a.toml"), TINY).unwrap();
+    fs::copy(folder.0.join("s/results.jsonl"), folder.0.join("results.jsonl")).unwrap();
+    fs::write(folder.0.join("server.properties"), "broker.id=1\nlog.dirs=/data\n").unwrap();
+    let (before, scenarios) = (contents(&folder.0), folder.0.join("scenarios"));
+    symlink(file("scenarios"), &scenarios).unwrap();
+    for arguments in [
+        "sweep --seeds 1 --junit a.toml tiny.toml",
+        "sweep tiny.toml --seeds 1 --out s --junit s/results.jsonl",
+        "merge --junit results.jsonl s/results.jsonl",
+        "report r --out tiny.toml",
+        "export r --format csv --out a.toml",
+        "assess server.properties --html a.toml",
+        "assess server.properties --sarif a.toml",
+        "flaws --bench --markdown a.toml",
+        "flaws --bench --cpu 1s --markdown a.toml",
+        "serve --scenario tiny.toml --trace a.toml",
+    ] {
+        let text = assert_status(&folder, arguments, 2);
+        assert!(text.contains("exists and is not") && text.lines().count() == 1, "{arguments}: {text}");
+    }
+    fs::remove_file(scenarios).unwrap();
+    assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
+}
+
+#[test]
 fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     let folder = with_tiny("atomic");
     assert_status(&folder, "run tiny.toml --out r", 0);
@@ -160,7 +213,8 @@ fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     trace.for_each(|event| damaged.event(&event.unwrap()).unwrap());
     damaged.lines(b"damaged\n").unwrap();
     fs::write(folder.0.join("damaged.jsonl"), damaged.finish().unwrap()).unwrap();
-    fs::write(folder.0.join("old.csv"), "old\n").unwrap();
+    let old = "id,at_ns,node,cause,kind,description,fields\r\n";
+    fs::write(folder.0.join("old.csv"), old).unwrap();
     let before = contents(&folder.0);
     assert_status(&folder, "export damaged.jsonl --format csv --out old.csv", 2);
     assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
@@ -170,7 +224,7 @@ fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     let appending = fs::File::options().append(true).open(folder.0.join("old.csv")).unwrap();
     let mut export = command(&folder.0, &["export", "r", "--format", "csv", "--out", "/dev/stdout"]);
     assert!(export.stdout(appending).status().unwrap().success());
-    assert_eq!(fs::read_to_string(folder.0.join("old.csv")).unwrap(), format!("old\n{csv}"));
+    assert_eq!(fs::read_to_string(folder.0.join("old.csv")).unwrap(), format!("{old}{csv}"));
 }
 
 #[test]

@@ -20,7 +20,7 @@ use sim::{
 use trace::{EventKind, Mode, TraceWriter, lines_of};
 
 use crate::error::CliError;
-use crate::output::OutputFile;
+use crate::output::{Kind, OutputFile};
 use crate::programs::{self, ProgramReport};
 use crate::{Status, cpu, story};
 
@@ -214,7 +214,7 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
 pub fn write_trace(path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()> {
     let header = outcome.trace_header(plan, COMMIT);
     let compressed = path.extension().is_some_and(|extension| extension == "zst");
-    let mut writer = TraceWriter::new(OutputFile::create(path)?, &header, compressed)?;
+    let mut writer = TraceWriter::new(OutputFile::create(path, Kind::Trace)?, &header, compressed)?;
     // One thread serializes the events, the other compresses them.
     thread::scope(|scope| {
         let (sender, lines) = sync_channel(2);

@@ -1,5 +1,6 @@
 //! The command line of `odradek-visualizer`: opens a trace in a window, or renders it to a PNG or GIF.
 
+use std::io::Read;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -165,6 +166,8 @@ fn render(
     settings: Settings,
     mut screen: Screen,
 ) -> Result<(), (u8, String)> {
+    let is_gif = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
+    check_replaceable(out, is_gif)?;
     let read = |path: &PathBuf| {
         let loaded = load(&visualizer::app::trace_in(path)).wait();
         loaded.map(|loaded| loaded.model).map_err(|error| (BAD_INPUT, error.to_string()))
@@ -174,7 +177,6 @@ fn render(
     let resolve = |at: At| model.resolve(at).ok_or_else(|| (BAD_INPUT, format!("the trace has no {at}")));
     view.at.map(resolve).transpose()?;
     let range = range.map(|(from, to)| resolve_range(&model, from, to)).transpose()?;
-    let is_gif = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
     if is_gif && range.is_none() {
         return Err((BAD_INPUT, "a GIF needs --from and --to: the time that it plays".to_owned()));
     }
@@ -198,6 +200,23 @@ fn render(
             headless::save(&screen.draw(&mut app), out).map_err(|error| fail(error.to_string()))
         }
     }
+}
+
+/// Refuses an existing file, unless it is empty or a picture in the format that `render` writes.
+#[allow(clippy::disallowed_methods, clippy::disallowed_types)]
+fn check_replaceable(out: &std::path::Path, is_gif: bool) -> Result<(), (u8, String)> {
+    let (format, signature) = if is_gif { ("GIF", b"GIF8") } else { ("PNG", b"\x89PNG") };
+    let mut start = [0; 4];
+    let has_content = out.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
+    if !has_content
+        || std::fs::File::open(out).and_then(|mut it| it.read_exact(&mut start)).is_ok() && start == *signature
+    {
+        return Ok(());
+    }
+    Err((
+        BAD_INPUT,
+        format!("{} exists and is not a {format}; choose another --out, or delete the file", out.display()),
+    ))
 }
 
 /// Resolves `--from` and `--to` to simulated times in ns.

@@ -11,7 +11,7 @@ use crate::error::CliError;
 use crate::{input, output};
 
 /// The first line of each scenario, which allows a later assessment to replace the file.
-const MARKER: &str = "# Written by `odradek assess`, which may replace it. Move this file before you edit it.";
+pub const MARKER: &str = "# Written by `odradek assess`, which may replace it. Move this file before you edit it.";
 
 /// The file of a scenario.
 pub fn file_of(folder: &Path, scenario: &str) -> PathBuf {
@@ -21,7 +21,7 @@ pub fn file_of(folder: &Path, scenario: &str) -> PathBuf {
 /// Creates the folder, and checks that scenarios can be written to it. The names of the scenarios depend on the runs, so
 /// any TOML file of another origin is refused.
 pub fn check(folder: &Path) -> Result<(), CliError> {
-    output::check(&file_of(folder, "scenario"))?;
+    output::check(&file_of(folder, "scenario"), output::Kind::AssessedScenario)?;
     let entries = fs::read_dir(folder).map_err(|error| CliError::file(folder, "read", &error))?;
     let is_foreign = |file: &PathBuf| {
         file.extension().is_some_and(|it| it.eq_ignore_ascii_case("toml")) && !input::file::begins_with(file, MARKER)
@@ -47,7 +47,11 @@ pub fn write(
     let cells = assessment.table.iter().flat_map(|row| &row.cells).chain(evidence);
     let names: BTreeSet<&String> = cells.map(|cell| &cell.run.scenario).collect();
     for scenario in scenarios.values().filter(|scenario| names.contains(&scenario.name)) {
-        output::write(&file_of(folder, &scenario.name), &format!("{MARKER}\n{}", scenario.text))?;
+        output::write(
+            &file_of(folder, &scenario.name),
+            output::Kind::AssessedScenario,
+            &format!("{MARKER}\n{}", scenario.text),
+        )?;
     }
     Ok(())
 }

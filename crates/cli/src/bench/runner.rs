@@ -255,8 +255,8 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         )?;
         let shrunk_plan = search.shrink(found.plan.clone());
         let path = options.out.join(score.flaw).join(PLAN);
-        output::check(&path)?;
-        output::write(&path, &shrunk_plan.to_toml())?;
+        output::check(&path, output::Kind::Plan)?;
+        output::write(&path, output::Kind::Plan, &shrunk_plan.to_toml())?;
         let kinds = shrunk_plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
         let shrunk = Shrunk { key, faults: shrunk_plan.faults.len(), kinds };
         errln!("   {} faults are left; {}", shrunk.faults, path.display());

@@ -42,10 +42,10 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
         false => terminal::results(&report, arguments.verbose).print()?,
     }
     if let Some(path) = &arguments.html {
-        output::write(path, &html::render(&report))?;
+        output::write(path, output::Kind::Html, &html::render(&report))?;
     }
     if let Some(path) = &arguments.sarif {
-        output::write(path, &sarif::render(&report))?;
+        output::write(path, output::Kind::Sarif, &sarif::render(&report))?;
     }
     if let Some(folder) = &arguments.scenarios {
         scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
@@ -63,7 +63,8 @@ fn options(arguments: &Assess) -> Options {
 }
 
 fn check_outputs(arguments: &Assess) -> Result<(), CliError> {
-    arguments.html.iter().chain(&arguments.sarif).try_for_each(|path| output::check(path))?;
+    arguments.html.iter().try_for_each(|path| output::check(path, output::Kind::Html))?;
+    arguments.sarif.iter().try_for_each(|path| output::check(path, output::Kind::Sarif))?;
     if let Some((html, sarif)) = arguments.html.as_ref().zip(arguments.sarif.as_ref())
         && output::is_same_file(html, sarif)
     {

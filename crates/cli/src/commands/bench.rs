@@ -36,7 +36,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             .filter(|path| path.exists())
             .map_or(Ok(Default::default()), table::reasons)?,
     };
-    arguments.markdown.as_deref().map(output::check).transpose()?;
+    arguments.markdown.as_deref().map(|path| output::check(path, output::Kind::BenchPage)).transpose()?;
     let jobs = crate::worker_pool::size(arguments.jobs);
     let options = BenchOptions {
         ranges: &ranges,
@@ -65,7 +65,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             scenarios: benches.iter().map(|bench| bench.chaos.len()).max().unwrap_or(0),
         };
         let page = table::markdown(&scores, &reasons, &info);
-        output::write(path, &page)?;
+        output::write(path, output::Kind::BenchPage, &page)?;
     }
     Ok(if scores.iter().all(Score::directed_passes) { Status::Good } else { Status::Failed })
 }
@@ -78,7 +78,9 @@ fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<S
     let flaws = select_flaws(&arguments.names, System::ALL)?;
     let is_selected = |search: &SearchKind| arguments.search.is_empty() || arguments.search.contains(search);
     let searches: Vec<_> = SearchKind::value_variants().iter().copied().filter(is_selected).collect();
-    arguments.markdown.as_deref().map(output::check).transpose()?;
+    let (page_path, rows_path) = (arguments.markdown.clone().unwrap_or(out.join("table.md")), out.join("table.jsonl"));
+    output::check(&page_path, output::Kind::BenchPage)?;
+    output::check(&rows_path, output::Kind::BenchRows)?;
     let Flaws { first_seed, jobs, timeout, ref scenarios, .. } = *arguments;
     let options = CompareOptions { searches: &searches, budget, first_seed, scenarios, jobs, timeout, out };
     let rows = compare::compare(&flaws, &options)?;
@@ -86,8 +88,8 @@ fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<S
     let text = if arguments.json { json.clone() } else { compare::table::text(&rows, &searches) };
     output::stdout().write_all(text.as_bytes())?;
     let page = compare::table::markdown(&rows, &searches, &command(arguments), COMMIT);
-    output::write(&out.join("table.jsonl"), &json)?;
-    output::write(arguments.markdown.as_ref().unwrap_or(&out.join("table.md")), &page)?;
+    output::write(&rows_path, output::Kind::BenchRows, &json)?;
+    output::write(&page_path, output::Kind::BenchPage, &page)?;
     Ok(Status::Good)
 }
 

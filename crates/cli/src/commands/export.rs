@@ -21,7 +21,9 @@ const FIRST_EVENTS: usize = 10_000;
 pub fn export(arguments: &Export) -> Result<Status, CliError> {
     let trace = Events::open_partial(&arguments.trace)?;
     let title = format!("{}, seed {}", trace.header().scenario, trace.header().seed);
-    arguments.out.as_deref().map(output::refuse_input).transpose()?;
+    let kind = output::Kind::Export(arguments.format);
+    let create = |path| OutputFile::create(path, kind).map_err(|error| CliError::file(path, "write", &error));
+    let file = arguments.out.as_deref().map(create).transpose()?;
     let header = trace.header().clone();
     let mut trace = trace.fuse();
     let first_events: Vec<_> = trace.by_ref().take(FIRST_EVENTS).collect();
@@ -36,12 +38,11 @@ pub fn export(arguments: &Export) -> Result<Status, CliError> {
         )));
     };
     let events = std::iter::once(Ok(first)).chain(events);
-    let Some(path) = &arguments.out else {
+    let Some((path, mut file)) = arguments.out.as_ref().zip(file) else {
         write(io::stdout().lock(), arguments.format, system, &title, events, CliError::from)?;
         return Ok(Status::Good);
     };
     let write_error = |error| CliError::file(path, "write", &error);
-    let mut file = OutputFile::create(path).map_err(write_error)?;
     write(&mut file, arguments.format, system, &title, events, write_error)?;
     file.commit().map_err(write_error)?;
     Ok(Status::Good)

@@ -13,7 +13,7 @@ use crate::arguments::Report as Arguments;
 use crate::directory::{self, DIGEST, PLAN, REPORT, TRACE};
 use crate::error::CliError;
 use crate::report::queue::QueueReport;
-use crate::report::{HTML_PREFIX, Report, html, lanes};
+use crate::report::{Report, html, lanes};
 use crate::{input, output, programs};
 
 /// Writes the report of a run directory.
@@ -30,6 +30,8 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let plan = Plan::parse(&path.display().to_string(), &text)?;
     let digest = directory.join(DIGEST);
     let digest = if digest.exists() { input::text(&digest)? } else { String::new() };
+    let report_path = arguments.out.clone().unwrap_or_else(|| directory.join(REPORT));
+    output::check(&report_path, output::Kind::Html)?;
     let traced = read_full_trace(directory)?;
     let (build, events) = traced.unwrap_or_default();
     let has_trace = !events.is_empty();
@@ -51,14 +53,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         plan: &text,
         build: &build,
     });
-    let report_path = arguments.out.clone().unwrap_or_else(|| directory.join(REPORT));
-    if arguments.out.is_none() && report_path.exists() && !input::file::begins_with(&report_path, HTML_PREFIX) {
-        let report_path = report_path.display();
-        return Err(CliError::input(format!(
-            "error: {report_path} exists and is not a report; name another file with --out"
-        )));
-    }
-    output::write(&report_path, &state::printable(&page))?;
+    output::write(&report_path, output::Kind::Html, &state::printable(&page))?;
     // The stream may be standard output itself.
     if !output::is_stream(&report_path) {
         writeln!(output::listing(), "{}", report_path.display())?;

@@ -41,7 +41,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         errln!("skipped: {fault}");
     }
     let data = DataFolder::new(arguments.data.as_deref())?;
-    arguments.trace.as_deref().map(output::check).transpose()?;
+    arguments.trace.as_deref().map(|path| output::check(path, output::Kind::Trace)).transpose()?;
     clean_up_when_interrupted(&data)?;
     let draft = arguments.out.as_deref().map(Draft::begin).transpose()?;
     let again = run_command(path, &changes, arguments.variant.as_deref(), plan.seed, None);

@@ -55,7 +55,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let plans: Vec<_> = scenarios.iter().map(|(_, scenario)| scenario.resolve(0, None)).collect::<Result<_, _>>()?;
     input::warn(plans.iter().filter(|plan| !plan.programs.is_empty()));
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
-    arguments.junit.as_deref().map(output::check).transpose()?;
+    arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     let (mut results, mut aggregate) = match arguments.guided {
         // Stored results lack the times of states, so a guided sweep continues from its corpus instead.
         true => (Results::open(&out.join(RESULTS), drop)?, Aggregate::default()),
@@ -156,7 +156,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     let file = |path: &PathBuf| if path.is_dir() { path.join(RESULTS) } else { path.clone() };
     let files: Vec<PathBuf> = arguments.results.iter().map(file).collect();
     files.iter().for_each(|file| input::file::protect(file));
-    arguments.junit.as_deref().map(output::check).transpose()?;
+    arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     arguments.corpus.as_deref().map(corpus::create).transpose()?;
     let (mut aggregate, mut coverage) = (Aggregate::default(), Coverage::default());
     // A shard whose job died left no file. The reports name it, and still show what the other shards found.

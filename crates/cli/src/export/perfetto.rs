@@ -53,6 +53,9 @@ impl fmt::Display for Micros {
     }
 }
 
+/// The start of every export.
+pub const PREFIX: &str = r#"{"displayTimeUnit":"ms","traceEvents":["#;
+
 /// Writes one JSON object, with one entry of `traceEvents` per line. Memory use grows with the tracks, not with the
 /// events.
 pub struct Writer<W> {
@@ -71,7 +74,7 @@ pub struct Writer<W> {
 impl<W: Write> Writer<W> {
     /// Writes the start of the JSON object.
     pub fn new(mut out: W, system: System) -> io::Result<Writer<W>> {
-        out.write_all(br#"{"displayTimeUnit":"ms","traceEvents":["#)?;
+        out.write_all(PREFIX.as_bytes())?;
         Ok(Writer {
             out,
             system,

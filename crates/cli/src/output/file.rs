@@ -1,4 +1,4 @@
-//! Writes output files atomically, and never over an input of the command.
+//! Writes output files atomically, and never over an input of the command or a file of another kind.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, Write};
@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
+use super::Kind;
 use crate::error::CliError;
 use crate::input;
 
@@ -17,18 +18,18 @@ const MAX_LINKS: usize = 40;
 
 /// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
 /// read.
-pub fn check(path: &Path) -> Result<(), CliError> {
+pub fn check(path: &Path, kind: Kind) -> Result<(), CliError> {
     refuse_input(path)?;
     let checked = fs::create_dir_all(folder_of(path)).and_then(|()| match regular_file(path)? {
-        Some(file) => Replacement::begin(&file).map(drop),
+        Some(file) => Replacement::begin(&file, kind).map(drop),
         None => Ok(()),
     });
     checked.map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Creates or replaces a file.
-pub fn write(path: &Path, content: &str) -> Result<(), CliError> {
-    let written = OutputFile::create(path).and_then(|file| file.commit_with(content));
+pub fn write(path: &Path, kind: Kind, content: &str) -> Result<(), CliError> {
+    let written = OutputFile::create(path, kind).and_then(|file| file.commit_with(content));
     written.map_err(|error| CliError::file(path, "write", &error))
 }
 
@@ -41,7 +42,7 @@ pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
 
 /// Replaces a file that is both input and output with the text that `change` returns. `change` runs under a lock, so that two
 /// commands that update the file at once keep each other's changes.
-pub fn update(path: &Path, change: impl FnOnce() -> Result<String, CliError>) -> Result<(), CliError> {
+pub fn update(path: &Path, kind: Kind, change: impl FnOnce() -> Result<String, CliError>) -> Result<(), CliError> {
     let write_error = |error: io::Error| CliError::file(path, "write", &error);
     fs::create_dir_all(folder_of(path)).map_err(write_error)?;
     let lock = |file: PathBuf| {
@@ -51,7 +52,7 @@ pub fn update(path: &Path, change: impl FnOnce() -> Result<String, CliError>) ->
     };
     let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(write_error)?;
     let content = change()?;
-    OutputFile::open(path).and_then(|file| file.commit_with(&content)).map_err(write_error)
+    OutputFile::open(path, kind).and_then(|file| file.commit_with(&content)).map_err(write_error)
 }
 
 /// Fails if `path` is an input of this command.
@@ -80,15 +81,16 @@ enum Target {
 }
 
 impl OutputFile {
-    /// Opens `path` for writing, unless it is an input. A symbolic link is kept, and its target is written.
-    pub fn create(path: &Path) -> io::Result<OutputFile> {
+    /// Opens `path` for writing, unless it is an input or of another kind. A symbolic link is kept, and its target is
+    /// written.
+    pub fn create(path: &Path, kind: Kind) -> io::Result<OutputFile> {
         ensure_no_input(path)?;
-        OutputFile::open(path)
+        OutputFile::open(path, kind)
     }
 
-    fn open(path: &Path) -> io::Result<OutputFile> {
+    fn open(path: &Path, kind: Kind) -> io::Result<OutputFile> {
         Ok(OutputFile(match regular_file(path)? {
-            Some(file) => Target::Regular(Replacement::begin(&file)?),
+            Some(file) => Target::Regular(Replacement::begin(&file, kind)?),
             None => Target::Stream(OpenOptions::new().append(true).open(path)?),
         }))
     }
@@ -161,7 +163,8 @@ struct Replacement {
 }
 
 impl Replacement {
-    fn begin(file: &Path) -> io::Result<Replacement> {
+    fn begin(file: &Path, kind: Kind) -> io::Result<Replacement> {
+        kind.ensure_replaceable(file)?;
         // A rename would ignore that the file is read-only.
         let old = file.exists().then(|| OpenOptions::new().append(true).open(file)?.metadata()).transpose()?;
         // `File::create_new` applies the umask; the default of `tempfile` is private.
@@ -203,12 +206,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (file, link) = (folder.path().join("file"), folder.path().join("link"));
         symlink("file", &link).unwrap();
-        write(&link, "old").unwrap();
+        let (kind, old) = (Kind::Html, crate::report::HTML_PREFIX);
+        write(&link, kind, old).unwrap();
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
-        OutputFile::create(&link).unwrap().write_all(b"abandoned").unwrap();
-        check(&link).unwrap();
-        assert_eq!(fs::read_to_string(&file).unwrap(), "old");
-        write(&link, "new").unwrap();
+        OutputFile::create(&link, kind).unwrap().write_all(b"abandoned").unwrap();
+        check(&link, kind).unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), old);
+        write(&link, kind, "new").unwrap();
         assert_eq!(fs::read_to_string(&file).unwrap(), "new");
         assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o640);
         assert!(link.is_symlink());

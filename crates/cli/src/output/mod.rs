@@ -1,6 +1,7 @@
 //! Writes results to standard output and to files.
 
 mod file;
+mod kind;
 mod screen;
 
 use std::io::{self, StdoutLock, Write};
@@ -8,6 +9,7 @@ use std::io::{self, StdoutLock, Write};
 pub use file::{
     OutputFile, TEMP_PREFIX, append, check, folder_of, is_same_file, is_stream, refuse_input, update, write,
 };
+pub use kind::Kind;
 pub use screen::Screen;
 
 /// Returns standard output for a command whose exit status reports a result. After the pipe is closed (`odradek sweep

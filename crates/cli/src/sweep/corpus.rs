@@ -53,7 +53,7 @@ impl Entry {
             return Ok(());
         }
         let text = serde_json::to_string(self).map_err(|error| CliError::broken(error.to_string()))?;
-        output::write(&path, &(text + "\n"))
+        output::write(&path, output::Kind::CorpusEntry, &(text + "\n"))
     }
 }
 

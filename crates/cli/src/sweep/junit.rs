@@ -42,7 +42,7 @@ pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary) -> Result<()
     }
     report.add_test_suite(suite);
     let xml = report.to_string().map_err(|error| CliError::broken(format!("error: JUnit: {error}")))?;
-    output::write(path, &xml)
+    output::write(path, output::Kind::Junit, &xml)
 }
 
 fn failed_status(kind: NonSuccessKind, message: &str, failure_type: &str, body: &str) -> TestCaseStatus {

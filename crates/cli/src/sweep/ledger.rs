@@ -113,7 +113,7 @@ pub fn update(path: &Path, failing: &[FailedRun], now: SystemTime) -> Result<Kno
         return Ok(KnownFailures::new());
     }
     let mut known = KnownFailures::new();
-    output::update(path, || {
+    output::update(path, output::Kind::Ledger, || {
         let mut entries = read(path)?;
         known = record_failures(&mut entries, failing, &date(now));
         let lines = entries.values().map(|entry| serde_json::to_string(entry).map(|line| line + "\n"));

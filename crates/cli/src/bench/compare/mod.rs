@@ -124,7 +124,7 @@ impl Comparison<'_> {
             }
             let (attempt, plan) = attempt::search(set, first_seed, budget, &mut runner)?;
             if let Some(plan) = plan {
-                output::write(&folder.join(format!("{}.toml", set.search.name())), &plan)?;
+                output::write(&folder.join(format!("{}.toml", set.search.name())), output::Kind::Plan, &plan)?;
             }
             errln!("{}: {}", flaw.name, table::describe(&attempt));
             let stored = StoredAttempt { key: key(set), attempt };

@@ -1,0 +1,89 @@
+//! Recognises the kinds of files that commands write, so that an output replaces only an earlier one of its kind.
+
+use std::fs::File;
+use std::io;
+use std::path::Path;
+
+use scenario::Plan;
+use serde_json::Value;
+use trace::TraceReader;
+
+use crate::arguments::Format;
+use crate::assess::scenario_folder;
+use crate::export::{csv, perfetto, shiviz};
+use crate::input::file::{TEXT_LIMIT, peek};
+use crate::report::HTML_PREFIX;
+use crate::sweep::{corpus, ledger};
+
+/// The number of bytes at the start of a file that are searched for the marks of a kind.
+const START: u64 = 4096;
+
+/// The kind of an output file. Every function that replaces a file takes one.
+#[derive(Clone, Copy)]
+pub enum Kind {
+    Junit,
+    Html,
+    Sarif,
+    Export(Format),
+    Trace,
+    Plan,
+    Ledger,
+    CorpusEntry,
+    AssessedScenario,
+    BenchPage,
+    BenchRows,
+}
+
+impl Kind {
+    /// Fails if this regular file exists, is not empty, and is of another kind.
+    pub(super) fn ensure_replaceable(self, file: &Path) -> io::Result<()> {
+        if !file.try_exists()? || file.metadata()?.len() == 0 || self.matches(file) {
+            return Ok(());
+        }
+        Err(io::Error::other(format!(
+            "it exists and is not {} that Odradek wrote; choose another path for the output, or delete the file",
+            self.description()
+        )))
+    }
+
+    fn description(self) -> &'static str {
+        match self {
+            Kind::Junit => "a JUnit report",
+            Kind::Html => "a report in HTML",
+            Kind::Sarif => "a SARIF report",
+            Kind::Export(Format::Perfetto) => "an export for Perfetto",
+            Kind::Export(Format::Shiviz) => "an export for ShiViz",
+            Kind::Export(Format::Svg) => "an SVG diagram",
+            Kind::Export(Format::Csv) => "a CSV export",
+            Kind::Trace => "a trace",
+            Kind::Plan => "a plan",
+            Kind::Ledger => "a ledger",
+            Kind::CorpusEntry => "a corpus entry",
+            Kind::AssessedScenario => "a scenario",
+            Kind::BenchPage | Kind::BenchRows => "a table of flaws",
+        }
+    }
+
+    fn matches(self, file: &Path) -> bool {
+        // Git may have changed the line endings of a file that was committed.
+        let read = |limit| String::from_utf8_lossy(&peek(file, limit).unwrap_or_default()).replace("\r\n", "\n");
+        let start = read(START);
+        match self {
+            Kind::Junit => start.starts_with("<?xml") && start.contains("<testsuites name=\"odradek sweep\""),
+            Kind::Html => start.starts_with(HTML_PREFIX),
+            Kind::Sarif => serde_json::from_str::<Value>(&read(TEXT_LIMIT))
+                .is_ok_and(|report| report["runs"][0]["tool"]["driver"]["name"] == "Odradek"),
+            Kind::Export(Format::Perfetto) => start.starts_with(perfetto::PREFIX),
+            Kind::Export(Format::Shiviz) => start.starts_with(shiviz::REGEX),
+            Kind::Export(Format::Svg) => start.starts_with("<svg ") && start.contains("</style>\n<rect class=\"page\""),
+            Kind::Export(Format::Csv) => start.lines().next() == Some(csv::HEADER),
+            Kind::Trace => File::open(file).is_ok_and(|file| TraceReader::new(file).is_ok()),
+            Kind::Plan => Plan::parse("", &read(TEXT_LIMIT)).is_ok(),
+            Kind::Ledger => ledger::read(file).is_ok(),
+            Kind::CorpusEntry => serde_json::from_str::<corpus::Entry>(&read(TEXT_LIMIT)).is_ok(),
+            Kind::AssessedScenario => start.starts_with(scenario_folder::MARKER),
+            Kind::BenchPage => start.trim_start_matches("# Flaw bench\n\nWritten by ").starts_with("`odradek flaws "),
+            Kind::BenchRows => start.starts_with("{\"type\":\"searches\""),
+        }
+    }
+}
