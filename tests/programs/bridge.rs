@@ -45,10 +45,7 @@ fn a_program_gets_its_env_and_changes_only_copies_of_its_files() {
     let run = script.finish(script.command().env("SECRET", "1").output().unwrap());
     assert_eq!(run.lines(), ["app-0@broker-1:9092 UTC unset ./.tmp", "old", "more", "up"]);
     assert_eq!(fs::read_to_string(script.path("service/app.sh.db")).unwrap(), "old\n");
-    assert_eq!(
-        run.warnings(),
-        [format!("writes-outside: {}", script.path("service/s.toml").canonicalize().unwrap().display())]
-    );
+    assert_eq!(run.warnings(), [""; 0]);
 }
 
 #[test]

@@ -114,11 +114,8 @@ fn a_missing_program_is_bad_input_and_leaves_no_results() {
 }
 
 #[test]
-fn check_explains_a_program_that_keeps_a_file_outside_its_folder() {
-    // Only the first run to create a folder succeeds, even if two run at once.
-    let text = "./client produce a; : > $SHARED/file; n=0; until mkdir $SHARED/$n 2>&-; do n=$((n+1)); done; echo $n";
-    let script = Script::new("cli-check", text, &format!("{PRODUCER}env = {{ SHARED = '../service/shared' }}"));
-    fs::create_dir(script.path("service/shared")).unwrap();
+fn check_explains_a_program_that_prints_its_real_process_id() {
+    let script = Script::new("cli-check", "./client produce a; readlink /proc/self", PRODUCER);
     let text = assert_status(&script, "check service/s.toml --seeds 1..2", 1);
-    assert_in_order(&text, &["NOT DETERMINISTIC", "prints: ", "Likely causes", "warning: app writes outside"]);
+    assert_in_order(&text, &["NOT DETERMINISTIC", "prints: ", "Likely causes"]);
 }

@@ -3,4 +3,5 @@
 mod bridge;
 mod cli;
 mod faults;
+mod files;
 mod script;

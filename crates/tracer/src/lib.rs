@@ -16,10 +16,10 @@ mod unsupported;
 
 pub use error::Error;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub use linux::Program;
+pub use linux::{Overlay, Program};
 pub use types::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Options, Output, Step, Stream};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-pub use unsupported::Program;
+pub use unsupported::{Overlay, Program};
 
 /// The path at which a program sees [`Options::dir`].
 pub const WORKING_DIRECTORY: &str = "/odradek-work";

@@ -98,7 +98,8 @@ pub enum Output {
     Unreachable(String),
     /// The program made a system call that is not simulated, and got `ENOSYS`. Reported once for each name.
     UnknownCall(String),
-    /// The program executed or tried to open a path, which is absolute but not canonical. Reported once for each mode.
+    /// The program executed or tried to open a path, or changed one outside its working directory. The path is
+    /// absolute, and canonical if it is for writing. Reported once for each mode.
     Opened {
         /// The file or directory, which may not exist.
         path: PathBuf,

@@ -1,8 +1,41 @@
 //! Provides the crate's interface on systems that cannot run programs.
 
 use std::convert::Infallible;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use crate::{Clock, Error, Input, Options, Output, Step};
+
+/// The files of one machine. This system cannot create an overlay, so only `new` can be called.
+#[derive(Clone)]
+pub struct Overlay(Infallible);
+
+#[allow(missing_docs)]
+impl Overlay {
+    pub fn new(_: &Path, _: &Path, _: impl Fn(&Path, bool) -> bool + 'static) -> io::Result<Overlay> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub fn make_private(&self, _: &Path) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn omit_from_listings(&self, _: &Path) {
+        match self.0 {}
+    }
+
+    pub fn is_private(&self, _: &Path) -> bool {
+        match self.0 {}
+    }
+
+    pub fn has_copied(&self, _: &Path) -> bool {
+        match self.0 {}
+    }
+
+    pub fn working_directory(&self) -> io::Result<PathBuf> {
+        match self.0 {}
+    }
+}
 
 /// A running program. This system cannot start one.
 pub struct Program(Infallible);
@@ -14,6 +47,14 @@ impl Program {
     /// Always [`Error::Unsupported`].
     pub fn start(_: &Options) -> Result<Program, Error> {
         Err(Error::Unsupported)
+    }
+
+    /// Cannot be called, because no overlay exists.
+    ///
+    /// # Errors
+    /// None.
+    pub fn start_in(_: &Options, overlay: &Overlay) -> Result<Program, Error> {
+        match overlay.0 {}
     }
 
     /// Cannot be called, because no program exists.

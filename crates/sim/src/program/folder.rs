@@ -1,16 +1,16 @@
-//! Gives each node a private working folder, which begins as an image of its program's `dir`.
-//!
-//! Small files are copied, because a program such as SQLite would follow a link and change the user's file. Large ones are linked.
+//! Gives each node private versions of its program's `dir`, of the temporary folders and of the home folder.
 
 // Programs use real files, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
-use std::ffi::OsString;
-use std::fs::{self, File, Metadata};
+use std::fs::{self, File};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::SystemTime;
+
+use scenario::Program;
+use tracer::Overlay;
 
 /// The start of the name of a run's root folder.
 const ROOT_PREFIX: &str = "odradek-work-";
@@ -20,10 +20,10 @@ const ROOT_LENGTH: usize = 56;
 const MARKER: &str = ".odradek-root";
 /// The name of the temporary folder inside a working folder.
 const TEMPORARY: &str = ".tmp";
-/// The limits for one file or folder of `dir`, in bytes and entries. A larger one is linked.
-const MAX_COPY: Size = Size { bytes: 16 << 20, entries: 500 };
-/// The limits for all copies in a working folder.
-const MAX_COPIES: Size = Size { bytes: 64 << 20, entries: 2000 };
+/// The temporary folders that all processes of a machine share.
+const SHARED_TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
+/// The number of entries above which a folder of `dir` counts as installed software, of which nothing is left out.
+const MAX_SOURCE_ENTRIES: usize = 500;
 
 /// The folder that holds the working folders of one run. Dropping it removes them.
 pub struct Root {
@@ -54,30 +54,41 @@ impl Root {
         }
     }
 
-    /// Creates the working folder of a node from the files in `source`.
-    pub fn add_folder(&self, node: &str, source: &Path) -> io::Result<Folder> {
-        let folder = Folder { path: self.path.join(node), source: source.canonicalize()? };
-        fs::create_dir(&folder.path)?;
-        let mut budget = MAX_COPIES;
-        for (name, metadata) in entries(&folder.source)? {
-            let (from, to) = (folder.source.join(&name), folder.path.join(&name));
-            let limit = Size { bytes: budget.bytes.min(MAX_COPY.bytes), entries: budget.entries.min(MAX_COPY.entries) };
-            match size_within(&from, &metadata, limit).and_then(|size| budget.minus(size)) {
-                Some(rest) => budget = copy(&from, &to, &metadata).map(|()| rest)?,
-                None => system::link(&from, &to)?,
+    /// Creates the private folders of a node.
+    pub fn add_folder(&self, node: &str, program: &Program) -> io::Result<Folder> {
+        let (storage, source) = (self.path.join(node), Path::new(&program.dir).canonicalize()?);
+        let dir = source.clone();
+        let overlay = Overlay::new(&source, &storage, move |path, is_folder| is_left_out(&dir, path, is_folder))?;
+        for folder in SHARED_TEMPORARY.map(Path::new) {
+            overlay.make_private(folder)?;
+            // Python finds the modules beside a script by listing its folder.
+            let has_script =
+                program.command.iter().map(Path::new).any(|it| it.parent() == Some(folder) && it.is_file());
+            if folder != source && !has_script {
+                overlay.omit_from_listings(folder);
             }
         }
-        fs::create_dir_all(folder.path.join(TEMPORARY))?;
-        File::open(&folder.path)?.set_modified(SystemTime::UNIX_EPOCH)?;
-        Ok(folder)
+        let own_home = program.env.iter().find(|(name, _)| *name == "HOME").map(|(_, home)| source.join(home));
+        // A JVM takes the home folder from the user's account, and ignores HOME.
+        let homes = [own_home, std::env::var_os("HOME").map(|it| source.join(it)), system::home_of_owner(&storage)];
+        homes.iter().flatten().try_for_each(|home| overlay.make_private(home))?;
+        let path = overlay.working_directory()?;
+        fs::create_dir(path.join(TEMPORARY))?;
+        File::open(&path)?.set_modified(SystemTime::UNIX_EPOCH)?;
+        Ok(Folder { overlay, path, storage, source })
     }
 }
 
 impl Drop for Root {
     fn drop(&mut self) {
         // A later run tries again.
-        let _ = fs::remove_dir_all(&self.path);
+        let _ = remove_root(&self.path);
     }
+}
+
+fn remove_root(root: &Path) -> io::Result<()> {
+    // A program may have made its folders read-only, as Go does in its module cache.
+    fs::remove_dir_all(root).or_else(|_| system::make_writable(root).and_then(|()| fs::remove_dir_all(root)))
 }
 
 fn remove_abandoned_roots(parent: &Path) {
@@ -86,14 +97,18 @@ fn remove_abandoned_roots(parent: &Path) {
     for path in roots.map(|entry| entry.path()).filter(|path| !path.is_symlink() && path.join(MARKER).is_file()) {
         if File::open(&path).is_ok_and(|folder| folder.try_lock().is_ok()) {
             // Another run may be removing it too.
-            let _ = fs::remove_dir_all(&path);
+            let _ = remove_root(&path);
         }
     }
 }
 
-/// The working folder of one node.
+/// The private folders of one node.
 pub struct Folder {
-    pub path: PathBuf,
+    pub overlay: Overlay,
+    /// The real path of the working folder.
+    path: PathBuf,
+    /// The folder with the node's copies.
+    storage: PathBuf,
     /// The program's `dir`, as a canonical path.
     pub source: PathBuf,
 }
@@ -109,32 +124,27 @@ impl Folder {
         if !text.contains(tracer::WORKING_DIRECTORY) {
             return text;
         }
-        let root = self.path.parent().expect("a working folder is in a root folder");
         text.replace(&*self.path.to_string_lossy(), ".")
-            .replace(&*root.to_string_lossy(), "..")
+            .replace(&*self.storage.to_string_lossy(), "")
             .replace(tracer::WORKING_DIRECTORY, ".")
     }
 
     /// If the program has opened one of its own files, returns its path relative to `dir`.
     pub fn own_file(&self, opened: &Path) -> Option<String> {
         let opened = normalize(opened);
-        let relative = opened.strip_prefix(&self.path).or_else(|_| opened.strip_prefix(&self.source)).ok()?;
+        let relative = opened.strip_prefix(&self.source).ok()?;
         let is_in_dependencies = relative.ancestors().any(|it| it != "" && has_dependencies(&self.source.join(it)));
         let is_own = !is_in_dependencies && !relative.components().any(|it| it.as_os_str() == "__pycache__");
         Some(relative.to_str().filter(|_| is_own && self.source.join(relative).is_file())?.to_owned())
     }
 
-    /// If writing to this path changes a file that outlives the run, returns that file.
-    pub fn outside_file(&self, opened: &Path) -> Option<PathBuf> {
-        // A path such as /dev/stderr would resolve to a file of this process.
-        if opened.starts_with("/dev") && !opened.starts_with(&self.path) {
-            return None;
+    /// The warning that a change to this canonical path deserves, if any.
+    pub fn problem_of_change(&self, path: &Path) -> Option<&'static str> {
+        if !self.overlay.is_private(path) {
+            return (!path.starts_with("/dev") && !path.starts_with("/proc")).then_some("writes-outside");
         }
-        // A file that does not exist could not be opened, or has been removed again.
-        let target = opened.canonicalize().ok()?;
-        let is_scratch = target.starts_with("/dev") || target.starts_with("/tmp") || opened.starts_with("/proc");
-        let is_outside = !target.starts_with(&self.path) && (target.starts_with(&self.source) || !is_scratch);
-        is_outside.then_some(target)
+        let is_temporary = SHARED_TEMPORARY.iter().any(|it| path.starts_with(it)) && !path.starts_with(&self.source);
+        (is_temporary && self.overlay.has_copied(path)).then_some("old-temporary-file")
     }
 }
 
@@ -150,84 +160,77 @@ fn normalize(path: &Path) -> PathBuf {
     result
 }
 
-#[derive(Clone, Copy)]
-struct Size {
-    bytes: u64,
-    entries: u64,
-}
-
-impl Size {
-    fn minus(self, other: Size) -> Option<Size> {
-        Some(Size { bytes: self.bytes.checked_sub(other.bytes)?, entries: self.entries.checked_sub(other.entries)? })
-    }
-}
-
-/// Whether the folder holds installed packages, which find each other by their real paths.
+/// Whether the folder holds installed packages.
 fn has_dependencies(folder: &Path) -> bool {
     folder.ends_with("node_modules") || folder.join("pyvenv.cfg").exists()
 }
 
 /// Whether an entry changes without a change to the program. Even a longer directory listing can change a run.
-fn is_left_out(path: &Path) -> bool {
+fn is_volatile(path: &Path, is_folder: bool) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     [".git", "__pycache__", ".pytest_cache", "runs", "report.html", TEMPORARY].contains(&&*name)
         || [".odradek-", ROOT_PREFIX].iter().any(|prefix| name.starts_with(prefix))
-        || ["verdict.json", "results.jsonl"].iter().any(|output| path.join(output).exists())
+        || is_folder && ["verdict.json", "results.jsonl"].iter().any(|output| path.join(output).exists())
 }
 
-/// The files and folders that the image of `folder` has, sorted by name. Links count as their targets.
-fn entries(folder: &Path) -> io::Result<Vec<(OsString, Metadata)>> {
-    let mut entries = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let metadata = fs::metadata(entry.path()).ok().filter(|it| it.is_file() || it.is_dir());
-        entries.extend(metadata.filter(|_| !is_left_out(&entry.path())).map(|it| (entry.file_name(), it)));
-    }
-    entries.sort_by(|a, b| a.0.cmp(&b.0));
-    Ok(entries)
+/// Whether a program does not see an entry. Installed packages keep their caches, and their folders named `runs`.
+fn is_left_out(source: &Path, path: &Path, is_folder: bool) -> bool {
+    let parents = || path.ancestors().skip(1).take_while(|parent| *parent != source);
+    path.parent().is_some_and(|parent| parent.starts_with(source))
+        && is_volatile(path, is_folder)
+        && !parents().any(has_dependencies)
+        && parents().last().is_none_or(|top| subtract_entries(top, MAX_SOURCE_ENTRIES).is_some())
 }
 
-/// The size of a copy, or `None` if it exceeds `limit` or cannot be made.
-fn size_within(path: &Path, metadata: &Metadata, limit: Size) -> Option<Size> {
-    let mut rest = limit.minus(Size { bytes: if metadata.is_file() { metadata.len() } else { 0 }, entries: 1 })?;
-    if metadata.is_file() {
-        File::open(path).ok()?;
-    } else if !has_dependencies(path) {
-        for (name, metadata) in entries(path).ok()? {
-            rest = rest.minus(size_within(&path.join(name), &metadata, rest)?)?;
+/// Subtracts the number of the program's own entries below a folder from `limit`. `None` if there are more.
+fn subtract_entries(folder: &Path, limit: usize) -> Option<usize> {
+    fs::read_dir(folder).ok()?.flatten().try_fold(limit, |rest, entry| {
+        let (path, is_folder) = (entry.path(), entry.file_type().ok()?.is_dir());
+        match is_volatile(&path, is_folder) {
+            true => Some(rest),
+            false if is_folder && !has_dependencies(&path) => subtract_entries(&path, rest.checked_sub(1)?),
+            false => rest.checked_sub(1),
         }
-    }
-    limit.minus(rest)
-}
-
-/// Copies a file or folder with its time of modification, which would otherwise differ between runs.
-fn copy(from: &Path, to: &Path, metadata: &Metadata) -> io::Result<()> {
-    if metadata.is_file() {
-        fs::copy(from, to)?;
-        return File::open(to)?.set_modified(metadata.modified()?);
-    }
-    if has_dependencies(from) {
-        return system::link(from, to);
-    }
-    fs::create_dir(to)?;
-    entries(from)?.iter().try_for_each(|(name, metadata)| copy(&from.join(name), &to.join(name), metadata))?;
-    File::open(to)?.set_modified(SystemTime::UNIX_EPOCH)
+    })
 }
 
 #[cfg(unix)]
 mod system {
-    use std::os::unix::fs::DirBuilderExt;
-    pub use std::os::unix::fs::symlink as link;
+    use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
+    use std::path::{Path, PathBuf};
+    use std::{fs, io};
 
-    pub fn create_private_folder(path: &std::path::Path) -> std::io::Result<()> {
-        std::fs::DirBuilder::new().mode(0o700).create(path)
+    pub fn create_private_folder(path: &Path) -> io::Result<()> {
+        fs::DirBuilder::new().mode(0o700).create(path)
+    }
+
+    /// Makes a folder and those below it writable, without following links.
+    pub fn make_writable(folder: &Path) -> io::Result<()> {
+        fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
+        let mut folders = fs::read_dir(folder)?.flatten().filter(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
+        folders.try_for_each(|entry| make_writable(&entry.path()))
+    }
+
+    /// The home folder that /etc/passwd has for the owner of a file.
+    pub fn home_of_owner(file: &Path) -> Option<PathBuf> {
+        let (user, accounts) = (file.metadata().ok()?.uid().to_string(), fs::read_to_string("/etc/passwd").ok()?);
+        accounts.lines().find(|line| line.split(':').nth(2) == Some(&user))?.split(':').nth(5).map(PathBuf::from)
     }
 }
 
 /// Other systems run no programs, but compile this module.
 #[cfg(not(unix))]
 mod system {
-    pub use std::fs::{create_dir as create_private_folder, hard_link as link};
+    pub use std::fs::create_dir as create_private_folder;
+    use std::path::{Path, PathBuf};
+
+    pub fn make_writable(_: &Path) -> std::io::Result<()> {
+        Ok(())
+    }
+
+    pub fn home_of_owner(_: &Path) -> Option<PathBuf> {
+        None
+    }
 }
 
 #[cfg(all(test, unix))]
@@ -235,45 +238,10 @@ mod tests {
     use super::*;
 
     fn names(folder: &Path) -> Vec<String> {
-        let describe = |path: PathBuf| {
-            format!("{}{}", path.file_name().unwrap().display(), if path.is_symlink() { "@" } else { "" })
-        };
         let mut names: Vec<String> =
-            fs::read_dir(folder).unwrap().map(|entry| describe(entry.unwrap().path())).collect();
+            fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         names.sort();
         names
-    }
-
-    #[test]
-    fn an_image_copies_small_files_links_large_ones_and_leaves_output_out() {
-        let root = Root::create(&std::env::temp_dir()).unwrap();
-        let source = root.path.join("source");
-        for file in [
-            "app.py",
-            "lib/util.py",
-            "lib/__pycache__/util.pyc",
-            "env/pyvenv.cfg",
-            "runs/x",
-            "out/verdict.json",
-            "data/x",
-        ] {
-            fs::create_dir_all(source.join(file).parent().unwrap()).unwrap();
-            fs::write(source.join(file), file).unwrap();
-        }
-        File::create(source.join("large.jar")).unwrap().set_len(MAX_COPY.bytes + 1).unwrap();
-        system::link(source.join("app.py"), source.join("alias.py")).unwrap();
-        system::link(source.join("missing"), source.join("dangling")).unwrap();
-
-        let folder = root.add_folder("app-0", &source).unwrap();
-        assert_eq!(names(&folder.path), [".tmp", "alias.py", "app.py", "data", "env@", "large.jar@", "lib"]);
-        assert_eq!(names(&folder.path.join("lib")), ["util.py"]);
-        let own_file = |path: &str| folder.own_file(&folder.path.join(path));
-        assert_eq!(own_file("./lib/../lib/util.py").as_deref(), Some("lib/util.py"));
-        assert_eq!(["env/pyvenv.cfg", "lib", "new.db", "../x"].map(own_file), [None, None, None, None]);
-        assert_eq!(folder.outside_file(&folder.path.join("large.jar")), Some(source.join("large.jar")));
-        assert_eq!(folder.outside_file(&folder.path.join("app.py")), None);
-        assert_eq!(folder.hide_path(format!("File {}/app.py", folder.path.display())), "File ./app.py");
-        assert_eq!(folder.hide_path("File /odradek-work/app.py".into()), "File ./app.py");
     }
 
     #[test]

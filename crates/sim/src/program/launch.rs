@@ -48,7 +48,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     let options = tracer::Options {
         command: program.command.iter().map(argument).collect(),
         env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
-        dir: folder.path.clone(),
+        dir: folder.source.clone(),
         host_name: node.name.to_string(),
         hosts: plan.group("brokers").unwrap_or_default().into_iter().chain(stubs).collect(),
         seed: host.entropy("program").below(u64::MAX),
@@ -60,7 +60,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
             run.state.programs.log.borrow_mut().add_file(&program.service, word.clone());
         }
     }
-    tracer::Program::start(&options).map_err(|error| Failure::of_start(program, &error))
+    tracer::Program::start_in(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
 }
 
 /// Makes a path that leaves `dir` absolute, because the working folder has another parent.

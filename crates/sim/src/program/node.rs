@@ -1,7 +1,6 @@
 //! Keeps the state of a program's node that outlives its processes, and stops and restarts them as an init system would.
 
 use std::cell::{Cell, OnceCell, RefCell};
-use std::path::Path;
 use std::rc::Rc;
 
 use host::{Host, Notify};
@@ -88,7 +87,7 @@ impl Node {
         if let Some(folder) = self.folder.get() {
             return Ok(folder);
         }
-        let folder = programs.root().and_then(|root| root.add_folder(self.name.as_str(), Path::new(&self.program.dir)));
+        let folder = programs.root().and_then(|root| root.add_folder(self.name.as_str(), &self.program));
         let folder = folder.map_err(|error| Failure::of_folder(&self.program, &error))?;
         Ok(self.folder.get_or_init(|| folder))
     }

@@ -179,8 +179,8 @@ impl<'a> Process<'a> {
         if let Some(file) = self.folder.own_file(path) {
             self.programs().log.borrow_mut().add_file(&self.node.program.service, file);
         }
-        if for_writing && let Some(file) = self.folder.outside_file(path) {
-            self.warn("writes-outside", file.display().to_string());
+        if for_writing && let Some(problem) = self.folder.problem_of_change(path) {
+            self.warn(problem, path.display().to_string());
         }
     }
 

@@ -38,6 +38,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
         "bad-protocol" => format!("sent {subject}"),
         "bad-request" => format!("got a malformed or oversized request from {subject}, and responded 400"),
+        "old-temporary-file" => format!("continues from a temporary file that is older than the run: {subject}"),
         "writes-outside" => format!("writes outside its working folder, to {subject}"),
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
         "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
@@ -69,6 +70,7 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
             "The selector is not evaluated, so a message that stays in the queue is not held against the program."
         }
         "bad-protocol" => "Switch off TLS and HTTP/2, and check that the address is that of the right broker or stub.",
+        "old-temporary-file" => "Each node changes its own copy. If the file is left from an earlier start, delete it.",
         "writes-outside" => {
             "Such a file outlives the run, so a seed may not repeat. Use a relative path, or one below $TMPDIR."
         }

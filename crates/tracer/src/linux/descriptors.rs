@@ -92,6 +92,7 @@ impl Program {
     pub(super) fn forget_descriptors(&mut self, id: Id, is_closed: impl Fn(i32) -> bool) {
         let process = self.process_of(id);
         process.descriptors.retain(|fd, _| !is_closed(*fd));
+        process.listings.retain(|fd, _| !is_closed(*fd));
         process.timer_descriptors.retain(|fd, _| !is_closed(*fd));
         self.network.expect_close();
     }

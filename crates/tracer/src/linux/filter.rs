@@ -3,15 +3,16 @@
 use libc::sock_filter;
 use syscalls::Sysno::{self, *};
 
-/// Calls that neither wait nor depend on the clock, on randomness, on ids or on paths.
+/// Calls that neither wait nor depend on the clock, on randomness, on ids or on paths, and that change no file through
+/// a descriptor for reading.
 #[rustfmt::skip]
 const HARMLESS: &[Sysno] = &[
     // memory
     mprotect, munmap, madvise, mincore, msync, mlock, mlock2, munlock, mlockall, munlockall, membarrier, memfd_create,
     pkey_alloc, pkey_free, pkey_mprotect,
     // open files
-    fstat, fstatfs, getdents, getdents64, fchdir, lseek, pread64, pwrite64, preadv, pwritev, ftruncate, fallocate, fadvise64,
-    readahead, flock, fchmod, fchown, umask, fgetxattr, flistxattr, fsetxattr,
+    fstat, fstatfs, fchdir, lseek, pread64, pwrite64, preadv, pwritev, ftruncate, fallocate, fadvise64,
+    readahead, umask, fgetxattr, flistxattr,
     // new descriptors, which are examined at their first use
     dup, pipe, pipe2, socketpair, eventfd, eventfd2, epoll_create, epoll_create1, epoll_ctl, inotify_init, inotify_init1,
     inotify_rm_watch,

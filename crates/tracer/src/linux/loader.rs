@@ -51,12 +51,16 @@ impl Program {
         }
         let maps = std::fs::read(format!("/proc/{}/maps", tracee.0))?;
         let maps = String::from_utf8_lossy(&maps);
-        self.report_opened(std::fs::read_link(format!("/proc/{}/exe", tracee.0))?, false);
+        let path = self.overlay.tree().canonical(&std::fs::read_link(format!("/proc/{}/exe", tracee.0))?);
+        self.report_opened(path, false);
         self.map_shared_memory(id)?;
         // Not every processor can make `cpuid` fault. The program then sees the real one.
         self.inject(id, Sysno::arch_prctl, &[ARCH_SET_CPUID, 0])?;
 
         let mut stack = InitialStack::read(tracee, registers.rsp)?;
+        if let Some(executable) = self.thread(id).attempt.executable.take() {
+            executable.restore_arguments(&mut stack);
+        }
         let mut shift = self.move_file(id, &mappings_of_file_at(&maps, stack.number(libc::AT_ENTRY)), EXECUTABLE)?;
         for key in [libc::AT_PHDR, libc::AT_ENTRY] {
             stack.set(key, Value::Number(stack.number(key) - shift));

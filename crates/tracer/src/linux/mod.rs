@@ -3,6 +3,7 @@
 mod calls;
 mod clock;
 mod descriptors;
+mod executable;
 mod filter;
 mod initial_stack;
 mod inject;
@@ -12,6 +13,7 @@ mod loader;
 mod machine;
 mod memory;
 mod network;
+mod overlay;
 mod scheduler;
 mod slack;
 mod start;
@@ -30,6 +32,7 @@ use rand_chacha::ChaCha8Rng;
 
 use self::clock::{SimulatedClock, UPTIME_NS};
 use self::network::Network;
+pub use self::overlay::Overlay;
 use self::sys::core::Core;
 use self::sys::wait::{Group, Stop};
 use self::thread::{FIRST_ID, Id, Process, Thread};
@@ -58,8 +61,7 @@ pub struct Program {
     random: ChaCha8Rng,
     futex_waits: u64,
     network: Network,
-    /// The real, canonical path of the working directory.
-    directory: PathBuf,
+    overlay: Overlay,
     /// The tracer's end of the socket for copies of descriptors.
     control: OwnedFd,
     /// The inodes of the pipes that stand for the output streams.

@@ -17,9 +17,11 @@ use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
 use rustix::pipe::{PipeFlags, pipe_with};
 
 use super::clock::SimulatedClock;
+use super::executable::Executable;
 use super::inject::{STUB_CODE, unexpected};
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
+use super::overlay::{Entry, Kind, LastLink, Overlay};
 use super::sys::core::Core;
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
@@ -35,19 +37,32 @@ impl Program {
     /// # Errors
     /// If the program is missing or cannot be executed, or if the machine forbids tracing.
     pub fn start(options: &Options) -> Result<Program, Error> {
+        Program::start_in(options, &Overlay::transparent(&options.dir)?)
+    }
+
+    /// Like [`Program::start`], with the files and the working directory of an overlay.
+    ///
+    /// # Errors
+    /// As for [`Program::start`].
+    pub fn start_in(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
+        let dir = overlay.tree().dir.clone();
+        let resolve = |path: &Path| overlay.tree().resolve(None, &dir, path, LastLink::Follow);
         let name = options.command.first().map_or(OsStr::new(""), |name| name);
-        let path = find_program(name, options).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
-        let mut program = Program::fork(&path, options)?;
+        let path = find_program(name, options, resolve).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
+        let executable = Executable::find(&path, resolve)
+            .map_err(|source| Error::NotExecutable { program: name.display().to_string(), source })?;
+        let mut program = Program::fork(&executable.real, options, overlay)?;
+        program.report_read(dir.join(path));
         program.watchdog.begin_turn(program.group.leader());
         match run_until_executed(&mut program.group)? {
-            Ok(()) => program.adopt_first_process()?,
+            Ok(()) => program.adopt_first_process(executable)?,
             Err(exit) => return Err(start_error(exit, &program.clock.0, name)),
         }
         program.watchdog.end_turn();
         Ok(program)
     }
 
-    fn fork(path: &Path, options: &Options) -> io::Result<Program> {
+    fn fork(path: &Path, options: &Options, overlay: &Overlay) -> io::Result<Program> {
         let memory = shared_memory()?;
         let page = SharedPage::map(memory.as_fd(), CLOCK_PAGE - SHARED)?;
         let (control, their_control) = socketpair(AddressFamily::UNIX, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
@@ -58,7 +73,7 @@ impl Program {
             path: CString::new(path.as_os_str().as_bytes())?,
             arguments: options.command.iter().map(|word| CString::new(word.as_bytes())).collect::<Result<_, _>>()?,
             env: variables.map(CString::new).collect::<Result<_, _>>()?,
-            dir: CString::new(options.dir.as_os_str().as_bytes())?,
+            dir: CString::new(overlay.working_directory()?.as_os_str().as_bytes())?,
             streams: [stdin.as_fd(), stdout.1.as_fd(), stderr.1.as_fd()],
             control: their_control.as_fd(),
             memory: memory.as_fd(),
@@ -85,7 +100,7 @@ impl Program {
             random: random_stream(1),
             futex_waits: 0,
             network: Network::new(&options.host_name, &options.hosts),
-            directory: options.dir.canonicalize()?,
+            overlay: overlay.clone(),
             control,
             streams: [(Stream::Stdout, fstat(&stdout.0)?.st_ino), (Stream::Stderr, fstat(&stderr.0)?.st_ino)],
             _stream_readers: [stdout.0, stderr.0],
@@ -97,22 +112,24 @@ impl Program {
         })
     }
 
-    fn adopt_first_process(&mut self) -> io::Result<()> {
+    fn adopt_first_process(&mut self, executable: Executable) -> io::Result<()> {
         let leader = self.group.leader();
         self.threads.insert(FIRST_ID, Thread::new(leader, FIRST_ID)?);
         self.processes.insert(FIRST_ID, Process::new(leader, 1, AddressSpace::default()));
+        self.thread(FIRST_ID).attempt.executable = Some(executable);
         self.load(FIRST_ID)
     }
 }
 
 /// Finds the file to execute, as a shell would.
-fn find_program(name: &OsStr, options: &Options) -> Option<PathBuf> {
+fn find_program(name: &OsStr, options: &Options, resolve: impl Fn(&Path) -> io::Result<Entry>) -> Option<PathBuf> {
     if name.as_bytes().contains(&b'/') {
-        return options.dir.join(name).exists().then(|| name.into());
+        return resolve(name.as_ref()).is_ok_and(|entry| entry.kind != Kind::Missing).then(|| name.into());
     }
     let (_, search_path) = options.env.iter().find(|(variable, _)| variable == "PATH")?;
-    let is_executable = |path: PathBuf| path.is_file() && rustix::fs::access(&path, Access::EXEC_OK).is_ok();
-    std::env::split_paths(search_path).map(|dir| dir.join(name)).find(|path| is_executable(options.dir.join(path)))
+    let is_executable =
+        |entry: Entry| entry.kind == Kind::File && rustix::fs::access(&entry.real, Access::EXEC_OK).is_ok();
+    std::env::split_paths(search_path).map(|dir| dir.join(name)).find(|path| resolve(path).is_ok_and(is_executable))
 }
 
 fn shared_memory() -> io::Result<File> {

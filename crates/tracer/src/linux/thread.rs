@@ -9,6 +9,8 @@ use rustix::event::PollFlags;
 
 use super::calls::timers::Timer;
 use super::descriptors::Descriptor;
+use super::executable::Executable;
+use super::overlay::Listed;
 use super::slack::TimerSlack;
 use super::sys::tracee::{Registers, Tracee};
 use crate::Exit;
@@ -61,6 +63,8 @@ pub struct Attempt {
     pub deadline: Option<i64>,
     /// The bytes of a blocking write that have been written.
     pub written: u64,
+    /// The file that `execve` runs.
+    pub executable: Option<Executable>,
 }
 
 /// The conditions on which a waiting call is attempted again. Another attempt is harmless at any time.
@@ -137,6 +141,10 @@ pub struct Process {
     pub memory: AddressSpace,
     /// The descriptors that have been used in a stopped call.
     pub descriptors: BTreeMap<i32, Descriptor>,
+    /// The listings of the private folders that are being read, by descriptor.
+    pub listings: BTreeMap<i32, Vec<Listed>>,
+    /// The descriptors of originals that were copied since the latest call, each with a handle of the copy.
+    pub outdated: Vec<(i32, OwnedFd)>,
     /// The timers of `timerfd_create`, by descriptor, with the tracer's copy.
     pub timer_descriptors: BTreeMap<i32, (Timer, Rc<OwnedFd>)>,
     /// The timer of `alarm` and `setitimer`.
@@ -145,8 +153,8 @@ pub struct Process {
 
 impl Process {
     pub fn new(leader: Tracee, parent: Id, memory: AddressSpace) -> Process {
-        let (descriptors, timer_descriptors) = Default::default();
-        Process { leader, parent, exit: None, memory, descriptors, timer_descriptors, alarm: Timer::default() }
+        let (descriptors, listings, outdated, timer_descriptors, alarm) = Default::default();
+        Process { leader, parent, exit: None, memory, descriptors, listings, outdated, timer_descriptors, alarm }
     }
 }
 

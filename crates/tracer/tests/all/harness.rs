@@ -61,8 +61,11 @@ impl Run {
         if matches!(function, "spin" | "lock_twice") {
             options.spin_limit = Duration::from_millis(400);
         }
-        let (program, clock) =
-            (Program::start(&options).unwrap(), Clock { now_ns: 0, wall_offset_ns: EPOCH * SECOND as i64 });
+        Run::of(Program::start(&options).unwrap(), dir, _exclusive)
+    }
+
+    pub fn of(program: Program, dir: TempDir, _exclusive: MutexGuard<'static, ()>) -> Run {
+        let clock = Clock { now_ns: 0, wall_offset_ns: EPOCH * SECOND as i64 };
         let (printed, outputs, written) = Default::default();
         Run { program, clock, printed, outputs, written, exit: None, dir, _exclusive }
     }

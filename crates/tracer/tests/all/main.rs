@@ -5,6 +5,7 @@
 
 mod bad_input;
 mod harness;
+mod overlay;
 mod processes;
 mod sockets;
 mod time;

@@ -1,13 +1,11 @@
-//! Handles opening, closing and controlling descriptors. Files are the real ones, unless they describe the machine.
+//! Handles opening, closing and controlling descriptors. Files are the overlay's, unless they describe the machine.
 
-use std::ffi::OsStr;
 use std::io;
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
-use std::path::Path;
 
 use syscalls::Sysno;
 
+use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::descriptors::Descriptor;
@@ -16,28 +14,19 @@ use crate::linux::machine::{self, Replacement};
 
 /// The requests of `ioctl` that concern network interfaces.
 const INTERFACE_REQUESTS: std::ops::RangeInclusive<u32> = 0x8910..=0x89ff;
+/// `FS_IOC_SETFLAGS` and `FS_IOC_FSSETXATTR`, the requests of `ioctl` with which `chattr` changes a file.
+const ATTRIBUTE_REQUESTS: [u32; 2] = [0x4008_6602, 0x401c_5820];
+const LOCK_COMMANDS: [i32; 4] = [libc::F_SETLK, libc::F_SETLKW, libc::F_OFD_SETLK, libc::F_OFD_SETLKW];
 
 impl Program {
     pub(super) fn open(&mut self, call: Call) -> io::Result<Response> {
-        let (directory, path, flags) = match call.name {
-            Some(Sysno::openat) => (call.int(0), call.arguments[1], call.int(2)),
-            Some(Sysno::open) => (libc::AT_FDCWD, call.arguments[0], call.int(1)),
-            _ => (libc::AT_FDCWD, call.arguments[0], libc::O_WRONLY),
-        };
-        let path = call.tracee.read_string(path)?;
-        let path = self.real_path(&path).unwrap_or(path);
-        let mut path = Path::new(OsStr::from_bytes(&path)).to_owned();
-        if path.is_relative() {
-            let link = if directory == libc::AT_FDCWD { "cwd".to_owned() } else { format!("fd/{directory}") };
-            let Ok(base) = std::fs::read_link(format!("/proc/{}/{link}", call.tracee.0)) else {
-                return Ok(Response::Execute);
-            };
-            path = base.join(path);
-        }
+        let passed = self.read_operand(call, operands(call)[0])?;
+        let flags = if call.is(Sysno::creat) { 0 } else { call.int(passed.operand.index + 1) };
+        let path = passed.base.join(&passed.path);
         let content = match machine::replacement(&path.to_string_lossy()) {
             None => {
-                self.report_opened(path, flags & libc::O_ACCMODE != libc::O_RDONLY);
-                return self.use_paths(call);
+                self.report_read(path);
+                return self.use_passed(call, &[passed]);
             }
             Some(Replacement::Missing) => return Ok(failure(libc::ENOENT)),
             Some(Replacement::Content(content)) => content,
@@ -83,6 +72,13 @@ impl Program {
         if call.int(0) >= MAX_FDS {
             // A program that finds these descriptors in /proc/self/fd may try to mark them as close-on-exec.
             return Ok(SUCCESS);
+        }
+        // An exclusive lock needs a descriptor for writing, which is never of an original.
+        if call.is(Sysno::fcntl) && LOCK_COMMANDS.contains(&call.int(1)) {
+            return self.lock_shared(call);
+        }
+        if call.is(Sysno::ioctl) && ATTRIBUTE_REQUESTS.contains(&request) {
+            return self.change_open_file(call);
         }
         if !call.is(Sysno::ioctl) || !INTERFACE_REQUESTS.contains(&request) {
             return Ok(Response::Execute);

@@ -1,12 +1,16 @@
 //! Decides the response to each system call that the filter stops.
 
+mod changes;
 mod files;
 mod futex;
 mod identity;
+mod listing;
 mod mappings;
+mod operands;
 mod paths;
 mod poll;
 mod processes;
+mod reopen;
 mod signals;
 mod sockets;
 mod time;
@@ -17,6 +21,8 @@ use std::io;
 
 use syscalls::Sysno::{self, *};
 
+use self::operands::operands;
+use self::paths::or_failure;
 use super::Program;
 use super::descriptors::Descriptor;
 use super::sys::tracee::Tracee;
@@ -87,13 +93,14 @@ impl Program {
                 !matches!(self.descriptor(call.thread, call.int(0))?, Some(Descriptor::File | Descriptor::Random))
             }
             Some(mmap | mremap | brk | close | fcntl | ioctl | fsync | fdatasync | getrandom) => false,
-            Some(getcwd) => false,
-            Some(name) => paths::path_arguments(name).is_empty(),
-            None => true,
+            Some(getcwd | getdents | getdents64 | flock | fchmod | fchown | fsetxattr) => false,
+            Some(execve | execveat) => true,
+            _ => operands(call).is_empty(),
         })
     }
 
     pub(super) fn respond(&mut self, call: Call) -> io::Result<Response> {
+        self.reopen_outdated(call)?;
         match self.dispatch(call) {
             // The program has passed an invalid pointer.
             Err(error) if error.raw_os_error() == Some(libc::EFAULT) => Ok(failure(libc::EFAULT)),
@@ -122,11 +129,14 @@ impl Program {
             mremap => self.remap(call),
             brk => self.set_heap_end(call),
 
-            open | openat | creat => self.open(call),
-            readlink | readlinkat => self.read_link(call),
-            getcwd => self.current_directory(call),
+            open | openat | creat => or_failure(self.open(call)),
+            readlink | readlinkat => or_failure(self.read_link(call)),
+            getcwd => or_failure(self.current_directory(call)),
+            getdents | getdents64 => or_failure(self.list_directory(call)),
+            flock if call.int(1) & libc::LOCK_EX == 0 => or_failure(self.lock_shared(call)),
+            flock | fchmod | fchown | fsetxattr => or_failure(self.change_open_file(call)),
             close | close_range | dup2 | dup3 => self.close(call),
-            fcntl | ioctl => self.control(call),
+            fcntl | ioctl => or_failure(self.control(call)),
             sendfile | copy_file_range => self.copy_file(call),
             // A kill does not lose the page cache, and the loss of power is not simulated.
             fsync | fdatasync | sync | syncfs | sync_file_range => Ok(SUCCESS),
@@ -136,7 +146,7 @@ impl Program {
             | setsockopt => self.use_socket(call),
 
             clone | fork | vfork => self.create_thread(call),
-            execve | execveat => self.execute(call),
+            execve | execveat => or_failure(self.execute(call)),
             exit | exit_group => self.exit(call),
             wait4 | waitid => self.wait_for_child(call),
             kill | tkill | tgkill => self.kill(call),
@@ -146,7 +156,7 @@ impl Program {
             // C libraries and runtimes probe for these, and work without them.
             rseq | clone3 | openat2 | io_uring_setup | pidfd_open | pidfd_send_signal | splice | get_mempolicy
             | mseal | fchmodat2 | sched_getattr | map_shadow_stack => Ok(failure(libc::ENOSYS)),
-            _ if !paths::path_arguments(name).is_empty() => self.use_paths(call),
+            _ if !operands(call).is_empty() => or_failure(self.use_paths(call)),
             _ => Ok(self.describe_self(call)?.unwrap_or_else(|| self.unknown(name.name().to_owned()))),
         }
     }

@@ -1,99 +1,146 @@
-//! Shows the working directory to a program as [`WORKING_DIRECTORY`].
+//! Runs the calls that take paths on the real paths of the overlay, and shows a program none of those.
 //!
-//! The real path differs between runs, and a program that hashes it can take another course. A JVM does so with the path of each jar.
+//! Real paths differ between runs, and a program that hashes one can take another course. A JVM does so for each jar.
 
+use std::ffi::{OsStr, OsString};
 use std::io;
-use std::os::unix::ffi::OsStrExt;
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::path::{Path, PathBuf};
 
-use syscalls::Sysno::{self, *};
+use syscalls::Sysno::*;
 
+use super::operands::{Effect, Operand, operands};
 use super::{Call, Response, failure};
 use crate::WORKING_DIRECTORY;
 use crate::linux::Program;
+use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
+use crate::linux::overlay::{Entry, Kind, errno};
+use crate::linux::sys::tracee::Tracee;
 
 /// The room for each of a call's two paths in the scratch page.
 const MAX_PATH: u64 = PAGE_SIZE / 2;
 
-/// The indexes of the arguments that are paths. Empty for a call without any, and for those of `execve`.
-pub fn path_arguments(name: Sysno) -> &'static [usize] {
-    match name {
-        open | creat | stat | lstat | statfs | access | readlink | chdir | truncate | mkdir | rmdir | unlink
-        | chmod | chown | lchown | utime | utimes | getxattr | lgetxattr | listxattr | llistxattr | setxattr
-        | lsetxattr => &[0],
-        openat | newfstatat | statx | faccessat | faccessat2 | readlinkat | mkdirat | unlinkat | fchmodat
-        | fchownat | utimensat | inotify_add_watch => &[1],
-        rename | link | symlink => &[0, 1],
-        symlinkat => &[0, 2],
-        renameat | renameat2 | linkat => &[1, 3],
-        _ => &[],
+/// A path as a program has passed it.
+pub struct Passed {
+    pub operand: Operand,
+    /// Empty if the call concerns the descriptor `operand.directory` itself.
+    pub path: PathBuf,
+    /// The canonical path at which `path` starts.
+    pub base: PathBuf,
+}
+
+impl Passed {
+    pub fn is_empty(&self) -> bool {
+        self.path.as_os_str().is_empty()
     }
 }
 
-/// Replaces the directory `from` at the start of `path` by `to`. Returns `None` if the path is elsewhere.
-fn replace_directory(path: &[u8], from: &[u8], to: &[u8]) -> Option<Vec<u8>> {
-    let rest = path.strip_prefix(from).filter(|rest| matches!(rest.first(), None | Some(b'/')))?;
-    Some([to, rest].concat())
+/// Makes an error of the file system the result of the program's call.
+pub fn or_failure(result: io::Result<Response>) -> io::Result<Response> {
+    result.or_else(|error| error.raw_os_error().map(failure).ok_or(error))
+}
+
+impl Tracee {
+    /// The real path of a descriptor, or of the current directory for `AT_FDCWD`.
+    pub(super) fn path_of(self, fd: i32) -> io::Result<PathBuf> {
+        let name = if fd == libc::AT_FDCWD { "cwd".to_owned() } else { format!("fd/{fd}") };
+        std::fs::read_link(format!("/proc/{}/{name}", self.0)).or_else(|_| errno(libc::EBADF))
+    }
+
+    fn read_path(self, address: u64) -> io::Result<PathBuf> {
+        self.read_string(address).map(|bytes| OsString::from_vec(bytes).into())
+    }
+
+    /// Writes a path to slot 0 or 1 of the scratch page, and returns its address.
+    pub(super) fn write_path(self, slot: u64, path: &Path) -> io::Result<u64> {
+        let (address, bytes) = (SCRATCH + slot * MAX_PATH, [path.as_os_str().as_bytes(), &[0]].concat());
+        if bytes.len() as u64 > MAX_PATH {
+            return errno(libc::ENAMETOOLONG);
+        }
+        self.write(address, &bytes).map(|()| address)
+    }
 }
 
 impl Program {
-    /// The real path for one that the program uses, if they differ.
-    pub(super) fn real_path(&self, path: &[u8]) -> Option<Vec<u8>> {
-        replace_directory(path, WORKING_DIRECTORY.as_bytes(), self.directory.as_os_str().as_bytes())
-    }
-
-    fn shown_path(&self, path: &[u8]) -> Vec<u8> {
-        replace_directory(path, self.directory.as_os_str().as_bytes(), WORKING_DIRECTORY.as_bytes())
-            .unwrap_or_else(|| path.to_vec())
-    }
-
-    /// The call's arguments, with those at `indexes` pointing to real paths. Fails with `EFAULT` if a path is too long.
-    pub(super) fn real_arguments(&self, call: Call, indexes: &[usize]) -> io::Result<[u64; 6]> {
-        let mut arguments = call.arguments;
-        for (slot, index) in (0..).zip(indexes).filter(|(_, index)| call.arguments[**index] != 0) {
-            let Some(mut path) = self.real_path(&call.tracee.read_string(arguments[*index])?) else { continue };
-            path.push(0);
-            if path.len() as u64 > MAX_PATH {
-                return Err(io::Error::from_raw_os_error(libc::EFAULT));
-            }
-            arguments[*index] = SCRATCH + slot * MAX_PATH;
-            call.tracee.write(arguments[*index], &path)?;
+    pub(super) fn read_operand(&self, call: Call, operand: Operand) -> io::Result<Passed> {
+        let path = match call.arguments[operand.index] {
+            0 => PathBuf::new(),
+            address => call.tracee.read_path(address)?,
+        };
+        let mut passed = Passed { operand, path, base: "/".into() };
+        if passed.path.is_relative() && !passed.is_empty() {
+            passed.base = self.overlay.tree().canonical(&call.tracee.path_of(operand.directory)?);
         }
-        Ok(arguments)
+        if passed.base.is_absolute() { Ok(passed) } else { errno(libc::ENOTDIR) }
+    }
+
+    pub(super) fn resolve(&self, call: Call, passed: &Passed) -> io::Result<Entry> {
+        self.overlay.tree().resolve(Some(call.tracee), &passed.base, &passed.path, passed.operand.last_link)
+    }
+
+    /// Reports a path with its links unresolved, so that a linked file counts as one of the working directory.
+    pub(in crate::linux) fn report_read(&mut self, path: PathBuf) {
+        let in_dir = path.strip_prefix(WORKING_DIRECTORY).map(|rest| self.overlay.tree().dir.join(rest));
+        self.report_opened(in_dir.unwrap_or(path), false);
     }
 
     /// Runs a call on the real paths.
     pub(super) fn use_paths(&mut self, call: Call) -> io::Result<Response> {
-        let name = call.name.expect("only known calls have paths");
-        match self.real_arguments(call, path_arguments(name))? {
-            arguments if arguments == call.arguments => Ok(Response::Execute),
-            arguments => self.inject(call.thread, name, &arguments).map(Response::Return),
+        let paths = operands(call).into_iter().map(|operand| self.read_operand(call, operand));
+        let paths = paths.collect::<io::Result<Vec<_>>>()?;
+        self.use_passed(call, &paths)
+    }
+
+    pub(super) fn use_passed(&mut self, call: Call, paths: &[Passed]) -> io::Result<Response> {
+        let passed = &paths[0];
+        if passed.operand.effect != Effect::Read {
+            return self.change_paths(call, paths);
+        }
+        if passed.is_empty() {
+            return Ok(Response::Execute);
+        }
+        let entry = self.resolve(call, passed)?;
+        // The call must not fail for a folder that the program has made unreadable. Other errors recur at a lookup.
+        let _ = self.overlay.tree().mirror_subfolders(&entry);
+        match entry {
+            Entry { kind: Kind::Missing, .. } => errno(libc::ENOENT),
+            Entry { real, .. } if real.as_os_str() == passed.path.as_os_str() => Ok(Response::Execute),
+            entry => self.inject_on(call, &[(passed, entry)]).map(Response::Return),
         }
     }
 
-    pub(super) fn read_link(&mut self, call: Call) -> io::Result<Response> {
-        let (name, index) = if call.is(readlink) { (readlink, 0) } else { (readlinkat, 1) };
-        let (buffer, size) = (call.arguments[index + 1], call.int(index + 2).max(0) as usize);
-        let mut arguments = self.real_arguments(call, &[index])?;
-        (arguments[index + 1], arguments[index + 2]) = (SCRATCH + MAX_PATH, MAX_PATH);
-        let length = self.inject(call.thread, name, &arguments)?;
-        if length < 0 {
-            return Ok(Response::Return(length));
+    /// Runs a call with the real paths of these entries in place of the passed ones.
+    pub(super) fn inject_on(&mut self, mut call: Call, entries: &[(&Passed, Entry)]) -> io::Result<i64> {
+        for (slot, (passed, entry)) in (0..).zip(entries) {
+            assert!(passed.operand.effect == Effect::Read || !entry.is_original, "an original is only read");
+            call.arguments[passed.operand.index] = call.tracee.write_path(slot, &entry.real)?;
         }
-        let mut target = self.shown_path(&call.tracee.read_bytes(SCRATCH + MAX_PATH, length as usize)?);
+        checked(self.inject(call.thread, call.name.expect("only known calls have paths"), &call.arguments)?)
+    }
+
+    pub(super) fn read_link(&mut self, mut call: Call) -> io::Result<Response> {
+        let passed = self.read_operand(call, operands(call)[0])?;
+        if passed.is_empty() {
+            return Ok(Response::Execute);
+        }
+        let (entry, index) = (self.resolve(call, &passed)?, passed.operand.index);
+        let (path, buffer, size) = (entry.path.clone(), call.arguments[index + 1], call.int(index + 2).max(0) as usize);
+        (call.arguments[index + 1], call.arguments[index + 2]) = (SCRATCH + MAX_PATH, MAX_PATH);
+        let length = self.inject_on(call, &[(&passed, entry)])?;
+        let target = call.tracee.read_bytes(SCRATCH + MAX_PATH, length as usize)?;
+        let target = self.overlay.tree().shown_target(&path, OsStr::from_bytes(&target).as_ref());
+        let mut target = target.into_os_string().into_vec();
         target.truncate(size);
         call.tracee.write(buffer, &target).map(|()| Response::Return(target.len() as i64))
     }
 
     pub(super) fn current_directory(&mut self, call: Call) -> io::Result<Response> {
-        let length = self.inject(call.thread, getcwd, &[SCRATCH, PAGE_SIZE])?;
-        if length < 0 {
-            return Ok(Response::Return(length));
-        }
-        let mut path = self.shown_path(&call.tracee.read_string(SCRATCH)?);
+        checked(self.inject(call.thread, getcwd, &[SCRATCH, PAGE_SIZE])?)?;
+        let mut path = self.overlay.tree().shown(&call.tracee.read_path(SCRATCH)?).into_os_string().into_vec();
         path.push(0);
         if path.len() as u64 > call.arguments[1] {
-            return Ok(failure(libc::ERANGE));
+            return errno(libc::ERANGE);
         }
         call.tracee.write(call.arguments[0], &path).map(|()| Response::Return(path.len() as i64))
     }

@@ -4,10 +4,13 @@ use std::io;
 
 use syscalls::Sysno;
 
+use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
 use crate::Exit;
 use crate::linux::Program;
+use crate::linux::executable::Executable;
 use crate::linux::inject::unexpected;
+use crate::linux::overlay::LastLink;
 use crate::linux::sys::wait::Stop;
 use crate::linux::thread::{FIRST_ID, Id, Process, State, Thread, Wait};
 
@@ -84,10 +87,23 @@ impl Program {
         if self.thread(call.thread).process != call.thread {
             return Ok(self.unknown("execve in a thread other than the first".to_owned()));
         }
+        let passed = self.read_operand(call, operands(call)[0])?;
+        if passed.is_empty() {
+            return Ok(Response::Execute);
+        }
+        let (absolute, mut tree) = (passed.base.join(&passed.path), self.overlay.tree());
+        let path = if passed.operand.directory == libc::AT_FDCWD { &passed.path } else { &absolute };
+        let current = tree.canonical(&call.tracee.path_of(libc::AT_FDCWD)?);
+        let executable = Executable::find(path, |it| tree.resolve(Some(call.tracee), &current, it, LastLink::Follow))?;
+        drop(tree);
+        self.report_read(absolute);
         // A successful call does not return, so it cannot be injected.
-        let [first, second, ..] = self.real_arguments(call, &[usize::from(call.is(Sysno::execveat))])?;
-        let thread = self.thread(call.thread);
-        (thread.registers.rdi, thread.registers.rsi, thread.has_new_registers) = (first, second, true);
+        let (address, thread) = (call.tracee.write_path(0, &executable.real)?, self.thread(call.thread));
+        match passed.operand.index {
+            0 => thread.registers.rdi = address,
+            _ => thread.registers.rsi = address,
+        }
+        (thread.attempt.executable, thread.has_new_registers) = (Some(executable), true);
         Ok(Response::Execute)
     }
 

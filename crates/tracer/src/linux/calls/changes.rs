@@ -1,0 +1,119 @@
+//! Runs the calls that change files by path. An original is copied first, and the kernel changes the copy.
+
+use std::io;
+use std::path::PathBuf;
+
+use syscalls::Sysno;
+
+use super::operands::Effect;
+use super::paths::Passed;
+use super::{Call, Response, SUCCESS};
+use crate::linux::Program;
+use crate::linux::overlay::{Content, Entry, Kind, Tree, discard, errno, reversed_names};
+
+/// A copy that is removed again if its call fails.
+struct Copied {
+    original: PathBuf,
+    copy: PathBuf,
+    effect: Effect,
+}
+
+impl Program {
+    pub(super) fn change_paths(&mut self, call: Call, paths: &[Passed]) -> io::Result<Response> {
+        if let [_, second] = paths {
+            // Resolving the second path can make the first one private.
+            self.resolve(call, second)?;
+        }
+        let mut entries = Vec::new();
+        for passed in paths {
+            if !passed.is_empty() {
+                entries.push((passed, self.resolve(call, passed)?));
+            } else if !self.detach_from_original(call, passed.operand.directory)? {
+                return if paths.len() == 1 { Ok(SUCCESS) } else { errno(libc::ENOENT) };
+            }
+        }
+        check(&self.overlay.tree(), call, &entries)?;
+        if matches!(&entries[..], [(_, from), (_, to)] if from.path == to.path) {
+            return Ok(SUCCESS);
+        }
+        let mut copies = Vec::new();
+        let result = self.copy_originals(&mut entries, &mut copies).and_then(|()| self.inject_on(call, &entries));
+        let result = match result {
+            Err(error) => return copies.iter().try_for_each(|it| discard(&it.copy)).and(Err(error)),
+            Ok(result) => result,
+        };
+        self.record_changes(call, &entries);
+        for Copied { original, copy, effect } in &copies {
+            let other = entries.iter().map(|(_, entry)| &entry.real).find(|real| *real != copy);
+            match (effect, other) {
+                (Effect::Remove, _) => {}
+                (Effect::Move, Some(new_path)) => self.on_copied(call, original, new_path)?,
+                _ => self.on_copied(call, original, copy)?,
+            }
+        }
+        Ok(Response::Return(result))
+    }
+
+    fn copy_originals(&self, entries: &mut [(&Passed, Entry)], copies: &mut Vec<Copied>) -> io::Result<()> {
+        for (passed, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_original) {
+            let effect = passed.operand.effect;
+            let content =
+                if matches!(effect, Effect::Truncate | Effect::Remove) { Content::Empty } else { Content::Original };
+            let original = self.overlay.tree().copy(entry, content)?;
+            copies.push(Copied { original, copy: entry.real.clone(), effect });
+        }
+        Ok(())
+    }
+
+    fn record_changes(&mut self, call: Call, entries: &[(&Passed, Entry)]) {
+        match entries {
+            [(passed, entry)] if passed.operand.effect == Effect::Remove => self.overlay.tree().on_removed(&entry.path),
+            [(first, from), (second, to)] if first.operand.effect == Effect::Move => {
+                self.overlay.tree().on_renamed(&from.path, &to.path, second.operand.effect == Effect::Move);
+            }
+            _ => {}
+        }
+        let opens = matches!(call.name, Some(Sysno::open | Sysno::openat | Sysno::creat));
+        for (_, entry) in entries.iter().filter(|(passed, _)| passed.operand.effect != Effect::Watch) {
+            if opens || !entry.path.starts_with(&self.overlay.tree().dir) {
+                self.report_opened(entry.path.clone(), true);
+            }
+        }
+    }
+}
+
+/// Returns the errors that the kernel cannot find, because it sees neither the passed paths nor the originals.
+fn check(tree: &Tree, call: Call, entries: &[(&Passed, Entry)]) -> io::Result<()> {
+    let removes_directory = match entries {
+        [(_, from), _] if from.kind == Kind::Missing => return errno(libc::ENOENT),
+        [(_, from), (_, to)] => from.kind == Kind::Directory && from.path != to.path,
+        _ => call.is(Sysno::rmdir) || call.is(Sysno::unlinkat) && call.int(2) & libc::AT_REMOVEDIR != 0,
+    };
+    for (passed, entry) in entries {
+        let effect = passed.operand.effect;
+        if effect == Effect::Create && entry.kind != Kind::Missing {
+            return errno(libc::EEXIST);
+        }
+        if entry.kind != Kind::Directory || !(effect == Effect::Move || effect == Effect::Remove && removes_directory) {
+            continue;
+        }
+        if reversed_names(&passed.path).next().is_some_and(|name| name == "." || name == "..") {
+            return errno(libc::EINVAL);
+        }
+        if effect == Effect::Remove && tree.is_private(&entry.path) && !tree.list(entry)?.is_empty() {
+            return errno(libc::ENOTEMPTY);
+        }
+        if tree.is_fixed(&entry.path) {
+            return errno(libc::EBUSY);
+        }
+    }
+    // A mirror would lose its originals outside, and a hard link would give a user's file a private name.
+    if let [(first, from), (_, to)] = entries
+        && tree.is_private(&from.path) != tree.is_private(&to.path)
+        && (first.operand.effect != Effect::Move || [from.kind, to.kind].contains(&Kind::Directory))
+        && !from.path.starts_with("/proc")
+    {
+        return errno(libc::EXDEV);
+    }
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! Finds the real file that `execve` must run. For a script that is its interpreter, which the kernel would look up
+//! outside the overlay, and would give the script's real path.
+
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use rustix::fs::Access;
+
+use super::initial_stack::{InitialStack, Value};
+use super::overlay::{Entry, errno};
+
+/// The number of bytes of a script's first line that Linux reads.
+const MAX_LINE: u64 = 255;
+/// Linux's limit on scripts that are the interpreters of each other.
+const MAX_SCRIPTS: usize = 5;
+
+pub struct Executable {
+    pub real: PathBuf,
+    /// The interpreters with their options, and then the path that the program passed.
+    words: Vec<PathBuf>,
+}
+
+impl Executable {
+    /// `resolve` looks up a path from the caller's current directory.
+    pub fn find(path: &Path, mut resolve: impl FnMut(&Path) -> io::Result<Entry>) -> io::Result<Executable> {
+        let mut words = vec![path.to_owned()];
+        for _ in 0..=MAX_SCRIPTS {
+            let (real, mut start) = (resolve(&words[0])?.real, Vec::new());
+            // In /proc/self, the tracer would find its own files.
+            if !real.starts_with("/proc") {
+                rustix::fs::access(&real, Access::EXEC_OK)?;
+                if let Some(Ok(file)) = real.is_file().then(|| File::open(&real)) {
+                    file.take(MAX_LINE).read_to_end(&mut start)?;
+                }
+            }
+            match interpreter(&start) {
+                found if found.is_empty() => return Ok(Executable { real, words }),
+                found => words = [found, words].concat(),
+            }
+        }
+        errno(libc::ELOOP)
+    }
+
+    /// Gives the new program the arguments that it would have without an overlay.
+    pub fn restore_arguments(&self, stack: &mut InitialStack) {
+        let words: Vec<Vec<u8>> = self.words.iter().map(|word| [word.as_os_str().as_bytes(), &[0]].concat()).collect();
+        stack.set(libc::AT_EXECFN, Value::Bytes(words[words.len() - 1].clone()));
+        if words.len() > 1 {
+            stack.arguments.splice(..stack.arguments.len().min(1), words);
+        }
+    }
+}
+
+/// The interpreter and the optional argument that the start of a script names. Empty for another file.
+fn interpreter(start: &[u8]) -> Vec<PathBuf> {
+    let line = start.strip_prefix(b"#!").and_then(|rest| rest.split(|byte| b"\n\0".contains(byte)).next());
+    let words = trim(line.unwrap_or_default()).splitn(2, |byte| b" \t".contains(byte));
+    words.filter(|word| !word.is_empty()).map(|word| OsStr::from_bytes(trim(word)).into()).collect()
+}
+
+/// Removes spaces and tabs at both ends. A carriage return stays, as in Linux.
+fn trim(mut text: &[u8]) -> &[u8] {
+    while let [b' ' | b'\t', rest @ ..] | [rest @ .., b' ' | b'\t'] = text {
+        text = rest;
+    }
+    text
+}

@@ -1,0 +1,135 @@
+//! Resolves a program's paths name by name, as path_resolution(7) describes. The kernel gets paths without links,
+//! because it would follow a link to an original.
+
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Component, Path, PathBuf};
+
+use super::tree::{Entry, Kind, Tree};
+use super::{errno, rebase};
+use crate::WORKING_DIRECTORY;
+use crate::linux::sys::tracee::Tracee;
+
+/// Linux's limit on the symbolic links in one path.
+const MAX_LINKS: usize = 40;
+/// The links that lead each process to its own folder.
+const OWN_PROCESS: [&str; 2] = ["/proc/self", "/proc/thread-self"];
+
+/// The treatment of a link that is the last name of a path.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LastLink {
+    Follow,
+    /// The link is followed only if a slash comes after it, as by `lstat`.
+    Inspect,
+    /// The link is never followed, as by `unlink`.
+    Keep,
+}
+
+/// The names of a path, from the last to the first. [`Path::components`] would drop a final `.`.
+pub fn reversed_names(path: &Path) -> impl Iterator<Item = OsString> {
+    let names = path.as_os_str().as_bytes().rsplit(|byte| *byte == b'/');
+    names.filter(|name| !name.is_empty()).map(|name| OsStr::from_bytes(name).to_owned())
+}
+
+/// The path under which the tracer finds a file that a thread has in `/proc/self`.
+fn in_process_of(caller: Option<Tracee>, path: &Path) -> Option<PathBuf> {
+    let own = OWN_PROCESS.iter().find(|own| path.starts_with(own))?;
+    rebase(path, own, format!("/proc/{}", caller?.0))
+}
+
+impl Tree {
+    /// Looks up a canonical path.
+    pub fn find(&mut self, path: &Path) -> io::Result<Entry> {
+        self.resolve(None, Path::new("/"), path, LastLink::Keep)
+    }
+
+    /// Resolves a path that starts at the canonical path `base` if it is relative. Only its last name may be missing.
+    pub fn resolve(&mut self, caller: Option<Tracee>, base: &Path, path: &Path, last: LastLink) -> io::Result<Entry> {
+        let ends_with_slash = |path: &Path| path.as_os_str().as_bytes().ends_with(b"/");
+        let mut has_slash = ends_with_slash(path);
+        let follows_last = last == LastLink::Follow || last == LastLink::Inspect && has_slash;
+        let starts_in_dir = path.starts_with(WORKING_DIRECTORY) || path.is_relative() && base.starts_with(&self.dir);
+        // A program can read real paths in /proc/self/maps.
+        let whole = self.strip_storage(path).unwrap_or_else(|| base.join(path));
+        let mut names: Vec<OsString> = reversed_names(&whole).collect();
+        let (mut current, mut links) = (PathBuf::from("/"), 0);
+        while let Some(name) = names.pop() {
+            match name.as_bytes() {
+                b"." => continue,
+                b".." => {
+                    current.pop();
+                    // No relative path may lead from the working directory to a user's file.
+                    if starts_in_dir && links == 0 && !self.is_private(&current) {
+                        self.make_private(&current)?;
+                        names.extend(reversed_names(&std::mem::replace(&mut current, "/".into())));
+                    }
+                    continue;
+                }
+                _ => current.push(name),
+            }
+            if current.as_os_str() == WORKING_DIRECTORY && self.dir != current {
+                current.pop();
+                names.extend(reversed_names(&self.dir));
+                continue;
+            }
+            if self.directories.contains(current.as_os_str()) {
+                continue;
+            }
+            let mut entry = self.look_up_for(caller, &current)?;
+            if entry.kind == Kind::Link && (follows_last || !names.is_empty()) {
+                links += 1;
+                match self.target(caller, &entry)? {
+                    _ if links > MAX_LINKS => return errno(libc::ELOOP),
+                    Some(target) => {
+                        has_slash |= names.is_empty() && ends_with_slash(&target);
+                        names.extend(reversed_names(&current.with_file_name(target)));
+                        current = "/".into();
+                        continue;
+                    }
+                    None => entry.kind = Kind::File,
+                }
+            }
+            match entry.kind {
+                Kind::Directory => _ = self.directories.insert(entry.path.into()),
+                Kind::Missing if !names.is_empty() => return errno(libc::ENOENT),
+                // The slash makes the kernel refuse to create anything but a folder.
+                Kind::Missing if has_slash => return Ok(Entry { real: entry.real.join(""), ..entry }),
+                _ if has_slash || !names.is_empty() => return errno(libc::ENOTDIR),
+                _ => return Ok(entry),
+            }
+        }
+        self.look_up_for(caller, &current)
+    }
+
+    fn look_up_for(&mut self, caller: Option<Tracee>, path: &Path) -> io::Result<Entry> {
+        let Some(own) = in_process_of(caller, path) else { return self.look_up(path.to_owned()) };
+        let kind = Kind::of(fs::symlink_metadata(own)?.file_type());
+        Ok(Entry { path: path.to_owned(), real: path.to_owned(), kind, is_original: false })
+    }
+
+    /// The target of a link. `None` for a link in /proc to a pipe or a deleted file, which only the kernel can follow.
+    fn target(&self, caller: Option<Tracee>, link: &Entry) -> io::Result<Option<PathBuf>> {
+        let real = in_process_of(caller, &link.path).unwrap_or_else(|| link.real.clone());
+        let target = fs::read_link(&real)?;
+        if !link.path.starts_with("/proc") {
+            return Ok(Some(target));
+        }
+        Ok(real.with_file_name(&target).symlink_metadata().is_ok().then(|| self.canonical(&target)))
+    }
+
+    /// The target that `readlink` returns. One that leaves the working directory becomes absolute, because the shown
+    /// path has other parents.
+    pub fn shown_target(&self, link: &Path, target: &Path) -> PathBuf {
+        if link.starts_with("/proc") {
+            return self.shown(target);
+        }
+        let steps_up = target.components().filter(|it| *it != Component::CurDir);
+        let steps_up = steps_up.take_while(|it| *it == Component::ParentDir).count();
+        match link.strip_prefix(&self.dir) {
+            Ok(inside) if steps_up >= inside.components().count() => link.with_file_name(target),
+            _ => target.to_owned(),
+        }
+    }
+}

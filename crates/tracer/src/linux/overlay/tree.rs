@@ -1,0 +1,264 @@
+//! Decides whether a canonical path names an original, a copy or nothing.
+//!
+//! A private folder gets an empty *mirror* in the storage folder when a path first leads through it. So a folder keeps
+//! its inode, the kernel can rename it, and a descriptor of it never leads to an original.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::{OsStr, OsString};
+use std::fs::{self, FileType};
+use std::io;
+use std::os::unix::fs::DirEntryExt;
+use std::path::{Path, PathBuf};
+
+use super::copy::{Content, copy};
+use super::rebase;
+use crate::WORKING_DIRECTORY;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    Missing,
+    Directory,
+    Link,
+    File,
+}
+
+impl Kind {
+    pub(super) fn of(file_type: FileType) -> Kind {
+        match (file_type.is_dir(), file_type.is_symlink()) {
+            (true, _) => Kind::Directory,
+            (_, true) => Kind::Link,
+            _ => Kind::File,
+        }
+    }
+}
+
+/// The result of looking up a path.
+pub struct Entry {
+    /// The canonical path.
+    pub path: PathBuf,
+    pub real: PathBuf,
+    pub kind: Kind,
+    /// Whether `real` is an original in a private folder, which no call may change.
+    pub is_original: bool,
+}
+
+/// An entry in the listing of a folder.
+pub struct Listed {
+    pub name: OsString,
+    pub kind: Kind,
+    pub inode: u64,
+}
+
+/// A folder in the storage folder that also shows the entries of an original.
+#[derive(Default)]
+struct Mirror {
+    original: PathBuf,
+    /// The original's entries that have been removed or renamed.
+    removed: BTreeSet<OsString>,
+    /// Whether [`Tree::mirror_subfolders`] has run.
+    has_subfolders: bool,
+}
+
+type Filter = Box<dyn Fn(&Path, bool) -> bool>;
+
+pub struct Tree {
+    /// The canonical path of the working directory.
+    pub dir: PathBuf,
+    /// The folder that has each copy at its canonical path. Without one, no folder is private.
+    storage: Option<PathBuf>,
+    is_left_out: Filter,
+    /// The outermost private folders.
+    roots: Vec<PathBuf>,
+    /// The mirrors by canonical path, including those of the folders above the roots.
+    mirrors: BTreeMap<PathBuf, Mirror>,
+    /// The original folders whose entries are not listed.
+    pub(super) unlisted: Vec<PathBuf>,
+    /// The originals whose content has been copied.
+    pub(super) copied: BTreeSet<PathBuf>,
+    /// A cache of the canonical paths that are folders.
+    pub(super) directories: BTreeSet<OsString>,
+}
+
+/// Whether the path names a device or the kernel's state, which cannot be copied.
+fn is_virtual(path: &Path) -> bool {
+    ["/proc", "/sys", "/dev"].iter().any(|folder| path.starts_with(folder)) && !path.starts_with("/dev/shm")
+}
+
+impl Tree {
+    pub(super) fn new(dir: PathBuf, storage: Option<PathBuf>, is_left_out: Filter) -> Tree {
+        let (roots, unlisted, copied, directories) = Default::default();
+        let mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
+        Tree { dir, storage, is_left_out, roots, mirrors, unlisted, copied, directories }
+    }
+
+    pub fn is_private(&self, path: &Path) -> bool {
+        self.roots.iter().any(|root| path.starts_with(root)) && !is_virtual(path)
+    }
+
+    /// Whether a folder is or holds the working directory or a root, which stay in place as mount points do.
+    pub fn is_fixed(&self, path: &Path) -> bool {
+        self.roots.iter().chain([&self.dir]).any(|root| root.starts_with(path))
+    }
+
+    /// Makes a folder private. For a file it is the parent, because a database keeps its journal beside the file.
+    pub(super) fn make_private(&mut self, path: &Path) -> io::Result<()> {
+        let existing = path.ancestors().find_map(|it| Some((it.canonicalize().ok()?, path.strip_prefix(it).ok()?)));
+        let Some((mut root, missing)) = existing.filter(|_| !is_virtual(path)) else { return Ok(()) };
+        match root.is_dir() {
+            true => root.extend(missing.iter().next().filter(|name| *name != "..")),
+            false => _ = root.pop(),
+        }
+        if self.storage.is_none() || self.is_private(&root) || is_virtual(&root) {
+            return Ok(());
+        }
+        let parents: Vec<&Path> = root.ancestors().skip(1).filter(|it| !self.mirrors.contains_key(*it)).collect();
+        parents.into_iter().rev().try_for_each(|parent| self.add_mirror(parent, parent.to_owned()))?;
+        self.roots.push(root);
+        self.directories.clear();
+        Ok(())
+    }
+
+    fn add_mirror(&mut self, path: &Path, original: PathBuf) -> io::Result<()> {
+        copy(&original, &self.stored(path), Content::Empty)?;
+        self.mirrors.insert(path.to_owned(), Mirror { original, ..Mirror::default() });
+        Ok(())
+    }
+
+    /// Mirrors the folders in a folder before a program reads its status. Mirroring them later would change its `ctime`
+    /// and its number of links, which `tar` and `find` rely on.
+    pub fn mirror_subfolders(&mut self, folder: &Entry) -> io::Result<()> {
+        let is_private = folder.kind == Kind::Directory && self.is_private(&folder.path);
+        match self.mirrors.get_mut(&folder.path) {
+            Some(mirror) if is_private && !mirror.has_subfolders => mirror.has_subfolders = true,
+            _ => return Ok(()),
+        }
+        let mut subfolders = self.list(folder)?.into_iter().filter(|entry| entry.kind == Kind::Directory);
+        subfolders.try_for_each(|entry| self.look_up(folder.path.join(entry.name)).map(drop))
+    }
+
+    fn stored(&self, path: &Path) -> PathBuf {
+        let storage = self.storage.as_ref().expect("a private folder has a storage folder");
+        rebase(path, "/", storage).expect("a canonical path is absolute")
+    }
+
+    /// The canonical path for one in the storage folder.
+    pub fn strip_storage(&self, real: &Path) -> Option<PathBuf> {
+        rebase(real, self.storage.as_ref()?, "/")
+    }
+
+    /// The canonical path for a real one, which the kernel reports for an open file.
+    pub fn canonical(&self, real: &Path) -> PathBuf {
+        let in_renamed_folder = || {
+            let parent = real.parent().filter(|_| self.is_private(real))?;
+            let candidates = self.mirrors.get_key_value(parent).into_iter().chain(&self.mirrors);
+            let mut mirrors = candidates.filter(|(_, mirror)| mirror.original == parent);
+            rebase(real, parent, mirrors.next()?.0)
+        };
+        self.strip_storage(real).or_else(in_renamed_folder).unwrap_or_else(|| real.to_owned())
+    }
+
+    /// The shown path for a real one.
+    pub fn shown(&self, real: &Path) -> PathBuf {
+        let path = self.canonical(real);
+        rebase(&path, &self.dir, WORKING_DIRECTORY).unwrap_or(path)
+    }
+
+    /// Looks up a canonical path whose parent has been looked up.
+    pub(super) fn look_up(&mut self, path: PathBuf) -> io::Result<Entry> {
+        let is_private = self.is_private(&path);
+        let real = if is_private { self.stored(&path) } else { path.clone() };
+        let kind = match fs::symlink_metadata(&real) {
+            Ok(metadata) => Kind::of(metadata.file_type()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Kind::Missing,
+            Err(error) => return Err(error),
+        };
+        let entry = Entry { path, real, kind, is_original: false };
+        let original = (is_private && kind == Kind::Missing).then(|| self.original(&entry.path)).flatten();
+        let Some((original, kind)) = original else { return Ok(entry) };
+        if kind == Kind::Directory {
+            return self.add_mirror(&entry.path, original).map(|()| Entry { kind, ..entry });
+        }
+        if kind == Kind::Link {
+            // The target of a user's link counts as a part of the private folder.
+            self.make_private(&original.with_file_name(fs::read_link(&original)?))?;
+        }
+        Ok(Entry { real: original, kind, is_original: true, ..entry })
+    }
+
+    /// The original that a path names unless it has a copy.
+    fn original(&self, path: &Path) -> Option<(PathBuf, Kind)> {
+        let (mirror, name) = (self.mirrors.get(path.parent()?)?, path.file_name()?);
+        let original = mirror.original.join(name);
+        let file_type = fs::symlink_metadata(&original).ok()?.file_type();
+        self.is_visible(mirror, name, file_type).then(|| (original, Kind::of(file_type)))
+    }
+
+    /// Pipes, sockets and devices are not visible, because they lead out of the simulation.
+    fn is_visible(&self, mirror: &Mirror, name: &OsStr, file_type: FileType) -> bool {
+        (file_type.is_file() || file_type.is_dir() || file_type.is_symlink())
+            && !mirror.removed.contains(name)
+            && !(self.is_left_out)(&mirror.original.join(name), file_type.is_dir())
+    }
+
+    /// Lists a private folder by name, because the order of a file system can differ between runs.
+    pub fn list(&self, folder: &Entry) -> io::Result<Vec<Listed>> {
+        let mut entries = BTreeMap::new();
+        if let Some(mirror) = self.mirrors.get(&folder.path).filter(|it| !self.unlisted.contains(&it.original)) {
+            for entry in fs::read_dir(&mirror.original).into_iter().flatten() {
+                let entry = entry?;
+                if self.is_visible(mirror, &entry.file_name(), entry.file_type()?) {
+                    entries.insert(entry.file_name(), entry);
+                }
+            }
+        }
+        for entry in fs::read_dir(&folder.real)? {
+            entry.map(|entry| entries.insert(entry.file_name(), entry))?;
+        }
+        let describe = |(name, entry): (OsString, fs::DirEntry)| {
+            Ok(Listed { name, kind: Kind::of(entry.file_type()?), inode: entry.ino() })
+        };
+        entries.into_iter().map(describe).collect()
+    }
+
+    /// Makes the entry of an original name a copy, and returns the original's path.
+    pub fn copy(&mut self, entry: &mut Entry, content: Content) -> io::Result<PathBuf> {
+        let stored = self.stored(&entry.path);
+        copy(&entry.real, &stored, content)?;
+        if content == Content::Original {
+            self.copied.insert(entry.real.clone());
+        }
+        entry.is_original = false;
+        Ok(std::mem::replace(&mut entry.real, stored))
+    }
+
+    /// Records that the kernel has removed an entry, so that its original does not appear in its place.
+    pub fn on_removed(&mut self, path: &Path) {
+        self.take_mirrors(path);
+        if self.is_private(path)
+            && self.original(path).is_some()
+            && let Some(mirror) = path.parent().and_then(|parent| self.mirrors.get_mut(parent))
+        {
+            mirror.removed.extend(path.file_name().map(OsStr::to_owned));
+        }
+    }
+
+    /// Records that the kernel has renamed an entry, or exchanged two.
+    pub fn on_renamed(&mut self, from: &Path, to: &Path, is_exchange: bool) {
+        let (moved, replaced) = (self.take_mirrors(from), self.take_mirrors(to));
+        self.on_removed(from);
+        self.mirrors.extend(moved.into_iter().filter_map(|(path, it)| Some((rebase(&path, from, to)?, it))));
+        if is_exchange {
+            self.mirrors.extend(replaced.into_iter().filter_map(|(path, it)| Some((rebase(&path, to, from)?, it))));
+        }
+    }
+
+    /// Forgets the folders at and below a path, and returns their mirrors.
+    fn take_mirrors(&mut self, path: &Path) -> Vec<(PathBuf, Mirror)> {
+        if self.directories.contains(path.as_os_str()) {
+            self.directories.clear();
+        }
+        let keys = self.mirrors.range(path.to_owned()..).map(|(key, _)| key);
+        let keys: Vec<PathBuf> = keys.take_while(|key| key.starts_with(path)).cloned().collect();
+        keys.iter().filter_map(|key| self.mirrors.remove_entry(key)).collect()
+    }
+}

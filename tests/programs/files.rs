@@ -1,0 +1,58 @@
+//! Checks that a run changes no file of the user's, and that nodes do not see each other's files.
+
+use std::fs;
+use std::path::Path;
+
+use super::script::{PRODUCER, Run, Script};
+
+/// Creates these files, each with the line `old`, and runs the script with its folder `home` as `HOME`.
+fn run_with(script: &Script, files: &[impl AsRef<str>]) -> Run {
+    for path in files.iter().map(|file| script.path(file.as_ref())) {
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "old\n").unwrap();
+    }
+    let run = script.finish(script.command().env("HOME", script.path("home")).output().unwrap());
+    run.assert_ends(0, &[]);
+    files.iter().for_each(|file| assert_eq!(fs::read_to_string(script.path(file.as_ref())).unwrap(), "old\n"));
+    run
+}
+
+#[test]
+fn a_program_that_empties_a_large_folder_leaves_the_originals() {
+    let text = "./client produce a; ls outbox | wc -l; rm outbox/*; ls outbox | wc -l; rm -r node_modules; chmod 0 .";
+    let mut files: Vec<String> = (0..600).map(|number| format!("service/outbox/{number}")).collect();
+    files.push("service/node_modules/left/index.js".into());
+    let run = run_with(&Script::new("outbox", text, PRODUCER), &files);
+    assert_eq!(run.lines(), ["600", "0"]);
+    assert_eq!(run.warnings(), [""; 0]);
+}
+
+#[test]
+fn each_node_has_its_own_temporary_and_home_folders_which_outlive_its_process() {
+    let name = format!("odradek-test-{}-state", std::process::id());
+    let text = format!(
+        "./client produce a; set -- /tmp/{name} /var/tmp/{name} /dev/shm/{name} ~/installed
+        for file; do echo new >> $file; done; echo $(cat $@) $(ls /dev/shm); ! rm ~/first 2>&-"
+    );
+    let script = Script::new("own-folders", &text, &format!("{PRODUCER}count = 2"));
+    let [first, second] =
+        ["new new new old new", "new new new new new new old new new"].map(|it| format!("{it} {name}"));
+    assert_eq!(run_with(&script, &["home/installed", "home/first"]).lines(), [&*first, &first, &second, &second]);
+    assert!(["/tmp", "/var/tmp", "/dev/shm"].iter().all(|folder| !Path::new(folder).join(&name).exists()));
+}
+
+#[test]
+fn continuing_from_an_old_temporary_file_gets_a_warning() {
+    let old = format!("/tmp/odradek-test-{}-old", std::process::id());
+    let run = run_with(&Script::new("old-file", &format!("./client produce a; echo new >> {old}"), PRODUCER), &[&old]);
+    fs::remove_file(&old).unwrap();
+    assert_eq!(run.warnings(), [format!("old-temporary-file: {old}")]);
+}
+
+#[test]
+fn results_and_caches_are_left_out_except_in_installed_packages() {
+    let files = ["lib/a.py", "lib/__pycache__/a.pyc", "out/verdict.json", "node_modules/api/runs/index.js"];
+    let script = Script::new("left-out", "./client produce a; find . -type f", PRODUCER);
+    let run = run_with(&script, &files.map(|file| format!("service/{file}")));
+    assert_eq!(run.lines(), ["./app.sh", "./lib/a.py", "./node_modules/api/runs/index.js", "./s.toml"]);
+}
