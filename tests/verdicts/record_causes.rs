@@ -77,7 +77,8 @@ fn repeats_name_the_event_that_took_the_partition_away() {
 fn repeat_in_a_share_group_names_the_expired_lock() {
     let set = [
         "consumer=[{ name = 'mailer', share_group = 'g', topics = ['mail'] }]",
-        "group=[{ name = 'g', config = { share.auto.offset.reset = 'earliest', share.record.lock.duration.ms = '15s' } }]",
+        "group=[{ name = 'g', config = { share.auto.offset.reset = 'earliest', \
+         share.record.lock.duration.ms = '15s' } }]",
         "cluster.config.share.coordinator.state.topic.replication.factor=1",
         "cluster.config.share.coordinator.state.topic.min.isr=1",
         "cluster.config.share.coordinator.state.topic.num.partitions=1",

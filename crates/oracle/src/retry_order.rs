@@ -57,8 +57,8 @@ impl RetryOrder {
             let Success { reader, source, producer, sequence, .. } = first;
             let more = if *count > 1 { format!(" ({count} {record}s in all)") } else { String::new() };
             format!(
-                "{source}: {reader} processed {producer}'s {record} {sequence} after {record} {} of the same {key}, because \
-                 it failed and waited in {retried_in}{more}",
+                "{source}: {reader} processed {producer}'s {record} {sequence} after {record} {} of the \
+                 same {key}, because it failed and waited in {retried_in}{more}",
                 overtaken_by.sequence
             )
         };

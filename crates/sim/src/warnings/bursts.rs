@@ -12,8 +12,8 @@ pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarnin
         let planned = plan.burst_records(name) * u64::from(*count);
         let sent: u64 = plan.group(name)?.iter().map(|node| state.bursts.sent_by(Name::new(node))).sum();
         let message = format!(
-            "{name} sent {sent} of the {planned} in its `bursts` before producers stopped, in the middle of settle. Choose an \
-             earlier `at`, a lower `count` or longer phases"
+            "{name} sent {sent} of the {planned} in its `bursts` before producers stopped, in the middle of settle. \
+             Choose an earlier `at`, a lower `count` or longer phases"
         );
         (sent < planned).then(|| RunWarning::new("burst", name, message))
     };

@@ -50,8 +50,9 @@ fn describe(plan: &Plan, run_data: &RunData, split: &SplitKeys) -> String {
         format!("{node}'s record {number} is in {partition}{partitioner}")
     });
     format!(
-        "producers put one key into different partitions, so its records have no order: {first}, and {second}. Keys affected: {}. \
-         Give all producers the same partitioner; librdkafka matches Java with partitioner=murmur2_random",
+        "producers put one key into different partitions, so its records have no order: {first}, and {second}. \
+         Keys affected: {}. Give all producers the same partitioner; librdkafka matches Java with \
+         partitioner=murmur2_random",
         split.count
     )
 }

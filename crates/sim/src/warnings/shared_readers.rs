@@ -18,8 +18,8 @@ pub(super) fn check(plan: &Plan, run_data: &RunData, _: &RunState) -> Vec<RunWar
         let (last, others) = names.split_last().filter(|(_, others)| !others.is_empty())?;
         let (kind, name) = if plan.has_queues() { ("queue", topic) } else { ("group", row.reader.as_str()) };
         let message = format!(
-            "{} and {last} share the {kind} {name}, so each gets only a part of {topic}, and their row counts them together. If each \
-             needs everything, give each a {kind} of its own",
+            "{} and {last} share the {kind} {name}, so each gets only a part of {topic}, and their row counts \
+             them together. If each needs everything, give each a {kind} of its own",
             others.join(", ")
         );
         Some(RunWarning::new(&format!("shared-{kind}"), name, message))

@@ -44,7 +44,8 @@ impl EarlyCommit {
             EarlyCommit::NeverPolled => "committed a later offset, and had never polled them",
             EarlyCommit::BeforeProcessing => "commits before it processes",
             EarlyCommit::AutoCommitThenStopped => {
-                "committed them by its timer (enable.auto.commit) while they were in progress, and then their consumer stopped"
+                "committed them by its timer (enable.auto.commit) while they were in progress, and then their \
+                 consumer stopped"
             }
             EarlyCommit::Stopped => "committed them while they were in progress, and then their consumer stopped",
             EarlyCommit::InProgress => "polled and committed them, and has not finished them",

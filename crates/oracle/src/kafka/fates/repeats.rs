@@ -82,6 +82,7 @@ fn explain_copy(
     offsets: [i64; 2],
 ) -> &'static str {
     let ids = offsets.map(|offset| ctx.world.batch_at(partition, offset).map(|it| (it.producer_id, it.producer_epoch)));
+    let retried_for = record.resolved_at.saturating_sub(record.sent_at);
     match ids {
         // A program's frames do not show whether the service or its library sent a record again.
         _ if record.is_resent && !ctx.context.programs.contains(&producer) => {
@@ -91,6 +92,9 @@ fn explain_copy(
         [Some((..0, _)), Some((..0, _))] => "a retry had stored them twice, since enable.idempotence=false",
         [Some(first), Some(second)] if first != second => {
             "a retry had stored them twice, under a new producer id or epoch"
+        }
+        [Some(_), Some(_)] if (1..=retried_for).contains(&ctx.context.producer_id_expiration_ns) => {
+            "a retry had stored them twice, and their attempts lasted longer than producer.id.expiration.ms"
         }
         _ => "a retry had stored them twice, and no event says why the leader took both",
     }

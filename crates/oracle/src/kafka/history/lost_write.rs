@@ -223,8 +223,8 @@ fn explain_early_expiry(ctx: &FinalContext, partition: Partition, record: &Recor
     let deletion = ctx.records.expirations.of(partition, record.offset);
     let text = match deletion.and_then(|it| Some((it, it.limit?))) {
         Some((it, limit)) if limit.is_age() => format!(
-            "retention deleted it {:.0} s after it was sent, because its timestamp (message.timestamp.type={}) was older than \
-             {limit} by the clock of {}",
+            "retention deleted it {:.0} s after it was sent, because its timestamp (message.timestamp.type={}) \
+             was older than {limit} by the clock of {}",
             it.at.saturating_sub(record.sent_at) as f64 / 1e9,
             it.timestamp_type,
             it.broker
