@@ -2,6 +2,7 @@
 
 mod bridge;
 mod cli;
+mod closed;
 mod faults;
 mod files;
 mod script;

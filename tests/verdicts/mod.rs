@@ -2,6 +2,7 @@
 //! its cause.
 
 mod accounting;
+mod brokers;
 mod causes;
 mod record_causes;
 mod vacuity;

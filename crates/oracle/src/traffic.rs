@@ -192,6 +192,7 @@ impl EventClass {
             | EventKind::ProcessingFailed { .. }
             | EventKind::RecordAbandoned { .. }
             | EventKind::FatalError { .. }
+            | EventKind::ClientDropped { .. }
             | trace::protocol_step_events!()
             | trace::queue_events!() => EventClass::Rare,
         }

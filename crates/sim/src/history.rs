@@ -10,6 +10,7 @@ use crate::kafka::marks::Marks;
 use crate::kafka::open_transactions::OpenTransactions;
 use crate::kafka::skipped_offsets::SkippedOffsets;
 use crate::queue::client_errors::QueueClientErrors;
+use crate::queue::reached_limits::ReachedLimits;
 
 /// Marks, skipped offsets and errors, accumulated since the start of the run.
 #[derive(Default)]
@@ -20,6 +21,7 @@ pub struct ConditionHistory {
     pub open_transactions: OpenTransactions,
     pub client_errors: ClientErrors,
     pub queue_client_errors: QueueClientErrors,
+    pub reached_limits: ReachedLimits,
     /// Records that a client gave up on, by client, partition and error.
     failed: Map<(Name, Partition, Name), u64>,
     /// Writes that brokers rejected, by partition and error.
@@ -46,7 +48,10 @@ impl ConditionHistory {
             EventKind::ProduceRefused { partition, error } => {
                 *self.refused.entry((*partition, *error)).or_default() += 1;
             }
-            trace::queue_events!() => self.queue_client_errors.observe(event, before),
+            trace::queue_events!() => {
+                self.queue_client_errors.observe(event, before);
+                self.reached_limits.observe(&event.kind);
+            }
             EventKind::FatalError { .. } => drop(self.fatal_errors.insert(event.node, event.id)),
             EventKind::NodeStarted { .. } => drop(self.fatal_errors.remove(&event.node)),
             _ => {}

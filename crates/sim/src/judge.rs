@@ -106,6 +106,8 @@ pub struct JudgeResults {
     pub client_errors: Vec<ClientError>,
     /// Errors of a queue broker after which a service made no progress, one sentence each.
     pub refusals: Vec<String>,
+    /// The verdict's suffix about the limits and timeouts that a queue broker applied.
+    pub reached_limits: String,
     /// See [`crate::RunRecord::read_blocked_seconds`].
     pub read_blocked_seconds: std::collections::BTreeMap<String, f64>,
     /// The number of times each mark was reached.
@@ -401,6 +403,7 @@ impl Judge {
             never_known: folds.expectations.never_known(),
             client_errors: folds.history.client_errors.unresolved(&folds.state),
             refusals: folds.history.queue_client_errors.unresolved(&clients, &folds.state),
+            reached_limits: folds.history.reached_limits.describe(),
             read_blocked_seconds: folds.history.open_transactions.outages(&self.0.plan, folds.state.at),
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report().into_iter().chain(flows::report(&folds.flows)).collect(),

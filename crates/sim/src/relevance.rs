@@ -176,6 +176,8 @@ impl Change {
             | K::AlarmChanged { .. }
             | K::MinorityPauseChanged { .. }
             | K::AmqpError { .. }
+            | K::LimitReached { .. }
+            | K::ClientDropped { .. }
             | K::StoreLockChanged { .. }
             | K::PrimaryChanged { .. }
             | K::DuplicateSuppressed { .. } => Change::Anything,

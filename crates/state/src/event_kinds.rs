@@ -50,6 +50,7 @@ macro_rules! kafka_events {
             | trace::EventKind::IsrRefused { .. }
             | trace::EventKind::ProduceAcked { .. }
             | trace::EventKind::ProduceRefused { .. }
+            | trace::EventKind::ClientDropped { .. }
             | trace::EventKind::Served { .. }
             | trace::EventKind::OffsetListed { .. }
             | trace::EventKind::TransactionMarked { .. }

@@ -138,6 +138,7 @@ impl EventKind {
             | K::TransactionBegan { .. }
             | K::TransactionEnded { .. }
             | K::TransactionTimedOut { .. }
+            | K::ClientDropped { .. }
             | K::ClientFailed { .. }
             | K::FatalError { .. }
             | K::VoterLoaded { .. }
@@ -283,6 +284,7 @@ impl EventKind {
             | K::IsrRefused { .. }
             | K::ProduceAcked { .. }
             | K::ProduceRefused { .. }
+            | K::ClientDropped { .. }
             | K::Served { .. }
             | K::OffsetListed { .. }
             | K::RequestTimedOut { .. }

@@ -1892,6 +1892,22 @@ pub enum EventKind {
         /// The topic's `message.timestamp.type`.
         timestamp_type: Name,
     },
+    /// A Kafka node closes a client's connection instead of responding. The protocol does not tell the client why.
+    ClientDropped {
+        /// The client.
+        peer: Name,
+        /// The reason, such as an unsupported version of a request.
+        reason: Box<str>,
+    },
+    /// A limit or a timeout of a queue broker took effect.
+    LimitReached {
+        /// The name of the setting, queue argument or message property, such as `consumer_timeout`.
+        setting: Name,
+        /// The client, queue or broker concerned.
+        subject: Name,
+        /// The effect, with the limit's value.
+        text: Box<str>,
+    },
 }
 
 impl EventKind {

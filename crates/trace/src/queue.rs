@@ -161,6 +161,7 @@ macro_rules! queue_broker_events {
             | $crate::EventKind::StoreWritten { .. }
             | $crate::EventKind::PrimaryChanged { .. }
             | $crate::EventKind::DuplicateSuppressed { .. }
+            | $crate::EventKind::LimitReached { .. }
     };
 }
 

@@ -7,7 +7,7 @@ use amqp::v10::{self, Header, MessageId, OwnedKey, Properties, Sections, Value};
 use bytes::Bytes;
 
 use crate::audit::ProducerSequence;
-use crate::destinations::Refusal;
+use crate::destinations::{Declaration, Refusal};
 
 /// The annotation with the id of an OpenWire producer, a string. Only a connection with
 /// [`OPENWIRE_PROPERTY`](crate::OPENWIRE_PROPERTY) gets duplicates suppressed.
@@ -25,6 +25,14 @@ const SCHEDULING_ANNOTATIONS: [&str; 4] =
 pub struct DeadLetterCause {
     pub destination: String,
     pub text: String,
+    /// Whether the message's producer stands for an OpenWire client.
+    pub is_from_openwire: bool,
+}
+
+/// The headers of a selector that depend on the queue which has the message.
+pub struct QueueHeaders<'a> {
+    pub queue: &'a Declaration,
+    pub delivery_count: u32,
 }
 
 #[derive(Default)]
@@ -73,7 +81,7 @@ impl Message {
         self.expiration != 0 && wall > self.expiration
     }
 
-    /// The message as consumers get it the first time.
+    /// The message as the broker and its selectors see it.
     fn amqp(&self) -> Option<&v10::Message> {
         let decode = || {
             let amqp = v10::Message::decode(self.bytes.clone()).ok()?;
@@ -83,7 +91,7 @@ impl Message {
     }
 
     /// The milliseconds until the message expires, if it does.
-    pub fn time_to_live(&self, wall: i64) -> Option<u32> {
+    fn time_to_live(&self, wall: i64) -> Option<u32> {
         (self.expiration != 0).then(|| self.expiration.saturating_sub(wall).clamp(0, u32::MAX.into()) as u32)
     }
 
@@ -92,9 +100,15 @@ impl Message {
         format!("Message Expired. Expiration:{}", self.expiration)
     }
 
-    /// Encodes the message for a consumer. `ttl` replaces the producer's time to live.
-    pub fn to_amqp(&self, delivery_count: u32, ttl: Option<u32>) -> Bytes {
-        match self.amqp() {
+    /// Encodes the message for a consumer. An OpenWire client gets the remaining time to live.
+    ///
+    /// Between AMQP clients, the transformer `native` passes the producer's bytes on. So such a dead letter keeps its
+    /// expiry and has no cause.
+    pub fn to_amqp(&self, delivery_count: u32, is_openwire: bool, wall: i64) -> Bytes {
+        let ttl = self.time_to_live(wall).filter(|_| is_openwire);
+        let native = self.dead_letter.as_ref().filter(|cause| !cause.is_from_openwire && !is_openwire);
+        let original = native.and_then(|_| v10::Message::decode(self.bytes.clone()).ok());
+        match original.as_ref().or_else(|| self.amqp()) {
             Some(amqp) if delivery_count > 0 || ttl.is_some() => {
                 let header = amqp.header().clone();
                 let delivery_count = header.delivery_count.saturating_add(delivery_count);
@@ -104,14 +118,15 @@ impl Message {
         }
     }
 
-    pub fn matches(&self, selector: &Selector) -> bool {
-        selector.matches(&|name| self.property(name).unwrap_or_default())
+    pub fn matches(&self, selector: &Selector, headers: &QueueHeaders) -> bool {
+        selector.matches(&|name| self.property(name, headers).unwrap_or_default())
     }
 
-    fn property(&self, name: &str) -> Option<SelectorValue> {
+    fn property(&self, name: &str, headers: &QueueHeaders) -> Option<SelectorValue> {
         use SelectorValue::{Integer, Text};
         let amqp = self.amqp()?;
         let properties = amqp.properties();
+        let redeliveries = i64::from(amqp.header().delivery_count) + i64::from(headers.delivery_count);
         Some(match name {
             "JMSDeliveryMode" => Text(if self.is_persistent { "PERSISTENT" } else { "NON_PERSISTENT" }.into()),
             "JMSPriority" => Integer(amqp.header().priority.0.min(9).into()),
@@ -120,6 +135,22 @@ impl Message {
             "JMSCorrelationID" => Text(id_text(properties.correlation_id.as_ref()?)?),
             "JMSTimestamp" => Integer(properties.creation_time.as_ref().map_or(0, |time| time.milliseconds())),
             "JMSExpiration" => Integer(self.expiration),
+            "JMSRedelivered" => SelectorValue::Bool(redeliveries > 0),
+            "JMSXDeliveryCount" => Integer(redeliveries + 1),
+            "JMSDestination" => Text(match (&self.dead_letter, headers.queue.topic()) {
+                (Some(cause), _) => cause.destination.clone(),
+                (None, Some(topic)) => format!("topic://{topic}"),
+                (None, None) => headers.queue.address(),
+            }),
+            "JMSReplyTo" => match properties.reply_to.as_ref()? {
+                address if address.contains("://") => Text(address.clone()),
+                name => Text(format!("queue://{name}")),
+            },
+            "JMSXUserID" if properties.user_id.is_some() => {
+                Text(String::from_utf8_lossy(properties.user_id.as_ref()?).into())
+            }
+            "JMSXGroupSeq" => Integer(properties.group_sequence.unwrap_or(0).into()),
+            "JMSXGroupFirstForConsumer" => SelectorValue::Bool(false),
             _ => match amqp.application_properties().get(name)? {
                 Value::Bool(value) => SelectorValue::Bool(*value),
                 Value::Float(value) => SelectorValue::Float(value.0.into()),

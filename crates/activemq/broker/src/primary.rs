@@ -105,6 +105,10 @@ impl Primary {
         while let Some(output) = self.destinations.outputs.pop_front() {
             match output {
                 Output::Event(kind) => self.emit(kind),
+                Output::LimitReached(setting, bytes) => {
+                    let text = format!("has used up its {bytes} bytes").into();
+                    self.emit(EventKind::LimitReached { setting: setting.into(), subject: self.host.name(), text });
+                }
                 Output::Deliver { connection, consumer, entry, message, delivery_count } => {
                     let wall = self.destinations.wall;
                     self.with_client(connection, |it| it.deliver(consumer, entry, &message, delivery_count, wall));

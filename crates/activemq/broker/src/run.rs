@@ -175,7 +175,7 @@ async fn write_journal(
         let (batch, cause) = handle.take_batch();
         if !batch.is_empty() {
             journal.store.cause = cause;
-            match journal.append(&batch.records).await {
+            match journal.append(&batch.records, batch.needs_sync()).await {
                 Ok(()) => {
                     handle.on(journal.store.cause, |primary| primary.destinations.on_stored(batch, journal.usage()))
                 }

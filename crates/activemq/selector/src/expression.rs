@@ -1,6 +1,9 @@
 //! Evaluates expressions with three-valued logic.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
+
+use regex_lite::Regex;
 
 use crate::like::Pattern;
 
@@ -29,6 +32,26 @@ impl Value {
         }
     }
 
+    /// Converts a string to the type of `other`, as Java's `valueOf` does.
+    fn converted_like(&self, other: &Value) -> Option<Value> {
+        match (self, other) {
+            (Value::Text(text), Value::Bool(_)) => Some(Value::Bool(text.eq_ignore_ascii_case("true"))),
+            (Value::Text(text), Value::Integer(_)) => text.parse().ok().map(Value::Integer),
+            (Value::Text(text), Value::Float(_)) => text.trim().parse().ok().map(Value::Float),
+            _ => None,
+        }
+    }
+
+    fn into_text(self) -> Option<String> {
+        match self {
+            Value::Null => None,
+            Value::Bool(value) => Some(value.to_string()),
+            Value::Integer(number) => Some(number.to_string()),
+            Value::Float(number) => Some(format!("{number:?}")),
+            Value::Text(text) => Some(text),
+        }
+    }
+
     /// Values of different types have no order, except numbers.
     fn order(&self, other: &Value) -> Option<Ordering> {
         match (self, other) {
@@ -50,13 +73,32 @@ pub enum Expression {
     /// True if the order of the operands satisfies the function.
     Compare(fn(Ordering) -> bool, Box<Expression>, Box<Expression>),
     Like(Box<Expression>, Pattern),
+    /// True if the pattern matches a part of the operand.
+    Regex(Box<Expression>, Regex),
     In(String, Vec<String>),
     Not(Box<Expression>),
     And(Vec<Expression>),
     Or(Vec<Expression>),
 }
 
-type Properties<'a> = &'a dyn Fn(&str) -> Value;
+/// The message and the options of one evaluation.
+#[derive(Clone, Copy)]
+pub struct Scope<'a> {
+    pub property: &'a dyn Fn(&str) -> Value,
+    pub converts_strings: bool,
+}
+
+impl Scope<'_> {
+    /// ActiveMQ converts a string to a boolean only on the left side.
+    fn order(self, left: &Value, right: &Value) -> Option<Ordering> {
+        match (left, right) {
+            (Value::Text(_), Value::Text(_)) | (Value::Bool(_), _) => left.order(right),
+            (Value::Text(_), _) if self.converts_strings => left.converted_like(right)?.order(right),
+            (_, Value::Text(_)) if self.converts_strings => left.order(&right.converted_like(left)?),
+            _ => left.order(right),
+        }
+    }
+}
 
 impl Expression {
     /// Whether the value is always a boolean or unknown.
@@ -68,62 +110,74 @@ impl Expression {
         }
     }
 
-    pub fn depth(&self) -> usize {
+    fn operands(&self) -> Vec<&Expression> {
         use Expression::{And, Arithmetic, Compare, Equal, In, Like, Literal, Not, Or, Property};
-        1 + match self {
-            Literal(_) | Property(_) | In(..) => 0,
-            Arithmetic(_, left, right) | Equal(left, right) | Compare(_, left, right) => {
-                left.depth().max(right.depth())
-            }
-            Like(operand, _) | Not(operand) => operand.depth(),
-            And(operands) | Or(operands) => operands.iter().map(Expression::depth).max().unwrap_or(0),
+        match self {
+            Literal(_) | Property(_) | In(..) => Vec::new(),
+            Arithmetic(_, left, right) | Equal(left, right) | Compare(_, left, right) => vec![left, right],
+            Like(operand, _) | Expression::Regex(operand, _) | Not(operand) => vec![operand],
+            And(operands) | Or(operands) => operands.iter().collect(),
         }
     }
 
-    pub fn truth(&self, properties: Properties) -> Option<bool> {
-        match self.value(properties) {
+    pub fn depth(&self) -> usize {
+        1 + self.operands().into_iter().map(Expression::depth).max().unwrap_or(0)
+    }
+
+    pub fn names(&self) -> BTreeSet<&str> {
+        match self {
+            Expression::Property(name) | Expression::In(name, _) => [name.as_str()].into(),
+            _ => self.operands().into_iter().flat_map(Expression::names).collect(),
+        }
+    }
+
+    pub fn truth(&self, scope: Scope) -> Option<bool> {
+        match self.value(scope) {
             Value::Null => None,
             value => Some(value == Value::Bool(true)),
         }
     }
 
-    fn value(&self, properties: Properties) -> Value {
+    fn value(&self, scope: Scope) -> Value {
         let truth = match self {
             Expression::Literal(value) => return value.clone(),
-            Expression::Property(name) => return properties(name),
+            Expression::Property(name) => return (scope.property)(name),
             Expression::Arithmetic(operator, left, right) => {
-                return calculate(operator, left.value(properties), right.value(properties));
+                return calculate(operator, left.value(scope), right.value(scope));
             }
             // ActiveMQ departs from SQL if the right operand is null, and defines `IS NULL` by this rule.
-            Expression::Equal(left, right) => match (left.value(properties), right.value(properties)) {
+            Expression::Equal(left, right) => match (left.value(scope), right.value(scope)) {
                 (Value::Null, right) => (right == Value::Null).then_some(true),
-                (left, right) => Some(left.order(&right) == Some(Ordering::Equal)),
+                (left, right) => Some(scope.order(&left, &right) == Some(Ordering::Equal)),
             },
-            Expression::Compare(accepts, left, right) => match (left.value(properties), right.value(properties)) {
+            Expression::Compare(accepts, left, right) => match (left.value(scope), right.value(scope)) {
                 (Value::Null, _) | (_, Value::Null) => None,
-                (left, right) => Some(left.order(&right).is_some_and(accepts)),
+                (left, right) => Some(scope.order(&left, &right).is_some_and(accepts)),
             },
-            Expression::Like(operand, pattern) => match operand.value(properties) {
+            Expression::Like(operand, pattern) => match operand.value(scope) {
                 Value::Null => None,
                 value => Some(matches!(value, Value::Text(text) if pattern.matches(&text))),
             },
-            Expression::In(name, choices) => match properties(name) {
+            Expression::Regex(operand, pattern) => {
+                Some(operand.value(scope).into_text().is_some_and(|text| pattern.is_match(&text)))
+            }
+            Expression::In(name, choices) => match (scope.property)(name) {
                 Value::Text(text) => Some(choices.contains(&text)),
                 _ => None,
             },
-            Expression::Not(operand) => operand.truth(properties).map(|truth| !truth),
-            Expression::And(operands) => combine(operands, false, properties),
-            Expression::Or(operands) => combine(operands, true, properties),
+            Expression::Not(operand) => operand.truth(scope).map(|truth| !truth),
+            Expression::And(operands) => combine(operands, false, scope),
+            Expression::Or(operands) => combine(operands, true, scope),
         };
         truth.map_or(Value::Null, Value::Bool)
     }
 }
 
 /// Returns `decisive` if any operand has that value, and otherwise unknown if any operand is unknown.
-fn combine(operands: &[Expression], decisive: bool, properties: Properties) -> Option<bool> {
+fn combine(operands: &[Expression], decisive: bool, scope: Scope) -> Option<bool> {
     let mut result = Some(!decisive);
     for operand in operands {
-        match operand.truth(properties) {
+        match operand.truth(scope) {
             Some(truth) if truth == decisive => return Some(decisive),
             Some(_) => {}
             None => result = None,

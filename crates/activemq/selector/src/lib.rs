@@ -7,15 +7,20 @@ mod parser;
 mod tests;
 mod token;
 
+use std::collections::BTreeSet;
+
 use thiserror::Error;
 
-use crate::expression::Expression;
 pub use crate::expression::Value;
+use crate::expression::{Expression, Scope};
 
 /// The maximum length of a selector in bytes.
 pub const MAX_LENGTH: usize = 16 << 10;
 /// The maximum nesting of parentheses and operators. A chain of `AND` or of `OR` counts once.
 pub const MAX_DEPTH: usize = 48;
+
+/// The prefix with which a selector compares strings with numbers and booleans.
+const CONVERSION_PREFIX: &str = "convert_string_expressions:";
 
 /// A condition on the headers and properties of a message, such as `region = 'eu' AND amount > 100`.
 #[derive(Clone, Debug)]
@@ -44,7 +49,7 @@ impl Selector {
     /// Parses a selector.
     ///
     /// # Errors
-    /// If the text is malformed, exceeds [`MAX_LENGTH`] or [`MAX_DEPTH`], or uses XPath or a function.
+    /// If the text is malformed, exceeds [`MAX_LENGTH`] or [`MAX_DEPTH`], or uses XPath or a function other than `REGEX`.
     pub fn parse(text: &str) -> Result<Selector, ParseError> {
         if text.len() > MAX_LENGTH {
             return Err(ParseError::new(
@@ -60,9 +65,14 @@ impl Selector {
         &self.text
     }
 
+    /// The names of the headers and properties that the selector reads.
+    pub fn names(&self) -> BTreeSet<&str> {
+        self.condition.names()
+    }
+
     /// Evaluates the condition; `None` is SQL's unknown. `property` returns [`Value::Null`] for a missing name.
     pub fn evaluate(&self, property: &dyn Fn(&str) -> Value) -> Option<bool> {
-        self.condition.truth(property)
+        self.condition.truth(Scope { property, converts_strings: self.text.starts_with(CONVERSION_PREFIX) })
     }
 
     /// Whether the condition is true, and neither false nor unknown.

@@ -2,10 +2,15 @@
 
 use std::cmp::Ordering;
 
+use regex_lite::RegexBuilder;
+
 use crate::expression::Expression;
 use crate::like::Pattern;
 use crate::token::Token;
 use crate::{MAX_DEPTH, ParseError, Value};
+
+/// The limit for a compiled pattern of `REGEX`, in bytes.
+const MAX_REGEX_SIZE: usize = 64 << 10;
 
 type Parsed = Result<Expression, ParseError>;
 
@@ -199,11 +204,27 @@ impl Parser {
         Ok(expression)
     }
 
+    /// Parses `REGEX('pattern', operand)`.
+    fn regex(&mut self) -> Parsed {
+        self.next += 2;
+        let start = self.position();
+        let pattern = RegexBuilder::new(&self.string()?).size_limit(MAX_REGEX_SIZE).build();
+        let pattern = pattern
+            .map_err(|error| ParseError::new(start, format!("the pattern is invalid or not modelled: {error}")))?;
+        self.expect(",")?;
+        let operand = self.unary()?;
+        self.expect(")")?;
+        Ok(Expression::Regex(operand.into(), pattern))
+    }
+
     fn primary(&mut self) -> Parsed {
         let expression = match self.peek().clone() {
             Token::Literal(value) => Expression::Literal(value),
             Token::Identifier(name) if self.tokens[self.next + 1].1 == Token::Fixed("(") => {
-                return Err(self.error(format!("functions such as `{name}` are not modelled")));
+                return match name.as_str() {
+                    "REGEX" => self.regex(),
+                    _ => Err(self.error(format!("the function `{name}` is not modelled; only REGEX is"))),
+                };
             }
             Token::Identifier(name) => Expression::Property(name),
             Token::Fixed("NULL") => return Err(self.error("NULL cannot be compared; write IS NULL")),

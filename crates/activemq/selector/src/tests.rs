@@ -61,7 +61,8 @@ fn errors_give_the_position_in_characters() {
         ("a = NULL", 4, "IS NULL"),
         ("a = 99999999999999999999", 4, "64 bits"),
         ("a LIKE 'x' ESCAPE 'ab'", 18, "one character"),
-        ("REGEX('a', b)", 0, "not modelled"),
+        ("SPLIT('a', b)", 0, "not modelled"),
+        ("REGEX('(?=a)', b)", 6, "not modelled"),
     ] {
         let error = Selector::parse(text).unwrap_err();
         assert!(error.position == position && error.problem.contains(problem), "{text}: {error}");
@@ -100,4 +101,16 @@ fn random_texts_never_panic_and_negation_inverts_those_that_parse() {
         }
     }
     assert!(parsed > 500, "{parsed}");
+}
+
+#[test]
+fn regex_finds_a_part_of_any_value_and_is_false_for_a_missing_one() {
+    assert_all_give(Some(true), &["REGEX('w.st', region)", "REGEX('^7$', n) AND NOT REGEX('^w', region)"]);
+    assert_all_give(Some(false), &["REGEX('.*', x)"]);
+}
+
+#[test]
+fn the_prefix_converts_strings_to_the_type_of_the_other_operand() {
+    assert_all_give(Some(true), &["convert_string_expressions:n = '7' AND '2.5' = price AND 'TRUE' = urgent"]);
+    assert_all_give(Some(false), &["convert_string_expressions:n = '7.0' OR region > 1"]);
 }

@@ -1,6 +1,6 @@
 //! Splits a selector into tokens.
 
-use crate::{ParseError, Value};
+use crate::{CONVERSION_PREFIX, ParseError, Value};
 
 const KEYWORDS: [&str; 11] = ["NOT", "AND", "OR", "BETWEEN", "LIKE", "ESCAPE", "IN", "IS", "NULL", "XPATH", "XQUERY"];
 /// A symbol comes before its prefixes.
@@ -17,7 +17,8 @@ pub enum Token {
 
 /// Returns each token with the number of characters before it. The last is [`Token::End`].
 pub fn tokenize(text: &str) -> Result<Vec<(usize, Token)>, ParseError> {
-    let (mut rest, mut position, mut tokens) = (text, 0, Vec::new());
+    let mut rest = text.strip_prefix(CONVERSION_PREFIX).unwrap_or(text);
+    let (mut position, mut tokens) = (text.len() - rest.len(), Vec::new());
     while let Some(first) = rest.chars().next() {
         let length = if first.is_ascii_whitespace() {
             1

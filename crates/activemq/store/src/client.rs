@@ -30,7 +30,8 @@ pub enum StoreError {
 
 /// The holder of the store's lock. Dropping it releases the lock.
 ///
-/// Every change is durable when its call returns. No call is cancel-safe: drop the client with the future.
+/// Every change but that of [`StoreClient::write_unsynced`] is durable when its call returns.
+/// No call is cancel-safe: drop the client with the future.
 pub struct StoreClient {
     host: Host,
     address: Address,
@@ -103,8 +104,18 @@ impl StoreClient {
 
     /// Writes at a position up to the file's end. A write at 0 creates the file. A failed write may leave a part of `data`.
     pub async fn write(&mut self, file: &str, position: u64, data: &[u8]) -> Result<(), StoreError> {
+        self.write_chunks(file, position, data, true).await
+    }
+
+    /// As [`StoreClient::write`], but the store loses the data if it loses power before the file's next sync.
+    pub async fn write_unsynced(&mut self, file: &str, position: u64, data: &[u8]) -> Result<(), StoreError> {
+        self.write_chunks(file, position, data, false).await
+    }
+
+    async fn write_chunks(&mut self, file: &str, position: u64, data: &[u8], syncs: bool) -> Result<(), StoreError> {
         for (position, chunk) in (position..).step_by(CHUNK).zip(data.chunks(CHUNK)) {
-            self.call(Operation::Write { file: file.into(), position, data: Bytes::copy_from_slice(chunk) }).await?;
+            self.call(Operation::Write { file: file.into(), position, data: Bytes::copy_from_slice(chunk), syncs })
+                .await?;
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Carries out operations on the store's disk. Each change is durable before its response.
+//! Carries out operations on the store's disk. Each change is durable before its response, except a write without a sync.
 
 use std::io;
 
@@ -17,12 +17,14 @@ pub async fn execute(disk: &Disk, operation: Operation, on_change: &mut dyn FnMu
         Operation::Read { file, position } => {
             return open(disk, &file, position, Open::Existing)?.read_at(position, CHUNK);
         }
-        Operation::Write { file, position, data } => {
+        Operation::Write { file, position, data, syncs } => {
             disk.admit(data.len()).await;
             let file = open(disk, &file, position, if position == 0 { Open::Create } else { Open::Existing })?;
             file.write_at(position, &data)?;
             on_change(data.len() as u64);
-            file.sync().await?;
+            if syncs {
+                file.sync().await?;
+            }
             if position == 0 {
                 disk.sync_dir(DIRECTORY).await?;
             }

@@ -16,9 +16,9 @@ pub const CHUNK: usize = 512 << 10;
 pub const RENEW_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The names of the frames in traces, by tag.
-const LABELS: [&str; 13] = [
+const LABELS: [&str; 14] = [
     "Renew", "Acquire", "Reclaim", "List", "Read", "Write", "Truncate", "Rename", "Delete", "Granted", "Denied",
-    "Done", "Failed",
+    "Done", "Failed", "Write",
 ];
 
 #[derive(Clone, PartialEq, Debug)]
@@ -43,7 +43,7 @@ pub enum Request {
 pub enum Operation {
     List,
     Read { file: String, position: u64 },
-    Write { file: String, position: u64, data: Bytes },
+    Write { file: String, position: u64, data: Bytes, syncs: bool },
     Truncate { file: String, length: u64 },
     Rename { from: String, to: String },
     Delete { file: String },
@@ -111,7 +111,9 @@ impl Operation {
         match self {
             Operation::List => out.u8(3),
             Operation::Read { file, position } => out.u8(4).bytes(file).u64(*position),
-            Operation::Write { file, position, data } => out.u8(5).bytes(file).u64(*position).bytes(data),
+            Operation::Write { file, position, data, syncs } => {
+                out.u8(if *syncs { 5 } else { 13 }).bytes(file).u64(*position).bytes(data)
+            }
             Operation::Truncate { file, length } => out.u8(6).bytes(file).u64(*length),
             Operation::Rename { from, to } => out.u8(7).bytes(from).bytes(to),
             Operation::Delete { file } => out.u8(8).bytes(file),
@@ -122,7 +124,9 @@ impl Operation {
         Some(match tag {
             3 => Operation::List,
             4 => Operation::Read { file: input.text()?, position: input.u64()? },
-            5 => Operation::Write { file: input.text()?, position: input.u64()?, data: input.bytes()? },
+            5 | 13 => {
+                Operation::Write { file: input.text()?, position: input.u64()?, data: input.bytes()?, syncs: tag == 5 }
+            }
             6 => Operation::Truncate { file: input.text()?, length: input.u64()? },
             7 => Operation::Rename { from: input.text()?, to: input.text()? },
             8 => Operation::Delete { file: input.text()? },

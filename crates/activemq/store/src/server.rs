@@ -34,7 +34,7 @@ impl Default for StoreConfig {
     }
 }
 
-/// Runs the store for as long as its process lives. All changes are durable, so it needs no clean shutdown.
+/// Runs the store for as long as its process lives. The process buffers nothing, so it needs no clean shutdown.
 pub fn run_store(host: Host, config: StoreConfig) -> LocalBoxFuture<()> {
     Box::pin(async move {
         let exit = |error: &str, message: String| {

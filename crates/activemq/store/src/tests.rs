@@ -145,7 +145,7 @@ fn names_outside_the_directory_and_positions_beyond_the_end_are_refused() {
 
 #[test]
 fn truncated_frames_are_not_decoded() {
-    let operation = Operation::Write { file: "f".into(), position: 1, data: "data".into() };
+    let operation = Operation::Write { file: "f".into(), position: 1, data: "data".into(), syncs: false };
     let (request, response) = (Request::File { operation, needs_lock: true }, Response::Done("data".into()));
     let (request_frame, response_frame) = (request.encode(), response.encode());
     assert_eq!((Request::decode(&request_frame), Response::decode(&response_frame)), (Some(request), Some(response)));

@@ -101,6 +101,14 @@ impl<T> Channel<T> {
         matches!(self.mode, Mode::Transaction { .. })
     }
 
+    /// Removes the transaction's publishes, for a broker that routes them at once and keeps them until the commit itself.
+    pub fn take_uncommitted(&mut self) -> Vec<Publish> {
+        match &mut self.mode {
+            Mode::Transaction { publishes, .. } => std::mem::take(publishes),
+            Mode::Plain | Mode::Confirm { .. } => Vec::new(),
+        }
+    }
+
     /// The earliest delivery that the client has not settled.
     pub fn oldest_unacked(&self) -> Option<&T> {
         self.unacked.values().next()

@@ -33,6 +33,18 @@ pub enum Output {
     Disconnect,
 }
 
+/// The reason why the server gives a connection up without sending `connection.close`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum SilentClose {
+    /// The client sent nothing for two of these heartbeat intervals.
+    MissedHeartbeats(Duration),
+    /// The connection was not open within this time.
+    HandshakeTimedOut(Duration),
+    /// The client broke a rule at a point where it cannot be told.
+    Refused(Exception),
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
     AwaitingHeader,
@@ -64,6 +76,7 @@ pub struct Connection {
     deadline: Option<Duration>,
     heartbeat: Option<Heartbeat>,
     defers_closes: bool,
+    silent_close: Option<SilentClose>,
     outputs: Vec<Output>,
 }
 
@@ -79,6 +92,7 @@ impl Connection {
             channels: BTreeMap::new(),
             heartbeat: None,
             defers_closes: false,
+            silent_close: None,
             outputs: Vec::new(),
         }
     }
@@ -116,6 +130,11 @@ impl Connection {
         std::mem::take(&mut self.outputs)
     }
 
+    /// Returns, once, the reason for a close that no frame carries.
+    pub fn take_silent_close(&mut self) -> Option<SilentClose> {
+        self.silent_close.take()
+    }
+
     /// The time at which to call [`Connection::on_timer`].
     pub fn next_timer(&self) -> Option<Duration> {
         self.deadline.into_iter().chain(self.heartbeat.as_ref().map(|it| it.next_tick)).min()
@@ -125,6 +144,13 @@ impl Connection {
     pub fn on_timer(&mut self, now: Duration) {
         let is_alive = self.heartbeat.as_mut().filter(|it| it.next_tick <= now).map(|it| it.tick(now));
         if is_alive == Some(false) || self.deadline.is_some_and(|deadline| deadline <= now) {
+            match (&self.heartbeat, self.state) {
+                (Some(heartbeat), _) if is_alive == Some(false) => {
+                    self.silent_close = Some(SilentClose::MissedHeartbeats(heartbeat.interval()))
+                }
+                (_, State::Closing | State::Aborting) => {}
+                _ => self.silent_close = Some(SilentClose::HandshakeTimedOut(self.config.handshake_timeout)),
+            }
             self.disconnect();
         } else if is_alive == Some(true) {
             self.send_frame(0, Payload::Heartbeat);
@@ -189,7 +215,10 @@ impl Connection {
                     self.send_frame(0, Payload::Method(exception.to_method(0)));
                     self.stop(State::Closing, Some(now + CLOSE_TIMEOUT));
                 }
-                State::AwaitingHeader | State::AwaitingStartOk | State::AwaitingTuneOk => self.abort(now),
+                State::AwaitingHeader | State::AwaitingStartOk | State::AwaitingTuneOk => {
+                    self.silent_close = Some(SilentClose::Refused(exception.clone()));
+                    self.abort(now);
+                }
                 State::Closing | State::Aborting | State::Disconnected => {}
             }
         } else if self.is_open(channel) {
@@ -215,12 +244,17 @@ impl Connection {
             // To a client that does not speak AMQP, RabbitMQ offers AMQP 1.0 with SASL.
             let offer = if header.starts_with(b"AMQP") { PROTOCOL_HEADER } else { b"AMQP\x03\x01\0\0" };
             self.outputs.push(Output::Send(Bytes::from_static(offer)));
-            self.disconnect();
+            self.refuse_input(&format!("unsupported protocol header \"{}\"", header.escape_ascii()));
         }
     }
 
+    fn refuse_input(&mut self, text: &str) {
+        self.silent_close = Some(SilentClose::Refused(Exception::new(ReplyCode::FrameError, text)));
+        self.disconnect();
+    }
+
     fn on_invalid_frame(&mut self, error: &FrameError, now: Duration) {
-        let Some(exception) = Exception::invalid_frame(error) else { return self.disconnect() };
+        let Some(exception) = Exception::invalid_frame(error) else { return self.refuse_input("unreadable frame") };
         self.fail(0, &exception, now);
         if matches!(error, FrameError::TooLarge { .. } | FrameError::InvalidEnd { .. }) {
             self.abort(now);
@@ -271,6 +305,11 @@ impl Connection {
             }
             (State::Open | State::Closing, Method::ConnectionClose { .. }) => self.accept_close(0, now),
             (State::Closing, Method::ConnectionCloseOk) => self.disconnect(),
+            (State::AwaitingTuneOk, Method::ConnectionTuneOk { channel_max, frame_max, .. }) => {
+                let text =
+                    format!("channel_max = {channel_max} or frame_max = {frame_max} is outside the server's limits");
+                return Err(Exception::new(ReplyCode::NotAllowed, text).caused_by(id));
+            }
             (state, _) => {
                 let state = if state == State::Open { "running" } else { "opening" };
                 let text = format!("unexpected method in connection state {state}");
@@ -287,13 +326,13 @@ impl Connection {
                 self.send_frame(0, Payload::Method(self.config.tune()));
                 self.state = State::AwaitingTuneOk;
             }
-            Err(exception) => {
-                if let Some(exception) =
-                    exception.filter(|_| self.session.has_capability("authentication_failure_close"))
-                {
-                    self.send_frame(0, Payload::Method(exception.to_method(0)));
-                }
+            Err(Some(exception)) if self.session.has_capability("authentication_failure_close") => {
+                self.send_frame(0, Payload::Method(exception.to_method(0)));
                 self.abort(now);
+            }
+            Err(exception) => {
+                let unreadable = || Exception::new(ReplyCode::AccessRefused, "unknown mechanism or malformed login");
+                self.fail(0, &exception.unwrap_or_else(unreadable), now);
             }
         }
     }

@@ -72,7 +72,7 @@ impl Exception {
     }
 
     /// The method that reports the error on `channel`. Channel 0 is the connection.
-    pub(super) fn to_method(&self, channel: u16) -> Method {
+    pub fn to_method(&self, channel: u16) -> Method {
         let separator = if self.explanation.is_empty() { "" } else { " - " };
         let reply_text = ShortString::truncated(format!("{}{separator}{}", self.code.name(), self.explanation));
         let (reply_code, (class_id, method_id)) = (self.code as u16, self.method);

@@ -29,6 +29,10 @@ impl Heartbeat {
         })
     }
 
+    pub fn interval(&self) -> Duration {
+        2 * self.half_interval
+    }
+
     pub fn on_received(&mut self) {
         self.has_received = true;
     }

@@ -5,8 +5,9 @@ use scenario::Plan;
 use super::version::is_applied;
 
 /// The settings that `rabbitmq.conf` lacks in at least one supported release, each with its Erlang application and its key there.
-const ADVANCED: [(&str, &str, &str); 4] = [
+const ADVANCED: [(&str, &str, &str); 5] = [
     ("channel_tick_interval", "rabbit", "channel_tick_interval"),
+    ("dead_letter_worker_consumer_prefetch", "rabbit", "dead_letter_worker_consumer_prefetch"),
     ("dead_letter_worker_publisher_confirm_timeout", "rabbit", "dead_letter_worker_publisher_confirm_timeout"),
     ("quorum_queue.initial_cluster_size", "rabbit", "quorum_cluster_size"),
     ("raft.adaptive_failure_detector.poll_interval", "aten", "poll_interval"),

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use host::{Connection, Host, Listener};
-use trace::EventId;
+use trace::{EventId, EventKind};
 use wire::kafka::{
     self, Api, Request, RequestError, Response, decode_request, encode_response, unsupported_api_versions,
 };
@@ -57,26 +57,33 @@ pub async fn run_server<S: Service>(service: Rc<S>, listener: Listener) {
 const MAX_NON_PRODUCE_REQUEST_BYTES: usize = 8 << 20;
 
 async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
-    handle_requests(&*service, &mut connection).await;
+    // Between nodes, a close only makes the sender look for the active controller.
+    if let Err(reason) = handle_requests(&*service, &mut connection).await
+        && trace::broker_id(connection.peer).is_none()
+    {
+        let dropped = EventKind::ClientDropped { peer: connection.peer, reason: reason.into() };
+        service.host().emit(connection.receiver.last_event(), dropped);
+    }
     service.on_connection_closed(connection.id, connection.receiver.last_event());
 }
 
-async fn handle_requests(service: &impl Service, connection: &mut Connection) {
+/// Returns when the connection ends, or with the reason to close it.
+async fn handle_requests(service: &impl Service, connection: &mut Connection) -> Result<(), String> {
     while let Ok(frame) = connection.receiver.next().await {
         let carries_records = kafka::describe_request(&frame.bytes).api == Some(Api::Produce.key());
         if frame.bytes.len() > MAX_NON_PRODUCE_REQUEST_BYTES && !carries_records {
-            return;
+            return Err(format!("a request exceeds {MAX_NON_PRODUCE_REQUEST_BYTES} bytes"));
         }
         let (header, request) = match decode_request(frame.bytes) {
             Ok(decoded) => decoded,
             Err(RequestError::UnsupportedVersion(header)) if header.api_key == Api::ApiVersions.key() => {
                 let encoded = unsupported_api_versions(header.correlation_id);
                 if connection.sender.send(frame.cause, encoded).await.is_err() {
-                    return;
+                    break;
                 }
                 continue;
             }
-            Err(_) => return,
+            Err(error) => return Err(error.to_string()),
         };
         let follower = follower(&request);
         let client_id = header.client_id.as_deref().unwrap_or_default();
@@ -92,13 +99,14 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) {
                 mute(service.host(), wait).await;
                 continue;
             }
-            Handled::Close => return,
+            Handled::Close if carries_records => return Err("a write with acks=0 failed".into()),
+            Handled::Close => return Err(format!("this node does not serve {}", kafka::api_name(header.api_key))),
         };
         let (key, version, correlation) = (header.api_key, header.api_version, header.correlation_id);
         // A response that cannot be encoded at this version is a bug, but it should cost only the connection.
-        let Ok(encoded) = encode_response(key, version, correlation, &response) else { return };
+        let encoded = encode_response(key, version, correlation, &response).map_err(|error| error.to_string())?;
         if encoded.len() > kafka::MAXIMUM_FRAME + wire::PREFIX {
-            return; // The response exceeds the maximum frame size.
+            return Err(format!("a response exceeds {} bytes", kafka::MAXIMUM_FRAME));
         }
         match connection.sender.send(cause, encoded).await {
             Ok(sent) => {
@@ -107,9 +115,10 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) {
                 }
                 mute(service.host(), throttle_time(&response)).await;
             }
-            Err(_) => return,
+            Err(_) => break,
         }
     }
+    Ok(())
 }
 
 /// The response's `throttle_time_ms`.

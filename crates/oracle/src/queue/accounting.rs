@@ -122,6 +122,7 @@ fn expected_queues(ledger: &Ledger, life: &MessageLife) -> Vec<Name> {
             || was_subscribed(*queue)
     };
     let mut queues: Vec<Name> = life.queues.iter().copied().filter(is_expected).collect();
+    super::local_random::keep_chosen(ledger, life, &mut queues);
     if !ledger.context.programs.is_empty() {
         programs::keep_observed(life, &mut queues);
     }
@@ -228,6 +229,7 @@ impl Trace<'_> {
         let router = &self.ledger.state.queueing.router;
         let headers = self.life.publisher.map(|node| router.headers(node, self.life.sequence)).unwrap_or_default();
         let mut queues = router.route(exchange, routing_key, &headers);
+        super::local_random::keep_chosen(self.ledger, self.life, &mut queues);
         if !self.ledger.context.programs.is_empty() {
             // A program may have declared the exchange or its bindings.
             let mut later = self.life.steps.iter().filter(|step| step.event > from.event);

@@ -31,6 +31,8 @@ pub(super) struct Ledger {
     pub async_sends: AsyncSends,
     /// In a run with programs, the queues that may deliver without waiting for an acknowledgement.
     pub auto_acked: Set<Name>,
+    /// The queues whose dead-letter worker has stalled at its prefetch.
+    pub stalled_dead_letters: Set<Name>,
     /// Each node of a program with a queue from which it has got a message.
     pub program_receipts: Set<(Name, Name)>,
     /// The messages that consumers gave up on, by queue and id.
@@ -93,6 +95,7 @@ impl Ledger {
             overlapping_write: None,
             async_sends: AsyncSends::default(),
             auto_acked: Set::new(),
+            stalled_dead_letters: Set::new(),
             program_receipts: Set::new(),
             abandonments: Abandonments::default(),
             reported_entries: BTreeSet::new(),
@@ -218,6 +221,11 @@ impl Ledger {
             EventKind::ConnectionOpened { peer, .. } if self.before_verify.is_none() => {
                 let is_client = trace::broker_id(event.node).is_none() && event.node.as_str() != scenario::STORE_NODE;
                 self.connections.extend(is_client.then_some((event.node, peer)));
+            }
+            EventKind::LimitReached { setting, subject, .. }
+                if setting.as_str() == "dead_letter_worker_consumer_prefetch" =>
+            {
+                self.stalled_dead_letters.insert(subject);
             }
             EventKind::MinorityPauseChanged { paused: true } | EventKind::PrimaryChanged { is_primary: false } => {
                 self.stops.push(occurrence(event.node));

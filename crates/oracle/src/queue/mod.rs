@@ -11,6 +11,7 @@ mod history;
 mod judge;
 mod ledger;
 mod life;
+mod local_random;
 mod loss;
 mod order;
 mod programs;

@@ -142,6 +142,8 @@ pub struct Settings {
     pub quorum_queue_initial_cluster_size: usize,
     /// The time after which an at-least-once dead letter is published again. The key is in milliseconds.
     pub dead_letter_worker_publisher_confirm_timeout: Duration,
+    /// The number of unconfirmed at-least-once dead letters at which a queue forwards no more.
+    pub dead_letter_worker_consumer_prefetch: usize,
     /// `raft.adaptive_failure_detector.poll_interval`. The key is in milliseconds.
     pub failure_detector_poll_interval: Duration,
     /// The name of the only user.
@@ -178,6 +180,7 @@ impl Settings {
         "queue_leader_locator",
         "quorum_queue.initial_cluster_size",
         "dead_letter_worker_publisher_confirm_timeout",
+        "dead_letter_worker_consumer_prefetch",
         "raft.adaptive_failure_detector.poll_interval",
         "default_user",
         "default_pass",
@@ -207,6 +210,7 @@ impl Settings {
             queue_leader_locator: LeaderLocator::ClientLocal,
             quorum_queue_initial_cluster_size: 3,
             dead_letter_worker_publisher_confirm_timeout: Duration::from_secs(180),
+            dead_letter_worker_consumer_prefetch: 32,
             failure_detector_poll_interval: Duration::from_secs(5),
             default_user: "guest".into(),
             default_pass: "guest".into(),
@@ -251,6 +255,9 @@ impl Settings {
             }
             "dead_letter_worker_publisher_confirm_timeout" => {
                 self.dead_letter_worker_publisher_confirm_timeout = value.milliseconds()?;
+            }
+            "dead_letter_worker_consumer_prefetch" => {
+                self.dead_letter_worker_consumer_prefetch = value.number(1, u32::MAX as usize)?
             }
             "raft.adaptive_failure_detector.poll_interval" => {
                 self.failure_detector_poll_interval = value.milliseconds()?;

@@ -165,6 +165,11 @@ impl Context {
         self.emit(EventKind::MessageRefused { queue: target, message, reason: Name::new(reason), is_dead_letter });
     }
 
+    /// Records that a limit or timeout took effect.
+    pub fn emit_limit(&self, setting: &str, subject: Name, text: String) -> EventId {
+        self.emit(EventKind::LimitReached { setting: Name::new(setting), subject, text: text.into() })
+    }
+
     pub fn set_timer(&mut self, timer: Timer, after: Duration) {
         self.timers.set(timer, self.now + after, self.cause);
     }

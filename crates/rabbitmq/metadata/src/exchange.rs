@@ -25,6 +25,8 @@ pub enum ExchangeType {
     Topic,
     /// The binding's arguments match the message's headers.
     Headers,
+    /// One of the bound classic queues on the publisher's node is chosen at random.
+    LocalRandom,
 }
 
 impl ExchangeType {
@@ -35,12 +37,19 @@ impl ExchangeType {
             ExchangeType::Fanout => "fanout",
             ExchangeType::Topic => "topic",
             ExchangeType::Headers => "headers",
+            ExchangeType::LocalRandom => "x-local-random",
         }
     }
 
     /// Returns the type with this name, or RabbitMQ's error.
     pub fn parse(name: &str) -> Result<ExchangeType, Exception> {
-        let all = [ExchangeType::Direct, ExchangeType::Fanout, ExchangeType::Topic, ExchangeType::Headers];
+        let all = [
+            ExchangeType::Direct,
+            ExchangeType::Fanout,
+            ExchangeType::Topic,
+            ExchangeType::Headers,
+            ExchangeType::LocalRandom,
+        ];
         let found = all.into_iter().find(|kind| kind.name() == name);
         found.ok_or_else(|| precondition_failed(format!("unknown exchange type '{name}'")))
     }

@@ -176,6 +176,9 @@ impl VirtualHost {
         if kind == ExchangeType::Headers {
             matching::check_match_mode(&binding.arguments)?;
         }
+        if kind == ExchangeType::LocalRandom {
+            self.check_local_random(&binding)?;
+        }
         if !self.has_binding(&binding) {
             changes.push(Change::BindingAdded(binding.clone()));
             let source = self.sources.get_mut(&binding.source).expect("the source was found above");

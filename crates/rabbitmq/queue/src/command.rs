@@ -151,7 +151,7 @@ pub enum Command {
     Credit {
         /// The channel.
         channel: ChannelId,
-        /// The largest number of deliveries.
+        /// The largest number of deliveries. 0 has no reply, and says that the channel is at its limit until its next `Credit`.
         count: u32,
     },
     /// Applies a changed policy.

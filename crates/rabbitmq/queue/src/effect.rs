@@ -189,7 +189,7 @@ pub struct Counts {
     pub unacked: u32,
     /// The at-least-once dead letters that are not confirmed yet.
     pub dead_letters: u32,
-    /// The consumers, without those on unreachable nodes.
+    /// The `consumer-count` of Queue.DeclareOk.
     pub consumers: u32,
 }
 

@@ -29,7 +29,7 @@ struct Inner {
     extension: Option<Box<Extension>>,
 }
 
-/// The additional state of a message that an AMQP 1.0 client has published or received.
+/// The additional state of a message that an AMQP 1.0 client has published, or whose delivery has failed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Extension {
     sections: Option<Bytes>,
@@ -104,7 +104,7 @@ impl Message {
         self.0.extension.as_ref()?.sections.as_ref()
     }
 
-    /// AMQP 1.0's `delivery-count`. Counted from the time that an AMQP 1.0 client publishes or receives the message.
+    /// AMQP 1.0's `delivery-count`: the failed deliveries from quorum queues, which a dead letter keeps.
     pub fn failed_deliveries(&self) -> u32 {
         self.0.extension.as_ref().map_or(0, |extension| extension.failed_deliveries)
     }
@@ -113,9 +113,9 @@ impl Message {
         self.0.extension.as_deref()
     }
 
-    /// Raises [`Message::failed_deliveries`], and starts to count them.
-    pub(crate) fn with_more_failures(self, count: u32) -> Message {
-        self.extended(|extension| extension.failed_deliveries = extension.failed_deliveries.saturating_add(count))
+    /// Raises [`Message::failed_deliveries`].
+    pub(crate) fn with_failed_delivery(self) -> Message {
+        self.extended(|extension| extension.failed_deliveries = extension.failed_deliveries.saturating_add(1))
     }
 
     fn extended(mut self, change: impl FnOnce(&mut Extension)) -> Message {

@@ -6,8 +6,6 @@ use activemq_selector::{Selector, Value};
 
 use crate::Problem;
 
-const KEYWORDS: [&str; 11] = ["AND", "OR", "NOT", "BETWEEN", "LIKE", "IN", "IS", "NULL", "ESCAPE", "TRUE", "FALSE"];
-
 /// A condition on the headers of a message, such as `region = 'eu'`.
 #[derive(Clone, Debug)]
 pub struct MessageSelector(Selector);
@@ -38,13 +36,7 @@ impl MessageSelector {
 
     /// The names of the headers that the selector reads.
     pub(crate) fn names(&self) -> BTreeSet<&str> {
-        let outside_strings = self.text().split('\'').step_by(2);
-        let is_separator = |it: char| !(it.is_alphanumeric() || matches!(it, '_' | '$' | '.'));
-        let is_name = |word: &&str| {
-            word.starts_with(|it: char| !it.is_ascii_digit() && it != '.')
-                && !KEYWORDS.iter().any(|keyword| keyword.eq_ignore_ascii_case(word))
-        };
-        outside_strings.flat_map(|part| part.split(is_separator)).filter(is_name).collect()
+        self.0.names()
     }
 }
 

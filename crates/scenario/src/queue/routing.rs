@@ -24,6 +24,13 @@ impl Queueing {
         self.exchange(name).map(|exchange| exchange.exchange_type).or_else(standard)
     }
 
+    /// Whether an `x-local-random` exchange is bound to the queue. [`Queueing::route`] lists all queues of such an
+    /// exchange, and a message reaches at most one of them.
+    pub fn is_chosen_at_random(&self, queue: &str) -> bool {
+        let mut random = self.exchanges.iter().filter(|it| it.exchange_type == ExchangeType::LocalRandom);
+        random.any(|exchange| self.bindings.iter().any(|it| it.exchange == exchange.name && it.destination == queue))
+    }
+
     /// The queues that a message reaches through `exchange`, which is empty for the default exchange.
     ///
     /// On ActiveMQ, `exchange` is a topic, or empty with a queue as `routing_key`. The result has each
@@ -121,7 +128,7 @@ impl Binding {
     fn matches(&self, exchange_type: ExchangeType, routing_key: &str, headers: &BTreeMap<String, String>) -> bool {
         match exchange_type {
             ExchangeType::Direct => self.routing_key == routing_key,
-            ExchangeType::Fanout => true,
+            ExchangeType::Fanout | ExchangeType::LocalRandom => true,
             ExchangeType::Topic => matches_topic(&self.routing_key, routing_key),
             ExchangeType::Headers => {
                 let mut compared = self.headers.iter().filter(|(name, _)| !name.starts_with("x-"));

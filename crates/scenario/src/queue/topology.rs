@@ -86,15 +86,18 @@ pub enum ExchangeType {
     Topic,
     /// The message has all, or any, of the binding's headers.
     Headers,
+    /// The broker chooses one of the bound classic queues on the publisher's node.
+    LocalRandom,
 }
 
 impl ExchangeType {
     /// Every type with its name.
-    pub const NAMES: [(&'static str, ExchangeType); 4] = [
+    pub const NAMES: [(&'static str, ExchangeType); 5] = [
         ("direct", ExchangeType::Direct),
         ("fanout", ExchangeType::Fanout),
         ("topic", ExchangeType::Topic),
         ("headers", ExchangeType::Headers),
+        ("x-local-random", ExchangeType::LocalRandom),
     ];
 
     /// The name in `[[exchange]]` and in AMQP.

@@ -37,7 +37,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("queue", "leader", "2", "The broker through which the queue is declared, and which leads it first; default: 1. Not with `owner`."),
     key("queue", "arguments", "{ x-message-ttl = \"30s\" }", "The arguments of the declaration."),
     key("exchange", "name", "\"orders\"", "The exchange's name: letters, digits, `.`, `_` and `-`."),
-    key("exchange", "type", "\"topic\"", "The rule by which bindings match: \"direct\", the default, \"fanout\", \"topic\" or \"headers\"."),
+    key("exchange", "type", "\"topic\"", "The rule by which bindings match: \"direct\", the default, \"fanout\", \"topic\", \"headers\", or \"x-local-random\", which chooses one bound classic queue on the publisher's broker."),
     key("exchange", "alternate", "\"amq.fanout\"", "The exchange that gets the messages that match no binding; default: none."),
     key("binding", "exchange", "\"orders\"", "The exchange that the messages come from."),
     key("binding", "queue", "\"mail\"", "The queue that gets the matching messages."),

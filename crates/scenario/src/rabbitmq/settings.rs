@@ -18,6 +18,7 @@ pub(super) const BROKER: &[Setting] = &[
     choice(Broker, "queue_leader_locator", &["client-local", "balanced"], "client-local", "The node that leads a new queue: the one through which it is declared, or the one that leads the fewest queues."),
     count(Broker, "quorum_queue.initial_cluster_size", 3, 1, "The number of members of a new quorum queue, or all nodes if there are fewer."),
     millis(Broker, "dead_letter_worker_publisher_confirm_timeout", 180_000, 1, "The time after which a quorum queue sends an unconfirmed at-least-once dead letter again."),
+    count(Broker, "dead_letter_worker_consumer_prefetch", 32, 1, "The number of unconfirmed at-least-once dead letters at which a quorum queue forwards no more, to any target."),
     millis(Broker, "raft.adaptive_failure_detector.poll_interval", 5_000, 1, "The interval at which the failure detector of quorum queues examines the other nodes."),
 ];
 
@@ -27,6 +28,7 @@ pub(crate) fn max(name: &str) -> Option<i64> {
     Some(match (name, setting.kind) {
         ("frame_max", _) => 1 << 20,
         ("max_message_size", _) => 512 << 20,
+        ("dead_letter_worker_consumer_prefetch", _) => u32::MAX.into(),
         (_, Kind::Count) => limits::NODES.into(),
         (_, Kind::Seconds) => u16::MAX.into(),
         (_, Kind::Milliseconds) => u32::MAX.into(),

@@ -15,6 +15,7 @@ pub(crate) fn log_message(kind: &EventKind) -> Option<String> {
         | EventKind::PrimaryChanged { .. }
         | EventKind::ExchangeChanged { .. }
         | EventKind::AlarmChanged { .. }
+        | EventKind::LimitReached { .. }
         | EventKind::AmqpError { .. } => true,
         _ => false,
     };

@@ -28,6 +28,7 @@ impl QueueLog {
             EventKind::RaftRoleChanged { group: 0, role: QuorumRole::Leader, .. }
             | EventKind::AmqpException { .. }
             | EventKind::AmqpError { .. }
+            | EventKind::LimitReached { .. }
             | EventKind::PeerStatusChanged { .. }
             | EventKind::AlarmChanged { .. }
             | EventKind::MinorityPauseChanged { .. } => true,

@@ -40,6 +40,7 @@ pub async fn consume(
         options: plan.queueing.receiver(&consumer.name).expect("every consumer has its options"),
         inputs: sources.map(|source| Input { source, queue: Name::new(source.queue), audit: Rc::default() }).collect(),
         keeps_prefetched_in_audit: flaws(plan).is_on(Flaw::RedeliveryTakenForDuplicate),
+        last_copy: Rc::new(RefCell::new(OpenWireId { producer: process_id(&host), sequence: 0 })),
         to_close: RefCell::default(),
     };
     let link = Link::new(&host, plan, (&consumer.name, instance), process.subscriber.heartbeat);
@@ -59,6 +60,7 @@ struct Service<'a> {
     options: &'a Receiver,
     inputs: Vec<Input<'a>>,
     keeps_prefetched_in_audit: bool,
+    last_copy: Rc<RefCell<OpenWireId>>,
     /// The links that a shutdown has drained. They stay attached for the last acknowledgement.
     to_close: RefCell<Vec<(Name, Rc<Subscription>, Connection)>>,
 }
@@ -146,7 +148,8 @@ impl Service<'_> {
     fn on_delivery(&self, subscription: &Rc<Subscription>, input: &Input, delivery: Delivery, cause: EventId) {
         let (Consumer { host, worker, .. }, Delivery { id, is_settled, message }) = (self.process, delivery);
         let (queue, info) = (input.queue, message::info(&message, input.source.queue));
-        let original = subscription.connection.as_ref().map(|connection| copies::original(&message, connection));
+        let original =
+            subscription.connection.as_ref().map(|connection| copies::original(&message, connection, &self.last_copy));
         let transfer = AmqpDelivery { subscription: subscription.clone(), id, is_settled };
         if self.kind == ClientKind::Amqp {
             return worker.add(queue, info, info.delivery_count > 0, (Box::new(transfer), original), cause);

@@ -1,8 +1,6 @@
 //! Builds a producer's messages and a consumer's sources, and identifies a delivered message.
 
-use activemq_broker::{
-    DEAD_LETTER_QUEUE, ORIGINAL_DESTINATION_ANNOTATION, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION,
-};
+use activemq_broker::{DEAD_LETTER_QUEUE, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION};
 use amqp_client::v10::{
     Described, Descriptor, Header, MessageId, OwnedKey, Properties, TerminusDurability, TerminusExpiryPolicy, Value,
 };
@@ -22,6 +20,14 @@ pub struct OpenWireId {
 }
 
 impl OpenWireId {
+    pub fn annotations(&self) -> impl Iterator<Item = (OwnedKey, Value)> {
+        let annotations = [
+            (PRODUCER_ID_ANNOTATION, Value::String(self.producer.clone())),
+            (PRODUCER_SEQUENCE_ANNOTATION, Value::Ulong(self.sequence)),
+        ];
+        annotations.into_iter().map(|(name, value)| (OwnedKey::Symbol(name.into()), value))
+    }
+
     /// `None` if no built-in producer sent the message.
     pub fn of(message: &Message) -> Option<OpenWireId> {
         match (annotation(message, PRODUCER_ID_ANNOTATION)?, annotation(message, PRODUCER_SEQUENCE_ANNOTATION)?) {
@@ -39,14 +45,10 @@ fn annotation<'a>(message: &'a Message, name: &str) -> Option<&'a Value> {
 
 /// Builds message `number`. `ttl` is in milliseconds.
 pub fn build(source: &mut MessageSource, number: u64, id: &OpenWireId, ttl: Option<u32>) -> Message {
-    let annotations = [
-        (PRODUCER_ID_ANNOTATION, Value::String(id.producer.clone())),
-        (PRODUCER_SEQUENCE_ANNOTATION, Value::Ulong(id.sequence)),
-    ];
     let headers = source.headers(number).into_iter();
     Message::new(Sections {
         header: Header { durable: source.publisher.persistent, ttl, ..Header::default() },
-        annotations: annotations.into_iter().map(|(name, value)| (OwnedKey::Symbol(name.into()), value)).collect(),
+        annotations: id.annotations().collect(),
         properties: Properties {
             message_id: Some(MessageId::String(source.id_property(number))),
             ..Properties::default()
@@ -59,12 +61,12 @@ pub fn build(source: &mut MessageSource, number: u64, id: &OpenWireId, ttl: Opti
 /// Identifies a message that `queue` delivered.
 pub fn info(message: &Message, queue: &str) -> MessageInfo {
     let id = message.id_bytes();
-    let is_dead_letter = queue == DEAD_LETTER_QUEUE && annotation(message, ORIGINAL_DESTINATION_ANNOTATION).is_some();
     MessageInfo {
         id: trace::message_id(&id),
         number: str::from_utf8(&id).ok().and_then(number_in),
         delivery_count: message.header().delivery_count,
-        deaths: is_dead_letter.into(),
+        // Between AMQP clients, nothing in a dead letter marks it as one.
+        deaths: (queue == DEAD_LETTER_QUEUE).into(),
     }
 }
 

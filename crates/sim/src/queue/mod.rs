@@ -15,6 +15,7 @@ pub(crate) mod observer;
 pub(crate) mod obstacle;
 pub(crate) mod outbox;
 pub(crate) mod producer;
+pub(crate) mod reached_limits;
 pub(crate) mod results;
 pub(crate) mod services;
 pub(crate) mod title;

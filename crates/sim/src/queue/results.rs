@@ -70,7 +70,7 @@ pub fn describe_errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> St
         Some(format!("{sends} to {} failed: {reason}", row.topic))
     });
     let error = run_data.results.refusals.first().cloned().or(without_confirm);
-    error.map(|error| format!("; {error}")).unwrap_or_default()
+    error.map(|error| format!("; {error}")).unwrap_or_default() + &run_data.results.reached_limits
 }
 
 /// See [`RunRecord::hops`](crate::RunRecord::hops).

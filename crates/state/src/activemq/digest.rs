@@ -31,7 +31,6 @@ enum Incident {
     Removed { queue: Name, reason: RemovalReason, is_dead_letter: bool },
     Unrouted { topic: Name },
     SendFailed { client: Name, reason: PublishFailure },
-    Closed { client: Name, condition: Name },
     SuppressedByBroker { destination: Name },
     SuppressedByClient { queue: Name, is_dead_letter: bool },
     Redelivered { queue: Name },
@@ -87,9 +86,6 @@ impl ActiveMqChanges {
                 Incident::Unrouted { topic: queue }
             }
             EventKind::PublishFailed { reason, .. } => Incident::SendFailed { client: node, reason },
-            EventKind::AmqpError { peer, condition, .. } if broker_id(node).is_some() => {
-                Incident::Closed { client: peer, condition }
-            }
             EventKind::MessageReceived { queue, redelivered: true, .. } => Incident::Redelivered { queue },
             _ => return None,
         })
@@ -150,7 +146,6 @@ impl Incident {
             self,
             Incident::Unrouted { .. }
                 | Incident::SendFailed { reason: PublishFailure::ConnectionLost, .. }
-                | Incident::Closed { .. }
                 | Incident::SuppressedByBroker { .. }
                 | Incident::SuppressedByClient { .. }
                 | Incident::Redelivered { .. }
@@ -184,7 +179,6 @@ impl Incident {
                 };
                 format!("{client}  sends {outcome}")
             }
-            Incident::Closed { client, condition } => format!("{client}  closed by the broker with {condition}"),
             Incident::SuppressedByBroker { destination } => {
                 format!("{destination}  duplicates suppressed by the broker")
             }

@@ -4,6 +4,7 @@
 use sorted::Map;
 use trace::{Event, EventKind, Name};
 
+use super::reasons::BrokerReasons;
 use super::timeline::{Step, Timeline, collapse, group_by_burst};
 use crate::ClusterState;
 use crate::activemq::ActiveMqChanges;
@@ -46,16 +47,17 @@ pub(super) struct ChapterChanges {
     kafka: KafkaChanges,
     queues: QueueChanges,
     activemq: ActiveMqChanges,
+    reasons: BrokerReasons,
 }
 
 impl ChapterChanges {
     /// Starts the story and fixes the set of tracked processes. Nodes that first start later were added by a fault or
     /// by the runner, and are left out.
     pub fn begin(&mut self) {
-        // The problems of a program at its start are part of the story.
-        let programs = std::mem::take(&mut self.programs);
+        // The problems of a program at its start, and the closes and limits of the warm-up, are part of the story.
+        let kept = (std::mem::take(&mut self.programs), std::mem::take(&mut self.reasons));
         self.start_chapter();
-        self.programs = programs;
+        (self.programs, self.reasons) = kept;
         self.begun = true;
     }
 
@@ -85,6 +87,7 @@ impl ChapterChanges {
                 self.fatal.entry(*error).or_insert_with(first).nodes.push((at, event.node));
             }
             trace::program_events!() => self.programs.observe(event, implied_by_heading),
+            EventKind::ClientDropped { .. } => self.reasons.observe(event),
             trace::queue_events!() => self.on_queue_event(event, state),
             _ => self.kafka.observe(event, state),
         }
@@ -95,6 +98,7 @@ impl ChapterChanges {
             true => self.activemq.observe(event, state),
             false => self.queues.observe(event, state),
         }
+        self.reasons.observe(event);
     }
 
     fn on_process_event(&mut self, event: &Event, value: ProcessState, implied_by_heading: bool) {
@@ -116,6 +120,7 @@ impl ChapterChanges {
         self.kafka.start_chapter();
         self.queues.start_chapter();
         self.activemq.start_chapter();
+        self.reasons.start_chapter();
     }
 
     /// The roles of a fault's target for the heading, and those that only the story shows.
@@ -142,6 +147,9 @@ impl ChapterChanges {
         lines.extend(self.kafka.render(granularity, state));
         lines.extend(self.queues.render(granularity));
         lines.extend(self.activemq.render(granularity));
+        if granularity == Granularity::Timed {
+            lines.extend(self.reasons.render());
+        }
         lines
     }
 

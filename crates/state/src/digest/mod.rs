@@ -6,6 +6,7 @@
 
 mod builder;
 pub(crate) mod changes;
+mod reasons;
 pub(crate) mod timeline;
 
 use std::fmt::Write as _;

@@ -141,6 +141,7 @@ fn describe_broker(kind: &EventKind) -> String {
         K::AlarmChanged { resource, active } => {
             format!("{resource} alarm {}", if *active { "raised" } else { "cleared" })
         }
+        K::LimitReached { setting, subject, text } => format!("{subject}: {text} ({setting})"),
         K::MinorityPauseChanged { paused: true } => "pauses, because it is in a minority".into(),
         K::MinorityPauseChanged { paused: false } => "resumes, because it is in a majority".into(),
         K::AmqpError { peer, condition, closes_connection, text } => {

@@ -102,7 +102,10 @@ impl QueueChanges {
         lines.extend(render_occurrences(&self.disconnected, granularity, render_disconnections));
         lines.extend(self.metadata.render("metadata store", granularity));
         lines.extend(self.queues.iter().flat_map(|(name, queue)| queue.render(name.as_str(), granularity)));
-        for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_timed || !it.depends_on_schedule()) {
+        // The story has a close from `BrokerReasons`, with its reason.
+        let is_shown =
+            |it: &Incident| if is_timed { !matches!(it, Incident::Closed { .. }) } else { !it.depends_on_schedule() };
+        for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_shown(it)) {
             let count = if is_timed && *count > 1 { format!(" ({count} in all)") } else { String::new() };
             lines.push((*at, incident.text() + &count));
         }

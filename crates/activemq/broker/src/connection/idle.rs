@@ -31,6 +31,11 @@ impl IdleMonitor {
         }
     }
 
+    /// The time between two checks.
+    pub(crate) fn period(&self) -> Duration {
+        self.period
+    }
+
     /// Notes that a frame has arrived.
     pub fn on_activity(&mut self) {
         self.checks_since_frame = 0;

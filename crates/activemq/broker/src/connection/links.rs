@@ -69,8 +69,17 @@ impl Primary {
         let is_durable = is_topic && !matches!(source.durable, TerminusDurability::None);
         let is_presettled = response.snd_settle_mode == SenderSettleMode::Settled;
         let (selector, link_name) = (keep_selector(&mut source)?, response.name.clone());
-        let options =
-            ConsumerOptions { connection: id, peer, client_id, link_name, selector, is_durable, is_presettled };
+        let is_openwire = self.client(id).is_openwire;
+        let options = ConsumerOptions {
+            connection: id,
+            peer,
+            client_id,
+            link_name,
+            selector,
+            is_durable,
+            is_presettled,
+            is_openwire,
+        };
         let consumers = self.destinations.add_consumers(&destination, &options)?;
         response.source = Some(Box::new(source));
         let client = self.client(id);

@@ -134,6 +134,12 @@ impl Client {
         self.wait.is_some()
     }
 
+    fn idle_event(&self) -> EventKind {
+        let setting = if self.is_openwire { "wireFormat.maxInactivityDuration" } else { "wireFormat.idleTimeout" };
+        let text = format!("missed its heartbeats for more than {:?}", self.idle.period());
+        EventKind::LimitReached { setting: Name::new(setting), subject: self.peer, text: text.into() }
+    }
+
     pub fn next_timer(&self) -> Duration {
         self.core.next_timer().map_or(self.idle.next_check, |timer| timer.min(self.idle.next_check))
     }
@@ -158,7 +164,7 @@ impl Primary {
     }
 
     fn on_timer(&mut self, id: ConnectionId) {
-        let now = self.now();
+        let (now, mut timeout) = (self.now(), None);
         self.with_client(id, |client| {
             if client.is_waiting() {
                 client.idle.on_activity();
@@ -167,6 +173,7 @@ impl Primary {
             client.core.reset_idle_timer(now);
             client.core.on_timer(now);
             if client.idle.check(now) {
+                timeout = Some(client.idle_event());
                 client.socket.has_timed_out.set(true);
                 client
                     .core
@@ -174,6 +181,7 @@ impl Primary {
                 client.core.on_socket_closed();
             }
         });
+        timeout.into_iter().for_each(|event| self.emit(event));
     }
 
     pub fn apply_connection_outputs(&mut self, id: ConnectionId) {
@@ -219,6 +227,7 @@ impl Primary {
             (Disconnect::LoginRefused, _) => {
                 Refusal::new("amqp:unauthorized-access", "the SASL mechanism is neither PLAIN nor ANONYMOUS")
             }
+            (Disconnect::HandshakeTimedOut, _) => Refusal::new("amqp:resource-limit-exceeded", reason.to_string()),
             _ => return,
         };
         let condition = Name::new(condition);

@@ -19,7 +19,7 @@ impl Client {
     }
 
     pub fn deliver(&mut self, consumer: ConsumerId, entry: u64, message: &Message, delivery_count: u32, wall: i64) {
-        let message = message.to_amqp(delivery_count, message.time_to_live(wall).filter(|_| self.is_openwire));
+        let message = message.to_amqp(delivery_count, self.is_openwire, wall);
         let Some(state) = self.links.get_mut(&consumer) else { return };
         match self.core.send(state.link, message, false) {
             Ok(number) => state.unsettled.extend((!state.is_presettled).then_some((number, entry))),

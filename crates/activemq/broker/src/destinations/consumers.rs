@@ -8,6 +8,7 @@ use activemq_selector::Selector;
 use trace::{EventKind, Name, RemovalReason};
 
 use super::{ConnectionId, ConsumerId, Declaration, Destination, Destinations, Entry, Output, QueueId, Refusal};
+use crate::message::QueueHeaders;
 
 pub struct ConsumerOptions {
     pub connection: ConnectionId,
@@ -18,6 +19,7 @@ pub struct ConsumerOptions {
     pub selector: String,
     pub is_durable: bool,
     pub is_presettled: bool,
+    pub is_openwire: bool,
 }
 
 pub enum Outcome {
@@ -52,6 +54,7 @@ pub(super) struct Consumer {
     pub connection: ConnectionId,
     flow: Rc<Flow>,
     is_presettled: bool,
+    is_openwire: bool,
     /// Each entry with its failed deliveries to this consumer, of which the queue knows nothing.
     held: BTreeMap<u64, (Entry, u32)>,
     /// The held entries that wait for credit.
@@ -72,6 +75,9 @@ impl Destinations {
         options: &ConsumerOptions,
     ) -> Result<Vec<ConsumerId>, Refusal> {
         let mut selector = parse_selector(&options.selector)?;
+        if let Some(name) = selector.iter().flat_map(Selector::names).find(|it| it.starts_with("JMSActiveMQBroker")) {
+            return Err(Refusal::not_modelled(&format!("selectors on {name}")));
+        }
         let queues = match source {
             Destination::Topic(topic) => vec![self.subscribe(topic, options, selector.take())?],
             _ => self.resolve(source)?,
@@ -81,9 +87,10 @@ impl Destinations {
     }
 
     fn add_consumer(&mut self, queue: QueueId, flow: Rc<Flow>, options: &ConsumerOptions) -> ConsumerId {
-        let (id, &ConsumerOptions { connection, peer, is_presettled, .. }) = (self.next_id(), options);
+        let (id, &ConsumerOptions { connection, peer, is_presettled, is_openwire, .. }) = (self.next_id(), options);
         let (held, unsent) = Default::default();
-        let consumer = Consumer { queue, connection, flow, is_presettled, held, unsent, last_acknowledged: None };
+        let consumer =
+            Consumer { queue, connection, flow, is_presettled, is_openwire, held, unsent, last_acknowledged: None };
         self.consumers.insert(id, consumer);
         self.queue(queue).consumers.push_back(id);
         let queue = self.queues[&queue].name;
@@ -114,7 +121,10 @@ impl Destinations {
         let declaration =
             Declaration::Subscription { client, name, topic: topic.into(), selector: options.selector.clone() };
         match existing {
-            Some(id) if self.queues[&id].declaration == declaration => return Ok(id),
+            Some(id) if self.queues[&id].declaration == declaration => {
+                self.queue(id).ready.reset_cursor();
+                return Ok(id);
+            }
             Some(id) => self.delete_queue(id, "client"),
             None => {}
         }
@@ -196,6 +206,8 @@ impl Destinations {
                 return self.deliver(id);
             }
         };
+        let is_stored_ack = reason == RemovalReason::Acked && queue.is_durable && message.is_persistent;
+        self.batch.openwire_acks += usize::from(is_stored_ack && consumer.is_openwire);
         consumer.held.remove(&entry);
         consumer.last_acknowledged = Some(entry);
         self.usage.dispatched -= message.size();
@@ -203,10 +215,23 @@ impl Destinations {
         self.remove(queue, entry, &message, reason, cause);
     }
 
+    /// The number of a queue's waiting messages whose order of dispatch is decided now.
+    fn page_size(&self, id: QueueId) -> usize {
+        let queue = &self.queues[&id];
+        match queue.declaration {
+            // Temporary queues and plain subscriptions keep both kinds of message in one list.
+            _ if !queue.is_durable => usize::MAX,
+            Declaration::Queue(_) if !queue.consumers.is_empty() => self.config.settings.max_page_size,
+            _ => queue.consumers.iter().any(|id| self.consumers[id].flow.credit.get() > 0).into(),
+        }
+    }
+
     /// Gives ready messages to the consumers in turn. A page of messages that no selector matches hides the rest.
     pub(super) fn dispatch(&mut self, id: QueueId) {
         let (mut next, mut skipped) = (0, 0);
         while skipped < self.config.settings.max_page_size {
+            let page_size = self.page_size(id);
+            self.queue(id).ready.page_in(page_size);
             let queue = &self.queues[&id];
             let mut willing = queue
                 .consumers
@@ -214,17 +239,19 @@ impl Destinations {
                 .map(|id| &self.consumers[id])
                 .enumerate()
                 .filter(|it| it.1.flow.credit.get() > 0);
-            let (Some((&entry, ready)), Some(_)) = (queue.ready.range(next..).next(), willing.clone().next()) else {
+            let (Some((position, entry, ready)), Some(_)) = (queue.ready.paged_from(next), willing.clone().next())
+            else {
                 return;
             };
-            next = entry + 1;
+            next = position + 1;
             if ready.message.is_expired(self.wall) {
                 self.expire(id, entry);
                 continue;
             }
-            match willing
-                .find(|(_, consumer)| consumer.flow.selector.as_ref().is_none_or(|it| ready.message.matches(it)))
-            {
+            let headers = QueueHeaders { queue: &queue.declaration, delivery_count: ready.delivery_count };
+            match willing.find(|(_, consumer)| {
+                consumer.flow.selector.as_ref().is_none_or(|it| ready.message.matches(it, &headers))
+            }) {
                 Some((index, _)) => self.assign(id, entry, index),
                 None => skipped += 1,
             }
@@ -233,7 +260,7 @@ impl Destinations {
 
     fn assign(&mut self, id: QueueId, entry: u64, consumer_index: usize) {
         let queue = self.queue(id);
-        let held = queue.ready.remove(&entry).expect("the entry is ready");
+        let held = queue.ready.remove(entry).expect("the entry is ready");
         let consumer = queue.consumers.remove(consumer_index).expect("the consumer is the queue's");
         queue.consumers.push_back(consumer);
         let queue = queue.name;

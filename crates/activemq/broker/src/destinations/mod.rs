@@ -2,6 +2,7 @@
 
 mod address;
 mod consumers;
+mod ready;
 mod removal;
 mod send;
 mod topology;
@@ -15,6 +16,7 @@ use trace::{EventKind, Name};
 
 pub use self::address::{DEAD_LETTER_QUEUE, Destination};
 pub use self::consumers::{ConsumerOptions, Departure, Outcome};
+use self::ready::{Entry, Ready};
 use self::usage::Usage;
 use crate::audit::{CURSOR_AUDIT_PRODUCERS, ProducerAudit, ProducerSequence};
 use crate::config::Config;
@@ -60,6 +62,8 @@ impl Refusal {
 
 pub enum Output {
     Event(EventKind),
+    /// The broker has reached the limit with this name, of so many bytes.
+    LimitReached(&'static str, u64),
     Deliver {
         connection: ConnectionId,
         consumer: ConsumerId,
@@ -78,17 +82,19 @@ pub enum Output {
 pub struct Batch {
     pub records: Vec<Record>,
     waiters: Vec<(ConnectionId, Option<u64>)>,
+    /// The number of records that are acknowledgements of OpenWire clients.
+    openwire_acks: usize,
 }
 
 impl Batch {
+    /// KahaDB syncs a record only if its sender waits for a response, which an OpenWire consumer does not.
+    pub fn needs_sync(&self) -> bool {
+        !self.waiters.is_empty() || self.records.len() > self.openwire_acks
+    }
+
     pub fn is_empty(&self) -> bool {
         self.records.is_empty() && self.waiters.is_empty()
     }
-}
-
-struct Entry {
-    message: Rc<Message>,
-    delivery_count: u32,
 }
 
 struct Queue {
@@ -100,7 +106,9 @@ struct Queue {
     is_stored: bool,
     /// The selector of a subscription.
     filter: Option<Selector>,
-    ready: BTreeMap<u64, Entry>,
+    ready: Ready,
+    /// Whether a subscription has been over the limit of pending messages.
+    has_evicted: bool,
     /// The consumer that has waited longest comes first.
     consumers: VecDeque<ConsumerId>,
 }

@@ -31,7 +31,11 @@ impl Destinations {
         // The shared dead-letter strategy has an audit, so only one copy of a topic's message gets through.
         let cause = cause
             .filter(|_| message.is_persistent && !is_in_dead_letter_queue && !message.was_dead_lettered.replace(true));
-        let cause = cause.map(|text| DeadLetterCause { destination: queue.declaration.address(), text });
+        let cause = cause.map(|text| DeadLetterCause {
+            destination: queue.declaration.address(),
+            text,
+            is_from_openwire: message.producer.is_some(),
+        });
         let dead_letter = if cause.is_some() { DeadLetter::AtMostOnce } else { DeadLetter::No };
         self.emit(EventKind::MessageRemoved {
             queue: queue.name,
@@ -60,7 +64,7 @@ impl Destinations {
     }
 
     pub(super) fn expire(&mut self, id: QueueId, entry: u64) {
-        if let Some(expired) = self.queue(id).ready.remove(&entry) {
+        if let Some(expired) = self.queue(id).ready.remove(entry) {
             let cause = expired.message.expiry_cause();
             self.remove(id, entry, &expired.message, RemovalReason::Expired, Some(cause));
         }
@@ -69,7 +73,12 @@ impl Destinations {
     /// Removes expired messages that no consumer has come for.
     pub fn scan_for_expired(&mut self) {
         for id in self.queues.keys().copied().collect::<Vec<_>>() {
-            let page = self.queues[&id].ready.iter().take(EXPIRY_PAGE);
+            let queue = self.queue(id);
+            if matches!(queue.declaration, Declaration::Queue(_)) {
+                // The scan browses a queue, which pages messages in without a consumer.
+                queue.ready.page_in(EXPIRY_PAGE);
+            }
+            let page = self.queues[&id].ready.entries().iter().take(EXPIRY_PAGE);
             let expired: Vec<u64> = page.filter(|(_, it)| it.message.is_expired(self.wall)).map(|it| *it.0).collect();
             expired.into_iter().for_each(|entry| self.expire(id, entry));
             self.dispatch(id);
@@ -78,7 +87,7 @@ impl Destinations {
 }
 
 impl Declaration {
-    fn address(&self) -> String {
+    pub fn address(&self) -> String {
         match self {
             Declaration::Queue(name) if name.starts_with("temp-queue://") => name.clone(),
             Declaration::Queue(name) => format!("queue://{name}"),

@@ -7,7 +7,7 @@ use trace::{EventKind, Name, RemovalReason};
 
 use super::{Batch, ConnectionId, Declaration, Destination, Destinations, Entry, Output, QueueId, Refusal};
 use crate::journal::Record;
-use crate::message::Message;
+use crate::message::{Message, QueueHeaders};
 
 impl Destinations {
     /// Starts a send, which ends with [`Output::Completed`]. A connection has one send at a time.
@@ -16,7 +16,11 @@ impl Destinations {
             Ok(queues) => queues,
             Err(refusal) => return self.refuse(connection, &destination, &message, "unroutable", Err(refusal)),
         };
-        queues.retain(|id| self.queues[id].filter.as_ref().is_none_or(|selector| message.matches(selector)));
+        queues.retain(|id| {
+            let queue = &self.queues[id];
+            let headers = QueueHeaders { queue: &queue.declaration, delivery_count: 0 };
+            queue.filter.as_ref().is_none_or(|selector| message.matches(selector, &headers))
+        });
         if queues.is_empty() {
             return self.refuse(connection, &destination, &message, "unroutable", Ok(()));
         }
@@ -128,7 +132,7 @@ impl Destinations {
     /// Does nothing if the queue was deleted while the message waited for the journal.
     pub(super) fn enqueue(&mut self, id: QueueId, entry: u64, message: &Rc<Message>) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
-        queue.ready.insert(entry, Entry { message: message.clone(), delivery_count: 0 });
+        queue.ready.insert(entry, Entry::new(message.clone()));
         let (name, is_limited) =
             (queue.name, !queue.is_durable && matches!(queue.declaration, Declaration::Subscription { .. }));
         self.count_copy(message);
@@ -137,8 +141,14 @@ impl Destinations {
             self.expire(id, entry);
         }
         self.dispatch(id);
-        if is_limited && self.queues[&id].ready.len() > self.config.settings.pending_message_limit {
-            let (oldest, evicted) = self.queue(id).ready.pop_first().expect("the queue is over its limit");
+        if is_limited && self.queues[&id].ready.entries().len() > self.config.settings.pending_message_limit {
+            let (oldest, evicted) = self.queue(id).ready.pop_oldest().expect("the queue is over its limit");
+            if !std::mem::replace(&mut self.queue(id).has_evicted, true) {
+                let text =
+                    format!("keeps only the newest {} waiting messages", self.config.settings.pending_message_limit);
+                let setting = Name::new("constantPendingMessageLimitStrategy.limit");
+                self.emit(EventKind::LimitReached { setting, subject: name, text: text.into() });
+            }
             self.remove(id, oldest, &evicted.message, RemovalReason::MaxLength, Some("TopicSubDiscard".into()));
         }
     }

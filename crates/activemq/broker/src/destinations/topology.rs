@@ -7,12 +7,12 @@ use activemq_selector::Selector;
 use trace::{EventKind, Name, QueueType};
 
 use super::address::{composite_members, virtual_topic_of};
-use super::{Declaration, Destination, Destinations, Entry, Output, Queue, QueueId, Refusal};
+use super::{Declaration, Destination, Destinations, Entry, Output, Queue, QueueId, Ready, Refusal};
 use crate::journal::Record;
 use crate::message::Message;
 
 impl Declaration {
-    fn topic(&self) -> Option<&str> {
+    pub fn topic(&self) -> Option<&str> {
         match self {
             Declaration::Queue(name) => virtual_topic_of(name),
             Declaration::Subscription { topic, .. } => Some(topic),
@@ -110,9 +110,18 @@ impl Destinations {
         });
         self.emit(EventKind::QueueLeaderStarted { queue: name, term: 0 });
         entries.iter().for_each(|(_, message)| self.count_copy(message));
-        let ready = entries.into_iter().map(|(entry, message)| (entry, Entry { message, delivery_count: 0 })).collect();
-        let queue =
-            Queue { name, declaration, is_durable, is_stored: false, filter, ready, consumers: VecDeque::new() };
+        let mut ready = Ready::default();
+        entries.into_iter().for_each(|(entry, message)| ready.insert(entry, Entry::new(message)));
+        let queue = Queue {
+            name,
+            declaration,
+            is_durable,
+            is_stored: false,
+            filter,
+            ready,
+            has_evicted: false,
+            consumers: VecDeque::new(),
+        };
         self.queues.entry(id).or_insert(queue)
     }
 
@@ -131,7 +140,7 @@ impl Destinations {
             self.detach_consumer(consumer, super::Departure::Lost);
         }
         let queue = self.queues.remove(&id).expect("the queue exists");
-        queue.ready.values().for_each(|entry| self.uncount_copy(&entry.message));
+        queue.ready.entries().values().for_each(|entry| self.uncount_copy(&entry.message));
         if let Some(topic) = queue.declaration.topic() {
             self.topic(topic).retain(|other| *other != id);
         }

@@ -2,7 +2,7 @@
 
 use trace::{EventKind, Name};
 
-use super::Destinations;
+use super::{Destinations, Output};
 use crate::message::Message;
 
 /// The share of the memory limit above which non-persistent messages move to the temp store, in percent.
@@ -19,6 +19,8 @@ pub struct Usage {
     pub store: u64,
     /// For `memory` and `disk`.
     alarms: [bool; 2],
+    /// Whether the limits of the memory, the store and the temp store are reached.
+    reached: [bool; 3],
 }
 
 impl Usage {
@@ -78,8 +80,17 @@ impl Destinations {
             self.send(connection, destination, message);
         }
         let (usage, settings) = (&self.usage, &self.config.settings);
-        let is_disk_full = usage.store >= settings.store_limit || usage.temp >= settings.temp_limit;
-        self.set_alarms([usage.dispatched >= settings.memory_limit, is_disk_full]);
+        let limits = [
+            ("memoryUsage.limit", usage.dispatched, settings.memory_limit),
+            ("storeUsage.limit", usage.store, settings.store_limit),
+            ("tempUsage.limit", usage.temp, settings.temp_limit),
+        ];
+        let reached @ [memory, store, temp] = limits.map(|(_, used, limit)| used >= limit);
+        let earlier = std::mem::replace(&mut self.usage.reached, reached);
+        for (index, (setting, _, limit)) in limits.into_iter().enumerate() {
+            self.outputs.extend((reached[index] && !earlier[index]).then_some(Output::LimitReached(setting, limit)));
+        }
+        self.set_alarms([memory, store || temp]);
     }
 
     pub(super) fn set_alarms(&mut self, alarms: [bool; 2]) {

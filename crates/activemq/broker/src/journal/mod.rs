@@ -20,6 +20,8 @@ use crate::destinations::{Declaration, QueueId};
 use crate::message::Message;
 
 const NEW_FILE: &str = "db-new.tmp";
+/// The length from which unsynced batches are synced with the next one, which limits the bytes that are sent again.
+const MAX_UNSYNCED: usize = 4 << 10;
 
 /// The error of an operation on one of the journal's files.
 pub struct JournalError {
@@ -38,6 +40,8 @@ pub struct Journal {
     /// The length at which the last file is full. A checkpoint that this primary wrote does not count.
     full_length: u64,
     max_file_length: u64,
+    /// The end of the last file that is not durable yet. Each write repeats it, since the store may have lost power.
+    unsynced: Vec<u8>,
 }
 
 fn file_name(number: u64) -> String {
@@ -65,8 +69,14 @@ impl Journal {
         numbers.sort_unstable();
         let audit = ProducerAudit::new(settings.max_failover_producers_to_track);
         let (index, max_file_length) = (Index { queues: BTreeMap::new(), audit }, settings.journal_max_file_length);
-        let mut journal =
-            Journal { store, index, files: BTreeMap::new(), full_length: max_file_length, max_file_length };
+        let mut journal = Journal {
+            store,
+            index,
+            files: BTreeMap::new(),
+            full_length: max_file_length,
+            max_file_length,
+            unsynced: Vec::new(),
+        };
         let mut messages = BTreeMap::new();
         for &number in &numbers {
             for record in journal.load(number, numbers.last() == Some(&number)).await? {
@@ -112,18 +122,25 @@ impl Journal {
         self.files.values().sum()
     }
 
-    /// Stores all of `records` durably, or after [`StoreError::Full`] none of them.
-    pub async fn append(&mut self, records: &[Record]) -> Result<(), JournalError> {
+    /// Stores all of `records`, or after [`StoreError::Full`] none of them. With `needs_sync` they are durable afterwards.
+    pub async fn append(&mut self, records: &[Record], needs_sync: bool) -> Result<(), JournalError> {
         let (number, position) = match self.files.last_key_value() {
             Some((number, length)) if *length < self.full_length => (*number, *length),
             _ => self.start_file().await?,
         };
-        let (name, batch) = (file_name(number), encode_batch(records, position));
-        let result = self.store.write(&name, position, &batch).await;
+        let (name, batch) = (file_name(number), encode_batch(records, position, self.unsynced.is_empty()));
+        let (synced_length, tail) = (position - self.unsynced.len() as u64, [&self.unsynced[..], &batch].concat());
+        // A full file is synced, because only the last one may have a torn tail.
+        let syncs = needs_sync || tail.len() >= MAX_UNSYNCED || position + batch.len() as u64 >= self.full_length;
+        let result = match syncs {
+            true => self.store.write(&name, synced_length, &tail).await,
+            false => self.store.write_unsynced(&name, synced_length, &tail).await,
+        };
         if result == Err(StoreError::Full) {
-            self.store.truncate(&name, position).await.map_err(in_file(&name))?;
+            self.store.truncate(&name, synced_length).await.map_err(in_file(&name))?;
         }
         result.map_err(in_file(&name))?;
+        self.unsynced = if syncs { Vec::new() } else { tail };
         self.files.insert(number, position + batch.len() as u64);
         records.iter().for_each(|record| self.index.apply(record, number));
         Ok(())
@@ -132,7 +149,7 @@ impl Journal {
     /// Returns the number and the length of the new file.
     async fn start_file(&mut self) -> Result<(u64, u64), JournalError> {
         let number = self.files.last_key_value().map_or(1, |(last, _)| last + 1);
-        let content = [PREAMBLE, &encode_batch(&self.index.checkpoint(), PREAMBLE.len() as u64)].concat();
+        let content = [PREAMBLE, &encode_batch(&self.index.checkpoint(), PREAMBLE.len() as u64, true)].concat();
         self.store.delete(NEW_FILE).await.map_err(in_file(NEW_FILE))?;
         self.store.write(NEW_FILE, 0, &content).await.map_err(in_file(NEW_FILE))?;
         self.store.rename(NEW_FILE, &file_name(number)).await.map_err(in_file(NEW_FILE))?;
@@ -144,6 +161,15 @@ impl Journal {
 
     /// Deletes the files without queued messages. If the store is at its limit, that may include the last file.
     pub async fn clean_up(&mut self, store_limit: u64) -> Result<(), JournalError> {
+        // The removals that made a file unused must be durable before it is deleted.
+        if let Some((number, length)) = self.files.last_key_value().filter(|_| !self.unsynced.is_empty()) {
+            let name = file_name(*number);
+            match self.store.write(&name, length - self.unsynced.len() as u64, &self.unsynced).await {
+                Err(StoreError::Full) => return Ok(()),
+                result => result.map_err(in_file(&name))?,
+            }
+            self.unsynced.clear();
+        }
         let in_use = self.index.files_in_use();
         if self.usage() >= store_limit && self.files.last_key_value().is_some_and(|(last, _)| !in_use.contains(last)) {
             match self.start_file().await {

@@ -83,7 +83,7 @@ impl Record {
 fn encode_message<'a>(message: &Message, out: &'a mut Writer) -> &'a mut Writer {
     out.u64(message.id).bytes(&message.bytes).u64(message.expiration.cast_unsigned());
     match (&message.producer, &message.dead_letter) {
-        (_, Some(cause)) => out.u8(2).bytes(&cause.destination).bytes(&cause.text),
+        (_, Some(cause)) => out.u8(2 + u8::from(cause.is_from_openwire)).bytes(&cause.destination).bytes(&cause.text),
         (Some(id), None) => out.u8(1).bytes(&id.producer).u64(id.sequence),
         (None, None) => out.u8(0),
     }
@@ -95,42 +95,48 @@ fn decode_message(input: &mut Reader) -> Option<Message> {
     match input.u8()? {
         0 => {}
         1 => message.producer = Some(ProducerSequence { producer: input.text()?, sequence: input.u64()? }),
-        2 => message.dead_letter = Some(DeadLetterCause { destination: input.text()?, text: input.text()? }),
+        tag @ (2 | 3) => {
+            message.dead_letter =
+                Some(DeadLetterCause { destination: input.text()?, text: input.text()?, is_from_openwire: tag == 3 })
+        }
         _ => return None,
     }
     Some(message)
 }
 
-fn header(position: u64, length: u64, checksum: u32) -> Vec<u8> {
+/// The header of a batch that follows unsynced ones has its own checksum inverted.
+fn header(position: u64, length: u64, checksum: u32, follows_sync: bool) -> Vec<u8> {
     let fields = [&length.to_be_bytes()[..], &checksum.to_be_bytes()].concat();
     let own = crc32c::crc32c_append(crc32c::crc32c(&position.to_be_bytes()), &fields);
+    let own = if follows_sync { own } else { !own };
     [&fields[..], &own.to_be_bytes()].concat()
 }
 
-/// Encodes a batch that is valid only at `position` of a file.
-pub fn encode_batch(records: &[Record], position: u64) -> Vec<u8> {
+/// Encodes a batch that is valid only at `position` of a file. `follows_sync` says that all before it is durable.
+pub fn encode_batch(records: &[Record], position: u64, follows_sync: bool) -> Vec<u8> {
     let mut body = Writer::default();
     records.iter().fold(&mut body, |out, record| record.encode(out));
-    [header(position, body.0.len() as u64, crc32c::crc32c(&body.0)), body.0].concat()
+    [header(position, body.0.len() as u64, crc32c::crc32c(&body.0), follows_sync), body.0].concat()
 }
 
 /// Returns the length and the checksum in the header at `position`, if it is valid.
-fn header_at(file: &[u8], position: usize) -> Option<(usize, u32)> {
+fn header_at(file: &[u8], position: usize, follows_sync: bool) -> Option<(usize, u32)> {
     let found = file.get(position..)?.get(..HEADER)?;
     let length = Reader(found).u64().filter(|length| *length < 1 << 40)?;
     let checksum = u32::from_be_bytes(*found[8..].first_chunk()?);
-    (found == header(position as u64, length, checksum)).then_some((usize::try_from(length).ok()?, checksum))
+    (found == header(position as u64, length, checksum, follows_sync))
+        .then_some((usize::try_from(length).ok()?, checksum))
 }
 
 fn batch_at(file: &[u8], position: usize) -> Option<&[u8]> {
-    let (length, checksum) = header_at(file, position)?;
+    let (length, checksum) = header_at(file, position, true).or_else(|| header_at(file, position, false))?;
     file[position + HEADER..].get(..length).filter(|body| crc32c::crc32c(body) == checksum)
 }
 
-/// Returns the records of a file, and its length without a torn last batch.
+/// Returns the records of a file, and its length without a torn tail.
 ///
-/// Each batch is synced before the next is written, and the first before the file gets its name. So only the last of
-/// several batches can be torn.
+/// The first batch is synced before the file gets its name. Another invalid batch is damage if a later one was written
+/// after a sync, and otherwise the beginning of the torn tail.
 pub fn decode_file(file: &[u8]) -> Result<(Vec<Record>, usize), String> {
     if !file.starts_with(PREAMBLE) {
         return Err("the file is damaged at its start, or has another version of the format".into());
@@ -145,7 +151,7 @@ pub fn decode_file(file: &[u8]) -> Result<(Vec<Record>, usize), String> {
         }
         position += HEADER + body.len();
     }
-    match position == PREAMBLE.len() || (position + 1..file.len()).any(|later| header_at(file, later).is_some()) {
+    match position == PREAMBLE.len() || (position + 1..file.len()).any(|later| header_at(file, later, true).is_some()) {
         true => Err(format!("the batch at byte {position} is damaged")),
         false => Ok((records, position)),
     }

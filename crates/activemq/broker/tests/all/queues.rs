@@ -10,6 +10,10 @@ fn counts(messages: Vec<Message>) -> Vec<u32> {
     messages.iter().map(|it| it.header().delivery_count).collect()
 }
 
+async fn take_dead_letters_over_openwire(cluster: &Cluster) -> Vec<Message> {
+    drain(&cluster.connect_with(openwire()).await.receiver("in", DEAD_LETTER_QUEUE.into(), ROOT).await.unwrap()).await
+}
+
 fn failure_cause(message: &Message) -> String {
     format!("{:?}", message.application_properties().get(FAILURE_CAUSE_PROPERTY))
 }
@@ -65,7 +69,7 @@ fn rejected_and_undeliverable_messages_go_to_the_dead_letter_queue_if_they_are_p
         receiver.modify(ROOT, receive(&receiver).await.id, true, true);
         receiver.reject(ROOT, receive(&receiver).await.id, None);
         cluster.fail_over().await;
-        let dead = cluster.take(DEAD_LETTER_QUEUE).await;
+        let dead = take_dead_letters_over_openwire(cluster).await;
         assert!(failure_cause(&dead[0]).contains("Delivery[7] exceeds"));
         assert_eq!((numbers(dead), cluster.take("q").await.len()), (vec![1, 2], 0));
     });
@@ -81,7 +85,7 @@ fn expired_messages_leave_at_the_scan_or_when_a_consumer_comes() {
         assert_eq!(numbers(cluster.take("read").await), [4]);
         assert_eq!(numbers(cluster.take(DEAD_LETTER_QUEUE).await), [3]);
         cluster.sleep(11.0).await;
-        let dead = cluster.take(DEAD_LETTER_QUEUE).await;
+        let dead = take_dead_letters_over_openwire(cluster).await;
         assert!(failure_cause(&dead[0]).contains("Message Expired") && numbers(dead) == [1]);
     });
 }
@@ -167,4 +171,58 @@ fn every_listed_setting_can_be_set_and_no_other() {
         assert!(matches!(config.set(key, ""), Err(ConfigError::InvalidValue { .. })), "{key}");
     }
     assert_eq!(config.set("storeLimit", "1"), Err(ConfigError::UnknownKey("storeLimit".into())));
+}
+
+#[test]
+fn a_dead_letter_is_unchanged_only_between_amqp_clients_and_selectors_see_its_cause() {
+    on_pair(async |cluster| {
+        let brief = |it: Sections| Sections { header: Header { ttl: Some(1000), ..it.header.clone() }, ..it };
+        cluster.put_all("q", [brief(persistent(1))]).await;
+        let sender = cluster.connect_with(openwire()).await.sender("out", "q".into(), ROOT).await.unwrap();
+        assert_eq!(rejection(&sender, brief(with_sequence(2))).await, None);
+        cluster.sleep(31.0).await;
+        cluster.fail_over().await;
+        let selector = "dlqDeliveryFailureCause IS NOT NULL AND JMSDestination = 'queue://q'";
+        let dead = cluster.take(selecting(DEAD_LETTER_QUEUE, selector)).await;
+        assert_eq!(dead[0].bytes(), Message::new(brief(persistent(1))).bytes());
+        assert!(failure_cause(&dead[1]).contains("Message Expired") && dead[1].header().ttl.is_none());
+    });
+}
+
+#[test]
+fn a_backlog_is_dispatched_by_persistence_and_a_queue_stays_with_its_last_cursor() {
+    on_pair(async |cluster| {
+        let mixed = || (0..6).map(|number| if number % 2 == 1 { persistent(number) } else { transient(number) });
+        let read_subscription = async || {
+            let connection = cluster.connect_with(named("reader")).await;
+            let receiver = connection.receiver("in", durable("topic://t"), ROOT).await.unwrap();
+            let messages = drain(&receiver).await;
+            connection.close(ROOT).await;
+            numbers(messages)
+        };
+        read_subscription().await;
+        for expected in [[1, 3, 5, 0, 2, 4], [0, 2, 4, 1, 3, 5]] {
+            cluster.put_all("q", mixed()).await;
+            assert_eq!(numbers(cluster.take("q").await), expected);
+            cluster.put_all("topic://t", mixed()).await;
+            assert_eq!(read_subscription().await, [1, 3, 5, 0, 2, 4]);
+        }
+        let receiver = cluster.receiver("q", 0).await;
+        cluster.put_all("q", mixed()).await;
+        assert_eq!(numbers(drain(&receiver).await), [0, 1, 2, 3, 4, 5]);
+    });
+}
+
+#[test]
+fn selectors_see_redeliveries_and_the_destination() {
+    on_pair(async |cluster| {
+        cluster.put("q", 1..=2).await;
+        let connection = cluster.connect().await;
+        let receiver = connection.receiver("in", "q".into(), ROOT).await.unwrap();
+        receive(&receiver).await;
+        connection.close(ROOT).await;
+        assert_eq!(numbers(cluster.take(selecting("q", "NOT JMSRedelivered AND JMSXDeliveryCount = 1")).await), [2]);
+        let again = "JMSRedelivered AND JMSXDeliveryCount = 2 AND JMSDestination = 'queue://q'";
+        assert_eq!(numbers(cluster.take(selecting("q", again)).await), [1]);
+    });
 }

@@ -117,3 +117,44 @@ fn cleanup_keeps_only_the_last_file_and_those_with_queued_messages() {
         assert_eq!((numbers(cluster.take("old").await), cluster.take("q").await.len()), (vec![1], 0));
     });
 }
+
+/// Acknowledges 100 messages one by one, cuts the store's power, and returns the messages that the next primary has.
+async fn left_after_power_loss(
+    cluster: &Cluster,
+    config: amqp_client::v10::Config,
+    keep: Keep,
+    writes_again: bool,
+) -> usize {
+    cluster.put("q", 1..=100).await;
+    let receiver = cluster.connect_with(config).await.receiver("in", "q".into(), ROOT).await.unwrap();
+    for _ in 0..100 {
+        receiver.accept(ROOT, receive(&receiver).await.id);
+    }
+    cluster.sleep(0.2).await;
+    cluster.world.power_loss(STORE_NODE, ROOT, keep);
+    cluster.world.start(STORE_NODE, ROOT);
+    cluster.sleep(10.0).await;
+    cluster.put("other", writes_again.then_some(1)).await;
+    cluster.fail_over().await;
+    cluster.take("q").await.len()
+}
+
+#[test]
+fn a_power_loss_undoes_only_openwire_acknowledgements_that_the_primary_does_not_write_again() {
+    for (is_openwire, writes_again, expected) in [(false, false, 0), (true, false, 100), (true, true, 0)] {
+        on_pair(async move |cluster| {
+            let config = if is_openwire { openwire() } else { named("") };
+            assert_eq!(left_after_power_loss(cluster, config, Keep::None, writes_again).await, expected);
+        });
+    }
+}
+
+#[test]
+fn a_journal_whose_unsynced_acknowledgements_are_torn_opens() {
+    for seed in 0..8 {
+        Setup { seed, ..Setup::default() }.run(async |cluster| {
+            left_after_power_loss(cluster, openwire(), Keep::Random, false).await;
+            assert_eq!(cluster.primaries(), ["broker-1", "broker-2"]);
+        });
+    }
+}

@@ -3,6 +3,7 @@
 use scenario::STORE_NODE;
 use trace::{EventId, Name, broker_id};
 
+use crate::queue::StepKind;
 use crate::queue::judge::FinalContext;
 
 /// Proves that no broker of the live core can serve the queue.
@@ -41,4 +42,22 @@ pub fn check_primary(ctx: &FinalContext) -> Option<(&'static str, String, EventI
 pub fn has_flow_control(ctx: &FinalContext) -> bool {
     let state = ctx.ledger.settled();
     state.primary().and_then(|primary| state.queueing.brokers.get(&primary)).is_some_and(|it| !it.alarms.is_empty())
+}
+
+/// Explains unanswered messages if the primary was still storing older ones of the producer at the end of settle.
+pub fn describe_send_backlog(ctx: &FinalContext, producer: Name) -> Option<String> {
+    const SECOND_NS: u64 = 1_000_000_000;
+    let (ledger, end) = (ctx.ledger, ctx.ledger.settled().at);
+    ledger.context.activemq?;
+    let last_second = end.saturating_sub(SECOND_NS)..end;
+    let sent =
+        ledger.messages.values().filter(|life| life.publisher == Some(producer) && ledger.context.is_persistent(life));
+    let responses = sent.filter(|life| life.steps[0].at < last_second.start).filter_map(|life| life.acceptance());
+    let rate = responses.filter(|step| step.kind == StepKind::Confirmed && last_second.contains(&step.at)).count();
+    (rate > 0).then(|| {
+        format!(
+            ": the primary is still storing this node's backlog, {rate} messages a second with a sync for each; \
+             divide the producer's `rate` among more nodes with `count`, or lengthen `settle`"
+        )
+    })
 }

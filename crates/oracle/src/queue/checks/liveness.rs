@@ -211,6 +211,7 @@ fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name, consumers: &[Name]) -> O
 }
 
 /// Reports held dead letters that had no step during two retry intervals. A target that refuses one leaves a step.
+/// Letters may wait behind the worker's prefetch, while the worker publishes the earlier ones again.
 fn check_dead_letters(ctx: &FinalContext, findings: &mut Findings) {
     let state = ctx.ledger.settled();
     let window = ctx.ledger.context.dead_letter_retry_ns.map(|retry| 2 * retry + MAX_STALL_NS);
@@ -218,7 +219,7 @@ fn check_dead_letters(ctx: &FinalContext, findings: &mut Findings) {
     else {
         return;
     };
-    let mut violations = Grouped::default();
+    let (mut idle, mut retried) = (Vec::new(), Set::new());
     for life in ctx.ledger.messages.values() {
         let before_read = || life.steps.iter().take_while(|step| step.event < state.last);
         let is_holding = |step: &&MessageStep| matches!(step.kind, StepKind::Removed(_, DeadLetter::AtLeastOnce));
@@ -231,6 +232,13 @@ fn check_dead_letters(ctx: &FinalContext, findings: &mut Findings) {
             life.steps_in(queue).any(|step| step.kind == StepKind::Released && step.event > removal.event);
         let is_idle = before_read().all(|step| step.at + window < state.at);
         if is_idle && !was_released && state.queue(queue.as_str()).is_some_and(|it| it.held() > 0) {
+            idle.push((life, removal, queue));
+        }
+        retried.extend((!is_idle).then_some(queue));
+    }
+    let mut violations = Grouped::default();
+    for (life, removal, queue) in idle {
+        if !(ctx.ledger.stalled_dead_letters.contains(&queue) && retried.contains(&queue)) {
             violations.add(queue, "dead-letter-held", &|kind| {
                 let summary = format!("{} is still held as a dead letter, and is not published again", life.label());
                 ctx.draft(kind, summary, Default::default()).with_evidence([removal.event])
@@ -271,6 +279,8 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
                 false => (ledger.context.words("unconfirmed", "unanswered"), ""),
             };
             violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
+                let backlog = activemq::liveness::describe_send_backlog(ctx, publisher).filter(|_| reason.is_empty());
+                let reason = backlog.as_deref().unwrap_or(reason);
                 let summary = format!(
                     "{} still has no {} at the end of settle{reason}",
                     life.label(),

@@ -27,7 +27,8 @@ pub struct Unacked {
     queue: QueueId,
     consumer: ConsumerId,
     sequence: u64,
-    is_get: bool,
+    /// `None` for Basic.Get.
+    consumer_tag: Option<ShortString>,
     delivered_at: Time,
 }
 
@@ -67,7 +68,7 @@ impl ChannelContext<'_> {
         self.state.limiter.unacked += u32::from(!auto_ack);
         let method = Method::BasicDeliver {
             consumer_tag,
-            delivery_tag: self.record_delivery(queue, delivery, auto_ack, false),
+            delivery_tag: self.record_delivery(queue, delivery, auto_ack),
             redelivered: delivery.redelivered,
             exchange: delivery.message.exchange().into(),
             routing_key: delivery.message.routing_key().into(),
@@ -77,7 +78,7 @@ impl ChannelContext<'_> {
 
     pub(super) fn send_get_ok(&mut self, queue: QueueId, delivery: &Delivery, auto_ack: bool, message_count: u32) {
         let method = Method::BasicGetOk {
-            delivery_tag: self.record_delivery(queue, delivery, auto_ack, true),
+            delivery_tag: self.record_delivery(queue, delivery, auto_ack),
             redelivered: delivery.redelivered,
             exchange: delivery.message.exchange().into(),
             routing_key: delivery.message.routing_key().into(),
@@ -87,7 +88,7 @@ impl ChannelContext<'_> {
     }
 
     /// Returns the delivery's tag.
-    fn record_delivery(&mut self, queue: QueueId, delivery: &Delivery, auto_ack: bool, is_get: bool) -> u64 {
+    fn record_delivery(&mut self, queue: QueueId, delivery: &Delivery, auto_ack: bool) -> u64 {
         let Delivery { consumer, sequence, settled, .. } = *delivery;
         if auto_ack {
             if !settled {
@@ -96,16 +97,21 @@ impl ChannelContext<'_> {
             return self.state.core.deliver(None);
         }
         self.ctx.ensure_timer(Timer::ChannelTick(self.state.key), self.ctx.settings().channel_tick_interval);
-        self.state.core.deliver(Some(Unacked { queue, consumer, sequence, is_get, delivered_at: self.ctx.now }))
+        let consumer_tag = self.state.consumers.get(&consumer).map(|it| it.tag.clone());
+        self.state.core.deliver(Some(Unacked { queue, consumer, sequence, consumer_tag, delivered_at: self.ctx.now }))
     }
 
-    pub(super) fn settle(&mut self, deliveries: Vec<Unacked>, settlement: Settlement) {
+    pub(super) fn settle(&mut self, mut deliveries: Vec<Unacked>, settlement: Settlement) {
         let outcome = match settlement {
             Settlement::Ack => trace::Settlement::Ack,
             Settlement::Requeue => trace::Settlement::Requeue,
             Settlement::Discard => trace::Settlement::Reject,
         };
-        self.state.limiter.unacked -= deliveries.iter().filter(|delivery| !delivery.is_get).count() as u32;
+        self.state.limiter.unacked -=
+            deliveries.iter().filter(|delivery| delivery.consumer_tag.is_some()).count() as u32;
+        // RabbitMQ's `foreach_per_queue` settles by queue name and consumer tag, which decides the order of redeliveries.
+        deliveries
+            .sort_by_cached_key(|it| (self.metadata.queue(it.queue).map(|queue| queue.name), it.consumer_tag.clone()));
         for run in deliveries.chunk_by(|earlier, later| earlier.consumer == later.consumer) {
             self.send_settlement(run[0].queue, run[0].consumer, run.iter().map(|it| it.sequence).collect(), outcome);
         }
@@ -134,6 +140,9 @@ impl ChannelContext<'_> {
         if self.ctx.now.since(oldest.delivered_at) <= timeout {
             return self.ctx.set_timer(Timer::ChannelTick(self.state.key), self.ctx.settings().channel_tick_interval);
         }
+        let setting = if of_queue.is_some() { "x-consumer-timeout" } else { "consumer_timeout" };
+        let mistake = format!("did not acknowledge a delivery within {timeout:?}");
+        self.ctx.cause = self.ctx.emit_limit(setting, self.connection.peer, mistake);
         let text = format!(
             "delivery acknowledgement on channel {} timed out. Timeout value used: {} ms. This timeout value can be \
              configured, see consumers doc guide to learn more",

@@ -13,8 +13,8 @@ pub struct Limiter {
     pub is_limited: bool,
     /// The number of unacknowledged deliveries to consumers.
     pub unacked: u32,
-    /// The queues that wait for credit, in the order of their requests.
-    waiting: VecDeque<QueueId>,
+    /// The queues that wait for credit, in the order of their requests, each with whether it was sent a refusal.
+    waiting: VecDeque<(QueueId, bool)>,
     /// The credit whose use the queues have not reported yet.
     granted: sorted::Map<QueueId, u32>,
     /// The queues that were sent the limit.
@@ -23,7 +23,7 @@ pub struct Limiter {
 
 impl Limiter {
     pub fn on_credit_wanted(&mut self, queue: QueueId) {
-        self.waiting.push_back(queue);
+        self.waiting.push_back((queue, false));
     }
 
     pub fn on_credit_used(&mut self, queue: QueueId, count: u32) {
@@ -34,7 +34,7 @@ impl Limiter {
 
     /// Forgets a queue that is down.
     pub fn forget(&mut self, queue: QueueId) {
-        self.waiting.retain(|waiting| *waiting != queue);
+        self.waiting.retain(|(waiting, _)| *waiting != queue);
         self.granted.remove(&queue);
         self.limited_queues.remove(&queue);
     }
@@ -43,7 +43,7 @@ impl Limiter {
     fn grant(&mut self, limit: u32) -> Option<(QueueId, u32)> {
         let free = limit.saturating_sub(self.unacked + self.granted.values().sum::<u32>());
         let count = free.div_ceil(self.limited_queues.len().max(1) as u32);
-        let queue = self.waiting.pop_front_if(|_| count > 0)?;
+        let (queue, _) = self.waiting.pop_front_if(|_| count > 0)?;
         *self.granted.entry(queue).or_default() += count;
         Some((queue, count))
     }
@@ -66,6 +66,11 @@ impl ChannelContext<'_> {
         }
         while limited && let Some((queue, count)) = self.state.limiter.grant(limit.into()) {
             self.clients.send_if_open(self.ctx, key, queue, Command::Credit { channel, count });
+        }
+        let Limiter { waiting, unacked, .. } = &mut self.state.limiter;
+        for (queue, is_refused) in waiting.iter_mut().filter(|it| limited && !it.1 && *unacked >= limit.into()) {
+            *is_refused = true;
+            self.clients.send_if_open(self.ctx, key, *queue, Command::Credit { channel, count: 0 });
         }
     }
 

@@ -24,6 +24,7 @@ use self::deliver::{Consumer, Unacked};
 use self::limiter::Limiter;
 use self::operation::Call;
 pub use self::operation::{Attempts, Operation};
+use self::publish::Routed;
 use self::reply_to::ReplyConsumer;
 use crate::client::{Clients, Notice};
 use crate::cluster::Alarms;
@@ -54,6 +55,8 @@ pub struct Channel {
     activity: Activity,
     call: Option<Call>,
     confirms: Confirms,
+    /// The messages of the open transaction.
+    uncommitted: Vec<Routed>,
     consumers: BTreeMap<ConsumerId, Consumer>,
     reply_consumer: Option<ReplyConsumer>,
     limiter: Limiter,
@@ -75,6 +78,7 @@ impl Channel {
             activity: Activity::Idle,
             call: None,
             confirms: Confirms::default(),
+            uncommitted: Vec::new(),
             consumers: BTreeMap::new(),
             reply_consumer: None,
             limiter: Limiter::default(),
@@ -148,20 +152,25 @@ impl ChannelContext<'_> {
                 self.connection.core.accept_close(self.state.number, core_time(self.ctx));
                 return Ok(());
             }
-            // A transaction's messages are routed at its commit, but a wrong exchange is an error at once.
-            Method::BasicPublish { exchange, .. } if self.state.core.is_transactional() => {
-                self.check_exchange(exchange.as_str()).map_err(|exception| exception.caused_by(id))?;
-            }
+            Method::TxCommit => std::mem::take(&mut self.state.uncommitted).into_iter().for_each(|it| self.publish(it)),
+            Method::TxRollback => self.state.uncommitted.clear(),
             _ => {}
         }
         for action in self.state.core.handle(command)? {
             match action {
                 Action::Respond(method) => self.send(method),
-                Action::Publish(publish) => self.publish(*publish).map_err(|exception| exception.caused_by(id))?,
+                Action::Publish(publish) => {
+                    let routed = self.route(*publish).map_err(|exception| exception.caused_by(id))?;
+                    self.publish(routed);
+                }
                 Action::Settle(deliveries, settlement) => self.settle(deliveries, settlement),
                 Action::Commit => self.state.activity = Activity::Committing,
                 Action::Execute(method) => Operation::start(self, method),
             }
+        }
+        for publish in self.state.core.take_uncommitted() {
+            let routed = self.route(publish).map_err(|exception| exception.caused_by(id))?;
+            self.state.uncommitted.push(routed);
         }
         self.update_limiter();
         Ok(())

@@ -4,29 +4,40 @@ use amqp::v091::{Exception, Method, Publish, ReplyCode};
 use rabbitmq_queue::Message;
 
 use super::{Activity, ChannelContext};
+use crate::context::QueueId;
 use crate::metadata::trace_name;
 
 const NO_ROUTE: u16 = 312;
 
-impl ChannelContext<'_> {
-    pub(super) fn check_exchange(&self, exchange: &str) -> Result<(), Exception> {
-        self.metadata.vhost(&self.state.vhost).check_publish(exchange)
-    }
+/// A message with the queues that its exchange chose when it was published.
+pub struct Routed {
+    publish: Publish,
+    message: Message,
+    queues: Vec<QueueId>,
+}
 
-    pub(super) fn publish(&mut self, mut publish: Publish) -> Result<(), Exception> {
-        self.check_exchange(publish.exchange.as_str())?;
+impl ChannelContext<'_> {
+    pub(super) fn route(&mut self, mut publish: Publish) -> Result<Routed, Exception> {
+        self.metadata.vhost(&self.state.vhost).check_publish(publish.exchange.as_str())?;
         self.resolve_reply_to(&mut publish)?;
         let message = Message::from_publish(&publish)?;
         self.check_user_id(&publish)?;
+        let queues = self.metadata.route(self.ctx, &self.state.vhost, &message, publish.properties.headers.as_ref());
+        Ok(Routed { publish, message, queues: queues.iter().map(|queue| queue.id).collect() })
+    }
+
+    pub(super) fn publish(&mut self, Routed { publish, message, queues: ids }: Routed) {
         let tag = publish.confirm_tag.or_else(|| self.state.core.is_transactional().then(|| self.ctx.next_id()));
         let is_reply = self.send_direct_replies(&message);
-        let mut queues = self.metadata.route(&self.state.vhost, &message, publish.properties.headers.as_ref());
+        let mut queues: Vec<_> = ids.iter().filter_map(|id| self.metadata.queue(*id)).collect();
+        // A message whose queue was deleted during its transaction had a route, so it is not returned.
+        let has_deleted_queue = queues.len() < ids.len();
         for queue in queues.extract_if(.., |queue| self.ctx.is_down(queue)) {
             self.ctx.emit_refused(queue.name, &message, "queue-down");
         }
         if queues.is_empty() && !is_reply {
             self.ctx.emit_refused(trace_name(&self.state.vhost, message.exchange()), &message, "unroutable");
-            if publish.mandatory {
+            if publish.mandatory && !has_deleted_queue {
                 let Publish { exchange, routing_key, .. } = publish;
                 let method =
                     Method::BasicReturn { reply_code: NO_ROUTE, reply_text: "NO_ROUTE".into(), exchange, routing_key };
@@ -37,7 +48,6 @@ impl ChannelContext<'_> {
         for queue in queues {
             self.clients.publish(self.ctx, self.state.key, queue, message.clone(), tag);
         }
-        Ok(())
     }
 
     fn check_user_id(&self, publish: &Publish) -> Result<(), Exception> {

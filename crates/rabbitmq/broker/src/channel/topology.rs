@@ -23,6 +23,10 @@ impl Operation {
                 ..
             } => {
                 let (name, kind) = (strip_line_breaks(exchange.as_str()), ExchangeType::parse(exchange_type.as_str())?);
+                if kind == ExchangeType::LocalRandom && self.handle.with(|node| node.ctx.has_mnesia()) {
+                    let text = format!("unknown exchange type '{exchange_type}'");
+                    return Err(Exception::new(ReplyCode::PreconditionFailed, text));
+                }
                 let exchange =
                     Exchange { vhost: self.vhost.to_string(), name, kind, durable, auto_delete, internal, arguments };
                 let timeout = format!("failed to declare {exchange} because the operation timed out");

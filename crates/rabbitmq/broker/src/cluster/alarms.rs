@@ -65,6 +65,15 @@ impl Node {
                 self.ctx.cause = self.ctx.emit(EventKind::AlarmChanged { resource: Name::new(resource), active });
             }
         }
+        let (node, settings) = (trace::broker_name(self.ctx.id), self.ctx.settings());
+        if current.memory && !previous.memory {
+            let text = format!("has {} bytes or more in memory", settings.vm_memory_high_watermark);
+            self.ctx.emit_limit("vm_memory_high_watermark.absolute", node, text);
+        }
+        if current.disk && !previous.disk {
+            let text = format!("has less than {} bytes free on its disk", settings.disk_free_limit);
+            self.ctx.emit_limit("disk_free_limit.absolute", node, text);
+        }
         if current != previous {
             self.ctx.broadcast(&PeerMessage::Alarms(current));
             self.on_alarms(self.ctx.id, current);

@@ -1,15 +1,16 @@
 //! The connections of AMQP 0-9-1 clients: their frames, their channels, flow control and closing.
 
+mod reasons;
 mod socket;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use amqp::v091::{Connection, Exception, Frame, MAX_FRAME_LENGTH, Method, Output, Payload, ReplyCode, ServerConfig};
-use bytes::{Bytes, BytesMut};
+use amqp::v091::{Connection, Exception, MAX_FRAME_LENGTH, Method, Output, ReplyCode, ServerConfig, SilentClose};
+use bytes::Bytes;
 use host::Time;
-use trace::{EventKind, Name};
+use trace::Name;
 
 pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
 use crate::channel::{Channel, ChannelContext};
@@ -46,29 +47,9 @@ impl ClientConnection {
     }
 
     fn send(&self, ctx: &Context, frame: Bytes) {
-        let cause = exception_event(self.peer, &frame).map_or(ctx.cause, |event| ctx.emit(event));
+        let cause = ctx.emit_close_frame(self.peer, &frame).unwrap_or(ctx.cause);
         self.socket.outbox.push(cause, frame);
     }
-}
-
-/// Returns the event for a frame, if it is a Connection.Close or a Channel.Close.
-fn exception_event(peer: Name, frame: &Bytes) -> Option<EventKind> {
-    if !matches!(frame[..], [1, _, _, _, _, _, _, 0, 10, 0, 50, ..] | [1, _, _, _, _, _, _, 0, 20, 0, 40, ..]) {
-        return None;
-    }
-    let Frame { channel, payload } = Frame::take(&mut BytesMut::from(&frame[..]), u32::MAX).ok()??;
-    let Payload::Method(
-        Method::ConnectionClose { reply_code, reply_text, .. } | Method::ChannelClose { reply_code, reply_text, .. },
-    ) = payload
-    else {
-        return None;
-    };
-    Some(EventKind::AmqpException {
-        peer,
-        code: reply_code,
-        closes_connection: channel == 0,
-        text: reply_text.as_str().into(),
-    })
 }
 
 /// The time as a connection's core takes it.
@@ -163,6 +144,9 @@ impl Node {
     fn with_core(&mut self, key: ConnectionKey, input: impl FnOnce(&mut Connection, Duration)) {
         if let Some(connection) = self.connections.connections.get_mut(&key) {
             input(&mut connection.core, core_time(&self.ctx));
+            if let Some(reason) = connection.core.take_silent_close() {
+                self.ctx.emit_silent_close(connection.peer, &reason);
+            }
             self.handle_outputs(key);
         }
     }
@@ -248,7 +232,12 @@ impl Node {
         let Some(connection) = self.connections.connections.get_mut(&key) else { return };
         match output {
             // Dead-lettering can enlarge a message's headers beyond any frame.
-            Output::Send(frame) if frame.len() > MAX_FRAME_LENGTH => self.remove_connection(key),
+            Output::Send(frame) if frame.len() > MAX_FRAME_LENGTH => {
+                let exception =
+                    Exception::new(ReplyCode::FrameError, "the headers of a delivery do not fit into a frame");
+                self.ctx.emit_silent_close(connection.peer, &SilentClose::Refused(exception));
+                self.remove_connection(key);
+            }
             Output::Send(frame) => connection.send(&self.ctx, frame),
             Output::ChannelOpened(number) => {
                 let channel = Channel::new(self.ctx.next_id(), key, number, &connection.core.session().virtual_host);

@@ -83,10 +83,22 @@ impl MetadataStore {
     }
 
     /// Returns the queues that a message's exchange routes it to. `headers` are the message's.
-    pub fn route(&self, vhost: &str, message: &Message, headers: Option<&FieldTable>) -> Vec<&Rc<QueueInfo>> {
+    pub fn route(
+        &self,
+        ctx: &mut Context,
+        vhost: &str,
+        message: &Message,
+        headers: Option<&FieldTable>,
+    ) -> Vec<&Rc<QueueInfo>> {
         let keys: Vec<_> = message.routing_keys().iter().map(String::as_str).collect();
         self.vhost(vhost)
-            .route(message.exchange(), &keys, headers)
+            .route_on(
+                ctx.id.cast_unsigned(),
+                &mut |count| ctx.entropy.below(count as u64) as usize,
+                message.exchange(),
+                &keys,
+                headers,
+            )
             .into_iter()
             .filter_map(|queue| self.queue(queue.id))
             .collect()

@@ -3,9 +3,11 @@
 //! At-most-once dead letters are published without confirms. For at-least-once ones, each quorum queue's leader has a
 //! worker that publishes with confirms, like RabbitMQ's `rabbit_fifo_dlx_worker`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use std::time::Duration;
 
+use host::Time;
 use rabbitmq_queue::{Command, Message};
 
 use crate::client::Notice;
@@ -13,6 +15,9 @@ use crate::context::{ChannelKey, QueueId};
 use crate::metadata::{QueueInfo, trace_name};
 use crate::node::Node;
 use crate::timers::Timer;
+
+/// The time without a confirm after which a worker at its prefetch counts as stalled, and not merely busy.
+const STALL_TIME: Duration = Duration::from_secs(1);
 
 /// A dead letter that its queue holds.
 struct Letter {
@@ -29,6 +34,10 @@ struct Worker {
     channel: ChannelKey,
     /// By their entry in the source queue, which is also the tag of their confirms.
     letters: BTreeMap<u64, Letter>,
+    /// The letters beyond the worker's prefetch, with their entries.
+    waiting: VecDeque<(u64, Message)>,
+    /// The time at which the worker took its latest letter; `None` once a stall has been recorded.
+    took_letter_at: Option<Time>,
 }
 
 /// The workers by their source queue.
@@ -47,18 +56,44 @@ impl Node {
             return;
         };
         let DeadLetterWorkers { workers, sources } = &mut self.dead_letters;
-        let worker =
-            workers.entry(source).or_insert_with(|| Worker { channel: self.ctx.next_id(), letters: BTreeMap::new() });
+        let worker = workers.entry(source).or_insert_with(|| Worker {
+            channel: self.ctx.next_id(),
+            letters: BTreeMap::new(),
+            waiting: VecDeque::new(),
+            took_letter_at: None,
+        });
         sources.insert(worker.channel, source);
-        let (awaited, missing, confirmed) = Default::default();
-        worker.letters.insert(entry, Letter { message, awaited, missing, confirmed, is_recent: true });
-        self.publish_letter(source, entry);
+        worker.waiting.push_back((entry, message));
+        self.take_waiting_letters(source);
     }
 
-    fn dead_letter_targets(&self, source: QueueId, message: &Message) -> Vec<Rc<QueueInfo>> {
+    /// Publishes waiting letters as far as the prefetch allows, and records a stall that keeps the others waiting.
+    fn take_waiting_letters(&mut self, source: QueueId) {
+        let prefetch = self.ctx.settings().dead_letter_worker_consumer_prefetch;
+        while let Some(worker) = self.dead_letters.workers.get_mut(&source)
+            && let Some((entry, message)) = worker.waiting.pop_front_if(|_| worker.letters.len() < prefetch)
+        {
+            let (awaited, missing, confirmed) = Default::default();
+            worker.letters.insert(entry, Letter { message, awaited, missing, confirmed, is_recent: true });
+            worker.took_letter_at = Some(self.ctx.now);
+            self.publish_letter(source, entry);
+        }
+        let Some(worker) = self.dead_letters.workers.get_mut(&source).filter(|it| !it.waiting.is_empty()) else {
+            return;
+        };
+        let are_all_refused = worker.letters.values().all(|letter| letter.awaited.is_empty());
+        if worker.took_letter_at.take_if(|at| are_all_refused || self.ctx.now.since(*at) > STALL_TIME).is_some()
+            && let Some(queue) = self.metadata.queue(source)
+        {
+            let text = format!("forwards no dead letters to any target while {prefetch} are unconfirmed");
+            self.ctx.emit_limit("dead_letter_worker_consumer_prefetch", queue.name, text);
+        }
+    }
+
+    fn dead_letter_targets(&mut self, source: QueueId, message: &Message) -> Vec<Rc<QueueInfo>> {
         let Some(source) = self.metadata.queue(source) else { return Vec::new() };
         let vhost = &source.declaration.name.vhost;
-        let targets = self.metadata.route(vhost, message, message.properties().headers.as_ref());
+        let targets = self.metadata.route(&mut self.ctx, vhost, message, message.properties().headers.as_ref());
         if targets.is_empty() {
             self.ctx.emit_refused(trace_name(vhost, message.exchange()), message, "unroutable");
         }
@@ -113,6 +148,7 @@ impl Node {
             letter.confirmed.insert(target);
             self.release_if_confirmed(source, entry);
         }
+        self.take_waiting_letters(source);
     }
 
     pub fn on_dead_letter_retry(&mut self, source: QueueId) {
@@ -123,6 +159,7 @@ impl Node {
         let timeout = self.ctx.settings().dead_letter_worker_publisher_confirm_timeout;
         self.ctx.set_timer(Timer::DeadLetterRetry(source), timeout);
         due.into_iter().for_each(|entry| self.publish_letter(source, entry));
+        self.take_waiting_letters(source);
     }
 
     /// Ends a queue's worker. The next leader publishes the held letters again.

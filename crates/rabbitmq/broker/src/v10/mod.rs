@@ -179,10 +179,15 @@ impl Node {
             Output::Detached(id, _) => connection.links.remove(&id).into_iter().for_each(|it| self.remove_link(it)),
             Output::ErrorSent { error, closes_connection } => {
                 let condition = Name::new(&condition_name(&error.condition));
-                let text = error.description.unwrap_or_default().into();
+                let text: Box<str> = error.description.unwrap_or_default().into();
+                self.ctx.emit_limit_of_error(connection.peer, &text);
                 self.ctx.emit(EventKind::AmqpError { peer: connection.peer, condition, closes_connection, text });
             }
             Output::Disconnect(reason) => {
+                if matches!(reason, Disconnect::HandshakeTimedOut) {
+                    let timeout = self.ctx.settings().handshake_timeout;
+                    self.ctx.emit_silent_close(connection.peer, &amqp::v091::SilentClose::HandshakeTimedOut(timeout));
+                }
                 // A failed handshake sends no error, so the event has the nearest condition of the standard.
                 let condition = match reason {
                     Disconnect::LoginRefused => Some("amqp:unauthorized-access"),

@@ -71,7 +71,7 @@ impl Publisher {
         let vhost = &link.connection.vhost;
         link.metadata.vhost(vhost).check_publish(exchange).map_err(to_error)?;
         let (message, headers) = to_queue_message(exchange, key, sections)?;
-        let queues = link.metadata.route(vhost, &message, headers.as_ref());
+        let queues = link.metadata.route(link.ctx, vhost, &message, headers.as_ref());
         if queues.is_empty() {
             link.ctx.emit_refused(trace_name(vhost, exchange), &message, "unroutable");
             delivery

@@ -153,3 +153,58 @@ fn commands_behind_a_nowait_declaration_run_before_the_connection_closes() {
         assert_eq!(cluster.drain(2, "q").await, [1, 2, 3]);
     });
 }
+
+#[test]
+fn a_queue_that_is_declared_between_a_publish_and_its_commit_stays_empty() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "deleted", quorum()).await;
+        let mut channel = cluster.channel(1).await;
+        call(&mut channel, Method::TxSelect).await;
+        channel.publish(ROOT, "", "late", false, &message(1));
+        channel.publish(ROOT, "", "deleted", false, &message(2));
+        call(&mut channel, declare("late", "durable", classic())).await;
+        call(&mut channel, delete("deleted", false, false)).await;
+        call(&mut channel, Method::TxCommit).await;
+        assert_eq!(cluster.drain(1, "late").await, [0; 0]);
+    });
+}
+
+#[test]
+fn a_message_with_a_time_to_live_of_0_is_delivered_only_while_the_global_prefetch_has_room() {
+    on_three_nodes(async |cluster| {
+        cluster.declare(1, "q", table([("x-message-ttl", AMQPValue::LongInt(0))])).await;
+        let (mut channel, mut publisher) = (cluster.channel(2).await, cluster.publisher(1).await);
+        call(&mut channel, Method::BasicQos { prefetch_size: 0, prefetch_count: 2, global_qos: true }).await;
+        call(&mut channel, request::consume("q", false, FieldTable::default())).await;
+        for first in [1, 5] {
+            assert_confirmed(&mut publisher, "q", first..=first + 3).await;
+            cluster.sleep(0.1).await;
+            assert_eq!(receive(&mut channel, 2).await, [first, first + 1]);
+            cluster.sleep(0.1).await;
+            assert!(channel.try_next().is_none());
+        }
+    });
+}
+
+#[test]
+fn a_multiple_nack_requeues_in_the_order_of_the_consumer_tags() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "q", classic()).await;
+        let mut channel = cluster.channel(1).await;
+        for tag in ["b", "a"] {
+            let mut consume = request::consume("q", false, FieldTable::default());
+            if let Method::BasicConsume { consumer_tag, .. } = &mut consume {
+                *consumer_tag = tag.into();
+            }
+            call(&mut channel, consume).await;
+        }
+        assert_confirmed(&mut cluster.publisher(1).await, "q", 1..=2).await;
+        for expected in [[1, 2], [2, 1]] {
+            assert_eq!(
+                [next_delivery(&mut channel).await, next_delivery(&mut channel).await].map(|it| number(&it)),
+                expected
+            );
+            channel.send(ROOT, Method::BasicNack { delivery_tag: 0, multiple: true, requeue: true });
+        }
+    });
+}

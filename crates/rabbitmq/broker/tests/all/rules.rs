@@ -198,3 +198,29 @@ fn the_largest_message_has_16_mib_by_default() {
         );
     });
 }
+
+#[test]
+fn only_a_quorum_queue_counts_an_unsettled_get_as_a_consumer() {
+    on_one_node(async |cluster| {
+        for (queue, arguments, expected) in [("classic", classic(), 0), ("quorum", quorum(), 1)] {
+            cluster.declare(1, queue, arguments).await;
+            let mut channel = cluster.publisher(1).await;
+            assert_confirmed(&mut channel, queue, 1..=1).await;
+            get(&mut channel, queue, false).await.unwrap();
+            let response = call(&mut channel, request::inspect_queue(queue)).await;
+            assert!(matches!(response, Method::QueueDeclareOk { consumer_count, .. } if consumer_count == expected));
+        }
+    });
+}
+
+#[test]
+fn a_local_random_exchange_refuses_quorum_queues_and_binding_keys() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "q", quorum()).await;
+        for (key, expected) in [("", "not valid for this exchange type"), ("k", "key not permitted")] {
+            let mut channel = cluster.channel(1).await;
+            call(&mut channel, request::declare_exchange("x", "x-local-random", table([]))).await;
+            assert!(error_of(&mut channel, request::bind_queue("q", "x", key, table([]))).await.contains(expected));
+        }
+    });
+}

@@ -1,6 +1,7 @@
 //! Adds, removes and suspects consumers, and chooses the single active one.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
@@ -82,6 +83,15 @@ impl Queue {
             self.add_consumer(subscription);
         }
         step.reply(channel, Reply::ConsumeOk { consumer });
+    }
+
+    /// A quorum queue also counts each Basic.Get and cancelled consumer that holds a message.
+    pub(super) fn consumer_count(&self) -> usize {
+        if !self.is_quorum() {
+            return self.consumers.len();
+        }
+        let reachable = self.consumers.iter().filter(|(_, consumer)| !consumer.suspected).map(|(id, _)| id);
+        reachable.chain(self.unacked.keys().map(|key| &key.consumer)).collect::<BTreeSet<_>>().len()
     }
 
     fn violates_exclusivity(&self, new: &Subscription) -> bool {

@@ -16,9 +16,11 @@ pub(super) struct ChannelLimit {
     credit: u32,
     /// Whether a `CreditWanted` is unanswered.
     requested: bool,
+    /// Whether the channel has reported that it is at its limit.
+    exhausted: bool,
 }
 
-struct_codec!(ChannelLimit { credit, requested });
+struct_codec!(ChannelLimit { credit, requested, exhausted });
 
 impl Queue {
     /// Delivers, expires and drops messages until none of that is possible.
@@ -33,10 +35,23 @@ impl Queue {
             let Some(consumer) = self.next_consumer(active) else { break };
             self.deliver_head(step, consumer);
         }
-        step.new_entry = None;
+        self.update_offered(step.new_entry.take(), step.now, active);
         self.drop_overflow(step);
         self.expire_messages(step);
         self.request_credit(step, active);
+    }
+
+    /// RabbitMQ calls a channel's limiter before a new message with a time to live of 0 expires. Here the response takes
+    /// time, so such a message is kept for as long as a channel may still grant credit.
+    fn update_offered(&mut self, new_entry: Option<u64>, now: u64, active: Option<Option<ConsumerId>>) {
+        let may_get_credit =
+            |it: &Consumer| self.limits.get(&it.subscription.channel).is_some_and(|limit| !limit.exhausted);
+        if self.limits.is_empty() || !self.available_consumers(active).any(may_get_credit) {
+            self.offered.clear();
+        } else if self.ready.len() == self.offered.len() as u64 + 1 {
+            let new = self.ready.iter().find(|entry| Some(entry.id) == new_entry && entry.expires_at == Some(now));
+            self.offered.extend(new.map(|entry| entry.id));
+        }
     }
 
     /// The consumers that could take a message now, apart from channel-wide limits. `active` is set if the queue has a
@@ -63,14 +78,11 @@ impl Queue {
     }
 
     fn deliver_head(&mut self, step: &mut Step, id: ConsumerId) {
-        let mut entry = self.ready.pop(self.config.kind).expect("a consumer is chosen only for a ready message");
+        let entry = self.ready.pop(self.config.kind).expect("a consumer is chosen only for a ready message");
         let is_quorum = self.is_quorum();
         let consumer = self.consumers.get_mut(&id).expect("the chosen consumer exists");
         let (channel, auto_ack) = (consumer.subscription.channel, consumer.subscription.auto_ack);
         let settled = auto_ack && !is_quorum;
-        if consumer.is_link() && is_quorum && entry.message.extension().is_none() {
-            entry.message = entry.message.with_more_failures(0);
-        }
         self.last_turn += 1;
         consumer.turn = self.last_turn;
         consumer.last_sequence += 1;
@@ -101,6 +113,7 @@ impl Queue {
 
     fn assign(&mut self, step: &mut Step, key: DeliveryKey, unacked: Unacked, settled: bool) -> Delivery {
         let entry = &unacked.entry;
+        self.offered.remove(&entry.id);
         let (consumer, change) = (if unacked.is_get { 0 } else { key.consumer }, self.next_change());
         let (queue, message) = (self.trace_name, entry.message.id());
         step.emit(EventKind::MessageAssigned { queue, entry: entry.id, message, consumer, change });
@@ -117,12 +130,18 @@ impl Queue {
     }
 
     fn delivery(&self, key: DeliveryKey, entry: &Entry, settled: bool) -> Delivery {
+        // Until its first return, a dead letter has the count of its earlier queues. The delivery limit ignores that count.
+        let delivery_count = match entry.returns {
+            _ if !self.is_quorum() => 0,
+            0 => entry.message.failed_deliveries().into(),
+            returns => returns,
+        };
         Delivery {
             consumer: key.consumer,
             sequence: key.sequence,
             message: entry.message.clone(),
-            redelivered: entry.returns > 0,
-            delivery_count: if self.is_quorum() { entry.returns } else { 0 },
+            redelivered: entry.returns > 0 || delivery_count > 0,
+            delivery_count,
             settled,
         }
     }
@@ -150,10 +169,14 @@ impl Queue {
     }
 
     pub(super) fn use_credit(&mut self, step: &mut Step, channel: ChannelId, granted: u32) {
+        if granted == 0 {
+            self.limits.entry(channel).and_modify(|limit| limit.exhausted = limit.requested);
+            return;
+        }
         let mut used = 0;
         if let Some(limit) = self.limits.get_mut(&channel) {
             // The next `CreditWanted` must follow `CreditUsed`, so none is sent during this dispatch.
-            *limit = ChannelLimit { credit: granted, requested: true };
+            *limit = ChannelLimit { credit: granted, requested: true, exhausted: false };
             self.dispatch(step);
             used = self.limits.insert(channel, ChannelLimit::default()).map_or(0, |limit| granted - limit.credit);
         }

@@ -38,6 +38,8 @@ pub struct Queue {
     active: Option<ConsumerId>,
     enqueuers: BTreeMap<ChannelId, Enqueuer>,
     limits: BTreeMap<ChannelId, ChannelLimit>,
+    /// The ready entries with a time to live of 0 that wait for the response to a `CreditWanted`.
+    offered: BTreeSet<u64>,
     last_entry: u64,
     last_change: u64,
     last_turn: u64,
@@ -56,6 +58,8 @@ struct Step {
     new_entry: Option<u64>,
     /// Whether that entry counts as redelivered.
     is_republished: bool,
+    /// The time up to which the head of the queue kept the messages behind it from expiring.
+    head_blocked_until: u64,
 }
 
 impl Step {
@@ -83,6 +87,7 @@ impl Queue {
             active: None,
             enqueuers: BTreeMap::new(),
             limits: BTreeMap::new(),
+            offered: BTreeSet::new(),
             last_entry: 0,
             last_change: 0,
             last_turn: 0,
@@ -95,7 +100,9 @@ impl Queue {
 
     /// Applies a command. In a quorum queue, `now` is the time that the leader wrote into the log entry.
     pub fn apply(&mut self, now: u64, command: Command) -> Vec<Effect> {
-        let mut step = Step { now, effects: Vec::new(), new_entry: None, is_republished: false };
+        let head_blocked_until =
+            self.ready.head(self.config.kind).map_or(0, |head| head.expires_at.unwrap_or(now).min(now));
+        let mut step = Step { now, effects: Vec::new(), new_entry: None, is_republished: false, head_blocked_until };
         let (timer, is_tick) = (self.next_timer(), matches!(command, Command::Tick));
         let was_in_use = self.is_in_use();
         self.execute(&mut step, command);
@@ -181,7 +188,7 @@ impl Queue {
             ready: self.ready.len() as u32,
             unacked: self.unacked.len() as u32,
             dead_letters: self.dead_letters.len() as u32,
-            consumers: self.consumers.values().filter(|consumer| !consumer.suspected).count() as u32,
+            consumers: self.consumer_count() as u32,
         }
     }
 
@@ -204,7 +211,7 @@ impl Queue {
 
     /// The time at which the queue needs a `Tick`.
     pub fn next_timer(&self) -> Option<u64> {
-        let message = self.ready.head(self.config.kind).and_then(|entry| entry.expires_at);
+        let message = self.head_expiry();
         message.into_iter().chain(self.expires_at()).min()
     }
 

@@ -6,6 +6,9 @@ use super::{Entry, Queue, Step};
 use crate::dead_letter::Death;
 use crate::{ChannelId, Effect, Message, Overflow, Record, Reply};
 
+/// The delay of an expiry from which it is recorded, in milliseconds.
+const LATE_EXPIRY: u64 = 1_000;
+
 /// The `reason` in `x-death`, or `None` if such a removal makes no dead letter.
 fn death_reason(reason: RemovalReason) -> Option<&'static str> {
     match reason {
@@ -20,6 +23,7 @@ fn death_reason(reason: RemovalReason) -> Option<&'static str> {
 impl Queue {
     /// Disposes of an entry that is no longer ready or unacknowledged. Every message leaves the queue here.
     pub(super) fn remove(&mut self, step: &mut Step, entry: Entry, reason: RemovalReason) {
+        self.offered.remove(&entry.id);
         let letter = death_reason(reason).and_then(|reason| self.dead_letter_of(&entry.message, reason, step.now));
         let is_held = self.config.dead_letter.as_ref().is_some_and(|target| target.at_least_once);
         let dead_letter = match letter {
@@ -62,11 +66,28 @@ impl Queue {
         }
     }
 
+    /// The time at which the first ready message expires.
+    pub(super) fn head_expiry(&self) -> Option<u64> {
+        self.ready.head(self.config.kind).filter(|head| !self.offered.contains(&head.id))?.expires_at
+    }
+
     /// Removes expired messages from the head. Those behind a message that has not expired stay.
     pub(super) fn expire_messages(&mut self, step: &mut Step) {
-        let (now, new_entry) = (step.now, step.new_entry);
-        let has_expired = |entry: &Entry| entry.expires_at.is_some_and(|at| at <= now) && new_entry != Some(entry.id);
-        while self.ready.head(self.config.kind).is_some_and(has_expired) {
+        while let Some(due) = self.head_expiry().filter(|due| *due <= step.now)
+            && let Some(head) = self.ready.head(self.config.kind).filter(|head| step.new_entry != Some(head.id))
+        {
+            let delay = step.head_blocked_until.saturating_sub(due);
+            if delay >= LATE_EXPIRY && head.returns == 0 {
+                let setting = if head.message.expiration().is_some() { "expiration" } else { "x-message-ttl" };
+                let text = format!("a message expired {delay} ms late, since only the head of a queue expires");
+                step.emit(EventKind::LimitReached {
+                    setting: setting.into(),
+                    subject: self.trace_name,
+                    text: text.into(),
+                });
+                // One event stands for all messages that waited behind this head.
+                step.head_blocked_until = 0;
+            }
             self.remove_head(step, RemovalReason::Expired);
         }
     }

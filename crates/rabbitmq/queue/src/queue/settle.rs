@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use trace::{EventKind, RemovalReason, Settlement};
 
 use super::{Entry, Queue, Step};
-use crate::{ChannelId, ConsumerId};
+use crate::{ChannelId, ConsumerId, Version};
 
 /// Identifies a delivery. The order keeps those of one node, one channel and one consumer together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,10 +45,10 @@ impl Queue {
         self.dispose(step, entry, outcome);
     }
 
-    /// Raises AMQP 1.0's `delivery-count`, in a message that has one.
+    /// Raises the count that a message keeps as a dead letter, which is also AMQP 1.0's `delivery-count`.
     pub(super) fn count_failure(&self, entry: &mut Entry) {
-        if self.is_quorum() && entry.message.extension().is_some() {
-            entry.message = entry.message.clone().with_more_failures(1);
+        if self.is_quorum() && self.config.version == Version::V4_2 {
+            entry.message = entry.message.clone().with_failed_delivery();
         }
     }
 

@@ -56,11 +56,9 @@ fn a_snapshot_keeps_credit_sections_annotations_and_failed_deliveries() {
 }
 
 #[test]
-fn a_message_that_no_link_has_handled_has_the_encoding_of_existing_files() {
+fn a_message_without_a_failed_delivery_has_the_encoding_of_existing_files() {
     let stored = b"\0\0\0\0\0\0\0\x01\0\0\0\x01Q\0\0\0\x01\0\0\0\0\x03\x10\0\x02\0\0\0\x011";
     let mut driver = Driver::new(Kind::Quorum, &[]);
     driver.send(Message::decode(stored[..].into()).unwrap());
-    driver.consume(1, 1);
-    driver.close(1);
     assert_eq!(driver.get(2, true).unwrap().message.encode(), stored[..]);
 }

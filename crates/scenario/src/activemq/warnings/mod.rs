@@ -3,6 +3,7 @@
 mod faults;
 mod services;
 mod settings;
+mod throughput;
 
 pub(crate) use self::faults::check as check_faults;
 use crate::Plan;
@@ -12,4 +13,5 @@ use crate::warnings::Warnings;
 pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
     settings::check(plan, warnings);
     services::check(plan, warnings);
+    throughput::check(plan, warnings);
 }

@@ -131,6 +131,7 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
             (Class::Node, S::Error)
         }
         K::FrameSent(_) | K::FrameDelivered(_) => (Class::Network, S::Trace),
+        K::ClientDropped { .. } => (Class::Network, S::Warning),
         K::ConnectionOpened { .. } | K::ConnectionClosed { .. } => (Class::Network, S::Normal),
         K::FrameDropped(_) | K::FrameHeld(_) | K::ConnectFailed { .. } => (Class::Network, S::Warning),
         K::ZabRoleChanged { role: ZabRole::Looking, .. } => (Class::Ensemble, S::Warning),

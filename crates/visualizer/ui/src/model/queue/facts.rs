@@ -38,6 +38,7 @@ fn severity(kind: &EventKind) -> Severity {
         | K::MessageSettled { outcome: Settlement::Requeue | Settlement::Reject, .. }
         | K::AmqpException { .. }
         | K::AmqpError { .. }
+        | K::LimitReached { .. }
         | K::DuplicateSuppressed { .. }
         | K::MessageRequeued { .. }
         | K::MessageRemoved { .. }

@@ -1,0 +1,90 @@
+//! Orders the messages that wait in a queue.
+//!
+//! ActiveMQ has one cursor for persistent messages and one for the others. A message gets its position when it is paged
+//! in, and paging stays with one cursor until that is empty (`StoreQueueCursor`, `StoreDurableSubscriberCursor`).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use crate::message::Message;
+
+pub struct Entry {
+    pub message: Rc<Message>,
+    pub delivery_count: u32,
+    /// The position in the order of dispatch, once the message is paged in. A redelivery keeps it.
+    position: Option<u64>,
+}
+
+impl Entry {
+    pub fn new(message: Rc<Message>) -> Entry {
+        Entry { message, delivery_count: 0, position: None }
+    }
+
+    /// The index in [`Ready::cursors`].
+    fn cursor(&self) -> usize {
+        usize::from(!self.message.is_persistent)
+    }
+}
+
+#[derive(Default)]
+pub struct Ready {
+    entries: BTreeMap<u64, Entry>,
+    /// The ids of the entries that are paged in, by position.
+    page: BTreeMap<u64, u64>,
+    /// The ids of the other entries: the persistent ones, and the rest.
+    cursors: [BTreeSet<u64>; 2],
+    current_cursor: usize,
+    last_position: u64,
+}
+
+impl Ready {
+    /// All entries by id, which is the order of arrival.
+    pub fn entries(&self) -> &BTreeMap<u64, Entry> {
+        &self.entries
+    }
+
+    pub fn insert(&mut self, id: u64, entry: Entry) {
+        match entry.position {
+            Some(position) => _ = self.page.insert(position, id),
+            None => _ = self.cursors[entry.cursor()].insert(id),
+        }
+        self.entries.insert(id, entry);
+    }
+
+    pub fn remove(&mut self, id: u64) -> Option<Entry> {
+        let entry = self.entries.remove(&id)?;
+        match entry.position {
+            Some(position) => _ = self.page.remove(&position),
+            None => _ = self.cursors[entry.cursor()].remove(&id),
+        }
+        Some(entry)
+    }
+
+    pub fn pop_oldest(&mut self) -> Option<(u64, Entry)> {
+        let id = *self.entries.keys().next()?;
+        Some((id, self.remove(id)?))
+    }
+
+    /// Fills the page up to `size` entries.
+    pub fn page_in(&mut self, size: usize) {
+        while self.page.len() < size.min(self.entries.len()) {
+            let Some(id) = self.cursors[self.current_cursor].pop_first() else {
+                self.current_cursor ^= 1;
+                continue;
+            };
+            self.last_position += 1;
+            self.page.insert(self.last_position, id);
+            self.entries.entry(id).and_modify(|entry| entry.position = Some(self.last_position));
+        }
+    }
+
+    /// Makes paging continue with the persistent messages.
+    pub fn reset_cursor(&mut self) {
+        self.current_cursor = 0;
+    }
+
+    /// The first entry of the page at or after `position`, with its position and its id.
+    pub fn paged_from(&self, position: u64) -> Option<(u64, u64, &Entry)> {
+        self.page.range(position..).next().map(|(position, id)| (*position, *id, &self.entries[id]))
+    }
+}

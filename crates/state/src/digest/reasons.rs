@@ -1,0 +1,58 @@
+//! Collects the story's lines about the connections and channels that a broker closed, and the limits that it applied.
+
+use sorted::Map;
+use trace::{Event, EventKind, Name, broker_id};
+
+/// The lines of one chapter, by their subject and their setting or error.
+#[derive(Default)]
+pub(crate) struct BrokerReasons(Map<(Name, String), Occurrences>);
+
+/// The first event of a kind, and the number of such events.
+struct Occurrences {
+    at: u64,
+    text: String,
+    count: u64,
+}
+
+impl BrokerReasons {
+    pub fn observe(&mut self, event: &Event) {
+        // A client records the errors that it gets too.
+        let is_broker = || broker_id(event.node).is_some();
+        let (subject, (key, text)) = match &event.kind {
+            EventKind::LimitReached { setting, subject, text } => {
+                (subject, (setting.to_string(), format!("{text} ({setting})")))
+            }
+            EventKind::AmqpException { peer, code, closes_connection, text } if is_broker() => {
+                (peer, describe_close(if *closes_connection { "connection" } else { "channel" }, code, text))
+            }
+            EventKind::AmqpError { peer, condition, closes_connection, text } if is_broker() => {
+                let closed = if *closes_connection { "connection" } else { "link or session" };
+                (peer, describe_close(closed, condition, text))
+            }
+            EventKind::ClientDropped { peer, reason } => {
+                (peer, (reason.to_string(), format!("connection closed by the broker: {reason}")))
+            }
+            _ => return,
+        };
+        self.0.entry((*subject, key)).or_insert(Occurrences { at: event.at, text, count: 0 }).count += 1;
+    }
+
+    pub fn start_chapter(&mut self) {
+        self.0.clear();
+    }
+
+    /// The chapter's lines with their times.
+    pub fn render(&self) -> impl Iterator<Item = (u64, String)> {
+        self.0.iter().map(|((subject, _), Occurrences { at, text, count })| match count {
+            1 => (*at, format!("{subject}  {text}")),
+            _ => (*at, format!("{subject}  {text}, {count} times")),
+        })
+    }
+}
+
+/// Returns the key and the text of a line. Errors that differ only in numbers, such as a delivery tag, share a line.
+fn describe_close(closed: &str, error: &dyn std::fmt::Display, reason: &str) -> (String, String) {
+    let first_sentence = reason.split_once(". ").map_or(reason, |(first, _)| first);
+    let text = format!("{closed} closed by the broker with {error}: {first_sentence}");
+    (text.replace(|it: char| it.is_ascii_digit(), ""), text)
+}
