@@ -63,3 +63,44 @@ fn a_run_that_needs_more_memory_than_the_process_may_have_is_refused() {
     assert_refused(&folder, r#""$0" check big.toml"#, "3.8GiB");
     assert!(!folder.0.join("runs/m/1").exists());
 }
+
+#[test]
+fn oversized_runs_are_refused_on_every_system() {
+    let folder = Folder::new("huge-runs");
+    fs::write(folder.0.join("quorum.toml"), include_str!("cases/verdicts/rabbitmq-memory.toml")).unwrap();
+    fs::write(folder.0.join("share.toml"), include_str!("cases/verdicts/share-group-memory.toml")).unwrap();
+    fs::write(folder.0.join("topic.toml"), SUBSCRIBERS).unwrap();
+    for arguments in [
+        "quorum.toml",
+        "quorum.toml --set producer.p0.rate=20/s --set producer.p0.value=400kB --set consumer.c0.process=1s",
+        "share.toml",
+        "topic.toml --set consumer.c.count=10",
+        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=23h",
+    ] {
+        assert_refused(&folder, &format!(r#""$0" run {arguments}"#), "3.8GiB");
+    }
+}
+
+/// Half a million messages on ActiveMQ.
+const SUBSCRIBERS: &str = include_str!("cases/input/many-messages.toml");
+
+#[test]
+fn large_runs_that_fit_are_not_refused() {
+    let exceeds = |text: &str, set: &[&str], traced| {
+        let options = scenario::Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Default::default() };
+        let plan = scenario::Scenario::parse_with("s.toml", text, &options).unwrap().resolve(1, None).unwrap();
+        plan.exceeds_memory(4_096_000_000, traced).or(plan.exceeds_resident_memory(2_500_000_000, traced))
+    };
+    let quorum = include_str!("cases/verdicts/rabbitmq-memory.toml");
+    assert_eq!(exceeds(SUBSCRIBERS, &[], true), None);
+    assert_eq!(exceeds(quorum, &[], false), None, "most of its memory is the trace");
+    assert_eq!(exceeds(quorum, &["producer.p0.rate=20/s", "producer.p0.value=400kB"], true), None, "it has no backlog");
+    assert_eq!(
+        exceeds(include_str!("cases/verdicts/share-group-memory.toml"), &["producer.p0.value=280kB"], true),
+        None
+    );
+    assert_eq!(
+        exceeds(include_str!("cases/verdicts/rate-not-reached.toml"), &["producer.shop.rate=90000/s"], true),
+        None
+    );
+}

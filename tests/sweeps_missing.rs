@@ -39,15 +39,31 @@ fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() 
     let resumed = assert_status(&folder, "sweep tiny.toml --seeds 1..=10 --budget 1ns --out a", 0);
     assert!(resumed.starts_with("1 of 10 runs") && resumed.ends_with("PASS so far\n"), "{resumed}");
     for shard in 0..2 {
-        let sweep = format!("sweep tiny.toml --seeds 6 --shard {shard}/2 --jobs 1 --out s{shard}");
-        assert_status(&folder, &sweep, 0);
-        // Keep only the first lines, as if the budget had run out.
-        let results = folder.0.join(format!("s{shard}/results.jsonl"));
-        let text = fs::read_to_string(&results).unwrap();
-        fs::write(&results, text.split_inclusive('\n').take(shard + 1).collect::<String>()).unwrap();
+        assert_status(
+            &folder,
+            &format!("sweep tiny.toml --seeds 100000 --shard {shard}/2 --budget 1s --jobs 1 --out s{shard}"),
+            0,
+        );
     }
     let merged = assert_status(&folder, "merge s0 s1", 0);
-    assert!(merged.starts_with("3 of 6 runs") && merged.ends_with("PASS so far\n"), "{merged}");
+    assert!(merged.contains(" of 100000 runs") && merged.ends_with("PASS so far\n"), "{merged}");
+}
+
+#[test]
+fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
+    let folder = with_tiny("killed-shard");
+    let sweep = |shard| format!("sweep tiny.toml --seeds 1..5 --shard {shard}/2 --budget 1h --jobs 1 --out s{shard}");
+    (0..2).for_each(|shard| drop(assert_status(&folder, &sweep(shard), 0)));
+    // Lines are only appended, so a kill after the first run leaves the first line.
+    let results = folder.0.join("s1/results.jsonl");
+    let first = fs::read_to_string(&results).unwrap().split_inclusive('\n').next().unwrap().to_owned();
+    fs::write(&results, &first).unwrap();
+    assert_missing(&folder, "merge s0 s1", 1, "1 of the runs of shard 1/2 of the sweep of tiny");
+    fs::write(folder.0.join("old.jsonl"), first.replace("\"is_stopping\":false,", "")).unwrap();
+    let merged = assert_status(&folder, "merge s0 old.jsonl", 0);
+    assert!(merged.contains("warning: the merge lacks 1 of the runs of shard 1/2"), "{merged}");
+    assert_status(&folder, &sweep(1), 0);
+    assert!(assert_status(&folder, "merge s0 s1", 0).ends_with("\nPASS\n"));
 }
 
 #[test]

@@ -6,3 +6,4 @@ mod closed;
 mod faults;
 mod files;
 mod script;
+mod stubs;

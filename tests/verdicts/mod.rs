@@ -4,8 +4,11 @@
 mod accounting;
 mod brokers;
 mod causes;
+mod dead_letter_flows;
 mod record_causes;
+mod unknown_states;
 mod vacuity;
+mod warnings;
 mod workloads;
 
 use scenario::{Options, Plan, Scenario, ScenarioError};

@@ -33,6 +33,7 @@ mod input;
 mod kafka;
 mod likelihood;
 mod lines;
+mod memory;
 mod output;
 mod programs;
 mod progress;

@@ -176,8 +176,7 @@ fn with_progress<T>(
 fn run_job(job: &Job) -> Result<Report, WorkerError> {
     let cpu_before = cpu::process_seconds();
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
-    let address_space = rustix::process::getrlimit(rustix::process::Resource::As).current;
-    if let Some(message) = address_space.and_then(|limit| plan.exceeds_memory(limit, job.trace == Mode::Full)) {
+    if let Some(message) = crate::memory::refusal(&plan, job.trace == Mode::Full) {
         return Err(WorkerError::TooLarge(message));
     }
     let progress = Progress::default();
@@ -237,7 +236,7 @@ pub enum WorkerError {
     #[error("{0}")]
     Runner(String),
     /// The run was not started, because it needs more memory than the process's limit allows.
-    #[error("{0} (`ulimit -v`)\nhelp: lower `rate` or `value`, shorten [phases], or raise the limit")]
+    #[error("{0}")]
     TooLarge(String),
     /// A program of the plan cannot be started, whatever the seed.
     #[error("{0}")]

@@ -241,7 +241,11 @@ impl Cluster {
 
     pub(crate) fn plan(&self, seed: u64) -> Plan {
         let file = self.file.display().to_string();
-        let plan = self.scenario().resolve(seed, None).unwrap_or_else(|error| panic_with(&error));
+        let scenario = self.scenario();
+        let plan = scenario.resolve(seed, None).unwrap_or_else(|error| panic_with(&error));
+        if let Some(warning) = sim::RunWarning::of_empty_chaos(&scenario, &plan) {
+            console::warn_once(&format!("{file}: {}", warning.message), &format!(" (first with seed {seed})"));
+        }
         // A program is traced by the process that started it, and the tests of a package share one process.
         if let Some(program) = plan.programs.first() {
             panic_with(&format!(
@@ -287,14 +291,16 @@ impl Cluster {
         let observer: ObserverFn =
             Arc::new(move |event| collector.lock().expect("the lock is not poisoned").observe(event));
         let user_services = UserServices { observer: Some(observer), ..self.user_services.clone() };
-        let outcome = sim::run_plan_with(plan, &options, &user_services);
+        let outcome = sim::run_plan_with_warnings(plan, &options, &user_services);
         let observations = std::mem::take(&mut *shared.lock().expect("the lock is not poisoned"));
         let suffix = match self.test_name.as_str() {
             "" => format!(" (first with seed {})", plan.seed),
             test => format!(" (first with seed {} of {test})", plan.seed),
         };
         observations.warnings.iter().for_each(|warning| console::warn_once(warning, &suffix));
-        Run { outcome, observations }
+        let warnings = outcome.iter().flat_map(|(_, warnings)| warnings);
+        warnings.for_each(|warning| console::warn_once_by(&warning.signature, &warning.message, &suffix));
+        Run { outcome: outcome.map(|(outcome, _)| outcome), observations }
     }
 }
 

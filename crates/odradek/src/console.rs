@@ -14,9 +14,14 @@ pub fn print_line(line: &str) {
 
 /// Prints a warning with a `suffix` that says where it occurred, unless a test of this process has printed that warning.
 pub fn warn_once(warning: &str, suffix: &str) {
+    warn_once_by(warning, warning, suffix);
+}
+
+/// Like [`warn_once`], for a warning whose figures differ from run to run. Warnings with the same `key` count as equal.
+pub fn warn_once_by(key: &str, warning: &str, suffix: &str) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     let mut printed = PRINTED.lock().expect("the lock is not poisoned");
-    if printed.len() <= MAX_WARNINGS && printed.insert(warning.to_owned()) {
+    if printed.len() <= MAX_WARNINGS && printed.insert(key.to_owned()) {
         match printed.len() > MAX_WARNINGS {
             true => print_line("warning: further warnings are not shown"),
             false => print_line(&format!("warning: {warning}{suffix}")),

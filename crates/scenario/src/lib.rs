@@ -28,6 +28,7 @@ mod grammar;
 mod kafka;
 pub mod limits;
 mod location;
+mod memory;
 mod misplaced;
 mod model;
 mod names;

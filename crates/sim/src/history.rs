@@ -9,13 +9,17 @@ use crate::kafka::client_errors::ClientErrors;
 use crate::kafka::marks::Marks;
 use crate::kafka::open_transactions::OpenTransactions;
 use crate::kafka::skipped_offsets::SkippedOffsets;
+use crate::load::LoadHistory;
 use crate::queue::client_errors::QueueClientErrors;
 use crate::queue::reached_limits::ReachedLimits;
+use crate::takeovers::Takeovers;
 
 /// Marks, skipped offsets and errors, accumulated since the start of the run.
 #[derive(Default)]
 pub struct ConditionHistory {
     pub marks: Marks,
+    pub load: LoadHistory,
+    pub takeovers: Takeovers,
     pub event_counts: EventCounts,
     pub skipped_offsets: SkippedOffsets,
     pub open_transactions: OpenTransactions,
@@ -38,6 +42,8 @@ impl ConditionHistory {
     /// Applies an event. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         self.marks.observe(event, before);
+        self.load.observe(event, before);
+        self.takeovers.observe(event, before);
         self.skipped_offsets.observe(event);
         self.open_transactions.observe(event);
         self.client_errors.observe(event, before);

@@ -21,7 +21,7 @@ use crate::measures::Meter;
 use crate::progress::Progress;
 use crate::reason;
 use crate::relevance::{Change, is_routine};
-use crate::run_state::RunContext;
+use crate::run_state::{RunContext, RunState};
 use crate::triggers::{Firing, Triggers};
 use crate::user_services::{Fact, UserServices, fact_of};
 use crate::view::View;
@@ -110,6 +110,8 @@ pub struct JudgeResults {
     pub reached_limits: String,
     /// See [`crate::RunRecord::read_blocked_seconds`].
     pub read_blocked_seconds: std::collections::BTreeMap<String, f64>,
+    /// The producers' load before the first fault, and their use of confirms.
+    pub load: crate::load::LoadHistory,
     /// The number of times each mark was reached.
     pub marks: sorted::Map<&'static str, u64>,
     /// `None` unless the run collects its coverage.
@@ -373,7 +375,7 @@ impl Judge {
     }
 
     /// Runs the final checks. `end` holds the results of the final read and the disk scan.
-    pub fn finish(&self, end: &EndOfRun, contents: &flows::Contents) {
+    pub fn finish(&self, end: &EndOfRun, run_state: &RunState) {
         self.catch_up();
         let mut folds = self.0.folds.borrow_mut();
         let Folds { state, history, oracles, expectations, findings, facts, flow_history, flows, .. } = &mut *folds;
@@ -382,7 +384,8 @@ impl Judge {
         findings.extend(self.0.user_services.run_checks(facts, (state.last, state.at)));
         if let Some(history) = flow_history {
             let (plan, router) = (&*self.0.plan, &state.queueing.router);
-            *flows = flows::check(&flows::Sources { plan, history, contents, facts, router });
+            let (contents, failing) = (&run_state.contents, &run_state.failing_records);
+            *flows = flows::check(&flows::Sources { plan, history, contents, failing, facts, router });
             flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         }
         oracles.finish(end, findings);
@@ -414,6 +417,7 @@ impl Judge {
             tally: folds.oracles.take_tally(),
             digest: std::mem::replace(&mut folds.digest, DigestBuilder::new(String::new(), Vec::new())),
             findings: std::mem::take(&mut folds.findings),
+            load: std::mem::take(&mut folds.history.load),
             marks: folds.history.marks.counts(),
             coverage: self.0.coverage.take().map(Collector::finish),
         }

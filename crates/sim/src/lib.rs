@@ -17,6 +17,7 @@ mod flows;
 mod history;
 mod judge;
 mod kafka;
+mod load;
 mod measures;
 mod options;
 mod outcome;
@@ -37,8 +38,10 @@ mod story;
 mod supervisor;
 mod system;
 mod tables;
+mod takeovers;
 mod terms;
 mod triggers;
+mod unacknowledged;
 #[cfg(madsim)]
 mod user_process;
 mod user_services;

@@ -157,7 +157,7 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
     if let Some(violation) = violation {
         judge.finish_early(violation);
     } else if program_failure.is_none() && !lacks_queues {
-        judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event }, &run.state.contents);
+        judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event }, &run.state);
     }
     let effects = injector.effects();
     let results = judge.into_results();

@@ -110,6 +110,8 @@ pub struct RunState {
     pub origins: Rc<RefCell<crate::kafka::observer::Origins>>,
     /// The records on which consumers have failed, and their copies.
     pub failing_records: crate::failing::FailingRecords,
+    /// The number of requests that got an error status, by stub, fact and status.
+    pub refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
     /// The keys and values that flows compare.
     pub contents: crate::flows::Contents,
     /// The state of the programs and their output.

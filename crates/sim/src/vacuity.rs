@@ -8,6 +8,7 @@ use crate::Terms;
 use crate::faults::Effect;
 use crate::phases::RunData;
 use crate::program::evidence;
+use crate::unacknowledged::UnacknowledgedWrites;
 
 /// One reason why a run proved nothing.
 pub(crate) struct Vacuity {
@@ -44,6 +45,7 @@ pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Va
     found.extend(flows(run_data));
     found.extend(oracles(plan, run_data));
     found.extend(conditions(plan, run_data));
+    found.extend(unnoticed_outages(plan, run_data));
     found
 }
 
@@ -121,6 +123,18 @@ fn oracles(plan: &Plan, run_data: &RunData) -> Option<Vacuity> {
     nonvacuous.next().is_none().then(|| Vacuity::of("oracles", "none of those in `always` had anything to judge"))
 }
 
+/// Finds the conditions that were met because `blocked` misses the outages of producers without acknowledgements.
+fn unnoticed_outages(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
+    let writes = UnacknowledgedWrites { plan, run_data };
+    let never = plan.expect.never.iter().filter(|it| it.holds(&writes) == Some(false));
+    let eventually = plan.expect.eventually.iter().map(|it| &it.that).filter(|it| it.holds(&writes) == Some(true));
+    let conditions = never.map(|it| ("never", it)).chain(eventually.map(|it| ("eventually", it)));
+    // Such a producer is still blocked while it has no connection.
+    let is_violated = |signature: String| run_data.results.findings.iter().any(|it| it.signature == signature);
+    let met = conditions.filter(|(key, condition)| !is_violated(format!("{key}/{condition}")));
+    met.map(|(key, condition)| Vacuity::of(&format!("{key} {condition}"), &writes.reason())).collect()
+}
+
 /// Finds `never` and `eventually` conditions that could not have failed.
 fn conditions(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
     let written = run_data.results.tally.written_partitions();
@@ -139,7 +153,8 @@ fn conditions(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
     let eventually = plan.expect.eventually.iter().map(|it| &it.that);
     let eventually = eventually.filter_map(|it| Some(vacuity("eventually", it, bounds.always_true(it)?)));
     let unknown = run_data.results.never_known.iter();
-    let unknown =
-        unknown.map(|it| Vacuity::of(&format!("never {it}"), "it cannot fail, since its subject never existed"));
+    let unknown = unknown.map(|it| {
+        Vacuity::of(&format!("never {it}"), "it cannot fail, since its subject never existed or had no known value")
+    });
     never.chain(eventually).chain(unknown).collect()
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anstyle::Style;
 use scenario::{Plan, Scenario};
-use sim::{RunRecord, ViolationRecord};
+use sim::{RunRecord, RunWarning, ViolationRecord};
 
 use super::{continue_option, main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
@@ -33,8 +33,10 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
         let mut variants = Vec::new();
         for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
             let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
+            let plan = scenario.continue_plan(plan, &arguments.continuations)?;
             variants.push(Case {
-                plan: scenario.continue_plan(plan, &arguments.continuations)?,
+                warning: RunWarning::of_empty_chaos(&scenario, &plan),
+                plan,
                 variant: scenario.variant().map(str::to_owned),
                 is_measured: is_measured(&scenario),
                 sweep: sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario)),
@@ -67,13 +69,15 @@ pub fn run_generated(plan: Plan, verbose: bool, json: bool) -> Result<Status, Cl
         verbose,
         json,
     };
-    let case = Case { plan, variant: None, is_measured: false, sweep: String::new() };
+    let case = Case { plan, warning: None, variant: None, is_measured: false, sweep: String::new() };
     run_single(&arguments, &arguments.scenarios[0], &case)
 }
 
 /// A plan to run, and the variant that it comes from.
 struct Case {
     plan: Plan,
+    /// A warning that follows from the scenario, which the worker does not have.
+    warning: Option<RunWarning>,
     variant: Option<String>,
     is_measured: bool,
     /// The arguments that sweep the same scenario.
@@ -263,7 +267,8 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     let mut progress = RunProgress::new(format!("{name} seed {}", plan.seed), plan);
     let report = Worker::start()?.run_with_progress(&job, RUN_TIMEOUT, &mut |simulated| progress.reached(simulated));
     progress.finish();
-    let report = report?;
+    let mut report = report?;
+    report.warnings.extend(case.warning.clone());
     draft.write(PLAN, &job.plan)?;
     draft.write_report(&report)?;
     let record = location.verdict(&report.record, report.measures, &report.warnings)?;

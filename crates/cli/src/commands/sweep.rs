@@ -20,6 +20,7 @@ use crate::sweep::items::Items;
 use crate::sweep::line::{RESULTS, Results};
 use crate::sweep::pool::{Finished, PoolOptions, run_items};
 use crate::sweep::states::LowestSeeds;
+use crate::sweep::versions::Versions;
 use crate::sweep::{Aggregate, Extent, Key, Line, Summary, corpus, extent, guided, junit, ledger, markdown};
 use crate::{directory, input, output};
 
@@ -75,14 +76,18 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     };
     let mut stdout = output::stdout();
     let mut lowest_seeds = LowestSeeds::default();
+    let mut last_line: Option<Line> = None;
     let mut store = |Finished { mut line, coverage }| -> Result<(), CliError> {
         let scenario = line.position.map_or(0, |position| position.scenario);
         line.states = Some(lowest_seeds.add(scenario, line.seed(), &coverage));
+        // Runs are not stored in the order in which they end.
+        line.is_stopping = line.is_stopping.max(last_line.as_ref().and_then(|last| last.is_stopping));
         results.append(&line)?;
         if arguments.json {
             stdout.write_all(directory::record_line(&line.record, line.measures, &line.warnings)?.as_bytes())?;
         }
         aggregate.add(&line);
+        last_line = Some(line);
         Ok(())
     };
     if arguments.guided {
@@ -97,6 +102,14 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         })?;
         progress.finish();
     }
+    // A scenario that is named twice runs once.
+    let total = items.len().min(extent::runs([&extent]));
+    // If the budget ended between two runs, no line says so yet, and a merge would take the sweep for a killed one.
+    let is_cut_short =
+        (aggregate.seen().len() as u64) < total && options.deadline.is_some_and(|it| it <= Instant::now());
+    if let Some(last) = last_line.filter(|last| is_cut_short && last.is_stopping == Some(false)) {
+        results.append(&Line { is_stopping: Some(true), ..last })?;
+    }
     let why_no_runs = match items.len() {
         0 => format!(
             "all runs: shard {shard_index}/{shard_count} is empty, because the sweep has only {}; use fewer shards",
@@ -106,8 +119,8 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         total => format!("all {total} runs: the budget ended before the first one began; raise --budget"),
     };
     let report = Report {
-        // A scenario that is named twice runs once.
-        total: items.len().min(extent::runs([&extent])),
+        total,
+        warnings: Vec::new(),
         missing: aggregate.seen().is_empty().then_some(why_no_runs).into_iter().collect(),
         shard: arguments.shard.is_some(),
         json: arguments.json,
@@ -163,10 +176,12 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     let (present, absent): (Vec<_>, Vec<_>) = files.iter().partition(|file| file.try_exists().unwrap_or(true));
     // A sweep repeats the runs of a program that has changed, so the last result of each counts.
     let mut with_programs = BTreeMap::new();
+    let mut versions = Versions::default();
     for file in &present {
         coverage.begin_file(file.display().to_string());
         crate::lines::read(file, |line: Line| {
             coverage.add(&line);
+            versions.add(&line);
             match line.programs {
                 Some(_) => drop(with_programs.insert(line.key, line)),
                 None => aggregate.add(&line),
@@ -185,6 +200,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     }
     let report = Report {
         total: coverage.total(),
+        warnings: versions.warnings(),
         missing,
         shard: false,
         json: arguments.json,
@@ -213,6 +229,7 @@ fn mixed_versions(lines: &BTreeMap<Key, Line>) -> Option<String> {
 /// The options for reporting a sweep's results.
 struct Report<'a> {
     total: u64,
+    warnings: Vec<String>,
     missing: Vec<String>,
     shard: bool,
     json: bool,
@@ -223,6 +240,7 @@ struct Report<'a> {
 impl Report<'_> {
     fn publish(&self, stdout: &mut impl Write, aggregate: &Aggregate) -> Result<Status, CliError> {
         let mut summary = Summary { missing: self.missing.clone(), ..aggregate.summary(self.total) };
+        summary.warnings.extend_from_slice(&self.warnings);
         if self.shard {
             // A shard cannot tell whether another one reached a mark; `merge` can.
             summary.unreached_marks.clear();

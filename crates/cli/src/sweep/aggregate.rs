@@ -273,6 +273,7 @@ mod tests {
             programs: None,
             states: None,
             guided: None,
+            is_stopping: None,
             warnings: Vec::new(),
             same: Some(seed != 5),
             record,

@@ -1,4 +1,4 @@
-//! Finds the shards that are missing from a merge. A shard that ran out of `--budget` after some runs is not missing.
+//! Finds the shards of a merge that are missing or were interrupted. A shard that ran out of `--budget` is neither.
 
 use std::collections::BTreeSet;
 
@@ -25,10 +25,25 @@ pub struct Coverage {
 #[derive(Default)]
 struct Sweep {
     scenarios: Set<String>,
-    /// The shards that have runs, by the number of shards.
-    shards: Map<u64, Set<u64>>,
+    /// The shards that have runs, by the number of shards, each with [`Line::is_stopping`] of its last run.
+    shards: Map<u64, Map<u64, Option<bool>>>,
     /// The runs that record no position, with their seeds, by the index of their file.
     without_position: Map<usize, BTreeSet<(u64, Key)>>,
+}
+
+/// The runs of one sweep, divided into `count` shards.
+struct ShardRuns {
+    total: u64,
+    count: u64,
+    /// The number of runs that have a result, by shard.
+    covered: Map<u64, u64>,
+}
+
+impl ShardRuns {
+    fn lacking(&self, shard: u64) -> u64 {
+        let runs = self.total.saturating_sub(shard).div_ceil(self.count);
+        runs.saturating_sub(self.covered.get(&shard).copied().unwrap_or(0))
+    }
 }
 
 impl Coverage {
@@ -51,7 +66,7 @@ impl Coverage {
             sweep.without_position.entry(file).or_default().insert((line.record.seed, line.key));
             return;
         };
-        sweep.shards.entry(position.shard.1).or_default().insert(position.shard.0);
+        sweep.shards.entry(position.shard.1).or_default().insert(position.shard.0, line.is_stopping);
         self.runs.extend(line.extent.scenarios.get(position.scenario).map(|scenario| (*scenario, line.seed())));
     }
 
@@ -74,6 +89,8 @@ impl Coverage {
             let missing_runs = sweep.missing_runs(extent).filter(|_| sweep.has_only_finished_shards(extent));
             let runs = missing_runs.map(|runs| format!("a shard with {runs}"));
             missing.extend(shards.chain(runs).map(|what| format!("{what} of {}", sweep.describe(extent))));
+            let interrupted = self.incomplete_shards(extent, sweep, Some(false)).into_iter();
+            missing.extend(interrupted.map(|runs| format!("{runs}: it was killed or still runs; repeat its command")));
         }
         missing
     }
@@ -87,11 +104,32 @@ impl Coverage {
                 sweep.missing_runs(extent)?
             ))
         };
-        self.sweeps.iter().filter_map(warning).collect()
+        let shards = self.sweeps.iter().flat_map(|(extent, sweep)| self.incomplete_shards(extent, sweep, None));
+        let reason =
+            "its results are from an older release and do not record whether it was killed or a budget ended it";
+        self.sweeps
+            .iter()
+            .filter_map(warning)
+            .chain(shards.map(|runs| format!("the merge lacks {runs}; {reason}")))
+            .collect()
     }
 
-    /// Names the shards, of `count`, that have no run and whose runs other sweeps do not cover either.
-    fn missing_shards(&self, extent: &Extent, count: u64, present: &Set<u64>) -> Option<String> {
+    /// Describes the runs that no sweep covers, for each shard whose last run has this [`Line::is_stopping`].
+    fn incomplete_shards(&self, extent: &Extent, sweep: &Sweep, is_stopping: Option<bool>) -> Vec<String> {
+        let mut found = Vec::new();
+        for (count, shards) in &sweep.shards {
+            let Some(runs) = self.shard_runs(extent, *count) else { continue };
+            for (shard, _) in shards.iter().filter(|(shard, last)| **last == is_stopping && runs.lacking(**shard) > 0) {
+                let (lacking, sweep) = (runs.lacking(*shard), sweep.describe(extent));
+                let part = if *count > 1 { format!("shard {shard}/{count} of ") } else { String::new() };
+                found.push(format!("{lacking} of the runs of {part}{sweep}"));
+            }
+        }
+        found
+    }
+
+    /// Counts the runs that any sweep covers, for each of `count` shards. `None` if the figures are invalid.
+    fn shard_runs(&self, extent: &Extent, count: u64) -> Option<ShardRuns> {
         let (from, to) = extent.seeds;
         let width = extent.scenarios.len() as u64;
         let total = to.checked_sub(from)?.checked_mul(width).filter(|_| count > 0)?;
@@ -101,8 +139,14 @@ impl Coverage {
                 *covered.entry(((seed - from) * width + index) % count).or_default() += 1;
             }
         }
-        let is_covered = |shard: &u64| covered.get(shard) == Some(&(total - shard).div_ceil(count));
-        let mut missing = (0..count.min(total)).filter(|shard| !present.contains(shard) && !is_covered(shard));
+        Some(ShardRuns { total, count, covered })
+    }
+
+    /// Names the shards, of `count`, that have no run and whose runs other sweeps do not cover either.
+    fn missing_shards(&self, extent: &Extent, count: u64, present: &Map<u64, Option<bool>>) -> Option<String> {
+        let runs = self.shard_runs(extent, count)?;
+        let mut missing =
+            (0..count.min(runs.total)).filter(|shard| !present.contains_key(shard) && runs.lacking(*shard) > 0);
         let named: Vec<String> =
             missing.by_ref().take(MAX_LISTED_SHARDS).map(|shard| format!("{shard}/{count}")).collect();
         let more = if missing.next().is_some() { " and more" } else { "" };
@@ -172,6 +216,7 @@ mod tests {
                     programs: None,
                     states: None,
                     guided: None,
+                    is_stopping: with_positions.then_some(true),
                     warnings: Vec::new(),
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },

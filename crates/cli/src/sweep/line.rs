@@ -125,6 +125,9 @@ pub struct Line {
     pub states: Option<StateIds>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guided: Option<Guided>,
+    /// Whether the budget or a failure had ended the sweep when the run was stored. Older builds did not record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_stopping: Option<bool>,
     /// The facts that limit the meaning of the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<RunWarning>,

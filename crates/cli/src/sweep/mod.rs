@@ -13,6 +13,7 @@ pub mod markdown;
 pub mod pool;
 pub mod states;
 pub mod summary;
+pub mod versions;
 mod warnings;
 
 pub use aggregate::Aggregate;

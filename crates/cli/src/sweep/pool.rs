@@ -7,7 +7,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant};
 
 use scenario::Plan;
-use sim::Verdict;
+use sim::{RunWarning, Verdict};
 use sorted::{Map, Set};
 use trace::Mode;
 
@@ -166,9 +166,11 @@ impl<'a> Runner<'a> {
             programs,
             states: None,
             guided: None,
+            is_stopping: None,
             warnings: report.as_ref().map(|report| report.warnings.clone()).unwrap_or_default(),
             record,
         };
+        line.warnings.extend(RunWarning::of_empty_chaos(item.scenario, plan));
         if let Some(signature) = line.signature() {
             let with_trace = self.count_failure(signature) <= MAX_TRACES_PER_SIGNATURE && !fails_at_start;
             line.same = save_failing_run(worker, options, &job, (&line, report.as_ref()), item, with_trace)?;
@@ -181,6 +183,7 @@ impl<'a> Runner<'a> {
                 Err(_) => false,
             });
         }
+        line.is_stopping = Some(!self.may_start());
         Ok(Finished { line, coverage: report.and_then(|report| report.coverage).unwrap_or_default() })
     }
 

@@ -1,21 +1,13 @@
-//! Estimates how much a plan's producers send, and the memory that a run needs for it.
+//! Estimates how much a plan's producers send.
 
 use crate::limits::RECORD_OVERHEAD_BYTES;
-use crate::{Config, FaultKind, Payload, Plan, Producer, System};
-
-/// Bytes of memory for each byte of a value: the log, which replicas share, its spare capacity and the final read.
-/// Measured with values of 900 kB.
-const MEMORY_PER_BYTE: u128 = 3;
-/// Bytes of memory for each record in a run without a trace. Measured with values of 100 bytes, as is the next.
-const MEMORY_PER_RECORD: u128 = 300;
-/// Bytes of memory for each record in a run with a full trace.
-const MEMORY_PER_TRACED_RECORD: u128 = 2_000;
+use crate::{Payload, Plan, Producer};
 
 /// The records that are sent in a run.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Volume {
     pub(crate) records: u128,
-    value_bytes: u128,
+    pub(crate) value_bytes: u128,
 }
 
 impl Volume {
@@ -28,7 +20,7 @@ impl Volume {
         })
     }
 
-    fn of_producer(producer: &Producer, plan: &Plan) -> Volume {
+    pub(crate) fn of_producer(producer: &Producer, plan: &Plan) -> Volume {
         let (time, rate) = (u128::from(plan.phases.producers_stop().nanos()), producer.rate);
         let records = time * u128::from(rate.count) / u128::from(rate.per.nanos()) * u128::from(producer.count);
         let records = records + u128::from(plan.burst_records(&producer.name)) * u128::from(producer.count);
@@ -50,42 +42,6 @@ impl Volume {
     /// The bytes that count against [`RUN_BYTES`](crate::limits::RUN_BYTES).
     pub(crate) fn bytes(self) -> u128 {
         self.value_bytes + self.records * u128::from(RECORD_OVERHEAD_BYTES)
-    }
-
-    /// The estimated bytes of memory, if no record is deleted.
-    pub(crate) fn memory(self, traced: bool) -> u128 {
-        let per_record = if traced { MEMORY_PER_TRACED_RECORD } else { MEMORY_PER_RECORD };
-        self.value_bytes * MEMORY_PER_BYTE + self.records * per_record
-    }
-}
-
-impl Plan {
-    /// Returns an error message if the run's estimated memory exceeds `limit` bytes. There is no estimate for a run
-    /// that may delete or compress records, as a queue does.
-    pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
-        let needed = Volume::of(self).memory(traced);
-        (needed > limit.into() && self.keeps_all_bytes()).then(|| {
-            format!(
-                "the run needs about {} of memory, above the limit of {}",
-                gibibytes(needed),
-                gibibytes(limit.into())
-            )
-        })
-    }
-
-    fn keeps_all_bytes(&self) -> bool {
-        let reduces_stored_bytes = |config: &Config| {
-            config
-                .given()
-                .any(|(name, _)| ["retention", "cleanup.policy", "compression"].iter().any(|it| name.contains(it)))
-        };
-        let brokers = (1..=self.cluster.brokers).map(|id| self.cluster.broker_config(id));
-        let topics = self.topics.iter().flat_map(|topic| self.versions(topic)).map(|topic| topic.config);
-        let producers = self.producers.iter().map(|producer| producer.config.clone());
-        let deletes_topic = self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::DeleteTopic { .. }));
-        self.system == System::Kafka
-            && !deletes_topic
-            && !brokers.chain(topics).chain(producers).any(|config| reduces_stored_bytes(&config))
     }
 }
 

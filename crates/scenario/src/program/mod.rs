@@ -57,7 +57,7 @@ pub struct Stub {
 pub struct StubRoute {
     /// The request's method in upper case, or `None` for any.
     pub method: Option<String>,
-    /// The request's path without its query. `*` matches any text.
+    /// The request's path without its query. `*` matches any text, and [`StubRoute::ID`] one segment.
     pub path: String,
     /// The response's status code.
     pub status: u16,
@@ -67,6 +67,11 @@ pub struct StubRoute {
     pub latency: Duration,
     /// The name of the fact that each request reports.
     pub fact: String,
+}
+
+impl StubRoute {
+    /// The segment of `path` whose text in a request is the id of the fact.
+    pub const ID: &str = "{id}";
 }
 
 /// An expectation that each item of one place appears in another.

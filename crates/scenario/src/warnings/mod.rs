@@ -19,6 +19,7 @@ pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
         System::ActiveMq => (activemq::warnings::check_settings, activemq::warnings::check_faults),
     };
     check_settings(plan, &mut found);
+    crate::memory::warn(plan, &mut found);
     crate::program::warnings::check(plan, &mut found);
     expectations::check(plan, &mut found);
     check_faults(plan, &mut found);

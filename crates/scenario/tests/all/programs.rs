@@ -120,7 +120,7 @@ fn a_mistake_in_a_program_is_an_error_that_says_what_to_write() {
 fn a_mistake_in_a_stub_or_a_flow_is_an_error_that_says_what_to_write() {
     assert_error("stub.payments.port=0", "from 1 to 65535");
     assert_error("stub.payments.path=/", "it belongs to a route");
-    assert_error("stub.payments.routes.0.path=/orders/{id}", "write `*` for a part that varies");
+    assert_error("stub.payments.routes.0.path=/orders/{order}", "write `*` for a part that varies");
     assert_error("producer.shop.name=payments", "the name of a stub too");
     assert_error("expect.flows.0.from=order", "did you mean `orders`?");
     assert_error("expect.flows.0.to=invoiced", r#"write "fact(invoiced)""#);

@@ -26,6 +26,11 @@ pub struct FailingRecords {
 }
 
 impl FailingRecords {
+    /// The hash of the record of which this one is a copy, or else its own.
+    pub fn original_hash(&self, hash: u64) -> u64 {
+        self.copies.borrow().get(&hash).map_or(hash, |(original, _)| original.hash)
+    }
+
     /// The numbers of the records on which a consumer has failed; `None` for a record without a number.
     pub fn failed_numbers(&self, consumer: &str) -> BTreeSet<Option<u64>> {
         self.failed_numbers.borrow().get(&Name::new(consumer)).cloned().unwrap_or_default()

@@ -1,6 +1,6 @@
 //! Collects the items at the ends of a flow from the final read, the history of the queues, and the facts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use scenario::{Consumer, Flow, FlowEnd, Plan};
@@ -10,6 +10,7 @@ use trace::{DrainOutcome, Name, Partition, RemovalReason};
 use super::contents::{Contents, Publish, StoredRecord};
 use super::history::{Entry, History};
 use super::item::{End, Item, Location, Progress, Stamp};
+use crate::failing::{FailingRecords, RecordId};
 use crate::service_rows::service_of;
 use crate::user_services::Fact;
 
@@ -18,6 +19,7 @@ pub struct Sources<'a> {
     pub plan: &'a Plan,
     pub history: &'a History,
     pub contents: &'a Contents,
+    pub failing: &'a FailingRecords,
     pub facts: &'a [Fact],
     pub router: &'a Router,
 }
@@ -79,6 +81,7 @@ impl Sources<'_> {
     fn topic(&self, topic: Name, flow: &Flow) -> End {
         let (reads, mut end) = (self.contents.partitions.borrow(), End::default());
         let workers = workers(self.plan, flow);
+        let dead_letter_of = self.dead_letters(flow);
         let mut records = Vec::new();
         for (partition, read) in reads.iter().filter(|(partition, _)| partition.topic == topic) {
             let removal = self.history.partitions.get(partition).and_then(|it| it.gap.clone());
@@ -94,13 +97,25 @@ impl Sources<'_> {
             // A processor gives a record a new number each time it writes it.
             let number = self.is_built_in_producer(origin.0).then_some(origin);
             let progress = match seen.insert((number, key, value)) {
-                true => self.commit_of(partition, *offset, &workers),
+                true => dead_letter_of(RecordId::of(origin.0, origin.1).hash)
+                    .unwrap_or_else(|| self.commit_of(partition, *offset, &workers)),
                 false => Progress::Optional,
             };
             let location = Location::Record(partition, *offset);
             end.items.push(Item { key: key.clone(), value: value.clone(), location, stored, progress });
         }
         end
+    }
+
+    /// Returns a function that finds, by its hash, an input that a worker has dead-lettered, at once or after retry stages.
+    fn dead_letters(&self, flow: &Flow) -> impl Fn(u64) -> Option<Progress> {
+        let (workers, mut by_original) = (workers(self.plan, flow), BTreeMap::new());
+        for (&(service, hash), &(to, stamp)) in &self.history.dead_letters {
+            if workers.iter().any(|worker| worker.name == service) {
+                by_original.insert(self.failing.original_hash(hash), Progress::DeadLettered(to, stamp));
+            }
+        }
+        move |hash| by_original.get(&self.failing.original_hash(hash)).copied()
     }
 
     fn is_built_in_producer(&self, node: Name) -> bool {
@@ -138,6 +153,7 @@ impl Sources<'_> {
         if matches!(self.history.drains.get(&queue), None | Some(DrainOutcome::Unavailable)) {
             end.gap = Some(format!("the final read could not read {queue} to its end"));
         }
+        let dead_letter_of = self.dead_letters(flow);
         let is_direct = !workers(self.plan, flow).is_empty();
         for (&(_, id), message) in self.history.messages.range((queue, 0)..=(queue, u64::MAX)) {
             let publishes = self.routed_to(queue, publishes.get(&id).map_or(&[], Vec::as_slice));
@@ -154,7 +170,7 @@ impl Sources<'_> {
                 }
                 let progress = match progress_of(entries, message.is_drained, is_confirmed) {
                     Progress::Done(_) if !is_direct => Progress::Unknown,
-                    progress => progress,
+                    progress => dead_letter_of(id).unwrap_or(progress),
                 };
                 end.items.push(item(&entries[0], progress));
                 // A message that returns through a dead-letter exchange is not a second input.

@@ -131,7 +131,7 @@ fn explain(input: &Item, frontier: Option<u64>, end: u64) -> Anomaly {
         Progress::Pending => Anomaly::Unfinished,
         Progress::Removed(RemovalReason::Acked, ..) | Progress::Optional => unreachable!("{input:?} needs no reason"),
         Progress::Removed(_, DeadLetter::No, _) => Anomaly::Dropped,
-        Progress::Removed(..) => Anomaly::DeadLettered,
+        Progress::Removed(..) | Progress::DeadLettered(..) => Anomaly::DeadLettered,
         Progress::Lost => Anomaly::Lost,
     }
 }

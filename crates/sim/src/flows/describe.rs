@@ -111,6 +111,9 @@ impl Description<'_> {
                 let removed = if dead_letter == DeadLetter::No { "dropped" } else { "dead-lettered" };
                 (format!("the queue {removed} it at {removal}, because {}", removal_reason(reason)), vec![removal])
             }
+            (_, Progress::DeadLettered(to, copy)) => {
+                (format!("{service} dead-lettered it to {to} at {copy}"), vec![copy])
+            }
             (_, Progress::Lost) => ("the broker confirmed it and then lost it".to_owned(), vec![]),
             _ => self.with_stop("the flow was idle at the end of the run".to_owned(), item.stored, item.stored),
         }
@@ -196,8 +199,14 @@ impl Description<'_> {
     }
 
     fn by_advice(&self) -> String {
+        let is_path = |it: &Item| {
+            matches!(it.location, Location::Fact(_)) && it.key.as_ref().is_some_and(|id| id.starts_with(b"/"))
+        };
         match best_by(self.inputs, self.outputs).filter(|by| *by != self.flow.by) {
             Some(by) => format!("Try by = \"{by}\""),
+            None if self.outputs.first().is_some_and(is_path) => {
+                "Mark the id in the stub's route, as in path = \"/charge/{id}\"".to_owned()
+            }
             None => "Set `by` to a part that every input and output has: \"key\", \"value\" or a JSON field".to_owned(),
         }
     }

@@ -5,9 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use scenario::{FlowEnd, Plan};
 use sorted::{Map, Set};
 use state::ClusterState;
-use trace::{DeadLetter, DrainOutcome, Event, EventKind, Name, Partition, Phase, RemovalReason, StopReason};
+use trace::{
+    Abandonment, DeadLetter, DrainOutcome, Event, EventKind, Name, Partition, Phase, RemovalReason, StopReason,
+};
 
 use super::item::Stamp;
+use crate::failing::RecordId;
 use crate::service_rows::service_of;
 
 /// The history of the topics or queues that flows name.
@@ -25,6 +28,8 @@ pub struct History {
     pub confirmed: BTreeSet<(Name, u64)>,
     /// The result of each queue's final read.
     pub drains: Map<Name, DrainOutcome>,
+    /// The destination of each record that a consumer has dead-lettered, by service and [`RecordId::hash`].
+    pub dead_letters: BTreeMap<(&'static str, u64), (Name, Stamp)>,
 }
 
 /// The end of a node's process.
@@ -86,6 +91,12 @@ impl History {
             }
             EventKind::MessageConfirmed { message } => drop(self.confirmed.insert((event.node, message))),
             EventKind::QueueDrained { queue, outcome } => drop(self.drains.insert(queue, outcome)),
+            EventKind::RecordAbandoned { producer, sequence, action: Abandonment::DeadLettered, to, .. } => {
+                self.dead_letters.insert((service_of(event.node), RecordId::of(producer, sequence).hash), (to, stamp));
+            }
+            EventKind::MessageAbandoned { message, action: Abandonment::DeadLettered, to, .. } => {
+                self.dead_letters.insert((service_of(event.node), message), (to, stamp));
+            }
             trace::queue_events!() if state.queueing.is_repeated(&event.kind) => {}
             trace::queue_events!() => self.observe_queue(&event.kind, stamp),
             _ => {

@@ -51,6 +51,8 @@ pub enum Progress {
     Unknown,
     /// The queue removed the input for another reason than an acknowledgement.
     Removed(RemovalReason, DeadLetter, Stamp),
+    /// The service gave up on the input, and copied it to this dead-letter topic or queue.
+    DeadLettered(Name, Stamp),
     /// The broker confirmed the input and lost it.
     Lost,
     /// The input permits an output but needs none: it repeats another input, or was lost before its producer had a confirm.

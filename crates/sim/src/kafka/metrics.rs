@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use scenario::{Consumer, Function, Metrics, Target};
 use sorted::Set;
-use state::{ClientState, ConsumerGroup, PartitionState, ReplicaRole};
+use state::{ClientState, ConsumerGroup, PartitionState, ReplicaRole, ReplicaState};
 use trace::{Name, Partition};
 
 use crate::view::View;
@@ -12,6 +12,19 @@ use crate::view::View;
 impl View<'_> {
     fn partition(&self, topic: &str, index: u32) -> Option<&PartitionState> {
         self.state.partitions.get(&Partition::new(topic, index as i32))
+    }
+
+    /// Whether the topic exists or has existed.
+    pub(super) fn has_partitions(&self, topic: &str) -> bool {
+        self.partition(topic, 0).is_some()
+    }
+
+    /// Whether only programs read the target. Their polls are unknown, because their libraries fetch ahead and discard.
+    fn is_read_by_programs(&self, target: &Target) -> bool {
+        let (Target::Name(name) | Target::Partition(name, _)) = target else { return false };
+        let mut readers = self.plan.consumers.iter().filter(|it| it.topics.contains(name)).peekable();
+        self.plan.program(name).is_some()
+            || readers.peek().is_some() && readers.all(|it| self.plan.program(&it.name).is_some())
     }
 
     /// The clients of the producer or consumer `name`.
@@ -92,7 +105,7 @@ impl View<'_> {
         let mut lag = 0;
         for (partition, state) in &self.state.partitions {
             if topics.contains(partition.topic.as_str()) {
-                let (from, to) = (position(partition), state.leading_replica()?.high_watermark);
+                let (from, to) = (position(partition), self.history.takeovers.committed_end(partition, state)?);
                 if from < to {
                     let skipped = &self.history.skipped_offsets;
                     let skipped = if counts_all || skipped.is_empty() {
@@ -104,7 +117,7 @@ impl View<'_> {
                 }
             }
         }
-        Some(lag)
+        (lag > 0 || topics.is_empty() || topics.iter().any(|topic| self.has_partitions(topic))).then_some(lag)
     }
 
     /// The records that a group has not committed. For a consumer without a group, the unprocessed records of its
@@ -168,12 +181,14 @@ impl Metrics for View<'_> {
         };
         match function.name {
             "in-sync" => self.in_sync(target),
-            // A partition has no ISR between its creation and its first election.
+            // A partition has no ISR and no epoch between its creation and its first election.
             "isr" => of_partition(|state| (state.event != trace::EventId::ROOT).then_some(state.isr.len() as i64)),
-            "leader-epoch" => of_partition(|state| Some(i64::from(state.leader_epoch))),
-            "hw" => of_partition(|state| Some(state.leading_replica()?.high_watermark)),
-            "leo" => of_partition(|state| Some(state.leading_replica()?.log_end)),
-            "cleaned" => of_partition(|state| Some(state.leading_replica()?.cleaned)),
+            "leader-epoch" => {
+                of_partition(|state| (state.event != trace::EventId::ROOT).then_some(i64::from(state.leader_epoch)))
+            }
+            "hw" => of_partition(|state| Some(leader_log(state)?.high_watermark)),
+            "leo" => of_partition(|state| Some(leader_log(state)?.log_end)),
+            "cleaned" => of_partition(|state| Some(leader_log(state)?.cleaned)),
             "lag" if matches!(target, Target::Name(name) if self.plan.is_share_group(name)) => {
                 of_name(&|name| self.share_value("lag", name))
             }
@@ -190,7 +205,7 @@ impl Metrics for View<'_> {
             "refused" => {
                 Some(self.history.refused(|partition, error| is_counted(error) && is_in(target, partition)) as i64)
             }
-            "delivered" if matches!(target, Target::Name(name) if self.plan.program(name).is_some()) => None,
+            "delivered" if self.is_read_by_programs(target) => None,
             "delivered" => self.records(target, |client| client.polled, |counters| counters.polled),
             "sessions" => Some(self.state.sessions.len() as i64),
             "reached" => of_name(&|mark| Some(i64::from(self.history.marks.has(mark)))),
@@ -210,6 +225,11 @@ impl Metrics for View<'_> {
         let seen = last.map_or(0, |(last, _)| last.index + 1);
         Some(initial.max(seen as u32))
     }
+}
+
+/// The leader's replica. That of a deleted partition has no offsets.
+fn leader_log(partition: &PartitionState) -> Option<&ReplicaState> {
+    partition.leading_replica().filter(|_| !partition.deleted)
 }
 
 /// Whether `target` is this partition, its topic or the whole cluster.
@@ -233,7 +253,6 @@ pub fn awaits_replica(partition: &PartitionState, id: i32) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use state::ReplicaState;
     use trace::BrokerList;
 
     use super::*;

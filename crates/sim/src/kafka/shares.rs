@@ -74,10 +74,10 @@ impl View<'_> {
         let mut ready = 0;
         for (partition, state) in self.state.partitions.iter().filter(|(partition, _)| is_read(partition.topic)) {
             let share = group.and_then(|it| it.partitions.get(partition)).unwrap_or(&unloaded);
-            let end = state.leading_replica()?.high_watermark.max(share.next_offset);
+            let end = self.history.takeovers.committed_end(partition, state)?.max(share.next_offset);
             let skipped = skipped.count_in(partition, (share.next_offset, end), reads_committed);
             ready += (share.ready(end) as i64 - skipped).max(0);
         }
-        Some(ready)
+        members().flat_map(|it| &it.topics).any(|topic| self.has_partitions(topic)).then_some(ready)
     }
 }

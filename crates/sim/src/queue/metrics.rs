@@ -2,19 +2,16 @@
 
 use scenario::{Function, Target};
 use state::{ClientState, PublisherState, QueueState};
-use trace::Name;
+use trace::{Name, Phase};
 
 use crate::view::View;
 
-/// The value of a function; `None` while its queue does not exist.
+/// The value of a function; `None` while its queue does not exist, or the value is unknown.
 #[inline(never)]
 pub fn value(view: &View<'_>, function: &Function, target: &Target) -> Option<i64> {
     let state = view.state;
     let value = match (function.name, target) {
-        ("in-sync", Target::Cluster) => {
-            let mut queues = view.plan.queueing.queues.iter().filter_map(|queue| state.queue(&queue.name));
-            queues.all(|queue| state.is_queue_in_sync(queue, view.now)).into()
-        }
+        ("in-sync", Target::Cluster) => is_cluster_in_sync(view)?.into(),
         ("reached", Target::Name(mark)) => view.history.marks.has(mark).into(),
         ("done", Target::Name(fault)) => {
             state.faults.get(&Name::new(fault)).is_some_and(|it| it.ended.is_some()).into()
@@ -26,14 +23,29 @@ pub fn value(view: &View<'_>, function: &Function, target: &Target) -> Option<i6
     Some(i64::try_from(value).unwrap_or(i64::MAX))
 }
 
+fn is_cluster_in_sync(View { plan, state, now, .. }: &View<'_>) -> Option<bool> {
+    let mut queues = plan.queueing.queues.iter().filter_map(|queue| state.queue(&queue.name)).peekable();
+    if queues.peek().is_some() {
+        return Some(queues.all(|queue| state.is_queue_in_sync(queue, *now)));
+    }
+    // Without a queue the brokers decide, once they have had the time to start.
+    state.phase.filter(|(phase, _)| *phase != Phase::Warmup)?;
+    if state.queueing.store.is_in_use() {
+        return Some(state.is_store_in_sync());
+    }
+    let is_running = |node: &String| state.nodes.get(&Name::new(node)).is_some_and(|node| node.up && !node.paused);
+    Some(plan.group("brokers")?.iter().all(is_running))
+}
+
 fn of_queue(view: &View<'_>, function: &str, name: &str) -> Option<u64> {
     let existing = || view.state.queue(name);
+    let recovered = || existing().filter(|_| !view.history.takeovers.is_recovering(name, view.now));
     // The counts of a run outlive a deleted queue.
     let total = |count: &dyn Fn(&QueueState) -> u64| view.state.queueing.queues.get(&Name::new(name)).map_or(0, count);
     Some(match function {
-        "depth" => existing()?.depth(),
-        "ready" => existing()?.ready(),
-        "unacked" => existing()?.unacked(),
+        "depth" => recovered()?.depth(),
+        "ready" => recovered()?.ready(),
+        "unacked" => recovered()?.unacked(),
         "consumers" => existing()?.consumers.len() as u64,
         "leaderless" => existing()?.leaderless_for(view.now),
         "in-sync" => view.state.is_queue_in_sync(existing()?, view.now).into(),

@@ -3,9 +3,12 @@
 //! Each kind of warning is a function in [`CHECKS`].
 
 mod bursts;
+mod chaos;
 mod failures;
 mod keys;
+mod rate;
 mod shared_readers;
+mod stubs;
 
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
@@ -41,6 +44,12 @@ const CHECKS: &[Check] = &[
     shared_readers::check,
     // A record of `fails` did not reach its consumer.
     failures::check,
+    // No fault that `[chaos]` drew hit anything.
+    chaos::check,
+    // A producer was slower than its `rate` without a fault.
+    rate::check,
+    // A flow counts requests that a stub refused.
+    stubs::check,
 ];
 
 /// Returns all warnings. A run that ended early has none, since they would only repeat its error.

@@ -1,8 +1,7 @@
-//! Warns about settings that the cluster cannot satisfy, and about runs that need a lot of memory.
+//! Warns about settings that the cluster cannot satisfy.
 
 use super::{Warnings, cluster_setting_paths};
-use crate::kafka::volume::{Volume, gibibytes, largest_producer};
-use crate::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC, limits};
+use crate::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     check_racks(plan, warnings);
@@ -14,7 +13,6 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for (name, path, config) in transactional {
         check_transaction_timeout(plan, name, &path, config, warnings);
     }
-    check_memory(plan, warnings);
 }
 
 /// Brokers assign replicas only if either all or none of them have a rack (KIP-36).
@@ -120,20 +118,4 @@ fn check_transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Confi
         let help = format!("lower it, or set transaction.max.timeout.ms = \"{timeout}\" in the `config` of [cluster]");
         warnings.add(&[path.to_owned()], Problem::with_help(message, help));
     }
-}
-
-/// Simulated disks and the trace are kept in memory.
-fn check_memory(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let volume = Volume::of(plan);
-    let is_large = volume.memory(true) > u128::from(limits::MEMORY_WARNING_BYTES);
-    let Some(index) = largest_producer(plan).filter(|_| is_large) else { return };
-    let message = format!(
-        "producers send {} records with {} in all: a run needs about {} of memory ({} without a trace), unless records are deleted",
-        volume.records,
-        gibibytes(volume.bytes()),
-        gibibytes(volume.memory(true)),
-        gibibytes(volume.memory(false)),
-    );
-    let help = "lower `rate` or `value`, or shorten [phases]; a run that gets too little memory is aborted";
-    warnings.add(&[format!("producer.{}.rate", plan.producers[index].name)], Problem::with_help(message, help));
 }

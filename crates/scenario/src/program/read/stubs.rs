@@ -87,11 +87,13 @@ fn check_method(method: &str) -> Result<(), Problem> {
 }
 
 fn check_path(path: &str) -> Result<(), Problem> {
-    match path.starts_with(['/', '*']) && !path.contains(['?', ' ', '{']) {
+    let id_segments = usize::from(path.split('/').any(|segment| segment == StubRoute::ID));
+    match path.starts_with(['/', '*']) && !path.contains(['?', ' ']) && path.matches('{').count() == id_segments {
         true => Ok(()),
         false => Err(Problem::with_help(
             format!("`{path}` is not the path of a request"),
-            "begin with `/`, leave out the host and the query, and write `*` for a part that varies: \"/orders/*\"",
+            "begin with `/`, leave out the host and the query, and write `*` for a part that varies: \"/orders/*\"; \
+             one whole segment may be `{id}`",
         )),
     }
 }

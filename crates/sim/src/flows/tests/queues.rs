@@ -82,7 +82,15 @@ impl Run {
             self.emit("auditor", EventKind::QueueDrained { queue, outcome: DrainOutcome::Complete });
         }
         let Run { plan, state, history, contents, .. } = self;
-        check(&Sources { plan, history, contents, facts: &[], router: &state.queueing.router }).remove(0)
+        check(&Sources {
+            plan,
+            history,
+            contents,
+            failing: &Default::default(),
+            facts: &[],
+            router: &state.queueing.router,
+        })
+        .remove(0)
     }
 
     #[track_caller]

@@ -1,19 +1,23 @@
 //! Runs an HTTP stub: a node that responds to requests as its routes say, and records each as a fact.
 
 mod http;
+mod routes;
 
+use std::borrow::Cow;
 use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use host::{CloseReason, Connection, Framing, Host, Label};
-use scenario::{Stub, StubRoute};
+use scenario::Stub;
 use trace::{EventId, EventKind, Name, Protocol};
 
 use self::http::{Parsed, Parser, Request};
 use super::lines::{recorded, truncate};
 use crate::run_state::SharedState;
 
+/// The lowest status with which a server refuses a request.
+const FIRST_ERROR_STATUS: u16 = 400;
 const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
 /// The framing of HTTP connections. A frame is the bytes of one write, because the length of an HTTP message can depend on earlier
@@ -79,7 +83,7 @@ impl Server {
 
     async fn respond(&self, request: &Request, cause: EventId) -> Result<EventId, CloseReason> {
         let path = request.target.split('?').next().unwrap_or_default();
-        let route = find_route(&self.stub.routes, &request.method, path);
+        let route = routes::find(&self.stub.routes, &request.method, path);
         let status = route.map_or(404, |route| route.status);
         let (client, method) = (self.connection.peer, Name::new(&truncate(&request.method, 20)));
         let kind = EventKind::HttpRequested { client, method, path: recorded(&request.target).into(), status };
@@ -89,43 +93,18 @@ impl Server {
             let body = format!("the stub `{}` has no route for {method} {path}\n", self.stub.name);
             return self.connection.sender.send(requested, http::response(Some(request), status, &body)).await;
         };
-        let id = if request.body.is_empty() {
-            request.target.as_str().into()
-        } else {
-            String::from_utf8_lossy(&request.body)
+        let id: Cow<'_, str> = match routes::id_in_path(&route.path, path) {
+            Some(id) => id.into(),
+            None if request.body.is_empty() => request.target.as_str().into(),
+            None => String::from_utf8_lossy(&request.body),
         };
+        if status >= FIRST_ERROR_STATUS {
+            let key = (self.host.name(), Name::new(&route.fact), status);
+            *self.state.refused_requests.borrow_mut().entry(key).or_default() += 1;
+        }
         // The request has its effect at once, so that a client that is killed during the latency never learns of it.
         let did = self.host.emit(requested, EventKind::Did { what: Name::new(&route.fact), id: id.into() });
         self.host.sleep(Duration::from_nanos(route.latency.nanos())).await;
         self.connection.sender.send(did, http::response(Some(request), status, &route.body)).await
-    }
-}
-
-/// The first route that matches. A route for GET also serves HEAD.
-fn find_route<'a>(routes: &'a [StubRoute], method: &str, path: &str) -> Option<&'a StubRoute> {
-    let allows = |allowed: &String| allowed == method || allowed == "GET" && method == "HEAD";
-    routes.iter().find(|route| route.method.as_ref().is_none_or(allows) && matches_pattern(&route.path, path))
-}
-
-/// Whether the text matches a pattern in which `*` stands for any text.
-fn matches_pattern(pattern: &str, text: &str) -> bool {
-    let Some((prefix, pattern)) = pattern.split_once('*') else { return pattern == text };
-    let (middle, suffix) = pattern.rsplit_once('*').unwrap_or(("", pattern));
-    let inner = text.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix));
-    inner.and_then(|inner| middle.split('*').try_fold(inner, |rest, piece| Some(rest.split_once(piece)?.1))).is_some()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::matches_pattern;
-
-    #[test]
-    fn a_star_in_a_route_matches_any_text() {
-        for (pattern, path) in [("/a", "/a"), ("*", "/"), ("/a/*", "/a/"), ("/a/*/b/*.json", "/a/1/2/b/c.json")] {
-            assert!(matches_pattern(pattern, path), "{pattern} {path}");
-        }
-        for (pattern, path) in [("/a", "/ab"), ("/a/*", "/a"), ("/a*a", "/a"), ("/*/b/*", "/a/c/d")] {
-            assert!(!matches_pattern(pattern, path), "{pattern} {path}");
-        }
     }
 }

@@ -1,0 +1,127 @@
+//! Estimates the memory of a run from its plan. Simulated disks, the oracles' records and the trace are all in memory.
+//!
+//! The figures are fitted to the runs in docs/performance.md. Memory that depends on the course of the run, such as the
+//! backlog of an outage, is left out, so that a run that may fit is not refused.
+
+mod kafka;
+mod queue;
+
+use crate::kafka::volume::{Volume, gibibytes, largest_producer};
+use crate::warnings::Warnings;
+use crate::{Duration, Plan, Problem, Producer, System, limits};
+
+const MIB: f64 = (1 << 20) as f64;
+/// The resident memory of a process with an idle cluster.
+const BASE_BYTES: f64 = 30.0 * MIB;
+/// The address space that code and stacks take besides.
+const BASE_RESERVED_BYTES: f64 = 210.0 * MIB;
+/// An event of a full trace: its own 80 bytes, its text, and the smaller buffers that the trace has outgrown.
+const BYTES_PER_EVENT: f64 = 140.0;
+/// The unused capacity of the trace's buffer for each event, on average.
+const RESERVED_BYTES_PER_EVENT: f64 = 35.0;
+/// The number of records a second at which a batch has two on average.
+const BATCHING_RATE: f64 = 550.0;
+
+/// The estimated size of a run.
+#[derive(Default)]
+struct Estimate {
+    events: f64,
+    /// The resident memory without a trace.
+    bytes: f64,
+    /// The capacity of buffers that is never written, and takes only address space.
+    reserved_bytes: f64,
+}
+
+impl Estimate {
+    fn of(plan: &Plan) -> Estimate {
+        match plan.system {
+            System::Kafka => kafka::estimate(plan),
+            System::RabbitMq | System::ActiveMq => queue::estimate(plan),
+        }
+    }
+
+    fn resident(&self, traced: bool) -> u128 {
+        (BASE_BYTES + self.bytes + if traced { self.events * BYTES_PER_EVENT } else { 0.0 }) as u128
+    }
+
+    fn address_space(&self, traced: bool) -> u128 {
+        let of_trace = if traced { self.events * RESERVED_BYTES_PER_EVENT } else { 0.0 };
+        self.resident(traced).saturating_add((BASE_RESERVED_BYTES + self.reserved_bytes + of_trace) as u128)
+    }
+}
+
+/// The records that reach a topic or a queue.
+#[derive(Clone, Copy, Default)]
+struct Load {
+    records: f64,
+    value_bytes: f64,
+}
+
+impl Load {
+    /// The load of a producer. That of a program is unknown.
+    fn of(plan: &Plan, producer: &Producer) -> Load {
+        if plan.program(&producer.name).is_some() {
+            return Load::default();
+        }
+        let Volume { records, value_bytes } = Volume::of_producer(producer, plan);
+        Load { records: records as f64, value_bytes: value_bytes as f64 }
+    }
+
+    fn add(&mut self, other: Load, share: f64) {
+        self.records += other.records * share;
+        self.value_bytes += other.value_bytes * share;
+    }
+
+    /// The number of requests or disk writes that carry the records.
+    fn batches(self, plan: &Plan) -> f64 {
+        self.records / (1.0 + self.records / seconds(plan.phases.producers_stop()) / BATCHING_RATE)
+    }
+}
+
+/// At least a nanosecond, so that the result can be a divisor.
+fn seconds(duration: Duration) -> f64 {
+    duration.nanos().max(1) as f64 / 1e9
+}
+
+impl Plan {
+    /// Returns an error message if the run's estimated address space exceeds `limit` bytes, as `ulimit -v` counts them.
+    pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
+        self.describe_excess(Estimate::address_space, limit, traced)
+    }
+
+    /// Returns an error message if the run's estimated resident memory exceeds `limit` bytes.
+    pub fn exceeds_resident_memory(&self, limit: u64, traced: bool) -> Option<String> {
+        self.describe_excess(Estimate::resident, limit, traced)
+    }
+
+    fn describe_excess(&self, measure: fn(&Estimate, bool) -> u128, limit: u64, traced: bool) -> Option<String> {
+        let (estimate, limit) = (Estimate::of(self), u128::from(limit));
+        let (needed, untraced) = (measure(&estimate, traced), measure(&estimate, false));
+        (needed > limit).then(|| {
+            let hint =
+                if untraced <= limit { format!(" ({} without a trace)", gibibytes(untraced)) } else { String::new() };
+            format!(
+                "the run needs about {} of memory{hint}, above the limit of {}",
+                gibibytes(needed),
+                gibibytes(limit)
+            )
+        })
+    }
+}
+
+/// Warns of a run that needs much memory, whatever the machine has.
+pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
+    let (estimate, volume) = (Estimate::of(plan), Volume::of(plan));
+    let is_large = estimate.resident(true) > u128::from(limits::MEMORY_WARNING_BYTES);
+    let Some(index) = largest_producer(plan).filter(|_| is_large) else { return };
+    let message = format!(
+        "producers send {} {} with {} in all: a run needs about {} of memory ({} without a trace)",
+        volume.records,
+        if plan.has_queues() { "messages" } else { "records" },
+        gibibytes(volume.bytes()),
+        gibibytes(estimate.resident(true)),
+        gibibytes(estimate.resident(false)),
+    );
+    let help = "lower `rate` or `value`, or shorten [phases]; a run that needs more memory than it may use is refused";
+    warnings.add(&[format!("producer.{}.rate", plan.producers[index].name)], Problem::with_help(message, help));
+}

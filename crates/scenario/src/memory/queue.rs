@@ -1,0 +1,129 @@
+//! Estimates the size of a run on a broker with queues. Each queue that a message reaches has a copy of it.
+
+use std::collections::BTreeMap;
+
+use super::{Estimate, Load, MIB, seconds};
+use crate::{ClientKind, Plan, Producer, Queue, QueueType, System};
+
+/// The heartbeats from one node of RabbitMQ to another in a second.
+const IDLE_EVENTS_PER_PEER: f64 = 22.0;
+/// The events of a message between its publisher and the broker.
+const RABBITMQ_PUBLISH_EVENTS: f64 = 11.0;
+const ACTIVEMQ_PUBLISH_EVENTS: f64 = 4.0;
+/// The number of a producer's keys whose routes stand for all.
+const SAMPLED_KEYS: usize = 64;
+
+/// The cost of the messages in one queue.
+struct Costs {
+    events_per_message: f64,
+    events_per_batch: f64,
+    bytes_per_message: f64,
+    /// The memory for each byte of a body that stays in the queue.
+    per_waiting_byte: f64,
+    /// The memory for each byte of a consumed body, which stays in the log until that is compacted.
+    per_consumed_byte: f64,
+}
+
+/// The bytes of consumed bodies beyond which compaction keeps the memory constant.
+const MAX_CONSUMED_BYTES: f64 = 150.0 * MIB;
+
+impl Costs {
+    fn of(plan: &Plan, queue: &Queue) -> Costs {
+        let brokers = i64::from(plan.cluster.brokers);
+        match queue.queue_type {
+            QueueType::Classic => Costs::of_rabbitmq(1, 0.0),
+            QueueType::Mirrored => Costs::of_rabbitmq(brokers, 0.0),
+            QueueType::Quorum => {
+                let default = || plan.cluster.config.integer("quorum_queue.initial_cluster_size");
+                Costs::of_rabbitmq(
+                    queue.integer("x-quorum-initial-group-size").unwrap_or_else(default).min(brokers),
+                    2.0,
+                )
+            }
+            QueueType::Shared => Costs {
+                events_per_message: 11.0,
+                events_per_batch: 13.0,
+                bytes_per_message: 1_700.0,
+                per_waiting_byte: 3.0,
+                per_consumed_byte: 1.0,
+            },
+        }
+    }
+
+    /// `per_consumed_byte` is that of one member.
+    fn of_rabbitmq(members: i64, per_consumed_byte: f64) -> Costs {
+        let (members, followers) = (members as f64, members as f64 - 1.0);
+        Costs {
+            events_per_message: 14.0 + 7.0 * followers,
+            events_per_batch: 10.0 * followers,
+            bytes_per_message: 1_450.0 + 500.0 * followers,
+            per_waiting_byte: 5.0 * members,
+            per_consumed_byte: per_consumed_byte * members,
+        }
+    }
+}
+
+pub(super) fn estimate(plan: &Plan) -> Estimate {
+    let brokers = f64::from(plan.cluster.brokers);
+    let (peers, publish_events) = match plan.system {
+        System::ActiveMq => (0.0, ACTIVEMQ_PUBLISH_EVENTS),
+        _ => (brokers * (brokers - 1.0), RABBITMQ_PUBLISH_EVENTS),
+    };
+    let published: f64 = plan.producers.iter().map(|producer| sent(plan, producer).records).sum();
+    let events = IDLE_EVENTS_PER_PEER * peers * seconds(plan.phases.end()) + published * publish_events;
+    let mut estimate = Estimate { events, ..Estimate::default() };
+    for (name, load) in loads(plan) {
+        let Some(queue) = plan.queueing.queue(name) else { continue };
+        let (costs, waiting) = (Costs::of(plan, queue), load.value_bytes * waiting_share(plan, queue, load));
+        let consumed = (load.value_bytes - waiting).min(MAX_CONSUMED_BYTES);
+        let bodies = waiting * costs.per_waiting_byte + consumed * costs.per_consumed_byte;
+        estimate.events += load.records * costs.events_per_message + load.batches(plan) * costs.events_per_batch;
+        estimate.bytes += load.records * costs.bytes_per_message + bodies;
+        estimate.reserved_bytes += bodies / 2.0;
+    }
+    estimate
+}
+
+/// The load that a producer can send. A JMS client waits for each response, which takes four frames and a sync.
+fn sent(plan: &Plan, producer: &Producer) -> Load {
+    let is_blocking = plan.queueing.client_kind(&producer.name) == ClientKind::Jms
+        && plan.queueing.publisher(&producer.name).is_some_and(|publisher| publisher.confirms);
+    // The mean of a latency with the default spread is 1.6 times its median.
+    let send = 1.6 * (4.0 * seconds(plan.network.latency.p50) + seconds(plan.disk.sync.p50));
+    let share = if is_blocking { (seconds(producer.rate.interval()) / send).min(1.0) } else { 1.0 };
+    let mut load = Load::default();
+    load.add(Load::of(plan, producer), share);
+    load
+}
+
+/// The load of each queue.
+fn loads(plan: &Plan) -> BTreeMap<&str, Load> {
+    let mut loads: BTreeMap<&str, Load> = BTreeMap::new();
+    for producer in &plan.producers {
+        let Some(publisher) = plan.queueing.publisher(&producer.name) else { continue };
+        let (load, keys) = (sent(plan, producer), publisher.examined_keys(producer.keys).take(SAMPLED_KEYS));
+        let share = 1.0 / keys.len() as f64;
+        for k in keys {
+            let queues =
+                plan.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
+            // ActiveMQ's subscriptions share one body.
+            let sharers = if plan.system == System::ActiveMq { queues.len() as f64 } else { 1.0 };
+            let copy = Load { value_bytes: load.value_bytes / sharers, ..load };
+            queues.into_iter().for_each(|queue| loads.entry(queue).or_default().add(copy, share));
+        }
+    }
+    loads
+}
+
+/// The share of the messages that the consumers have not reached when the producers stop; 0 if a limit may bound it.
+fn waiting_share(plan: &Plan, queue: &Queue, load: Load) -> f64 {
+    let is_limit =
+        |name: &str| ["max-length", "ttl", "Usage", "watermark", "max_message"].iter().any(|it| name.contains(it));
+    let is_bounded = queue.arguments.keys().any(|name| is_limit(name))
+        || plan.cluster.config.given().any(|(name, _)| is_limit(name))
+        || plan.queueing.publishers.iter().any(|publisher| publisher.expiration.is_some());
+    let consumers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(&queue.name));
+    let rate: f64 = consumers.map(|consumer| f64::from(consumer.count) / seconds(consumer.process)).sum();
+    let consumed = rate * seconds(plan.phases.producers_stop());
+    if is_bounded || consumed >= load.records { 0.0 } else { 1.0 - consumed / load.records }
+}

@@ -1,0 +1,54 @@
+//! Finds the conditions that depend on `blocked` of producers that wait for no acknowledgement.
+//!
+//! Such a producer counts a record as done once it is written to a connection, so `blocked` stays 0 while the topic or
+//! queue behind that connection is unavailable.
+
+use scenario::{Function, Metrics, Plan, Producer, System, Target};
+
+use crate::phases::RunData;
+use crate::service_rows::service_of;
+
+/// Metrics in which such a `blocked` is 0 and all else is unknown. A condition that they decide misses an outage.
+pub struct UnacknowledgedWrites<'a> {
+    pub plan: &'a Plan,
+    pub run_data: &'a RunData,
+}
+
+impl UnacknowledgedWrites<'_> {
+    /// The reason why such a condition proves nothing, and the remedy.
+    pub fn reason(&self) -> String {
+        let setting = match self.plan.system {
+            System::Kafka => "acks=0",
+            System::RabbitMq => "no confirms",
+            System::ActiveMq => "asynchronous sends",
+        };
+        format!("a producer with {setting} does not notice an outage; let it wait for responses, or use `leaderless`")
+    }
+
+    fn is_unacknowledged(&self, Producer { name, config, .. }: &Producer) -> bool {
+        if self.plan.program(name).is_some() || self.run_data.user_services.contains(name) {
+            return self.run_data.results.load.unconfirmed_publishers.iter().any(|node| service_of(*node) == name);
+        }
+        match self.plan.queueing.publisher(name) {
+            Some(publisher) => !publisher.confirms,
+            None => config.text("acks").as_deref() == Some("0"),
+        }
+    }
+}
+
+impl Metrics for UnacknowledgedWrites<'_> {
+    fn value(&self, function: &Function, target: &Target) -> Option<i64> {
+        let ("blocked", Target::Name(name) | Target::Partition(name, _)) = (function.name, target) else { return None };
+        let plan = self.plan;
+        let writes =
+            |it: &&Producer| [&it.name, &it.topic].contains(&name) || plan.queues_of(it).contains(name.as_str());
+        let producers = plan.producers.iter().filter(writes).map(|it| self.is_unacknowledged(it));
+        let outputs = plan.consumers.iter().filter_map(|it| it.output.as_ref()).filter(|it| it.to == *name);
+        let outputs = outputs.map(|it| it.config.text("acks").as_deref() == Some("0"));
+        producers.chain(outputs).reduce(|all, next| all && next)?.then_some(0)
+    }
+
+    fn partitions(&self, topic: &str) -> Option<u32> {
+        self.plan.topics.iter().find(|it| it.name == topic).map(|it| it.partitions)
+    }
+}

@@ -1,0 +1,21 @@
+//! Warns of a flow whose outputs include requests that a stub refused.
+
+use scenario::{FlowEnd, Plan};
+
+use super::RunWarning;
+use crate::phases::RunData;
+use crate::run_state::RunState;
+
+pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarning> {
+    let mut warnings = Vec::new();
+    for ((stub, fact, status), count) in state.refused_requests.borrow().iter() {
+        if plan.flows.iter().any(|flow| matches!(&flow.to, FlowEnd::Facts(name) if name == fact.as_str())) {
+            let message = format!(
+                "{stub} responded with status {status} to {count} of the requests that a flow counts as fact({fact}). \
+                 If a refused request is no output, give its route another `fact`."
+            );
+            warnings.push(RunWarning::new("refused-requests", fact.as_str(), message));
+        }
+    }
+    warnings
+}

@@ -1,0 +1,38 @@
+//! Checks the flows that end at a stub.
+
+use super::script::{PRODUCER, Run, run};
+
+/// Runs a program that writes the order `o:7` and charges it, with these keys in the stub's route.
+fn charge(name: &str, route: &str) -> Run {
+    let script = r"./client produce o:7
+        printf 'POST /charge/o%%3A7/card?x=1 HTTP/1.1\r\nConnection: close\r\n\r\n' | ./client send pay 80";
+    let stub = format!("[[stub]]\nname = 'pay'\nroutes = [{{ {route}, fact = 'charged' }}]");
+    let flow = "[expect]\nflows = [{ from = 'orders', to = 'fact(charged)', by = 'key' }]";
+    run(name, script, &format!("{PRODUCER}{stub}\n{flow}"))
+}
+
+#[test]
+fn a_flow_takes_its_id_from_a_segment_of_the_path() {
+    let run = charge("path-id", "path = '/charge/{id}/*'");
+    run.assert_ends(0, &["1 input, 1 output"]);
+    assert_eq!(run.facts(), ["charged o:7"]);
+    assert!(!run.text.contains("responded with status"), "{}", run.text);
+}
+
+#[test]
+fn a_flow_that_compares_whole_paths_suggests_the_placeholder() {
+    charge("whole-path", "path = '/charge/*'").assert_ends(1, &["Mark the id in the stub's route"]);
+}
+
+#[test]
+fn a_placeholder_that_is_not_one_whole_segment_is_an_error() {
+    for path in ["/charge/o-{id}", "/{id}/{id}", "/charge/{order}"] {
+        charge("bad-path-id", &format!("path = '{path}'")).assert_ends(2, &["one whole segment may be `{id}`"]);
+    }
+}
+
+#[test]
+fn a_flow_that_counts_refused_requests_gets_a_warning() {
+    let run = charge("refused", "path = '/charge/{id}/card', status = 503");
+    run.assert_ends(0, &["warning: pay responded with status 503 to 1 of the requests"]);
+}
