@@ -35,9 +35,15 @@ pub fn take<T>(seeds: impl IntoIterator<Item = T>, default: usize) -> impl Itera
     seeds.into_iter().take(if runs_all_seeds() { usize::MAX } else { default })
 }
 
-/// Runs a plan with the default options.
+/// Runs a plan with the default options, and asserts that `expect.allow` knows the signatures of its oracles.
 pub fn run(plan: &Plan) -> Outcome {
-    sim::run_plan(plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}"))
+    let outcome = sim::run_plan(plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}"));
+    for signature in outcome.record.violations.iter().map(|violation| &violation.signature) {
+        let is_of_oracle = signature.split_once('/').is_some_and(|(oracle, _)| plan.oracles().contains(&oracle));
+        let is_listed = plan.system.signatures().contains(signature);
+        assert!(is_listed || !is_of_oracle, "add `{signature}` to crates/scenario/src/allowances/signatures.rs");
+    }
+    outcome
 }
 
 /// Runs the program in a folder.

@@ -172,9 +172,10 @@ fn a_transaction_that_waits_for_the_markers_of_the_last_one_is_not_aborted() {
 }
 
 #[test]
-fn an_expired_transactional_id_is_fatal_to_the_producer_only_with_transactions_version_2() {
-    for (version, ends) in [("4.1", true), ("3.9", false)] {
-        let outcome = case("id-expires", &[&format!("cluster.config.inter.broker.protocol.version=\"{version}\"")]);
+fn an_expired_transactional_id_is_fatal_to_java_4_in_both_transaction_versions() {
+    for (version, client, ends) in [("4.1", "java", true), ("3.9", "java-4", true), ("4.3", "java-3", false)] {
+        let version = format!("cluster.config.inter.broker.protocol.version=\"{version}\"");
+        let outcome = case("id-expires", &[&version, &format!("producer.shop.client={client}")]);
         let restarts = |event: &Event| {
             event.node.as_str() == "shop-0" && matches!(event.kind, EventKind::NodeStarted { incarnation: 1 })
         };

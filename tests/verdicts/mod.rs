@@ -2,6 +2,7 @@
 //! its cause.
 
 mod accounting;
+mod allowances;
 mod brokers;
 mod causes;
 mod dead_letter_flows;

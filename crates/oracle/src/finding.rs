@@ -1,9 +1,9 @@
 //! The judge's results (violations, reports and exemptions), and its input at the end of a run.
 
+use crate::Context;
 use crate::kafka::fold::World;
 use indexmap::IndexMap;
 use serde::Serialize;
-use sorted::Set;
 use trace::{Event, EventId, EventKind, Name, Partition};
 
 /// One violation, with its evidence.
@@ -140,7 +140,7 @@ impl OracleStats {
 /// The sink for an oracle's checks and violations.
 pub(crate) struct Findings<'a> {
     pub stats: &'a mut OracleStats,
-    pub allow: &'a Set<String>,
+    pub context: &'a Context,
     pub out: &'a mut Vec<Finding>,
     /// `None` on a queue broker.
     pub world: Option<&'a World>,
@@ -155,6 +155,10 @@ pub(crate) struct ViolationDraft {
     pub at: u64,
     pub evidence: Vec<EventId>,
     pub partition: Option<Partition>,
+    /// The node of the event at which the violation was found.
+    pub reporter: Name,
+    /// The client, group or broker that the violation is about. A cause that concerns one of them needs it.
+    pub subject: Option<Name>,
     /// The number of violations that this one represents.
     pub count: u64,
 }
@@ -169,6 +173,8 @@ impl ViolationDraft {
             at: event.at,
             evidence: Vec::new(),
             partition,
+            reporter: event.node,
+            subject: None,
             count: 1,
         }
     }
@@ -186,6 +192,11 @@ impl ViolationDraft {
         summary: String,
     ) -> ViolationDraft {
         ViolationDraft::at(&end.event(), partition, kind, summary)
+    }
+
+    /// Names the client, group or broker that the violation is about.
+    pub fn about(self, subject: impl Into<Option<Name>>) -> ViolationDraft {
+        ViolationDraft { subject: subject.into(), ..self }
     }
 
     /// Adds evidence. [`EventId::ROOT`] is ignored.
@@ -225,19 +236,21 @@ impl Findings<'_> {
     /// Whether the scenario allows violations with this signature, given without the oracle's slug.
     pub fn allows(&self, kind: &str) -> bool {
         let slug = self.stats.slug;
-        self.allow.iter().any(|pattern| permits(pattern, slug, &format!("{slug}/{kind}")))
+        self.context.allow.iter().any(|pattern| permits(pattern, slug, &format!("{slug}/{kind}")))
     }
 
     /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
     pub fn raise(&mut self, mut draft: ViolationDraft) {
         let slug = self.stats.slug;
-        let cause = self.world.and_then(|world| world.known_cause(slug, &draft.kind, draft.partition));
+        let cause = self.world.and_then(|world| world.known_cause(self.context, slug, &draft));
         if let Some(cause) = &cause {
             draft.kind = format!("{}/{}", draft.kind, cause.name);
             draft.summary += &format!("; {}", cause.explanation);
         }
         let signature = format!("{slug}/{}", draft.kind);
-        if self.allows(&draft.kind) || cause.is_some_and(|cause| self.allow.contains(cause.name)) {
+        #[cfg(test)]
+        tests::assert_is_listed(&signature, self.context);
+        if self.allows(&draft.kind) || cause.is_some_and(|cause| self.context.allow.contains(cause.name)) {
             self.stats.allowed += draft.count;
             return;
         }
@@ -260,7 +273,15 @@ fn permits(pattern: &str, slug: &str, signature: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use scenario::System;
+
     use super::*;
+
+    /// Asserts that `expect.allow` accepts a signature that an oracle reports in a test.
+    pub(super) fn assert_is_listed(signature: &String, context: &Context) {
+        let system = if context.queues.is_some() { System::RabbitMq } else { System::Kafka };
+        assert!(system.signatures().contains(signature), "add `{signature}` to scenario/src/allowances/signatures.rs");
+    }
 
     #[test]
     fn allow_matches_slugs_and_signature_prefixes_that_end_at_a_slash() {

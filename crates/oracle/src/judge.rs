@@ -103,6 +103,16 @@ impl Judge {
         Judge { context, world: World::default(), tally, slots, subscribers, queues, fates: Vec::new() }
     }
 
+    /// Limits the allowances and the named causes to the anomalies that the plan's release has.
+    #[must_use]
+    pub fn for_release_of(mut self, plan: &scenario::Plan) -> Judge {
+        for rule in plan.system.allowance_rules().iter().filter(|rule| !rule.releases.include(plan)) {
+            self.context.allow.remove(rule.slug);
+            self.world.causes.absent.push(rule.slug);
+        }
+        self
+    }
+
     /// Checks the next event of the run, and appends its violations to `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
         self.observe_range(EventRange::of(event), findings);
@@ -178,7 +188,7 @@ impl Judge {
         let ctx = EventContext { event, range, world, records, context, partition_index, position };
         let mut observe = |slot: &mut OracleSlot| {
             let OracleSlot { oracle, stats, .. } = slot;
-            oracle.observe(&ctx, &mut Findings { stats, allow: &context.allow, out: findings, world: Some(ctx.world) });
+            oracle.observe(&ctx, &mut Findings { stats, context, out: findings, world: Some(ctx.world) });
         };
         match traffic {
             Some(traffic) => subscribers[traffic as usize].iter().for_each(|index| observe(&mut slots[*index])),
@@ -187,12 +197,8 @@ impl Judge {
                 if let Some(event) = &share::as_consumer_event(event) {
                     let ctx = EventContext { event, range: EventRange::of(event), ..ctx };
                     for slot in slots.iter_mut().filter(|slot| share::CONSUMER_ORACLES.contains(&slot.id)) {
-                        let mut findings = Findings {
-                            stats: &mut slot.stats,
-                            allow: &context.allow,
-                            out: findings,
-                            world: Some(ctx.world),
-                        };
+                        let mut findings =
+                            Findings { stats: &mut slot.stats, context, out: findings, world: Some(ctx.world) };
                         slot.oracle.observe(&ctx, &mut findings);
                     }
                 }
@@ -242,7 +248,7 @@ impl Judge {
         let fates = fates::compute(&ctx);
         let mut ctx = FinalContext { fates: &fates, ..ctx };
         for OracleSlot { id, oracle, stats } in slots {
-            oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out: findings, world: Some(ctx.world) });
+            oracle.finish(&ctx, &mut Findings { stats, context, out: findings, world: Some(ctx.world) });
             if stats.violations + stats.allowed > 0 {
                 ctx.reported.push(*id);
             }

@@ -254,7 +254,16 @@ fn normalize(setting: &str, text: &str) -> String {
 fn modelled_version(version: &str) -> Option<&'static str> {
     let mut parts = version.split(['.', '-']).map(str::parse::<u32>);
     let version = (parts.next()?.ok()?, parts.next()?.ok()?);
-    let known = [((4, 1), "4.1"), ((4, 0), "4.0"), ((3, 9), "3.9"), ((3, 7), "3.7"), ((3, 1), "3.6"), ((2, 7), "2.7")];
+    let known = [
+        ((4, 3), "4.3"),
+        ((4, 2), "4.2"),
+        ((4, 1), "4.1"),
+        ((4, 0), "4.0"),
+        ((3, 9), "3.9"),
+        ((3, 7), "3.7"),
+        ((3, 1), "3.6"),
+        ((2, 7), "2.7"),
+    ];
     Some(known.into_iter().find(|(from, _)| version >= *from).map_or("2.6", |(_, name)| name))
 }
 

@@ -85,13 +85,14 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
         let kind = if oracle.number.is_empty() { "a check of what clients saw" } else { oracle.number };
         format!("{}: an oracle, {kind}{}\n  {}\n", oracle.slug, unsupported_suffix(oracle.implemented), oracle.meaning)
     }));
-    parts.extend(
-        catalogue
-            .allowances
-            .iter()
-            .filter(|entry| entry.slug == word)
-            .map(|entry| format!("{}: an anomaly that `expect.allow` may permit\n  {}\n", entry.slug, entry.meaning)),
-    );
+    parts.extend(system.allowance_rules().iter().filter(|rule| rule.slug == word).map(|rule| {
+        let crate::AllowanceRule { slug, meaning, scope, lasts, releases, .. } = rule;
+        format!(
+            "{slug}: an anomaly that `expect.allow` may permit\n  {meaning}\n  Covers: {}\n  Scope: {scope}\n  \
+             Lasts: {lasts}\n  Versions: {releases}\n",
+            rule.coverage()
+        )
+    }));
     // A whole signature continues with the ends of its flow.
     let anomaly = Flow::ANOMALIES.iter().find(|it| format!("{word}/").starts_with(&format!("{}/", it.slug)));
     parts.extend(

@@ -7,6 +7,7 @@
 //! are [`keys`] and [`settings()`]. Code that serves any kind of broker uses the methods of [`System`].
 
 mod activemq;
+mod allowances;
 mod bounds;
 mod buggify;
 mod bursts;
@@ -60,6 +61,7 @@ mod write;
 pub use activemq::{
     ClientKind, DEAD_LETTER_QUEUE, MessageSelector, Receiver, RedeliveryPolicy, STORE_NODE, Source, Subscription,
 };
+pub use allowances::{ALLOWANCES, Allowance, AllowanceRule, Effect, QUEUE_ALLOWANCES, Releases};
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
 pub use bursts::Burst;
@@ -91,9 +93,7 @@ pub use model::{
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic,
     Transactions, Variant, is_idempotent,
 };
-pub use oracles::{
-    ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, QUEUE_ALLOWANCES, QUEUE_ORACLES, QueueOracleId, oracle,
-};
+pub use oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
 pub use plan::{Plan, SEED_LIMIT};
 pub use program::{Flow, FlowEnd, FlowKey, Program, ProgramTemplate, Stub, StubRoute, Times, split_command};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};

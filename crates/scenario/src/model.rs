@@ -52,7 +52,12 @@ impl Cluster {
 
     /// Whether brokers behave like this version of Kafka or a later one, by `inter.broker.protocol.version`.
     pub fn is_at_least(&self, major: u32, minor: u32) -> bool {
-        let version = self.config.text("inter.broker.protocol.version").unwrap_or_default();
+        Cluster::has_version(&self.config, major, minor)
+    }
+
+    /// Whether a broker with these settings behaves like this version of Kafka or a later one.
+    pub(crate) fn has_version(config: &Config, major: u32, minor: u32) -> bool {
+        let version = config.text("inter.broker.protocol.version").unwrap_or_default();
         version.split('.').filter_map(|part| part.parse::<u32>().ok()).ge([major, minor])
     }
 

@@ -1,4 +1,4 @@
-//! Lists the oracles and the anomalies that a scenario may allow, and defines the catalogue entry for marks.
+//! Lists the oracles, and defines the catalogue entry for marks.
 
 /// An oracle, or a check of the client history.
 #[derive(Debug)]
@@ -112,71 +112,6 @@ declare_oracles! {
     ("", "skipped", "No consumer acknowledges a message that it failed on, unless a retry or dead-letter queue has a copy.") => Skipped,
     ("", "out-of-order", "A consumer gets the first deliveries of one publisher's messages in the order sent, unless they were sent again.") => OutOfOrder,
 }
-
-/// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
-/// violation's signature such as `lost-write/acked-one`.
-#[derive(Debug)]
-pub struct Allowance {
-    /// The name in `expect.allow`.
-    pub slug: &'static str,
-    /// A description of the anomaly.
-    pub meaning: &'static str,
-}
-
-/// Every anomaly that a configuration of Kafka may legally permit.
-#[rustfmt::skip]
-pub static ALLOWANCES: &[Allowance] = &[
-    Allowance { slug: "redelivery", meaning: "A consumer may process a record again, after a rebalance or a restart." },
-    Allowance { slug: "duplicate", meaning: "Without idempotence, a retry may write a record twice." },
-    Allowance { slug: "duplicate/forgotten", meaning: "A restarted leader knows only each producer's last batch, and a recreated topic none, so a retry of an earlier one is written twice." },
-    Allowance { slug: "duplicate/late-attempt", meaning: "A producer that begins a new epoch sends its pending batches again, and a delayed request of the old epoch may be stored first (KIP-360)." },
-    Allowance { slug: "liveness/lag/static-leader-restarted", meaning: "A static group leader that restarts before it notices new partitions never assigns them. Before Kafka 3.2 it misses later ones too (KIP-814)." },
-    Allowance { slug: "stray-log", meaning: "With ZooKeeper, a broker that was down or had a failed log directory may keep the log of a deleted topic. A late LeaderAndIsr request can also create a deleted replica again, and a leader that misses its reassignment keeps its replica. The broker then cannot hold a new topic of that name. Every signature on such a partition ends in `/stray-log`." },
-    Allowance { slug: "new-disk-in-isr", meaning: "With ZooKeeper, a broker whose disk is replaced while no controller works stays in the ISR, and may lead with an empty log. Every later signature on such a partition ends in this name." },
-    Allowance { slug: "old-address", meaning: "A client finds no broker once all that it knows have new addresses. With ZooKeeper, followers keep the old address of a leader that moves during a controller failover. The signatures about progress then end in this name." },
-    Allowance { slug: "late-update-metadata", meaning: "With ZooKeeper, an UpdateMetadata request that timed out may arrive after a newer one, and the broker then names former leaders to clients. The signatures about progress then end in this name." },
-    Allowance { slug: "superseded-registration", meaning: "With KRaft, the late registration of a dead process replaces that of its fenced successor, which stays fenced until it is restarted. The signatures about progress then end in this name." },
-    Allowance { slug: "fetch-of-deleted-topic", meaning: "With ZooKeeper, a follower's delayed Fetch for a deleted topic can advance the high watermark of a new topic of that name (KIP-516). The signatures about the ISR then end in this name." },
-    Allowance { slug: "clock-went-back", meaning: "A consumer group gets no new assignment until the coordinator's wall clock has passed the time of the last one. The signatures about unread records then end in this name." },
-    Allowance { slug: "last-stable-offset/unmarked/forgotten", meaning: "A new transaction coordinator responds based on its whole log, including a tail that other replicas may lack. If that tail is lost, a partition has no marker until the producer's next transaction." },
-    Allowance { slug: "transaction-atomicity/torn/late-end-txn", meaning: "With transactions version 1, an EndTxn request that arrives after its retry ends the producer's next transaction (KAFKA-17754)." },
-    Allowance { slug: "transaction-atomicity/torn/aborted/id-expired", meaning: "A transactional id expires while its producer still retries the EndTxn of a commit. The producer then gets a new producer id, and takes the committed transaction for aborted." },
-    Allowance { slug: "exactly-once/late-end-txn", meaning: "Such a request separates a processor's output from its offsets, so an input record has two outputs or none." },
-    Allowance { slug: "transaction-atomicity/marker/undecided/repeated", meaning: "Up to Kafka 4.1, a marker that arrives after its retry ends the producer's next transaction in that partition (KAFKA-19446)." },
-    Allowance { slug: "out-of-order", meaning: "Without idempotence, retries with several requests in flight may change the order." },
-    Allowance { slug: "lost-write", meaning: "With acks=1 or 0, or unclean election, an acked record may be lost." },
-    Allowance { slug: "unseen", meaning: "An acked record may stay unread." },
-    Allowance { slug: "skipped", meaning: "A consumer may skip a record after its last failed attempt." },
-    Allowance { slug: "inconsistent-offsets", meaning: "After an unclean election, an offset may hold a different record than before." },
-    Allowance { slug: "nonmonotonic-poll", meaning: "A reader may return to an earlier offset." },
-    Allowance { slug: "poll-skip", meaning: "A reader may skip records, for instance those beyond retention." },
-    Allowance { slug: "aborted-read", meaning: "With read_uncommitted, records of aborted transactions are read." },
-    Allowance { slug: "unprocessed/delivery-limit", meaning: "A share group gives up on a record after `share.delivery.count.limit` deliveries, and notifies nobody." },
-    Allowance { slug: "never-read/before-start", meaning: "A new group starts at the end of the log by default, and misses the earlier records." },
-];
-
-/// Every anomaly that a configuration of a queue broker may legally permit.
-#[rustfmt::skip]
-pub static QUEUE_ALLOWANCES: &[Allowance] = &[
-    Allowance { slug: "lost-write/unconfirmed", meaning: "A publisher without confirms does not learn that a message never reached its queue." },
-    Allowance { slug: "lost-write/transient", meaning: "A restart of a classic queue's broker loses messages that are not persistent, and all messages of a queue that is not durable." },
-    Allowance { slug: "lost-write/unroutable", meaning: "Without `mandatory`, the broker confirms and drops a message that no binding matches." },
-    Allowance { slug: "lost-write/routed-to-deleted", meaning: "The broker confirms the messages that are on their way to a queue when it is deleted, even mandatory ones." },
-    Allowance { slug: "lost-write/delivery-limit", meaning: "A quorum queue without a dead-letter exchange drops a message after 21 deliveries, although the scenario sets no limit." },
-    Allowance { slug: "lost-write/dead-letter-dropped", meaning: "A dead letter is dropped if its target is missing, full or down, unless the strategy is at-least-once." },
-    Allowance { slug: "lost-write/auto-ack", meaning: "With automatic acknowledgement, the messages on their way to a consumer are lost with its connection." },
-    Allowance { slug: "lost-write/expired-early", meaning: "A broker whose clock jumps ahead expires messages before their time to live has passed." },
-    Allowance { slug: "lost-write/power-loss", meaning: "A classic queue of version 4 confirms a message without an fsync, so a power loss takes the latest ones." },
-    Allowance { slug: "lost-write/disk-lost", meaning: "A classic queue has one copy, which is lost with its broker's disk." },
-    Allowance { slug: "lost-write/split-brain", meaning: "Both sides of a partition serve a mirrored queue, and one side's messages are discarded afterwards." },
-    Allowance { slug: "lost-write/mirror-promoted", meaning: "A mirror that is not synchronized takes over without the older messages." },
-    Allowance { slug: "lost-write/queue-down", meaning: "Version 3.10 confirms and drops a message for a classic queue whose broker is down, unless it is mandatory and reaches no other queue." },
-    Allowance { slug: "liveness/partitioned", meaning: "Brokers of version 3.10 stay partitioned after the network has healed, until those of one side restart." },
-    Allowance { slug: "unseen/left-in-queue/partitioned", meaning: "A consumer on one side of such a partition gets no messages from the other." },
-    Allowance { slug: "liveness/blocked-by-alarm", meaning: "An alarm that never clears blocks publishers to the end." },
-    Allowance { slug: "skipped", meaning: "A consumer may skip a message after its last failed attempt." },
-    Allowance { slug: "unseen", meaning: "A confirmed message may stay in its queue, because the consumers are too slow." },
-];
 
 /// A named rare state. A sweep counts the runs that reach it.
 #[derive(Debug)]

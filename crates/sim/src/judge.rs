@@ -128,7 +128,7 @@ impl Judge {
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
         let folds = Folds {
             state: crate::initial_state(&plan),
-            oracles: oracle::Judge::new(context, &slugs),
+            oracles: oracle::Judge::new(context, &slugs).for_release_of(&plan),
             digest: DigestBuilder::new(title, notes),
             expectations: Expectations::new(&plan),
             history: ConditionHistory::new(&plan),

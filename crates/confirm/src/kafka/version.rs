@@ -147,9 +147,9 @@ mod tests {
         let options = |config: &str| {
             format_options(&plan(&format!("controllers = 3\nconfig = {{ {config} }}"), ""), &kafka("4.3.2")).join(" ")
         };
-        assert_eq!(options(""), "--release-version 4.1");
-        assert_eq!(options(&format!("{ELR} = 0")), format!("--release-version 4.1 --feature {ELR}=0"));
-        assert_eq!(unsupported_names("controllers = 3", "4.0.1"), [format!("setting {VERSION}=4.1")]);
+        assert_eq!(options(""), "--release-version 4.3");
+        assert_eq!(options(&format!("{ELR} = 0")), format!("--release-version 4.3 --feature {ELR}=0"));
+        assert_eq!(unsupported_names("controllers = 3", "4.0.1"), [format!("setting {VERSION}=4.3")]);
     }
 
     #[test]

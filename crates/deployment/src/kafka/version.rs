@@ -4,7 +4,7 @@ use super::{Part, Role};
 use crate::{Message, Sourced};
 
 const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
-const NEWEST: &str = "4.1";
+const NEWEST: &str = "4.3";
 const NEWEST_WITH_ZOOKEEPER: &str = "3.9";
 
 /// Returns the version that the files give or imply. Removes the protocol version from the nodes' settings, because

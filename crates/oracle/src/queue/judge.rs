@@ -116,7 +116,7 @@ impl QueueJudge {
         }
         // The other oracles work on the ledger at the end.
         for OracleSlot { oracle, stats, .. } in self.slots.iter_mut().take_while(|it| it.id < QueueOracleId::Liveness) {
-            oracle.observe(event, &tally.ledger, &mut Findings { stats, allow: &context.allow, out, world: None });
+            oracle.observe(event, &tally.ledger, &mut Findings { stats, context, out, world: None });
         }
         if let Some(recovery) = &mut self.recovery {
             recovery.observe(event, &tally.ledger);
@@ -129,7 +129,7 @@ impl QueueJudge {
         let mut is_stuck = false;
         for OracleSlot { id, oracle, stats } in &mut self.slots {
             let ctx = FinalContext { end, context, ledger: &tally.ledger, tally, is_stuck };
-            oracle.finish(&ctx, &mut Findings { stats, allow: &context.allow, out, world: None });
+            oracle.finish(&ctx, &mut Findings { stats, context, out, world: None });
             if *id == QueueOracleId::Liveness {
                 is_stuck = stats.violations + stats.allowed > 0;
                 let of_queues = stats.exemptions.iter().filter(|exemption| exemption.group.is_none());
@@ -139,7 +139,7 @@ impl QueueJudge {
         // A cluster that never recovers has missed its deadlines too, and is reported once.
         let liveness = self.slots.iter_mut().find(|slot| slot.id == QueueOracleId::Liveness && !is_stuck);
         if let Some((recovery, OracleSlot { stats, .. })) = self.recovery.take().zip(liveness) {
-            let mut findings = Findings { stats, allow: &context.allow, out, world: None };
+            let mut findings = Findings { stats, context, out, world: None };
             recovery.drafts().for_each(|draft| findings.raise(draft));
         }
     }

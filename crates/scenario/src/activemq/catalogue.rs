@@ -23,7 +23,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     apis: super::apis::NAMES,
     flaws: flaws::activemq::CATALOGUE,
     oracles: super::oracles::ORACLES,
-    allowances: super::oracles::ALLOWANCES,
+    allowances: crate::allowances::ACTIVEMQ_ALLOWANCES,
     marks: MARKS,
     buggify: &[],
     chaos_weights: &[

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Reader;
 use super::clients::check_name;
+use crate::allowances::check_suffix;
 use crate::diagnostic::unknown;
 use crate::foreign::Section;
 use crate::names::check_mark;
@@ -12,7 +13,7 @@ use crate::program::read::expect::{check_allowance, not_an_oracle};
 use crate::table::{Spanned, Table};
 use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant, write};
 
-pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> (Expect, Vec<Flow>) {
+pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> (Expect, Vec<Flow>) {
     let mut expect = Expect {
         always: vec!["default".to_string()],
         never: Vec::new(),
@@ -57,7 +58,8 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
             return check_has_flows().and_then(|()| check_allowance(slug, &flows));
         }
         if catalogue.allowances.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
-            return Ok(());
+            // A stored plan must still open, so it gets a warning instead.
+            return if is_plan { Ok(()) } else { check_suffix(system, slug) };
         }
         if let Some(problem) = not_an_oracle(slug) {
             return Err(problem);

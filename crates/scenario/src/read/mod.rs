@@ -295,7 +295,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let chaos = chaos::chaos(reader, &mut table, seed.is_some());
     let variants = expect::variants(reader, &mut table, seed.is_some());
     let notes = faults::notes(reader, &mut table, &phases);
-    let (expect, flows) = expect::expect(reader, &mut table, &phases);
+    let (expect, flows) = expect::expect(reader, &mut table, &phases, seed.is_some());
     let control = expect::control(reader, &mut table);
     table.finish(&mut reader.report);
     if !reader.report.is_empty() {

@@ -1,6 +1,7 @@
 //! Warns about consumers and expectations that are vacuous in this scenario.
 
 use super::Warnings;
+use crate::allowances::check_suffix;
 use crate::{Bound, Bounds, Comparison, Plan, Problem, System};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
@@ -38,17 +39,10 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     }
 }
 
-/// Warns about a misspelt anomaly. The reader accepts it, because `allow` takes the beginning of any signature.
+/// Warns about an unknown signature in a stored plan. In a scenario, that is an error.
 fn check_allowances(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let known = || plan.system.catalogue().allowances.iter().map(|allowance| allowance.slug);
-    for slug in plan.expect.allow.iter().filter(|slug| !known().any(|it| it.starts_with(slug.as_str()))) {
-        if let Some(meant) = known().find(|known| strsim::damerau_levenshtein(known, slug) <= 2) {
-            let problem = Problem::with_help(
-                format!("no violation has the signature `{slug}`"),
-                format!("did you mean `{meant}`?"),
-            );
-            warnings.add(&["expect.allow".into(), "expect".into()], problem);
-        }
+    for problem in plan.expect.allow.iter().filter_map(|entry| check_suffix(plan.system, entry).err()) {
+        warnings.add(&["expect.allow".into(), "expect".into()], problem);
     }
 }
 

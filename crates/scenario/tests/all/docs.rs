@@ -93,8 +93,17 @@ fn generate_table(name: &str) -> String {
             table("oracle | property", catalogue.oracles.iter().filter(is_listed).map(row))
         }
         "allowances" => {
-            let row = |it: &scenario::Allowance| format!("{} | {}", code(it.slug), it.meaning);
-            table("in `allow` | meaning", catalogue.allowances.iter().map(row))
+            let row = |it: &scenario::AllowanceRule| {
+                let scenario::AllowanceRule { slug, meaning, scope, lasts, releases, .. } = it;
+                format!("{} | {meaning} | {} | {scope} | {lasts} | {releases}", code(slug), it.coverage())
+            };
+            table("in `allow` | meaning | covers | scope | lasts | versions", system.allowance_rules().iter().map(row))
+        }
+        "effects" => {
+            let row = |it: &scenario::Effect| {
+                format!("{} | {}", it.name(), it.signatures().iter().copied().map(code).collect::<Vec<_>>().join(", "))
+            };
+            table("effect | signatures", scenario::Effect::ALL.iter().map(row))
         }
         "flow anomalies" => {
             let row = |it: &scenario::Allowance| format!("{} | {}", code(it.slug), it.meaning);
@@ -147,7 +156,8 @@ fn assert_current(page: &str) -> String {
 #[test]
 fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
     assert_eq!(blocks(&assert_current("glossary.md")).len(), 1);
-    assert_eq!(blocks(&assert_current("oracles.md")).len(), 9);
+    assert_eq!(blocks(&assert_current("oracles.md")).len(), 6);
+    assert_eq!(blocks(&assert_current("allowances.md")).len(), 4);
 }
 
 #[test]

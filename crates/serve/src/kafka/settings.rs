@@ -80,9 +80,9 @@ impl ClusterSettings {
         Ok(settings)
     }
 
-    /// Adapts the settings to a KRaft cluster: `inter.broker.protocol.version` defaults to 4.1.
+    /// Adapts the settings to a KRaft cluster: `inter.broker.protocol.version` defaults to 4.3.
     pub fn with_controllers(mut self) -> ClusterSettings {
-        self.brokers.entry("inter.broker.protocol.version".into()).or_insert_with(|| "4.1".into());
+        self.brokers.entry("inter.broker.protocol.version".into()).or_insert_with(|| "4.3".into());
         self
     }
 

@@ -8,7 +8,8 @@ use wire::kafka::messages::write_txn_markers_response::{
 use wire::kafka::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
 use crate::coordinator::transactions::TransactionCoordinator;
-use crate::coordinator::transactions::completion::write_marker;
+use crate::coordinator::transactions::completion::{TRANSACTIONS_V2_TAG, write_marker};
+use crate::partitions::append::Marker;
 use crate::request::{Context, Reply};
 use crate::util::{code, join_all};
 
@@ -21,7 +22,9 @@ pub async fn handle(
     let (mut cause, mut markers) = (context.cause, Vec::new());
     for requested in &request.markers {
         let kind = if requested.transaction_result { MarkerKind::Commit } else { MarkerKind::Abort };
-        let marker = EndTransactionMarker { kind, coordinator_epoch: requested.coordinator_epoch };
+        let record = EndTransactionMarker { kind, coordinator_epoch: requested.coordinator_epoch };
+        let marker =
+            Marker { record, has_new_epoch: requested.unknown_tagged_fields.contains_key(&TRANSACTIONS_V2_TAG) };
         let producer = (requested.producer_id.0, requested.producer_epoch);
         let indexes =
             requested.topics.iter().flat_map(|topic| topic.partition_indexes.iter().map(move |index| (topic, *index)));

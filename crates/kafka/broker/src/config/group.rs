@@ -84,13 +84,14 @@ impl GroupSettings {
     pub fn resolve(broker: &Settings, overrides: &BTreeMap<String, String>) -> GroupSettings {
         let number = |name: &str| effective_number(broker, overrides, name).unwrap_or(0);
         let text = |name: &str| overrides.get(name).map_or("", |value| value.trim());
+        let interval = |name: &str| milliseconds(if broker.has_assignment_interval() { number(name) } else { 0 });
         GroupSettings {
             consumer_session_timeout: milliseconds(number("consumer.session.timeout.ms")),
             consumer_heartbeat_interval: milliseconds(number("consumer.heartbeat.interval.ms")),
-            consumer_assignment_interval: milliseconds(number("consumer.assignment.interval.ms")),
+            consumer_assignment_interval: interval("consumer.assignment.interval.ms"),
             share_session_timeout: milliseconds(number("share.session.timeout.ms")),
             share_heartbeat_interval: milliseconds(number("share.heartbeat.interval.ms")),
-            share_assignment_interval: milliseconds(number("share.assignment.interval.ms")),
+            share_assignment_interval: interval("share.assignment.interval.ms"),
             share_record_lock_duration: milliseconds(number("share.record.lock.duration.ms")),
             share_delivery_count_limit: i16::try_from(number("share.delivery.count.limit")).unwrap_or(i16::MAX),
             share_partition_max_record_locks: number("share.partition.max.record.locks"),

@@ -294,6 +294,16 @@ impl Settings {
         self.is_at_least(4, 1)
     }
 
+    /// Whether leaders reject a marker of transactions version 2 in the epoch of an open transaction (KIP-1228).
+    pub(crate) fn rejects_late_markers(&self) -> bool {
+        self.is_at_least(4, 2)
+    }
+
+    /// Whether coordinators keep a minimum time between two assignments of a group (KIP-1263).
+    pub(crate) fn has_assignment_interval(&self) -> bool {
+        self.is_at_least(4, 3)
+    }
+
     /// Whether the KRaft controller tracks eligible leader replicas (KIP-966): the default in clusters created with
     /// Kafka 4.1 or later.
     pub fn has_eligible_leader_replicas(&self) -> bool {

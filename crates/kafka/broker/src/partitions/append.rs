@@ -37,7 +37,15 @@ pub enum Entry {
     /// because another coordinator may have changed the state since.
     Coordinator(Bytes, Option<i32>),
     /// The marker that ends the transaction of a producer, given by id and epoch.
-    Marker((i64, i16), EndTransactionMarker),
+    Marker((i64, i16), Marker),
+}
+
+/// A transaction marker as its coordinator sends it.
+#[derive(Clone, Copy, Debug)]
+pub struct Marker {
+    pub record: EndTransactionMarker,
+    /// Whether the coordinator states that the marker's epoch is above that of its transaction's records (KIP-1228).
+    pub has_new_epoch: bool,
 }
 
 impl Entry {
@@ -130,13 +138,17 @@ impl Partitions {
             }
             Entry::Marker(producer, marker) => {
                 let (id, epoch) = producer;
+                if marker.has_new_epoch && epoch < i16::MAX && state.log.has_open_transaction(producer) {
+                    // The open transaction began after the one that this marker ends.
+                    return Err(ErrorCode::InvalidProducerEpoch);
+                }
                 if !self.local.flaws.is_on(Flaw::VerifyThenAppendRace) {
                     replica
                         .verified
                         .borrow_mut()
                         .retain(|verified, marker_epoch| *verified != id || epoch < *marker_epoch);
                 }
-                state.log.append_marker(producer, marker, leader_epoch, now).map(AppendOutcome::New)
+                state.log.append_marker(producer, marker.record, leader_epoch, now).map(AppendOutcome::New)
             }
         };
         let appended = appended.map_err(|error| {

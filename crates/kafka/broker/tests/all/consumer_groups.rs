@@ -11,10 +11,10 @@ use wire::kafka::{ErrorCode, Response};
 use crate::support::*;
 
 const THREE_BROKERS: &[(&str, &str)] =
-    &[("inter.broker.protocol.version", "4.1"), ("offsets.topic.num.partitions", "1"), ("min.insync.replicas", "2")];
+    &[("inter.broker.protocol.version", "4.3"), ("offsets.topic.num.partitions", "1"), ("min.insync.replicas", "2")];
 
 const SINGLE_BROKER: &[(&str, &str)] = &[
-    ("inter.broker.protocol.version", "4.1"),
+    ("inter.broker.protocol.version", "4.3"),
     ("offsets.topic.num.partitions", "1"),
     ("offsets.topic.replication.factor", "1"),
     ("offsets.topic.segment.bytes", "1000"),

@@ -14,7 +14,7 @@ use crate::support::*;
 
 const GROUP: &str = "jobs";
 const SETTINGS: &[(&str, &str)] = &[
-    ("inter.broker.protocol.version", "4.1"),
+    ("inter.broker.protocol.version", "4.3"),
     ("share.coordinator.state.topic.num.partitions", "1"),
     ("share.coordinator.state.topic.replication.factor", "1"),
     ("share.coordinator.state.topic.min.isr", "1"),

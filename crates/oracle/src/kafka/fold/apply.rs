@@ -61,8 +61,8 @@ impl World {
             in_session: true,
             session: 0,
             had_disk_error: false,
-            metadata_connection: 0,
-            has_late_metadata: false,
+            registration: EventId::ROOT,
+            has_moved_clock: false,
             moved: None,
             has_registered: false,
             is_superseded: false,
@@ -70,6 +70,7 @@ impl World {
     }
 
     fn apply_to_node(&mut self, event: &Event) {
+        self.observe_causes(event);
         match &event.kind {
             EventKind::QuorumRoleChanged { .. } => self.is_kraft = true,
             EventKind::LogsClosed => self.node_mut(event.node).closed_logs = true,
@@ -83,7 +84,6 @@ impl World {
                 let node = self.node_mut(event.node);
                 node.alive = true;
                 node.incarnation = *incarnation;
-                node.has_late_metadata = false;
                 (node.closed_logs, node.has_registered, node.is_superseded) = (false, false, false);
                 node.registered = node.last_stop.is_none();
             }
@@ -93,6 +93,7 @@ impl World {
                 let node = self.node_mut(event.node);
                 (node.registered, node.broker_epoch, node.session) = (true, *broker_epoch, *session);
                 (node.in_session, node.has_registered, node.is_superseded) = (true, true, false);
+                node.registration = event.id;
             }
             EventKind::RegistrationStored { broker, broker_epoch, .. } => {
                 let node = self.node_mut(trace::broker_name(*broker));
@@ -162,11 +163,11 @@ impl World {
     fn on_fault(&mut self, event: EventId, kind: Name, target: Name) {
         let Some(fault_type) = FaultType::parse(kind.as_str()) else { return };
         self.has_faults = true;
-        self.has_moved_clock |= fault_type == FaultType::Clock;
         for name in target.as_str().split([',', ' ']).filter(|word| !word.is_empty()).map(Name::new) {
             match fault_type {
                 FaultType::ReplaceDisk => self.wipe(event, name),
                 FaultType::DiskError | FaultType::LogDirError => self.node_mut(name).had_disk_error = true,
+                FaultType::Clock if self.node(name).is_some() => self.node_mut(name).has_moved_clock = true,
                 FaultType::NewAddress => self.node_mut(name).moved = Some(event),
                 _ if fault_type.destroys_data() => self.node_mut(name).bad_disk = true,
                 _ => {}
@@ -177,6 +178,7 @@ impl World {
     fn wipe(&mut self, event: EventId, name: Name) {
         let broker = self.node_mut(name).broker.filter(|_| !self.is_kraft);
         for fold in &mut self.partitions {
+            fold.note_log_removal(broker, true, event);
             // The loss of the only member's disk needs no further explanation.
             let isr = fold.decided.map(|decided| decided.isr).filter(|isr| isr.len() > 1);
             fold.new_disks_in_isr.extend(broker.filter(|broker| isr.is_some_and(|isr| isr.contains(*broker))));
@@ -193,7 +195,9 @@ impl World {
     /// Applies an event that concerns the partition as a whole. Returns false for any other event.
     fn apply_to_partition(&mut self, event: &Event, index: usize, broker: Option<i32>) -> bool {
         if let EventKind::ReplicaStopped { deleted: true, .. } = event.kind {
-            self.partitions[index].late_replicas.retain(|late| Some(*late) != broker);
+            // A second log of this name may remain in a failed log directory.
+            let is_only_log = !self.node_mut(event.node).had_disk_error;
+            self.partitions[index].note_log_removal(broker, is_only_log, event.id);
         }
         match &event.kind {
             EventKind::PartitionCreated { replicas, .. } | EventKind::ReplicasPlaced { replicas, .. } => {
@@ -254,6 +258,7 @@ impl World {
                 self.store_decision(index, applied);
             }
             EventKind::BecameFollower { leader_epoch, log_end, .. } => {
+                self.partitions[index].note_resignation(Some(broker), event.id);
                 self.note_late_request(index, broker, *leader_epoch);
                 self.ensure_loaded(event.id, index, broker, *log_end);
                 let replica = self.partitions[index].replica_mut(broker);
@@ -346,9 +351,7 @@ impl World {
         let partition = &mut self.partitions[index];
         // Followers take the high watermark of a new leader, which may be lower than theirs.
         partition.replicas.iter_mut().for_each(|replica| replica.hw_may_fall |= replica.broker != broker);
-        if partition.new_disks_in_isr.contains(&broker) {
-            partition.elected_with_new_disk.get_or_insert(broker);
-        }
+        partition.note_leader(broker, event.id);
         let unclean = partition.unclean.is_some();
         let replica = partition.replica_mut(broker);
         let is_repeated = replica.role.is_leader() && replica.role.epoch() == epoch;

@@ -48,9 +48,10 @@ pub(crate) struct Node {
     session: u64,
     /// Whether a fault has ever made the node's writes fail.
     pub had_disk_error: bool,
-    /// The newest connection on which this process got an UpdateMetadata request, and whether one came on an older one since.
-    metadata_connection: u32,
-    has_late_metadata: bool,
+    /// The last `BrokerRegistered` event.
+    registration: EventId,
+    /// Whether a fault has changed the clock.
+    has_moved_clock: bool,
     /// The last `new-address` fault on the node.
     moved: Option<EventId>,
     /// Whether this process has registered, and whether KRaft has stored a newer registration since. The process never
@@ -70,10 +71,7 @@ pub(crate) struct World {
     is_kraft: bool,
     /// Whether any fault has begun.
     has_faults: bool,
-    /// Whether a client still connects to a broker's former address, long after settle began.
-    is_old_address_in_use: bool,
-    /// Whether a fault has changed a clock.
-    has_moved_clock: bool,
+    pub causes: known_causes::Causes,
     deletions: Deletions,
     /// By broker and topic name, the topic id under which the broker last created a replica. A KRaft broker with stale
     /// metadata may create a replica of a topic that is already deleted.

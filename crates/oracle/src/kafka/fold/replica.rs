@@ -2,6 +2,7 @@
 
 use trace::{BrokerList, EventId, Partition};
 
+use super::known_causes::LogCauses;
 use super::log::ReplicaLog;
 
 /// The role that a replica believes it has.
@@ -164,10 +165,10 @@ pub(crate) struct PartitionFold {
     pub late_replicas: Vec<i32>,
     /// The brokers that had records of the deleted topic of this name (ZooKeeper).
     pub former_followers: Vec<i32>,
-    /// The brokers that have been in the ISR ever since their disk was replaced.
+    /// The brokers that have been in the ISR ever since their disk was replaced, and have not led yet. With ZooKeeper,
+    /// only a controller that sees a broker go removes it.
     pub new_disks_in_isr: Vec<i32>,
-    /// The first of those that became the leader. With ZooKeeper, only a controller that sees a broker go removes it.
-    pub elected_with_new_disk: Option<i32>,
+    pub causes: LogCauses,
     pub assigned: BrokerList,
     pub replicas: Vec<Replica>,
     /// In the order they began.
@@ -195,7 +196,7 @@ impl PartitionFold {
             late_replicas: Vec::new(),
             former_followers: Vec::new(),
             new_disks_in_isr: Vec::new(),
-            elected_with_new_disk: None,
+            causes: LogCauses::default(),
             assigned: BrokerList::default(),
             replicas: Vec::new(),
             terms: Vec::new(),

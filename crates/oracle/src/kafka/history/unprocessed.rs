@@ -77,7 +77,9 @@ fn check(
                 EarlyCommit::AutoCommitThenStopped => {
                     ("committed/auto-commit", ": enable.auto.commit committed it in progress, and its consumer stopped")
                 }
-                _ if since.is_some() => ("committed/topic-created-again", ""),
+                _ if since.is_some() && !ctx.records.read_state(record, reader_index).polled => {
+                    ("committed/topic-created-again", "")
+                }
                 _ => ("committed", ""),
             };
             missed_by_kind.entry(kind).or_insert((0, (*offset, *producer, *sequence, record))).0 += 1;

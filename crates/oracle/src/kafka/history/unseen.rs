@@ -12,7 +12,7 @@ use trace::Partition;
 use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
 use crate::kafka::final_read::{PartitionRead, ReadRecord};
-use crate::kafka::records::{Outcome, Reader};
+use crate::kafka::records::{Outcome, Position, Reader};
 use crate::kafka::share;
 
 #[derive(Default)]
@@ -55,7 +55,7 @@ fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usiz
         return findings.count_checks(read.stats.count(|_| true));
     }
     let mut unseen = 0;
-    let mut first = None;
+    let (mut first, mut last_offset) = (None, 0);
     let partition = ctx.records.partitions.get_index_of(&read.partition);
     let since = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
     let is_skipped = |offset| {
@@ -71,6 +71,7 @@ fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usiz
             && share::fates::must_receive(ctx, reader.name, read.partition, *offset)
         {
             unseen += 1;
+            last_offset = *offset;
             first.get_or_insert((*offset, *producer, *sequence, record));
         }
     }
@@ -83,8 +84,16 @@ fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usiz
         );
         // Consumers identify a topic by name, so a member that keeps its position may miss the first records of a
         // recreated topic.
-        let kind = if since.is_some() { "acked/topic-created-again" } else { "acked" };
-        let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), kind, summary);
+        let is_passed = |((client, index), position): (&(trace::Name, u32), &Position)| {
+            let is_own = ctx.records.group_of(*client).unwrap_or(*client) == reader.name;
+            is_own && Some(*index as usize) == partition && position.next > last_offset
+        };
+        let kind = if since.is_some() && ctx.records.positions.iter().any(is_passed) {
+            "acked/topic-created-again"
+        } else {
+            "acked"
+        };
+        let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), kind, summary).about(reader.name);
         findings.raise(draft.with_evidence([record.sent, record.resolved]).with_count(unseen));
     }
 }

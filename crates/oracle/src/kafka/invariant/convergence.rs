@@ -66,7 +66,7 @@ impl Convergence {
                     view.generation,
                     elapsed as f64 / 1e9
                 );
-                let draft = ViolationDraft::at(end, None, "reconciliation-stuck", summary);
+                let draft = ViolationDraft::at(end, None, "reconciliation-stuck", summary).about(*name);
                 findings.raise(draft.with_evidence([view.event]));
             }
         }

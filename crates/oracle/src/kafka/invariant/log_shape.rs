@@ -80,7 +80,8 @@ impl Oracle for LogShape {
             let cleaned = fold.map_or(0, |fold| fold.cleaned);
             if let Some((kind, detail)) = disk_mismatch(scanned, replica, cleaned) {
                 let summary = format!("{} on {}: {detail}", scanned.partition, scanned.node);
-                findings.raise(ViolationDraft::at_end(ctx.end, Some(scanned.partition), kind, summary));
+                findings
+                    .raise(ViolationDraft::at_end(ctx.end, Some(scanned.partition), kind, summary).about(scanned.node));
             }
             findings.count_checks(scanned.batches.len());
         }

@@ -259,7 +259,9 @@ impl Outages {
             let fenced_seconds = seconds(event.at - since.at);
             let summary =
                 format!("{broker} has been fenced for {fenced_seconds} s, though it runs and reaches the controllers");
-            findings.raise(ViolationDraft::at(event, None, "outage/fenced", summary).with_evidence([since.event]));
+            findings.raise(
+                ViolationDraft::at(event, None, "outage/fenced", summary).about(*broker).with_evidence([since.event]),
+            );
         }
         let mut waiting: Vec<(&(Name, Partition), &mut PendingSends)> = self
             .waiting
@@ -283,8 +285,9 @@ impl Outages {
                 "{partition}: {client} has {pending} records for it, and none was acknowledged for {} s, though nothing was in their way",
                 seconds(event.at - since)
             );
-            let draft =
-                ViolationDraft::at(event, Some(*partition), "outage/blocked", summary).with_evidence([progress.event]);
+            let draft = ViolationDraft::at(event, Some(*partition), "outage/blocked", summary)
+                .about(*client)
+                .with_evidence([progress.event]);
             let refused = self.refused.get(partition).filter(|(at, _)| *at > progress.at);
             // A broker's rejection explains more than the pending record does.
             findings.raise(match refused {

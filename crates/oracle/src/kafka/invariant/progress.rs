@@ -57,11 +57,15 @@ impl Progress {
                     "{name} got no record acknowledged since everything was healed; the last one was at {:.3} s",
                     last.0 as f64 / 1e9
                 );
+                let draft = |partition| {
+                    let draft = ViolationDraft::at(event, partition, "stands-still", summary.clone());
+                    draft.about(*name).with_evidence([last.1])
+                };
                 // A known cause on any of the producer's partitions can fill its buffer.
-                let has_cause =
-                    |it: &trace::Partition| world.known_cause("liveness", "stands-still", Some(*it)).is_some();
-                let partition = std::iter::once(partition).chain(used_partitions).find(has_cause);
-                findings.raise(ViolationDraft::at(event, partition, "stands-still", summary).with_evidence([last.1]));
+                let partitions: sorted::Set<_> = std::iter::once(partition).chain(used_partitions).collect();
+                let mut drafts = partitions.into_iter().map(|partition| draft(Some(partition)));
+                let explained = drafts.find(|it| world.known_cause(context, OracleId::Liveness.slug(), it).is_some());
+                findings.raise(explained.unwrap_or_else(|| draft(None)));
             }
         }
     }

@@ -48,8 +48,12 @@ impl QueueOracle for Liveness {
             }
             findings.count_check();
             let problem = check_queue(ctx, queue).inspect(|_| _ = unavailable.insert(queue));
-            let problem = problem.or_else(|| check_poison(ctx, queue)).or_else(|| check_consumers(ctx, queue));
-            if let Some((kind, problem, evidence)) = problem {
+            let of_consumers = match &problem {
+                // A problem of the queue may be allowed, and does not explain a consumer that fails on a message.
+                Some(_) => check_poison(ctx, queue),
+                None => check_poison(ctx, queue).or_else(|| check_consumers(ctx, queue)),
+            };
+            for (kind, problem, evidence) in problem.into_iter().chain(of_consumers) {
                 let draft = draft(ctx, kind, format!("{queue}: {problem}"));
                 findings.raise(draft.with_evidence([evidence]));
             }
@@ -68,7 +72,10 @@ impl QueueOracle for Liveness {
 
 /// Drafts a violation, and names a lasting partition as its cause if there is one.
 fn draft(ctx: &FinalContext, kind: &str, summary: String) -> ViolationDraft {
-    let Some((node, peer)) = lasting_partition(ctx) else { return ctx.draft(kind, summary, Default::default()) };
+    let is_of_consumer = matches!(kind, "poison-record" | "crash-loop");
+    let Some((node, peer)) = lasting_partition(ctx).filter(|_| !is_of_consumer) else {
+        return ctx.draft(kind, summary, Default::default());
+    };
     let summary = format!(
         "{summary}; {node} and {peer} are still partitioned, since RabbitMQ 3.10 ends a partition only when a node restarts"
     );

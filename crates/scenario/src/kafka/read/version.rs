@@ -17,7 +17,7 @@ pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut 
     if !cluster.config.gives(VERSION) {
         if is_kraft {
             // KRaft is the only mode since Kafka 4, so default to the newest modelled version.
-            cluster.config.set(VERSION, Value::Text("4.1".into()));
+            cluster.config.set(VERSION, Value::Text("4.3".into()));
         } else if table.entry("flaws").is_some() {
             // Nearly all flaws were found in brokers of this version and depend on its behaviour. The control run uses
             // it too.

@@ -24,7 +24,9 @@ pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {
 pub(super) fn draw_layout(plan: &Plan, draw: &mut Draw<'_>) {
     if plan.programs.is_empty() {
         let versions: &[&str] = match is_kraft(plan) {
-            true => &["3.6", "3.9", "4.0", "4.1", "4.1", "4.1"],
+            // Share groups are modelled only as in 4.3.
+            true if plan.has_share_groups() => &["4.3"],
+            true => &["3.6", "3.9", "4.0", "4.1", "4.3", "4.3"],
             false => &["2.6", "2.6", "2.7", "3.6"],
         };
         draw.one_of(cluster("inter.broker.protocol.version"), versions);

@@ -3,7 +3,7 @@
 
 use super::Warnings;
 use crate::settings::Scope;
-use crate::{Config, FaultKind, Plan, Problem};
+use crate::{Cluster, Config, FaultKind, Plan, Problem};
 
 /// Prefixes of the settings that Kafka applies only with KRaft.
 const KRAFT_ONLY: [&str; 9] = [
@@ -37,7 +37,7 @@ const NEVER_APPLIED: [(&str, &str); 3] = [
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let mut check = |owner: String, config: &Config| {
         for (name, _) in config.given() {
-            if let Some(reason) = reason(name, plan.cluster.controllers > 0) {
+            if let Some(reason) = reason(name, &plan.cluster) {
                 let paths = [format!("{owner}.config.{name}")];
                 warnings.add(&paths, Problem::new(format!("`{name}` has no effect {reason}")));
             }
@@ -55,16 +55,28 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             check(format!("fault.{}", fault.id), config);
         }
     }
+    for group in &plan.groups {
+        check(format!("group.{}", group.name), &group.config);
+    }
+    if plan.has_share_groups() && !plan.cluster.is_at_least(4, 3) {
+        let message = "share groups hand out records as in Kafka 4.3, although this cluster has an earlier version";
+        let problem = Problem::with_help(message, "leave out `inter.broker.protocol.version`");
+        warnings.add(&["cluster.config.inter.broker.protocol.version".into()], problem);
+    }
 }
 
 /// The reason why a setting has no effect; `None` if it is applied.
-fn reason(name: &str, is_kraft: bool) -> Option<&'static str> {
+fn reason(name: &str, cluster: &Cluster) -> Option<&'static str> {
+    let is_kraft = cluster.controllers > 0;
     let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
     if is_kraft && (is_among(&ZOOKEEPER_ONLY) || crate::setting(Scope::ZooKeeper, name).is_some()) {
         return Some("in a cluster with controllers");
     }
     if !is_kraft && is_among(&KRAFT_ONLY) {
         return Some("in a cluster with ZooKeeper");
+    }
+    if name.ends_with(".assignment.interval.ms") && !cluster.is_at_least(4, 3) {
+        return Some("before Kafka 4.3");
     }
     NEVER_APPLIED.iter().find(|(setting, _)| *setting == name).map(|(_, reason)| *reason)
 }

@@ -172,7 +172,7 @@ impl ShareGroup {
         }
         let initialize = (self.start_initializing(&subscribed, context), self.epoch);
         let interval = i64::try_from(context.settings.share_assignment_interval.as_millis()).unwrap_or(i64::MAX);
-        let is_too_early = (0..interval).contains(&context.wall.saturating_sub(self.assignment_timestamp));
+        let is_too_early = interval > 0 && context.wall.saturating_sub(self.assignment_timestamp) < interval;
         if self.epoch > self.assignment_epoch && (self.assignment_timestamp == 0 || !is_too_early) {
             self.compute_target(&subscribed, context);
         }
@@ -204,6 +204,10 @@ impl ShareGroup {
     /// Removes a member. Its partitions move with the next heartbeat of another member.
     pub fn remove_member(&mut self, member: &str, reason: &str, context: &mut ShareGroupContext) {
         self.members.remove(member);
+        if self.members.is_empty() {
+            // As in Kafka, the next member does not wait for the assignment interval.
+            self.assignment_timestamp = 0;
+        }
         let (group, member, reason) = (Name::bounded(context.group), Name::bounded(member), Name::new(reason));
         context.events.push(EventKind::MemberLeft { group, member, reason, generation: self.epoch });
         self.metadata_hash = metadata_hash(&self.subscribed_topics(context.metadata));

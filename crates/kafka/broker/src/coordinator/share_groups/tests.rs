@@ -33,7 +33,10 @@ impl Fixture {
         self.wall += 1_000;
         let mut context = ShareGroupContext {
             group: "mail",
-            settings: GroupSettings::resolve(&Settings::default(), &BTreeMap::new()),
+            settings: GroupSettings::resolve(
+                &Settings { inter_broker_protocol_version: "4.3".into(), ..Settings::default() },
+                &BTreeMap::new(),
+            ),
             max_size: 2,
             metadata: &metadata,
             now: Time::ZERO,

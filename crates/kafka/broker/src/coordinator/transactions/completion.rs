@@ -17,12 +17,16 @@ use crate::Flaw;
 use crate::config::milliseconds;
 use crate::coordinator::groups::transactional;
 use crate::coordinator::internal_topic::await_replicas;
-use crate::partitions::append::Entry;
+use crate::partitions::append::{Entry, Marker};
 use crate::partitions::table::Partitions;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC, by_topic, join_all, next_finished, topic_name};
 
 /// The pause before a failed marker or state write is retried.
 const BACKOFF: Duration = Duration::from_millis(100);
+
+/// The tagged field of a marker of transactions version 2. Kafka has a field for that in version 2 of WriteTxnMarkers,
+/// which the codec lacks.
+pub const TRANSACTIONS_V2_TAG: i32 = 100;
 
 /// Runs [`TransactionCoordinator::transition`], and starts sending markers if the new state is PrepareCommit or
 /// PrepareAbort.
@@ -92,7 +96,8 @@ async fn send_markers(
             join_all(attempts).await;
             return None;
         };
-        let marker = EndTransactionMarker { kind, coordinator_epoch };
+        let has_new_epoch = prepared.previous_producer.is_some() && coordinator.local.settings.rejects_late_markers();
+        let marker = Marker { record: EndTransactionMarker { kind, coordinator_epoch }, has_new_epoch };
         for (leader, mut partitions) in by_leader(&coordinator.partitions, unsent) {
             attempts.push(Box::pin(async move {
                 let (marked, event) =
@@ -130,7 +135,7 @@ async fn send_to_leader(
     coordinator: &TransactionCoordinator,
     leader: i32,
     producer: Producer,
-    marker: EndTransactionMarker,
+    marker: Marker,
     partitions: &Set<Partition>,
     cause: EventId,
 ) -> (Set<Partition>, EventId) {
@@ -167,17 +172,19 @@ fn is_final(error: ErrorCode) -> bool {
 
 fn markers_request(
     (producer_id, producer_epoch): Producer,
-    marker: EndTransactionMarker,
+    marker: Marker,
     partitions: &Set<Partition>,
 ) -> WriteTxnMarkersRequest {
     let topics = by_topic(partitions).into_iter().map(|(topic, indexes)| {
         WritableTxnMarkerTopic::default().with_name(topic_name(topic)).with_partition_indexes(indexes)
     });
+    let version = marker.has_new_epoch.then(|| (TRANSACTIONS_V2_TAG, bytes::Bytes::new()));
     let marker = WritableTxnMarker::default()
+        .with_unknown_tagged_fields(version.into_iter().collect())
         .with_producer_id(ProducerId(producer_id))
         .with_producer_epoch(producer_epoch)
-        .with_transaction_result(marker.kind == MarkerKind::Commit)
-        .with_coordinator_epoch(marker.coordinator_epoch)
+        .with_transaction_result(marker.record.kind == MarkerKind::Commit)
+        .with_coordinator_epoch(marker.record.coordinator_epoch)
         .with_topics(topics.collect());
     WriteTxnMarkersRequest::default().with_markers(vec![marker])
 }
@@ -191,7 +198,7 @@ pub async fn write_marker(
     coordinator: &TransactionCoordinator,
     partition: Partition,
     producer: Producer,
-    marker: EndTransactionMarker,
+    marker: Marker,
     cause: EventId,
 ) -> Result<EventId, ErrorCode> {
     let partitions = &coordinator.partitions;
@@ -204,7 +211,7 @@ pub async fn write_marker(
             &coordinator.groups,
             partition.index,
             producer.0,
-            marker.kind,
+            marker.record.kind,
             event,
         ));
     }

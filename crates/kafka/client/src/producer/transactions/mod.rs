@@ -93,7 +93,9 @@ impl Shared {
 
     /// Applies a coordinator's error, and returns the error for the caller.
     fn handle_coordinator_error(&self, transactions: &TransactionManager, error: ErrorCode) -> TransactionError {
-        transactions.state.set(transactions.state.get().on_error(error, self.network.has_transactions_v2()));
+        transactions
+            .state
+            .set(transactions.state.get().on_error(error, self.config.client.library.supports_transactions_v2()));
         match transactions.state.get() {
             TransactionState::FatalError(error) => {
                 if self.config.is_librdkafka() {

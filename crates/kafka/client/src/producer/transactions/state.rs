@@ -76,13 +76,13 @@ impl TransactionState {
     }
 
     /// The state after a non-retriable error from a coordinator, as in Java's `TransactionManager`.
-    pub(crate) fn on_error(self, error: ErrorCode, has_transactions_v2: bool) -> TransactionState {
+    pub(crate) fn on_error(self, error: ErrorCode, is_java_4: bool) -> TransactionState {
         use ErrorCode as E;
         let is_abortable = match error {
             // An abort that fails cannot be fixed by another abort.
             E::TransactionAbortable => self != TransactionState::Ending { commit: false },
-            // Java's producer treats an expired `transactional.id` as fatal since 4.0, its first release with version 2.
-            E::InvalidProducerIdMapping => !has_transactions_v2,
+            // Java's producer treats an expired `transactional.id` as fatal since 4.0, in both transaction versions.
+            E::InvalidProducerIdMapping => !is_java_4,
             // The group has rebalanced, so the work must be redone.
             E::UnknownMemberId | E::IllegalGeneration | E::FencedInstanceId | E::GroupAuthorizationFailed => true,
             _ => false,

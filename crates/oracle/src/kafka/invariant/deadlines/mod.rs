@@ -230,7 +230,9 @@ fn draft_violation(ctx: &EventContext, recovery: &Recovery, since: u64, deadline
         (ctx.event.at - since).div_ceil(1_000_000_000),
         (deadline - since) / 1_000_000_000
     );
-    ViolationDraft::at(ctx.event, partition, format!("recovery/{slug}"), summary).with_evidence([recovery.evidence])
+    ViolationDraft::at(ctx.event, partition, format!("recovery/{slug}"), summary)
+        .about(name)
+        .with_evidence([recovery.evidence])
 }
 
 #[cfg(test)]

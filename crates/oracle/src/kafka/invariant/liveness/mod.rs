@@ -171,7 +171,7 @@ impl Liveness {
             let summary = format!("{} ended by itself, although everything is healed{reason}", event.node);
             let is_duplicate = fatal.is_some_and(|(_, error, _)| error.as_str() == "duplicate-log-dirs");
             let mut partitions = ctx.world.current().map(|(_, fold)| fold.partition);
-            let stray = partitions.find(|partition| is_duplicate && ctx.world.stray_log(*partition).is_some());
+            let stray = partitions.find(|partition| is_duplicate && ctx.world.has_stray_log(event.node, *partition));
             findings.raise(ViolationDraft::at(event, stray, "halted", summary));
         }
         if !self.deadline_passed {
@@ -383,7 +383,7 @@ impl Liveness {
                 let is_recent = event.at.saturating_sub(record.sent_at) < IN_PROGRESS_THRESHOLD;
                 let kind = if is_recent { "unresolved-sends/still-sending" } else { "unresolved-sends" };
                 let draft = ViolationDraft::at(event, Some(partition), kind, summary);
-                findings.raise(draft.with_evidence([record.sent]).with_count(unresolved.len() as u64));
+                findings.raise(draft.about(*name).with_evidence([record.sent]).with_count(unresolved.len() as u64));
             }
         }
     }
@@ -447,7 +447,7 @@ impl Liveness {
                     let (partition, proof) = (fold.partition, summary.clone());
                     findings.stats.exemptions.push(LivenessExemption { partition, group, proof });
                 }
-                findings.raise(ViolationDraft::at(event, Some(fold.partition), kind, summary));
+                findings.raise(ViolationDraft::at(event, Some(fold.partition), kind, summary).about(*live_member));
             }
         }
     }

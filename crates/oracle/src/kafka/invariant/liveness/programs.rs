@@ -42,7 +42,7 @@ impl Liveness {
                 "{partition}: group {group} of {member} has committed {state}, and the high watermark is {}",
                 leader.hw
             );
-            let draft = ViolationDraft::at(event, Some(partition), "lag", summary);
+            let draft = ViolationDraft::at(event, Some(partition), "lag", summary).about(member);
             findings.raise(draft.with_evidence(committed.map(|it| it.event)));
         }
     }

@@ -46,7 +46,7 @@ impl Liveness {
                     "{partition}: share group {group} of {member} has not finished offset {offset}, and the high watermark is {}",
                     leader.hw
                 );
-                findings.raise(ViolationDraft::at(event, Some(partition), "lag", summary));
+                findings.raise(ViolationDraft::at(event, Some(partition), "lag", summary).about(member));
             }
         }
     }

@@ -66,7 +66,7 @@ fn subscription() -> Bytes {
 
 impl Fixture {
     fn new() -> Fixture {
-        let settings = Settings::default();
+        let settings = Settings { inter_broker_protocol_version: "4.3".into(), ..Settings::default() };
         let config = ConsumerConfig::new(&settings, GroupSettings::resolve(&settings, &BTreeMap::new()));
         let (group, cache) = (Group::new("g"), MetadataCache::default());
         let mut fixture = Fixture { group, cache, config, flaws: Flaws::NONE, elapsed: Duration::ZERO };

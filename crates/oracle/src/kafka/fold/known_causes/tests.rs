@@ -1,0 +1,79 @@
+use trace::{EventKind, FrameInfo, Name, Protocol};
+
+use crate::kafka::testing::TestRun;
+
+/// A producer that gets no acknowledgement after healing, in a cluster on which `prepare` has acted.
+fn stands_still(prepare: impl FnOnce(&mut TestRun)) -> TestRun {
+    let mut run = TestRun::new("liveness");
+    prepare(run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).chaos());
+    run.settle().wait(20).fail_to_connect(2).wait(11).verify();
+    run
+}
+
+fn update_metadata(run: &mut TestRun, connection: u32, kind: fn(FrameInfo) -> EventKind) -> &mut TestRun {
+    let (peer, api) = (Name::new("broker-1"), Name::new("UpdateMetadata"));
+    let info =
+        FrameInfo { connection, peer, api, correlation: 0, bytes: 0, protocol: Protocol::Kafka, response: false };
+    run.emit_on_broker(2, kind(info))
+}
+
+#[test]
+fn late_update_metadata_is_named_only_for_a_leader_that_changed_meanwhile() {
+    let delivered = |first, second, is_elected| {
+        stands_still(|run| {
+            run.fault("hold", "broker-1 -> broker-2");
+            update_metadata(run, second, EventKind::FrameSent);
+            if is_elected {
+                run.elect(2, &[1, 2, 3]);
+            }
+            update_metadata(run, first, EventKind::FrameDelivered);
+            update_metadata(run, second, EventKind::FrameDelivered).heal();
+        })
+    };
+    delivered(7, 8, true).assert_violations(&["stands-still"]);
+    delivered(8, 7, false).assert_violations(&["stands-still"]);
+    delivered(8, 7, true).assert_violations(&["stands-still/late-update-metadata"]);
+    delivered(8, 7, true).allow("late-update-metadata").assert_passes();
+}
+
+#[test]
+fn late_update_metadata_is_not_named_after_the_next_leader_epoch() {
+    let mut run = stands_still(|run| {
+        update_metadata(run.fault("hold", "broker-1 -> broker-2"), 7, EventKind::FrameSent).elect(2, &[1, 2, 3]);
+        update_metadata(run, 8, EventKind::FrameDelivered);
+        update_metadata(run, 7, EventKind::FrameDelivered).heal().elect(3, &[1, 2, 3]);
+    });
+    run.assert_violations(&["stands-still"]);
+}
+
+#[test]
+fn refused_connection_is_named_only_if_that_broker_has_moved() {
+    stands_still(|run| _ = run.fault("new-address", "broker-2").heal())
+        .assert_violations(&["stands-still/old-address"]);
+    stands_still(|run| _ = run.fault("new-address", "broker-3").heal()).assert_violations(&["stands-still"]);
+}
+
+#[test]
+fn registration_after_that_of_the_running_process_is_named_only_if_that_broker_is_needed() {
+    let stored = |broker, broker_epoch| {
+        stands_still(|run| {
+            run.emit_on_broker(broker, EventKind::BrokerRegistered { broker_epoch: 5, session: 0 });
+            run.emit_on_broker(1, EventKind::RegistrationStored { broker, broker_epoch, eligible_for: [].into() });
+        })
+    };
+    stored(2, 9).assert_violations(&["stands-still"]);
+    stored(1, 5).assert_violations(&["stands-still"]);
+    stored(1, 9).assert_violations(&["stands-still/superseded-registration"]);
+}
+
+#[test]
+fn leader_with_a_new_disk_is_named_only_if_it_never_left_the_isr() {
+    let elected = |isr: &[i32]| {
+        let mut run = TestRun::new("committed-durability");
+        run.commit(2).crash(2).fault("replace-disk", "broker-2").heal().isr(1, isr).restart(2, 0);
+        run.isr(1, &[1, 2, 3]).crash(1).elect(2, &[2]);
+        run
+    };
+    elected(&[1, 2]).allow("new-disk-in-isr").assert_passes();
+    elected(&[1, 3]).allow("new-disk-in-isr").assert_violations(&["below-high-watermark/after-disk-replacement"]);
+}

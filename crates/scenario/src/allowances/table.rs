@@ -1,0 +1,415 @@
+//! The table of every system's allowances.
+
+use super::Effect::{Exit, History, IsrContents, Leadership, Logs, Loss, Reads, Replication, Writes};
+use super::{Allowance, AllowanceRule, Releases};
+
+/// Declares a system's rules, and their names and meanings for its catalogue.
+macro_rules! declare_allowances {
+    ($(#[$doc:meta])* $names:ident, $rules:ident; $($slug:literal {
+        meaning: $meaning:literal,
+        $(effects: [$($effect:ident),*],)?
+        scope: $scope:literal,
+        lasts: $lasts:literal,
+        releases: $releases:expr,
+    })*) => {
+        $(#[$doc])*
+        pub static $names: &[Allowance] = &[$(Allowance { slug: $slug, meaning: $meaning }),*];
+
+        pub(super) static $rules: &[AllowanceRule] = &[$(AllowanceRule {
+            slug: $slug,
+            meaning: $meaning,
+            effects: &[$($($effect),*)?],
+            scope: $scope,
+            lasts: $lasts,
+            releases: $releases,
+        }),*];
+    };
+}
+
+declare_allowances! {
+    /// Every anomaly that a configuration of Kafka may legally permit.
+    ALLOWANCES, KAFKA;
+    "redelivery" {
+        meaning: "A consumer may process a record again, after a rebalance or a restart.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "duplicate" {
+        meaning: "Without idempotence, a retry may write a record twice.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "out-of-order" {
+        meaning: "Without idempotence, retries with several requests in flight may change the order.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "lost-write" {
+        meaning: "With acks=1 or 0, or unclean election, an acked record may be lost.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen" {
+        meaning: "An acked record may stay unread.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "skipped" {
+        meaning: "A consumer may skip a record after its last failed attempt.",
+        scope: "the records that a consumer failed on",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "inconsistent-offsets" {
+        meaning: "After an unclean election, an offset may hold a different record than before.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "poll-skip" {
+        meaning: "A reader may skip records without a reset of its position.",
+        scope: "every record",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "aborted-read" {
+        meaning: "With read_uncommitted, records of aborted transactions are read.",
+        scope: "the records of aborted transactions",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/delivery-limit" {
+        meaning: "A share group gives up on a record after `share.delivery.count.limit` deliveries, and notifies \
+            nobody.",
+        scope: "the records that reached the limit",
+        lasts: "the whole run",
+        releases: Releases::KraftFrom(4, 1),
+    }
+    "never-read/before-start" {
+        meaning: "A new group starts at the end of the log by default, and misses the earlier records.",
+        scope: "the records below the group's first position",
+        lasts: "until the group has a position",
+        releases: Releases::All,
+    }
+    "unseen/acked/topic-created-again" {
+        meaning: "A consumer identifies a topic by its name. If it keeps its position while the topic is deleted \
+            and created again, it misses the first records of the new one.",
+        scope: "the new topic's records below the reader's position",
+        lasts: "until the reader has passed them",
+        releases: Releases::All,
+    }
+    "unprocessed/committed/topic-created-again" {
+        meaning: "The group of such a consumer commits an offset beyond the records that it missed.",
+        scope: "the new topic's records that the group never polled",
+        lasts: "until the group has passed them",
+        releases: Releases::All,
+    }
+    "duplicate/forgotten" {
+        meaning: "A restarted leader knows only each producer's last batch, and a recreated topic none, so a \
+            retry of an earlier one is written twice.",
+        scope: "a record whose first copy is older than the restart or the new producer epoch",
+        lasts: "one retry",
+        releases: Releases::All,
+    }
+    "duplicate/late-attempt" {
+        meaning: "A producer that begins a new epoch sends its pending batches again, and a delayed request of \
+            the old epoch may be stored first (KIP-360).",
+        scope: "the records of the delayed request",
+        lasts: "one request",
+        releases: Releases::All,
+    }
+    "liveness/lag/static-leader-restarted" {
+        meaning: "A static group leader that restarts before it notices new partitions never assigns them. \
+            Before Kafka 3.2 it misses later ones too (KIP-814).",
+        scope: "that group, in the partitions that its leader missed",
+        lasts: "until the group's next rebalance",
+        releases: Releases::All,
+    }
+    "last-stable-offset/unmarked/forgotten" {
+        meaning: "A new transaction coordinator responds based on its whole log, including a tail that other \
+            replicas may lack. If that tail is lost, a partition has no marker until the producer's next \
+            transaction.",
+        scope: "the transaction and partition in the lost tail",
+        lasts: "until the producer's next marker",
+        releases: Releases::All,
+    }
+    "transaction-atomicity/torn/late-end-txn" {
+        meaning: "With transactions version 1, an EndTxn request that arrives after its retry ends the \
+            producer's next transaction (KAFKA-17754).",
+        scope: "the transaction during which the request arrived",
+        lasts: "one transaction",
+        releases: Releases::All,
+    }
+    "exactly-once/late-end-txn" {
+        meaning: "Such a request separates a processor's output from its offsets, so an input record has two \
+            outputs or none.",
+        scope: "the inputs of that transaction",
+        lasts: "one transaction",
+        releases: Releases::All,
+    }
+    "transaction-atomicity/torn/aborted/id-expired" {
+        meaning: "A transactional id expires while its producer still retries the EndTxn of a commit. A client \
+            older than Java's 4.0 then gets a new producer id, and takes the committed transaction for aborted.",
+        scope: "the transaction during which the producer id changed",
+        lasts: "one transaction",
+        releases: Releases::All,
+    }
+    "transaction-atomicity/marker/undecided/repeated" {
+        meaning: "A marker that arrives after its retry ends the producer's next transaction in that partition \
+            (KAFKA-19446). From Kafka 4.2, this happens only with transactions version 1 (KIP-1228).",
+        scope: "the records that the repeated marker ended",
+        lasts: "one marker",
+        releases: Releases::All,
+    }
+    "stray-log" {
+        meaning: "A broker that was down or had a failed log directory may keep the log of a deleted topic, and \
+            then cannot hold a new topic of that name. A late LeaderAndIsr request can also create a deleted replica \
+            again, and a leader that misses its reassignment keeps its replica.",
+        effects: [Writes, Reads, Leadership, Replication, Exit, IsrContents, Logs, Loss, History],
+        scope: "that replica; the partition's clients if they need that replica; its records only while that \
+            broker leads",
+        lasts: "until the log is deleted or the disk replaced",
+        releases: Releases::ZooKeeper,
+    }
+    "new-disk-in-isr" {
+        meaning: "A broker whose disk is replaced while no controller works stays in the ISR, and may lead with \
+            an empty log.",
+        effects: [IsrContents, Logs, Loss, History],
+        scope: "that partition; of lost records, only those older than the broker's election",
+        lasts: "the leader epoch of that election",
+        releases: Releases::ZooKeeper,
+    }
+    "old-address" {
+        meaning: "A client finds no broker once all that it knows have new addresses. With ZooKeeper, followers \
+            keep the old address of a leader that moves during a controller failover.",
+        effects: [Writes, Reads, Replication],
+        scope: "that client; or that leader's followers, and its clients if the ISR is too small",
+        lasts: "until the client reaches that broker; or until the next leader epoch",
+        releases: Releases::All,
+    }
+    "late-update-metadata" {
+        meaning: "An UpdateMetadata request that timed out may arrive after a newer one, and the broker then \
+            names former leaders to clients.",
+        effects: [Writes, Reads],
+        scope: "the clients of the partitions whose leader changed while the request was delayed",
+        lasts: "until the partition's next leader epoch, or the broker's restart",
+        releases: Releases::ZooKeeper,
+    }
+    "superseded-registration" {
+        meaning: "The late registration of a dead process replaces that of its fenced successor, which stays \
+            fenced.",
+        effects: [Writes, Reads, Leadership, Replication],
+        scope: "that broker's replicas, and the clients of the partitions that cannot work without them",
+        lasts: "until the broker restarts",
+        releases: Releases::Kraft,
+    }
+    "fetch-of-deleted-topic" {
+        meaning: "A follower's delayed Fetch for a deleted topic can advance the high watermark of a new topic \
+            of that name (KIP-516).",
+        effects: [IsrContents],
+        scope: "a partition with a follower that had records of the deleted topic",
+        lasts: "the first leader epoch, while that follower's log is empty",
+        releases: Releases::ZooKeeperBefore(3, 1),
+    }
+    "clock-went-back" {
+        meaning: "A share group or a group with the consumer protocol gets no new assignment until the \
+            coordinator's wall clock has passed the time of the last one (KIP-1263).",
+        effects: [Reads],
+        scope: "that group, in the partitions that are assigned to no member",
+        lasts: "until the group's next assignment",
+        releases: Releases::KraftFrom(4, 3),
+    }
+}
+
+declare_allowances! {
+    /// Every anomaly that a configuration of RabbitMQ may legally permit.
+    QUEUE_ALLOWANCES, RABBITMQ;
+    "lost-write/unconfirmed" {
+        meaning: "A publisher without confirms does not learn that a message never reached its queue.",
+        scope: "the messages of publishers without confirms",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "lost-write/transient" {
+        meaning: "A restart of a classic queue's broker loses messages that are not persistent, and all messages \
+            of a queue that is not durable.",
+        scope: "such messages that the broker held when it stopped",
+        lasts: "one restart",
+        releases: Releases::All,
+    }
+    "lost-write/unroutable" {
+        meaning: "Without `mandatory`, the broker confirms and drops a message that no binding matches.",
+        scope: "the messages that reached no queue",
+        lasts: "one publish",
+        releases: Releases::All,
+    }
+    "lost-write/routed-to-deleted" {
+        meaning: "The broker confirms the messages that are on their way to a queue when it is deleted, even \
+            mandatory ones.",
+        scope: "the messages that never entered a consumer's own queue",
+        lasts: "one publish",
+        releases: Releases::All,
+    }
+    "lost-write/delivery-limit" {
+        meaning: "A quorum queue without a dead-letter exchange drops a message after 21 deliveries, although \
+            the scenario sets no limit.",
+        scope: "the messages that reached the limit",
+        lasts: "one removal",
+        releases: Releases::RabbitMq4,
+    }
+    "lost-write/dead-letter-dropped" {
+        meaning: "A dead letter is dropped if its target is missing, full or down, unless the strategy is \
+            at-least-once.",
+        scope: "the messages that their queue dead-lettered",
+        lasts: "until the target has stored the message",
+        releases: Releases::All,
+    }
+    "lost-write/auto-ack" {
+        meaning: "With automatic acknowledgement, the messages on their way to a consumer are lost with its \
+            connection.",
+        scope: "the messages that the queue removed when it sent them",
+        lasts: "one connection",
+        releases: Releases::All,
+    }
+    "lost-write/expired-early" {
+        meaning: "A broker whose clock jumps ahead expires messages before their time to live has passed.",
+        scope: "the messages with a time to live that the queue expired",
+        lasts: "one removal",
+        releases: Releases::All,
+    }
+    "lost-write/power-loss" {
+        meaning: "A classic queue of version 4 confirms a message without an fsync, so a power loss takes the \
+            latest ones.",
+        scope: "the messages that the broker stored before it lost power",
+        lasts: "until the queue has recovered",
+        releases: Releases::RabbitMq4,
+    }
+    "lost-write/split-brain" {
+        meaning: "Both sides of a partition serve a mirrored queue, and one side's messages are discarded \
+            afterwards.",
+        scope: "the messages that a queue with two leaders stored",
+        lasts: "the rest of the run",
+        releases: Releases::RabbitMq3,
+    }
+    "lost-write/queue-down" {
+        meaning: "Version 3.10 confirms and drops a message for a classic queue whose broker is down, unless it \
+            is mandatory and reaches no other queue.",
+        scope: "the messages that were routed past that queue",
+        lasts: "while its broker is down",
+        releases: Releases::RabbitMq3,
+    }
+    "liveness/partitioned" {
+        meaning: "Brokers of version 3.10 stay partitioned after the network has healed, until those of one side \
+            restart.",
+        scope: "queues and clients, except a consumer that fails on a message",
+        lasts: "while two running brokers have removed each other",
+        releases: Releases::RabbitMq3,
+    }
+    "unseen/left-in-queue/partitioned" {
+        meaning: "A consumer on one side of such a partition gets no messages from the other.",
+        scope: "the messages that no consumer got",
+        lasts: "while two running brokers have removed each other",
+        releases: Releases::RabbitMq3,
+    }
+    "liveness/blocked-by-alarm" {
+        meaning: "An alarm that never clears blocks publishers to the end.",
+        scope: "the publishers that are blocked",
+        lasts: "while the alarm lasts",
+        releases: Releases::All,
+    }
+    "skipped" {
+        meaning: "A consumer may skip a message after its last failed attempt.",
+        scope: "the messages that a consumer failed on",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen" {
+        meaning: "A confirmed message may stay in its queue, because the consumers are too slow.",
+        scope: "every message",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+}
+
+declare_allowances! {
+    /// Every anomaly that a configuration of ActiveMQ may legally permit.
+    ACTIVEMQ_ALLOWANCES, ACTIVEMQ;
+    "lost-write/transient" {
+        meaning: "A change of primary loses the messages that are not persistent.",
+        scope: "such messages that the former primary held",
+        lasts: "one change of primary",
+        releases: Releases::All,
+    }
+    "lost-write/async-send" {
+        meaning: "The jms client sends a message that is not persistent without waiting for a response, and does \
+            not learn that no primary got it.",
+        scope: "such messages that no primary got or had space for",
+        lasts: "one send",
+        releases: Releases::All,
+    }
+    "lost-write/not-durable" {
+        meaning: "A subscription that is not durable loses its messages with its connection, and gets none until \
+            its consumer is back.",
+        scope: "the messages of that subscription",
+        lasts: "while its consumer is not attached",
+        releases: Releases::All,
+    }
+    "lost-write/pending-limit" {
+        meaning: "The broker discards the oldest messages of a slow subscriber that is not durable. Persistent \
+            ones go to ActiveMQ.DLQ instead.",
+        scope: "the messages that the subscription discarded",
+        lasts: "one removal",
+        releases: Releases::All,
+    }
+    "lost-write/no-consumer-queue" {
+        meaning: "A consumer queue of a virtual topic that never held a persistent message is gone after a \
+            change of primary, and gets no copies until its consumer is back.",
+        scope: "the messages that were routed without that queue",
+        lasts: "while the queue does not exist",
+        releases: Releases::All,
+    }
+    "lost-write/auto-ack" {
+        meaning: "With ack = \"auto\", the messages on their way to a consumer are lost with its connection.",
+        scope: "the messages that the queue removed when it sent them",
+        lasts: "one connection",
+        releases: Releases::All,
+    }
+    "lost-write/expired-early" {
+        meaning: "A broker whose clock jumps ahead drops messages that are not persistent before their time to \
+            live has passed.",
+        scope: "the messages with a time to live that the queue expired",
+        lasts: "one removal",
+        releases: Releases::All,
+    }
+    "liveness/lock-held" {
+        meaning: "A broker that lost power keeps the store's lock for the lease of 90 s, and no standby takes \
+            over meanwhile.",
+        scope: "the queues, which have no primary",
+        lasts: "while the stopped broker holds the lock",
+        releases: Releases::All,
+    }
+    "liveness/flow-control" {
+        meaning: "A primary that stays at its memory, store or temp limit stops producers to the end.",
+        scope: "the producers that are stopped",
+        lasts: "while the primary is at the limit",
+        releases: Releases::All,
+    }
+    "skipped" {
+        meaning: "A consumer may skip a message after its last failed attempt.",
+        scope: "the messages that a consumer failed on",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen" {
+        meaning: "An accepted message may stay in its queue, because the consumers are too slow, or behind a \
+            page of messages that no selector matches.",
+        scope: "every message",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+}
