@@ -9,11 +9,12 @@ use super::harm::Harm;
 use crate::support::{file, run, runs_all_seeds};
 
 /// The rows of the default sample, each with one harm.
-const SAMPLE: [(&str, Harm); 6] = [
+const SAMPLE: [(&str, Harm); 7] = [
     ("stray-log", Harm::DroppedRecord),
     ("late-update-metadata", Harm::StuckConsumer),
     ("superseded-registration", Harm::SilentProducer),
     ("position-in-a-deleted-topic", Harm::HungConsumer),
+    ("overtaken-retry", Harm::SilentProducer),
     ("partitioned", Harm::CrashLoop),
     ("async-send", Harm::DroppedRecord),
 ];

@@ -6,6 +6,7 @@ mod allowances;
 mod brokers;
 mod causes;
 mod dead_letter_flows;
+mod deadlines;
 mod record_causes;
 mod unknown_states;
 mod vacuity;

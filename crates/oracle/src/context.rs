@@ -65,6 +65,11 @@ impl Context {
         self.programs.iter().any(|node| group_of(node).unwrap_or(*node) == reader)
     }
 
+    /// The nodes that settle heals, as the subject of a sentence.
+    pub(crate) fn healed_label(&self) -> &'static str {
+        if self.core.is_some() { "the live core" } else { "everything" }
+    }
+
     /// Whether the scenario names this oracle explicitly, so that it also reports what the configuration permits.
     pub fn is_requested(&self, slug: &str) -> bool {
         self.expected.contains(slug) || self.named.contains(slug)

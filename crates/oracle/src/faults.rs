@@ -1,12 +1,15 @@
 //! Tracks the nodes and links that active faults affect. Operations that depend on them may fail; all others must work.
 
+use scenario::FaultType;
 use trace::{Event, EventKind, Name};
 
 use crate::sparse::Table;
 
 /// The nodes or links that one fault affects.
-enum Target {
+pub(crate) enum Target {
     Nodes(Vec<Name>),
+    /// These nodes, and their links to all others.
+    Isolated(Vec<Name>),
     /// The links between two sets of nodes, in either direction.
     Links(Vec<Name>, Vec<Name>),
 }
@@ -18,8 +21,8 @@ pub(crate) struct Faults(Table<Name, Target>);
 impl Faults {
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
-            EventKind::FaultBegan { fault, target, .. } => {
-                self.0.insert(*fault, Target::parse(target.as_str()));
+            EventKind::FaultBegan { fault, kind, target } => {
+                self.0.insert(*fault, Target::parse(*kind, *target));
             }
             EventKind::FaultEnded { fault } => {
                 self.0.swap_remove(fault);
@@ -30,23 +33,45 @@ impl Faults {
 
     /// Whether a fault affects the node itself.
     pub fn affects_node(&self, node: Name) -> bool {
-        self.0.values().any(|target| matches!(target, Target::Nodes(nodes) if nodes.contains(&node)))
+        self.0
+            .values()
+            .any(|target| matches!(target, Target::Nodes(nodes) | Target::Isolated(nodes) if nodes.contains(&node)))
+    }
+
+    /// Whether a fault affects the node or one of its links.
+    pub fn involves(&self, node: Name) -> bool {
+        self.0.values().any(|target| target.involves(node))
+    }
+
+    /// Whether any fault is active.
+    pub fn is_any_active(&self) -> bool {
+        !self.0.is_empty()
     }
 
     /// Whether a fault affects the link between two nodes.
     pub fn affects_link(&self, a: Name, b: Name) -> bool {
         let link_affected = |target: &Target| match target {
             Target::Links(from, to) => (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a)),
-            Target::Nodes(_) => false,
+            Target::Nodes(_) | Target::Isolated(_) => false,
         };
         self.0.values().any(link_affected)
     }
 }
 
 impl Target {
-    fn parse(target: &str) -> Target {
-        match parse_target(target) {
+    /// Whether the node is a target, or an end of a link that is.
+    pub fn involves(&self, node: Name) -> bool {
+        match self {
+            Target::Nodes(nodes) => nodes.contains(&node),
+            Target::Isolated(_) => true,
+            Target::Links(from, to) => from.contains(&node) || to.contains(&node),
+        }
+    }
+
+    pub fn parse(kind: Name, target: Name) -> Target {
+        match parse_target(target.as_str()) {
             (from, Some(to)) => Target::Links(from, to),
+            (nodes, None) if FaultType::parse(kind.as_str()) == Some(FaultType::Isolate) => Target::Isolated(nodes),
             (nodes, None) => Target::Nodes(nodes),
         }
     }

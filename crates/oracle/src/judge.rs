@@ -10,6 +10,7 @@ use crate::finding::{Findings, OracleStats};
 use crate::kafka::fates::{self, FateRow};
 use crate::kafka::final_read::PartitionRead;
 use crate::kafka::fold::World;
+use crate::kafka::invariant::timing::Timing;
 use crate::kafka::is_metadata_frame;
 use crate::kafka::late_end_txn::is_end_txn_arrival;
 use crate::kafka::records::{Position, Records};
@@ -116,6 +117,18 @@ impl Judge {
     /// Checks the next event of the run, and appends its violations to `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
         self.observe_range(EventRange::of(event), findings);
+    }
+
+    /// Adds the deadlines that follow from the slowest rates which the plan's settings allow.
+    #[must_use]
+    pub fn with_timing_of(self, plan: &scenario::Plan) -> Judge {
+        let timing = if plan.has_queues() { Timing::default() } else { Timing::of(plan, &self.context) };
+        self.with_timing(timing)
+    }
+
+    pub(crate) fn with_timing(mut self, timing: Timing) -> Judge {
+        self.world.timing = timing;
+        self
     }
 
     /// Checks a range of events together. Finds the same violations as [`Judge::observe`] would one by one, ordered by

@@ -1,7 +1,8 @@
 //! Evaluates a scenario's `never` and `eventually` conditions and the triggers of its notes.
 
-use oracle::{Finding, LivenessExemption};
-use scenario::{Comparison, Condition, Duration, Eventually, Plan, Target, Trigger};
+use oracle::Finding;
+use scenario::{Condition, Duration, Eventually, Plan, Trigger};
+use sorted::Set;
 use trace::{Event, EventId, EventKind, Phase};
 
 use crate::reason;
@@ -12,19 +13,6 @@ use crate::view::View;
 fn condition_finding(oracle: &'static str, condition: &Condition, summary: String, event: EventId, at: u64) -> Finding {
     let signature = format!("{oracle}/{condition}");
     Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
-}
-
-/// Whether `exemption` explains why `missed` did not become true. A partition that cannot recover excuses every condition.
-/// A partition that one group cannot read excuses only that group's lag.
-pub fn is_excused_by(exemption: &LivenessExemption, missed: &Condition, plan: &Plan) -> bool {
-    let Some(group) = exemption.group else { return true };
-    let is_group_lag = |comparison: &&Comparison| {
-        let Target::Name(reader) = &comparison.target else { return false };
-        let mut consumers = plan.consumers.iter().filter(|consumer| consumer.group.as_deref() == Some(group.as_str()));
-        comparison.function.name == "lag"
-            && consumers.any(|consumer| *reader == consumer.name || *reader == group.as_str())
-    };
-    missed.comparisons().iter().all(is_group_lag)
 }
 
 /// Tracks the scenario's expectations and notes during a run.
@@ -54,6 +42,8 @@ struct EventuallyCondition {
     spec: Eventually,
     depends_on_traffic: bool,
     reached: bool,
+    /// For a conjunction, each combination of its operands' values that occurred before the deadline.
+    operand_values: Set<Vec<bool>>,
     /// Set after the deadline, with the reason why the condition stayed false.
     missed: Option<Finding>,
 }
@@ -169,7 +159,7 @@ impl Expectations {
 
     /// Returns a finding for each `eventually` condition that stayed false and is not excused.
     pub fn finish(&self, last: EventId, at: u64, is_excused: impl Fn(&Condition) -> bool) -> Vec<Finding> {
-        let missed = self.eventually.iter().filter(|it| !it.reached && !is_excused(&it.spec.that));
+        let missed = self.eventually.iter().filter(|it| !it.reached && !it.is_excused(&is_excused));
         let finding =
             |it: &EventuallyCondition| Finding { at, ..it.missed.clone().unwrap_or_else(|| it.finding("", last)) };
         missed.map(finding).collect()
@@ -179,7 +169,13 @@ impl Expectations {
 impl EventuallyCondition {
     fn new(spec: &Eventually) -> EventuallyCondition {
         let depends_on_traffic = depends_on_traffic(&spec.that);
-        EventuallyCondition { spec: spec.clone(), depends_on_traffic, reached: false, missed: None }
+        EventuallyCondition {
+            spec: spec.clone(),
+            depends_on_traffic,
+            reached: false,
+            operand_values: Set::new(),
+            missed: None,
+        }
     }
 
     /// Checks whether the condition has become true or its deadline has passed.
@@ -190,72 +186,27 @@ impl EventuallyCondition {
         let that = &self.spec.that;
         if view.now <= settle.saturating_add(self.spec.within.nanos()) {
             self.reached = change.affects(self.depends_on_traffic) && that.holds(view) == Some(true);
+            if let Condition::All(operands) = that
+                && change.affects(self.depends_on_traffic)
+            {
+                self.operand_values.insert(operands.iter().map(|it| it.holds(view) == Some(true)).collect());
+            }
             return;
         }
         let event = reason::find_obstacle(that, view).map_or(EventId::ROOT, |obstacle| obstacle.event);
         self.missed = Some(self.finding(&reason::describe_state(that, view), event));
     }
 
+    /// Whether the condition is excused. The operands of a conjunction that are not must have been true together.
+    fn is_excused(&self, is_excused: &impl Fn(&Condition) -> bool) -> bool {
+        let Condition::All(operands) = &self.spec.that else { return is_excused(&self.spec.that) };
+        let suffices = |values: &Vec<bool>| operands.iter().zip(values).all(|(it, holds)| *holds || is_excused(it));
+        self.operand_values.iter().any(suffices)
+    }
+
     fn finding(&self, state: &str, event: EventId) -> Finding {
         let Eventually { that, within } = &self.spec;
         let summary = format!("{that} did not become true within {within} of healing{state}");
         condition_finding("eventually", that, summary, event, 0)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use scenario::{Condition, Scenario};
-    use trace::{Name, Partition};
-
-    use super::is_excused_by;
-
-    const GROUP: &str = r#"
-        schema = 1
-        name = "two-readers"
-        intent = "A group, and a consumer without one."
-        [cluster]
-        brokers = 1
-        zookeepers = 1
-        [[topic]]
-        name = "email"
-        [[producer]]
-        name = "order-service"
-        topic = "email"
-        rate = "1/s"
-        value = "10B"
-        [[consumer]]
-        name = "mail-service"
-        group = "mail"
-        topics = ["email"]
-        [[consumer]]
-        name = "archive"
-        topics = ["email"]
-    "#;
-
-    #[test]
-    fn partition_unreadable_for_one_group_excuses_only_that_groups_lag() {
-        let plan = Scenario::parse("two-readers.toml", GROUP)
-            .expect("the scenario parses")
-            .resolve(1, None)
-            .expect("the scenario resolves");
-        let exemption = |group: Option<&str>| oracle::LivenessExemption {
-            partition: Partition::new("email", 0),
-            group: group.map(Name::new),
-            proof: String::new(),
-        };
-        let is_excused = |group, missed| {
-            is_excused_by(&exemption(group), &Condition::parse(missed).expect("the condition parses"), &plan)
-        };
-        for (missed, excused_by_group) in [
-            ("lag(mail) == 0", true),
-            ("lag(mail-service) == 0", true),
-            ("lag(archive) == 0", false),
-            ("members(mail) == 2", false),
-            ("isr(email/0) == 3", false),
-        ] {
-            assert_eq!(is_excused(Some("mail"), missed), excused_by_group, "{missed}");
-            assert!(is_excused(None, missed), "{missed}");
-        }
     }
 }

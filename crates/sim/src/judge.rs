@@ -13,7 +13,8 @@ use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Name};
 
 use crate::coverage::{Collector, Coverage};
-use crate::expectation::{Expectations, is_excused_by};
+use crate::excuses::is_excused;
+use crate::expectation::Expectations;
 use crate::flows::{self, FlowResult};
 use crate::history::ConditionHistory;
 use crate::kafka::client_errors::ClientError;
@@ -128,8 +129,8 @@ impl Judge {
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
         let folds = Folds {
             state: crate::initial_state(&plan),
-            oracles: oracle::Judge::new(context, &slugs).for_release_of(&plan),
-            digest: DigestBuilder::new(title, notes),
+            oracles: oracle::Judge::new(context, &slugs).for_release_of(&plan).with_timing_of(&plan),
+            digest: DigestBuilder::new(title, notes).with_core(&plan.core),
             expectations: Expectations::new(&plan),
             history: ConditionHistory::new(&plan),
             findings: Vec::new(),
@@ -391,7 +392,8 @@ impl Judge {
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
         reason::explain(findings, first_new, &view);
-        let is_excused = |missed: &Condition| oracles.exemptions().any(|it| is_excused_by(it, missed, &self.0.plan));
+        let exemptions: Vec<_> = oracles.exemptions().collect();
+        let is_excused = |missed: &Condition| is_excused(missed, &exemptions, &self.0.plan);
         findings.extend(expectations.finish(state.last, state.at, is_excused));
         drop(folds);
         self.emit_violations();

@@ -9,6 +9,7 @@ mod compat;
 mod conclude;
 mod coverage;
 mod event_counts;
+mod excuses;
 mod expectation;
 mod failing;
 mod fates;

@@ -29,8 +29,16 @@ impl FinalContext<'_> {
     /// The client's broker at the end of settle, if that is outside the live core. Such a broker may keep its
     /// connections and answer heartbeats while it serves nothing, so the client has no reason to move.
     pub fn broker_outside_core(&self, client: Name) -> Option<Name> {
-        let core = self.context.core.as_ref()?;
-        self.ledger.connections.get(&client).copied().filter(|broker| !core.contains(broker))
+        self.ledger.connections.get(&client).copied().filter(|broker| !self.must_work(*broker))
+    }
+
+    /// Whether a node is in the live core, or runs outside it without a fault on itself or its links.
+    pub fn must_work(&self, node: Name) -> bool {
+        let state = self.ledger.settled();
+        let mut faults = state.faults.values().filter(|fault| fault.ended.is_none());
+        self.context.core.as_ref().is_none_or(|core| core.contains(&node))
+            || (state.nodes.get(&node).is_some_and(|it| it.up && !it.paused)
+                && !faults.any(|fault| crate::faults::Target::parse(fault.kind, fault.target).involves(node)))
     }
 
     /// The queue's running consumers that the live core must serve.
@@ -136,8 +144,11 @@ impl QueueJudge {
                 tally.excused = of_queues.map(|exemption| exemption.partition.topic).collect();
             }
         }
-        // A cluster that never recovers has missed its deadlines too, and is reported once.
-        let liveness = self.slots.iter_mut().find(|slot| slot.id == QueueOracleId::Liveness && !is_stuck);
+        // A cluster that never recovers has missed its deadlines too, and is reported once. An allowed violation
+        // covers no deadline of a step that has ended.
+        self.recovery.iter_mut().filter(|_| is_stuck).for_each(|recovery| recovery.forget_unfinished());
+        let liveness =
+            self.slots.iter_mut().find(|slot| slot.id == QueueOracleId::Liveness && slot.stats.violations == 0);
         if let Some((recovery, OracleSlot { stats, .. })) = self.recovery.take().zip(liveness) {
             let mut findings = Findings { stats, context, out, world: None };
             recovery.drafts().for_each(|draft| findings.raise(draft));

@@ -123,6 +123,13 @@ declare_allowances! {
         lasts: "one request",
         releases: Releases::All,
     }
+    "liveness/overtaken-retry" {
+        meaning: "Java's producer sends later batches to a new leader while one is in flight to the old leader. \
+            A leader that does not remember that batch rejects each retry, and later retries wait behind it.",
+        scope: "that producer's pending records in that partition",
+        lasts: "until the batch's delivery timeout",
+        releases: Releases::All,
+    }
     "liveness/lag/static-leader-restarted" {
         meaning: "A static group leader that restarts before it notices new partitions never assigns them. \
             Before Kafka 3.2 it misses later ones too (KIP-814).",

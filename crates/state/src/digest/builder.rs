@@ -27,6 +27,7 @@ pub struct DigestBuilder {
     shown_notes: Vec<(u64, u32)>,
     violations: Vec<Line>,
     heading: Option<Heading>,
+    settle_heading: String,
     /// Start of the chaos phase, in nanoseconds.
     chaos_start: u64,
     /// Set when the verify phase begins. From then on, only violations are recorded.
@@ -44,9 +45,19 @@ impl DigestBuilder {
             shown_notes: Vec::new(),
             violations: Vec::new(),
             heading: None,
+            settle_heading: "settle: everything healed and restarted".into(),
             chaos_start: 0,
             finished: false,
         }
+    }
+
+    /// Names the nodes that settle heals, if they are only a live core.
+    #[must_use]
+    pub fn with_core(mut self, core: &scenario::Core) -> DigestBuilder {
+        if let scenario::Core::Nodes(names) = core {
+            self.settle_heading = format!("settle: only {} healed, other faults stay", names.join(", "));
+        }
+        self
     }
 
     /// Records an event. `state` must already reflect it.
@@ -110,7 +121,7 @@ impl DigestBuilder {
                 self.changes.begin();
             }
             Phase::Settle => {
-                self.start_chapter(at, Some(Heading::new(at, "settle: everything healed and restarted".into())), state);
+                self.start_chapter(at, Some(Heading::new(at, self.settle_heading.clone())), state);
             }
             Phase::Verify => {
                 self.start_chapter(at, None, state);

@@ -114,6 +114,8 @@ pub(super) struct PartitionQueue {
     pub(super) sequenced: Vec<BatchId>,
     /// The number of batches in in-flight requests, including those that have since expired.
     pub(super) in_flight: usize,
+    /// The broker to which the last batch was sent.
+    pub(super) last_broker: i32,
     pub(super) sequences: Sequences,
     /// The last batch, until it is full or sent, and the end of its `linger.ms`. Cached because the sender checks every
     /// queue on each wakeup.
@@ -273,6 +275,7 @@ impl ProducerCore {
             waiting: VecDeque::new(),
             sequenced: Vec::new(),
             in_flight: 0,
+            last_broker: -1,
             sequences: Sequences::NEW,
             lingering: None,
         });
@@ -426,6 +429,7 @@ impl ProducerCore {
             let Some(broker) = cluster.leader(self.queues[queue_index].partition) else { continue };
             if chosen_broker.is_some_and(|chosen_broker| chosen_broker != broker)
                 || (chosen_broker.is_none() && !cluster.can_send(broker))
+                || self.awaits_former_leader(queue_index, broker)
             {
                 continue;
             }
@@ -434,6 +438,7 @@ impl ProducerCore {
             }
             chosen_broker = Some(broker);
             size += batch_size;
+            self.queues[queue_index].last_broker = broker;
             let batch = self.take(queue_index, id);
             cause = cause.max(batch.cause);
             let (partition, is_transactional) = (self.queues[queue_index].partition, self.txn_partitions.is_some());

@@ -23,6 +23,7 @@ pub(crate) use transactions::{TransactionStatus, Transactions};
 
 use crate::faults::Faults;
 use crate::kafka::deletions::Deletions;
+use crate::kafka::invariant::timing::Timing;
 use crate::sparse::{HintedTable, Table};
 
 /// A node's process and, for a broker, its registration.
@@ -82,6 +83,7 @@ pub(crate) struct World {
     /// Consumer groups by name.
     pub groups: Table<Name, Group>,
     pub transactions: Transactions,
+    pub timing: Timing,
     nodes: HintedTable<Name, Node>,
     /// Each broker's index in `nodes`, by broker id.
     brokers: HintedTable<i32, usize>,

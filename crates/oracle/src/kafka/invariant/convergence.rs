@@ -16,10 +16,16 @@ use crate::kafka::fold::World;
 /// was lost, and twice the longest interval that brokers allow by default.
 const HEARTBEAT_BOUND: u64 = 60_000_000_000;
 
+/// The steps in which a member finishes an earlier revocation, revokes, and takes the new epoch. Beyond these it needs one
+/// for each member that releases partitions to it, and further steps are no progress.
+const OWN_STEPS: usize = 3;
+
 #[derive(Default)]
 pub(super) struct Convergence {
     /// The coordinator and the time of each group's last change.
     changed: Map<Name, (Name, u64)>,
+    /// The number of steps that each member of a group has taken since the group's state or epoch changed.
+    steps: Map<Name, Map<Name, usize>>,
     /// The members that have sent SyncGroup.
     classic_members: Set<Name>,
     /// The last event at which each node stopped or its client failed.
@@ -29,8 +35,16 @@ pub(super) struct Convergence {
 impl Convergence {
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
-            EventKind::GroupStateChanged { group, .. } | EventKind::MemberReconciled { group, .. } => {
+            EventKind::GroupStateChanged { group, .. } => {
                 self.changed.insert(*group, (event.node, event.at));
+                self.steps.remove(group);
+            }
+            EventKind::MemberReconciled { group, member, .. } => {
+                let steps = self.steps.entry(*group).or_default();
+                *steps.entry(*member).or_default() += 1;
+                if steps[member] <= OWN_STEPS + steps.len() {
+                    self.changed.insert(*group, (event.node, event.at));
+                }
             }
             EventKind::MemberSynced { member, .. } => _ = self.classic_members.insert(*member),
             EventKind::NodeStopped { .. } | EventKind::ClientFailed { .. } => {
@@ -62,7 +76,7 @@ impl Convergence {
             let elapsed = end.at.saturating_sub(settle_at.max(*changed_at));
             if elapsed > bound {
                 let summary = format!(
-                    "group {name} has not reached its target assignment in epoch {}, and nothing changed for {:.1} s",
+                    "group {name} has not reached its target assignment in epoch {}, and came no closer for {:.1} s",
                     view.generation,
                     elapsed as f64 / 1e9
                 );
@@ -94,6 +108,14 @@ mod tests {
         assert!(is_stuck(&[], false, 65));
         assert!(!is_stuck(&[], false, 55));
         assert!(!is_stuck(&[], true, 65), "the coordinator waits for the session of a stopped member");
+    }
+
+    #[test]
+    fn endless_steps_of_a_member_do_not_restart_the_deadline() {
+        let mut run = TestRun::with_consumer_group("liveness");
+        run.reconcile("a", 1, &[], &[]).group_state(GroupState::Reconciling, 2).settle();
+        let findings = (0..20).fold(&mut run, |run, _| run.wait(5).reconcile("a", 1, &[], &[])).verify().findings();
+        assert!(findings.iter().any(|finding| finding.signature == "liveness/reconciliation-stuck"));
     }
 
     #[test]

@@ -4,7 +4,8 @@
 //! When settle heals only a live core, a node outside it may stay half broken forever: unreachable for its peers, but
 //! with a live ZooKeeper session. Kafka in ZooKeeper mode deposes only brokers whose session ends, so such a broker can
 //! block a partition. KRaft's active controller has no session: it stays leader while a quorum follows it, even if the
-//! core's brokers cannot reach it. Each proof names the node and the rule.
+//! core's brokers cannot reach it. Each proof names the node and the rule. A node outside the core that runs, and on
+//! which no fault remains, proves nothing.
 //!
 //! Sources: TigerBeetle's liveness mode, which also requires a proof.
 
@@ -22,13 +23,13 @@ pub(super) fn prove_unrecoverable(
     fold: &PartitionFold,
 ) -> Option<String> {
     let is_alive_outside =
-        |name: &Name| !core.contains(name) && world.node(*name).is_some_and(|it| it.alive && it.registered);
+        |name: &Name| !must_work(world, core, *name) && world.node(*name).is_some_and(|it| it.alive && it.registered);
     let is_kraft_node_outside =
         |name: &Name| kraft && !core.contains(name) && world.node(*name).is_some_and(|it| it.alive);
     if let Some(controller) = controller.filter(is_kraft_node_outside) {
         let is_unreachable = |name: &Name| {
             let faults = &world.faults;
-            core.contains(name)
+            must_work(world, core, *name)
                 && (faults.affects_link(*name, controller)
                     || faults.affects_node(*name)
                     || faults.affects_node(controller))
@@ -52,8 +53,13 @@ pub(super) fn prove_unrecoverable(
     prove_under_min_isr(world, core, min_insync, fold)
 }
 
+/// Whether a node is in the live core, or runs outside it without a fault on itself or its links.
+pub(super) fn must_work(world: &World, core: &Set<Name>, node: Name) -> bool {
+    core.contains(&node) || (world.node(node).is_some_and(|it| it.alive) && !world.faults.involves(node))
+}
+
 fn is_in_core(world: &World, core: &Set<Name>, id: i32) -> bool {
-    world.broker_name(id).is_some_and(|name| core.contains(&name))
+    world.broker_name(id).is_some_and(|name| must_work(world, core, name))
 }
 
 /// The proof that the core has fewer replicas of `fold` than `min.insync.replicas`. The high watermark then cannot

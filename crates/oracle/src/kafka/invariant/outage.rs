@@ -5,11 +5,13 @@
 //! A leader needs a ZooKeeper or KRaft quorum, a running ISR member and, during the election, a controller that reaches
 //! both. A write needs the leader, a producer that can discover it, and every member of a large enough ISR. No fault
 //! may affect these nodes or the links between them. Recovery may then still take up to [`RECOVERY_TIMEOUT`], since
-//! requests lost earlier must time out first.
+//! requests lost earlier must time out first. In a cluster without faults, an acknowledgement extends that time only by
+//! the time that its records may take.
 
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, ZabRole, broker_id};
 
+use super::overtaken_retry::OvertakenRetries;
 use super::stale_sequence::is_blocked_by_stale_sequence;
 use crate::Context;
 use crate::finding::{Findings, ViolationDraft};
@@ -46,6 +48,8 @@ struct PendingSends {
     pending: u64,
     /// The last acknowledgement, or the first send after none was pending.
     progress: ConditionStart,
+    /// The time from which the deadline counts. Earlier than `progress` if the acknowledgements are too slow.
+    counted_from: u64,
     /// The time since which nothing blocks these records.
     unblocked_since: Option<u64>,
 }
@@ -66,6 +70,9 @@ pub(super) struct Outages {
     /// Whether the last evaluation covered only some partitions.
     is_partial: bool,
     next_check: u64,
+    /// The time of the last event that may have delayed the writes of all partitions.
+    disturbed_at: u64,
+    pub overtaken: OvertakenRetries,
 }
 
 /// The events of one instant that may have changed the prerequisites of partitions.
@@ -111,19 +118,23 @@ impl Outages {
                 let waiting = self.waiting.slot((client, *partition), || PendingSends {
                     pending: 0,
                     progress,
+                    counted_from: event.at,
                     unblocked_since: None,
                 });
                 if waiting.pending == 0 {
-                    waiting.progress = progress;
+                    (waiting.progress, waiting.counted_from) = (progress, event.at);
                 }
                 waiting.pending += 1;
                 if self.waiting.len() > known {
                     self.note_change(event, Some(*partition));
                 }
             }
-            EventKind::RecordAcked { partition, .. } => {
-                let progress = ConditionStart { at: event.at, event: range.last_id(), reported: false };
-                self.resolve(client, *partition, range.count(), Some(progress));
+            EventKind::RecordAcked { partition, sequence, .. } => {
+                self.on_acked(range, (*partition, *sequence), (world, records), context);
+            }
+            EventKind::RecordFailed { partition, sequence, .. }
+            | EventKind::RecordUnknown { partition, sequence, .. } => {
+                self.on_failed(event, (*partition, *sequence), (world, records));
             }
             EventKind::RecordPolled { .. }
             | EventKind::RecordProcessed { .. }
@@ -141,7 +152,10 @@ impl Outages {
         match effect(&event.kind) {
             Effect::None => {}
             Effect::On(partition) => self.note_change(event, Some(partition)),
-            Effect::OnAll => self.note_change(event, None),
+            Effect::OnAll => {
+                self.disturbed_at = event.at;
+                self.note_change(event, None);
+            }
         }
     }
 
@@ -180,18 +194,50 @@ impl Outages {
             }
             EventKind::ProduceRefused { partition, .. } => {
                 self.refused.insert(*partition, (event.at, event.id));
-            }
-            EventKind::RecordFailed { partition, .. } | EventKind::RecordUnknown { partition, .. } => {
-                self.resolve(client, *partition, 1, None);
+                self.overtaken.observe(event);
             }
             _ => {}
         }
     }
 
-    fn resolve(&mut self, client: Name, partition: Partition, count: usize, progress: Option<ConditionStart>) {
-        if let Some(waiting) = self.waiting.get_mut(&(client, partition)) {
-            waiting.pending = waiting.pending.saturating_sub(count as u64);
-            waiting.progress = progress.unwrap_or(waiting.progress);
+    fn on_acked(
+        &mut self,
+        range: EventRange<'_>,
+        (partition, sequence): (Partition, u64),
+        (world, records): (&World, &Records),
+        context: &Context,
+    ) {
+        let (now, client, count) = (range.first().at, range.first().node, range.count() as u64);
+        let Some(waiting) = self.waiting.get_mut(&(client, partition)) else { return };
+        waiting.pending = waiting.pending.saturating_sub(count);
+        waiting.progress = ConditionStart { at: now, event: range.last_id(), reported: false };
+        // A request may wait behind those for other partitions, so a fault anywhere can slow it down.
+        let has_rate = waiting.pending > 0
+            && now > self.disturbed_at.saturating_add(RECOVERY_TIMEOUT)
+            && !world.faults.is_any_active()
+            && context.recovery.is_some();
+        let timing = has_rate.then(|| world.timing.writers.get(&client)).flatten();
+        waiting.counted_from = timing.map_or(now, |timing| {
+            let turns = context.topics.get(&partition.topic).map_or(1, |it| it.partitions.max(1)) as u64;
+            let extended = waiting.counted_from.saturating_add(timing.round.saturating_mul(count * turns));
+            extended.max(records.record(client, sequence).map_or(now, |it| it.sent_at)).min(now)
+        });
+    }
+
+    #[inline(never)]
+    fn on_failed(
+        &mut self,
+        event: &Event,
+        (partition, sequence): (Partition, u64),
+        (world, records): (&World, &Records),
+    ) {
+        let Some(waiting) = self.waiting.get_mut(&(event.node, partition)) else { return };
+        waiting.pending = waiting.pending.saturating_sub(1);
+        // The records behind one that blocked them can be sent only now.
+        if self.overtaken.includes(event.node, sequence)
+            || records.record(event.node, sequence).is_some_and(|it| world.may_target_former_topic(partition, it.sent))
+        {
+            waiting.counted_from = event.at;
         }
     }
 
@@ -271,18 +317,25 @@ impl Outages {
         // Report findings in the order of names.
         waiting.sort_unstable_by_key(|(key, _)| **key);
         for ((client, partition), waiting) in waiting {
-            let PendingSends { pending, progress, unblocked_since: Some(unblocked_since) } = waiting else { continue };
+            let PendingSends { pending, progress, counted_from, unblocked_since: Some(unblocked_since) } = waiting
+            else {
+                continue;
+            };
             let timeout = RECOVERY_TIMEOUT + context.clients.get(client).map_or(0, |spec| spec.request_timeout_ns);
-            let since = (*unblocked_since).max(progress.at);
+            let since = (*unblocked_since).max(*counted_from);
             if progress.reported || event.at < since.saturating_add(timeout) {
                 continue;
             }
-            progress.reported = true;
-            if is_blocked_by_stale_sequence(world, records, *client, *partition) {
+            *counted_from = event.at;
+            if is_blocked_by_stale_sequence(world, records, (*client, *partition), event.at)
+                || self.overtaken.report((world, records), context, event, (*client, *partition), findings)
+            {
                 continue;
             }
+            progress.reported = true;
+            let amount = if progress.at > since { "too few were" } else { "none was" };
             let summary = format!(
-                "{partition}: {client} has {pending} records for it, and none was acknowledged for {} s, though nothing was in their way",
+                "{partition}: {client} has {pending} records for it, and {amount} acknowledged for {} s, though nothing was in their way",
                 seconds(event.at - since)
             );
             let draft = ViolationDraft::at(event, Some(*partition), "outage/blocked", summary)
@@ -526,6 +579,27 @@ mod tests {
             .assert_passes();
         advance(new_run().sent(0).fault("pause", "broker-3"), 40).acked(0, 0).settle().verify().assert_passes();
         advance(new_run().isr(1, &[1]).sent(0), 40).acked(0, 0).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
+    }
+
+    #[test]
+    fn slow_acknowledgements_of_a_backlog_are_reported_unless_a_fault_lasts() {
+        let acknowledge_slowly = |run: &mut TestRun| {
+            (0..9).fold(&mut *run, |run, sequence| run.sent(sequence));
+            (0..9).fold(run, |run, sequence| run.elapse(5).acked(sequence, sequence as i64));
+        };
+        let mut run = TestRun::with_deadlines(false);
+        acknowledge_slowly(&mut run);
+        run.assert_violations(&["outage/blocked"]);
+        let mut run = TestRun::with_deadlines(false);
+        acknowledge_slowly(run.fault("slow-link", "broker-2 <-> broker-3"));
+        run.assert_violations(&[]);
+    }
+
+    #[test]
+    fn producer_that_always_has_a_recent_record_pending_passes() {
+        let mut run = TestRun::with_deadlines(false);
+        (0..30).fold(run.sent(0), |run, sequence| run.elapse(5).sent(sequence + 1).acked(sequence, sequence as i64));
+        run.assert_violations(&[]);
     }
 
     #[test]

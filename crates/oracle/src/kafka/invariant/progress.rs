@@ -3,10 +3,12 @@
 //! A stuck producer sends nothing, so none of its records is missing. Only its silence reveals a leaked buffer or an
 //! endless wait. (A stuck consumer lags, which `liveness` checks directly.)
 
-use scenario::OracleId;
+use scenario::{OracleId, TRANSACTIONS_TOPIC};
 use trace::{Event, EventId, EventKind, EventRange, Name};
 
+use super::liveness::obstacles::Obstacles;
 use super::liveness::stale_metadata::MetadataSources;
+use super::overtaken_retry::OvertakenRetries;
 use crate::finding::{Findings, ViolationDraft};
 use crate::kafka::fold::World;
 use crate::kafka::records::Records;
@@ -33,7 +35,7 @@ impl Progress {
         (world, records): (&World, &Records),
         context: &Context,
         event: &Event,
-        sources: &MetadataSources,
+        (sources, obstacles, overtaken): (&MetadataSources, &Obstacles, &OvertakenRetries),
         findings: &mut Findings,
     ) {
         let Some(settle) = world.settle_at else { return };
@@ -47,14 +49,33 @@ impl Progress {
             let Some(partition) = used_partitions.find(|partition| !world.is_deleted(*partition)) else { continue };
             findings.count_check();
             let last = self.acked.get(name).copied().unwrap_or((0, EventId::ROOT));
+            let stop = settle.saturating_add(context.bounds.settle_ns / 2);
+            // One partition of its topic can fill the producer's buffer.
+            let is_needed = |it: trace::Partition| {
+                it.topic == partition.topic || (spec.transactional && it.topic.as_str() == TRANSACTIONS_TOPIC)
+            };
+            let client = (*name, world.timing.writers.get(name));
+            if let Some((partition, proof)) = obstacles.prove_unusable(client, stop, is_needed) {
+                let exemptions = &mut findings.stats.exemptions;
+                let is_known =
+                    exemptions.iter().any(|it| it.partition == partition && it.group.is_none_or(|it| it == *name));
+                if last.0 < settle && !is_known {
+                    exemptions.push(LivenessExemption { partition, group: Some(*name), proof });
+                }
+                continue;
+            }
+            if overtaken.blocked_at(records, *name, stop) {
+                continue;
+            }
             if last.0 < settle
-                && let Some(proof) = sources.prove_stale(context, *name)
+                && let Some(proof) = sources.prove_stale(world, context, *name)
                 && !context.is_requested(OracleId::Liveness.slug())
             {
                 findings.stats.exemptions.push(LivenessExemption { partition, group: Some(*name), proof });
             } else if last.0 < settle {
                 let summary = format!(
-                    "{name} got no record acknowledged since everything was healed; the last one was at {:.3} s",
+                    "{name} got no record acknowledged since {} was healed; the last one was at {:.3} s",
+                    context.healed_label(),
                     last.0 as f64 / 1e9
                 );
                 let draft = |partition| {
@@ -78,9 +99,28 @@ mod tests {
     #[test]
     fn producer_without_metadata_from_a_live_core_need_not_be_acknowledged() {
         let mut run = TestRun::new("liveness");
-        run.set_live_core(&["broker-1", "broker-2", "broker-3"]);
-        run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().fail_to_connect(1);
+        run.set_live_core(&["broker-1", "broker-2"]).fault("isolate", "broker-3");
+        run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().fail_to_connect(3);
         run.wait(31).verify().assert_passes();
+        run.set_live_core(&["broker-1", "broker-2", "broker-3"]).assert_violations(&["stands-still"]);
+    }
+
+    #[test]
+    fn producer_is_excused_only_if_the_leader_returns_to_the_live_core_too_late_for_it() {
+        for (seconds, violations) in [(25, &[][..]), (15, &["stands-still"])] {
+            let mut run = TestRun::new("liveness");
+            run.use_timing().set_live_core(&["broker-2", "broker-3"]).elect_controller(2, 2);
+            run.publish_every(1).sent(0).acked(0, 0).fault("partition", "broker-1 <-> order-service-0").settle();
+            run.elapse(seconds).elect(2, &[1, 2, 3]).elapse(60 - seconds).verify().assert_violations(violations);
+        }
+    }
+
+    #[test]
+    fn partition_of_another_topic_that_cannot_recover_excuses_no_producer() {
+        let mut run = TestRun::new("liveness");
+        run.set_live_core(&["broker-2", "broker-3"]).elect_controller(2, 2).elect(2, &[2, 3]);
+        run.lead_internal_topic("logs").publish_every(1).sent(0).acked(0, 0).crash(1).settle().elapse(60).verify();
+        run.assert_violations(&["stands-still"]);
     }
 
     #[test]

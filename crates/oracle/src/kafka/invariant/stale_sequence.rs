@@ -5,17 +5,30 @@
 use trace::{Name, Partition};
 
 use crate::kafka::fold::World;
-use crate::kafka::records::{Outcome, Records};
+use crate::kafka::records::{Outcome, Record, Records};
 
 /// Whether a pending record of the producer for this partition may have a sequence number for the deleted topic.
 pub(super) fn is_blocked_by_stale_sequence(
     world: &World,
     records: &Records,
-    producer: Name,
-    partition: Partition,
+    (producer, partition): (Name, Partition),
+    now: u64,
 ) -> bool {
-    let Some(sender) = records.senders.get(&producer) else { return false };
-    let is_pending = |outcome| outcome == Outcome::Pending;
-    let mut pending = sender.records.iter().map(|(_, record)| record).filter(|record| is_pending(record.outcome));
-    pending.any(|it| records.partition(it.partition) == partition && world.may_target_former_topic(partition, it.sent))
+    retried_records(world, records, (producer, partition), now)
+        .any(|(_, record)| world.may_target_former_topic(partition, record.sent))
+}
+
+/// The pending records of the producer's running process for this partition whose delivery timeout has not passed.
+pub(super) fn retried_records<'a>(
+    world: &World,
+    records: &'a Records,
+    (producer, partition): (Name, Partition),
+    now: u64,
+) -> impl Iterator<Item = (u64, &'a Record)> {
+    let earliest = world.timing.writers.get(&producer).map_or(0, |it| now.saturating_sub(it.delivery));
+    records.senders.get(&producer).into_iter().flat_map(move |sender| {
+        let pending =
+            sender.records.iter().filter(|(_, it)| it.outcome == Outcome::Pending && it.sent > sender.last_stop());
+        pending.filter(move |(_, it)| it.sent_at >= earliest && records.partition(it.partition) == partition)
+    })
 }

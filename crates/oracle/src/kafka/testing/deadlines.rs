@@ -3,8 +3,9 @@
 use scenario::TRANSACTIONS_TOPIC;
 use trace::{EventKind, Name, Partition, StopReason, ZabRole};
 
-use super::{CONSUMER, SECOND, TestRun, email, list};
+use super::{CONSUMER, PRODUCER, SECOND, TestRun, email, list};
 use crate::RecoverySpec;
+use crate::kafka::invariant::timing::{ClientTiming, Timing};
 
 impl TestRun {
     /// Starts a run whose cluster has been healthy for a minute. The first voter leads, and with ZooKeeper broker 3 is
@@ -30,6 +31,7 @@ impl TestRun {
             readers: [(Name::new(CONSUMER), step)].into(),
             ..RecoverySpec::default()
         });
+        run.use_timing();
         if kraft {
             run.kraft().activate_controller(1, 2);
         } else {
@@ -38,6 +40,14 @@ impl TestRun {
         }
         run.chaos().elapse(60);
         run
+    }
+
+    /// Every request may take 100 ms, a client's failover 10 s, and the delivery of a record 120 s.
+    pub fn use_timing(&mut self) -> &mut TestRun {
+        let client = ClientTiming { round: SECOND / 10, failover: 10 * SECOND, delivery: 120 * SECOND };
+        let [writers, readers] = [PRODUCER, CONSUMER].map(|name| [(Name::new(name), client)].into());
+        self.world.timing = Timing { replica_round: Some(client.round), writers, readers };
+        self
     }
 
     pub fn recovery_spec(&mut self) -> &mut RecoverySpec {

@@ -99,7 +99,7 @@ impl TestRun {
     fn judge(&mut self, slugs: &[&'static str]) -> (Vec<Finding>, u64) {
         self.end.now = self.now;
         self.end.last_event = EventId(self.events.len() as u64);
-        let mut judge = Judge::new(self.context.clone(), slugs);
+        let mut judge = Judge::new(self.context.clone(), slugs).with_timing(self.world.timing.clone());
         let mut findings = Vec::new();
         self.events.iter().for_each(|event| judge.observe(event, &mut findings));
         judge.finish(&self.end, &mut findings);

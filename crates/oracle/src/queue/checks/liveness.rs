@@ -103,7 +103,7 @@ fn prove_unrecoverable(ctx: &FinalContext, name: Name) -> Option<String> {
     }
     let queue = ctx.ledger.settled().queue(name.as_str())?;
     let count = |has: &dyn Fn(Name) -> bool| queue.members.iter().map(broker_name).filter(|node| has(*node)).count();
-    let is_in_core = |node: Name| ctx.context.core.as_ref().is_none_or(|core| core.contains(&node));
+    let is_in_core = |node: Name| ctx.must_work(node);
     let needed = if queue.queue_type == Some(QueueType::Quorum) { queue.members.len() / 2 + 1 } else { 1 };
     let (members, in_core) = (queue.members, count(&is_in_core));
     if in_core < needed {

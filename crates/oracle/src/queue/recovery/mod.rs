@@ -15,6 +15,7 @@ mod connections;
 mod faults;
 mod health;
 mod timeouts;
+mod timer;
 
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Phase, PublishFailure};
@@ -24,6 +25,8 @@ use self::connections::Connections;
 use self::health::Health;
 pub use self::timeouts::RecoveryTimeouts;
 use self::timeouts::SECOND;
+use self::timer::{Progress, Timer};
+use super::StepKind;
 use super::ledger::Ledger;
 use super::rules::rejects_when_full;
 use crate::finding::ViolationDraft;
@@ -77,10 +80,10 @@ pub(super) struct Recovery {
     connections: Connections,
     /// The time of the next check; `None` outside the phases that are judged.
     next_check: Option<u64>,
-    /// The time from which each awaited step has been possible without a break.
-    waiting: Map<Subject, u64>,
-    /// The first missed deadline of each signature.
-    overdue: Map<&'static str, ViolationDraft>,
+    /// The awaited steps that have been possible without a break.
+    waiting: Map<Subject, Timer>,
+    /// The first missed deadline of each step, in the order of time.
+    overdue: Vec<(Subject, ViolationDraft)>,
 }
 
 impl Recovery {
@@ -102,7 +105,10 @@ impl Recovery {
         self.health.observe(event, &self.timeouts);
         self.connections.observe(event, ledger);
         if !self.waiting.is_empty() {
-            self.waiting.retain(|subject, _| !subject.is_progress(event, ledger));
+            self.waiting.retain(|subject, timer| {
+                let progress = subject.progress(event, ledger, &self.health);
+                progress.is_none_or(|progress| timer.advance(progress, event.at, self.timeouts.round))
+            });
         }
     }
 
@@ -118,35 +124,73 @@ impl Recovery {
         }
         let earlier = std::mem::take(&mut self.waiting);
         for Wait { subject, from, limit } in waits {
-            let from = from.max(earlier.get(&subject).copied().unwrap_or(now));
-            self.waiting.insert(subject, from);
+            let mut timer = earlier.get(&subject).copied().unwrap_or(Timer { from: now, advanced_at: None });
+            // No rate holds while a fault has an effect, or a client's request may wait for its timeout.
+            if from > timer.from || (limit > 0 && subject.client.is_some()) {
+                timer.from = from.max(timer.advanced_at.take().unwrap_or(timer.from));
+            }
+            self.waiting.insert(subject, timer);
             let limit = limit + self.timeouts.slack;
-            if now > from + limit {
-                let (signature, problem) = subject.describe(ledger);
+            if now > timer.from + limit && self.overdue.iter().all(|(known, _)| *known != subject) {
+                let is_slow = subject.client.is_some() && timer.advanced_at > Some(timer.from);
+                let (signature, problem) = subject.describe(ledger, is_slow);
                 let summary = format!("{problem}; this has lasted for more than the limit of {}s", limit / SECOND);
                 let fault = ledger.state.faults.values().map(|it| it.event).max().unwrap_or(EventId::ROOT);
                 let draft = ViolationDraft::at(event, None, format!("recovery/{signature}"), summary);
-                self.overdue.entry(signature).or_insert(draft.with_evidence([fault]));
+                self.overdue.push((subject, draft.with_evidence([fault])));
             }
         }
     }
 
-    /// The deadlines that were missed. The evidence of each is the last fault before it.
+    /// Drops the missed deadlines of the steps that are still awaited.
+    pub fn forget_unfinished(&mut self) {
+        self.overdue.retain(|(subject, _)| !self.waiting.contains_key(subject));
+    }
+
+    /// The first missed deadline of each signature. The evidence of each is the last fault before it.
     pub fn drafts(self) -> impl Iterator<Item = ViolationDraft> {
-        self.overdue.into_iter().map(|(_, draft)| draft)
+        let mut drafts: Vec<ViolationDraft> = self.overdue.into_iter().map(|(_, draft)| draft).collect();
+        drafts.sort_by(|a, b| a.kind.cmp(&b.kind));
+        drafts.dedup_by(|a, b| a.kind == b.kind);
+        drafts.into_iter()
     }
 }
 
 impl Subject {
+    /// The effect of an event on this step's deadline.
+    fn progress(&self, event: &Event, ledger: &Ledger, health: &Health) -> Option<Progress> {
+        use EventKind as K;
+        let is_client = self.client == Some(event.node);
+        let step_since = |message: u64, kinds: &[StepKind]| {
+            let steps = ledger.messages.get(&message).into_iter().flat_map(|life| &life.steps);
+            Progress::Step(steps.rev().find(|step| kinds.contains(&step.kind)).map_or(event.at, |step| step.at))
+        };
+        match (self.step, &event.kind) {
+            // A healthy broker that takes and loses the lock again and again does not restart the deadline.
+            (Step::Takeover, &K::StoreLockChanged { holder, .. }) => {
+                Some(health.reachable_since(event.node, holder).map_or(Progress::Restart, Progress::Step))
+            }
+            (Step::Confirm, &K::MessageConfirmed { message }) if is_client => {
+                Some(step_since(message, &[StepKind::Published]))
+            }
+            (Step::Deliver, &K::MessageReceived { queue, message, .. }) if is_client && self.queue == Some(queue) => {
+                Some(step_since(message, &[StepKind::Enqueued, StepKind::Requeued, StepKind::Recovered]))
+            }
+            (Step::Deliver, &K::MessageSettled { queue, .. }) if is_client && self.queue == Some(queue) => {
+                Some(Progress::Busy)
+            }
+            _ => self.is_restarted_by(event, ledger).then_some(Progress::Restart),
+        }
+    }
+
     /// Whether the event ends the wait, or starts it anew.
-    fn is_progress(&self, event: &Event, ledger: &Ledger) -> bool {
+    fn is_restarted_by(&self, event: &Event, ledger: &Ledger) -> bool {
         use EventKind as K;
         let is_client = self.client == Some(event.node);
         match (self.step, &event.kind) {
-            (Step::Takeover, K::StoreLockChanged { .. }) => true,
             (Step::Election | Step::Takeover | Step::Requeue(_), _) => false,
             (_, K::ConnectionOpened { .. } | K::AmqpException { .. } | K::AmqpError { .. }) => is_client,
-            (Step::Confirm, K::MessageConfirmed { .. } | K::MessageSentUnconfirmed { .. }) => is_client,
+            (Step::Confirm, K::MessageSentUnconfirmed { .. }) => is_client,
             (Step::Confirm, K::AlarmChanged { .. }) => true,
             (Step::Confirm, &K::PublishFailed { message, reason, .. }) if is_client => {
                 let mut queues = ledger.messages.get(&message).into_iter().flat_map(|life| &life.queues);
@@ -169,7 +213,7 @@ impl Subject {
     }
 
     /// The end of the signature, and the problem as a sentence.
-    fn describe(&self, ledger: &Ledger) -> (&'static str, String) {
+    fn describe(&self, ledger: &Ledger, is_slow: bool) -> (&'static str, String) {
         let queue = self.queue.map_or("the metadata store", |queue| queue.as_str());
         let client = self.client.map_or("", |client| client.as_str());
         let healthy = "although its path to the queue is healthy";
@@ -185,14 +229,16 @@ impl Subject {
             Step::Confirm => {
                 let (signature, response) =
                     (ledger.context.words("unconfirmed", "unanswered"), ledger.context.words("confirm", "response"));
-                (signature, format!("{client} gets no {response}, {healthy}"))
+                let amount = if is_slow { format!("too few {response}s") } else { format!("no {response}") };
+                (signature, format!("{client} gets {amount}, {healthy}"))
             }
             Step::Subscribe => ("unsubscribed", format!("{client} cannot subscribe to {queue}, {healthy}")),
             Step::Cancel => {
                 ("consumer-forgotten", format!("{client} is not cancelled, although {queue} has no such consumer"))
             }
             Step::Deliver => {
-                ("no-deliveries", format!("{client} is idle and gets none of the messages in {queue}, {healthy}"))
+                let amount = if is_slow { "too few" } else { "none" };
+                ("no-deliveries", format!("{client} is idle and gets {amount} of the messages in {queue}, {healthy}"))
             }
         }
     }

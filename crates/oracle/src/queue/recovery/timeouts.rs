@@ -31,6 +31,8 @@ pub struct RecoveryTimeouts {
     pub(super) brokers: Vec<Name>,
     /// The allowance for round trips, fsyncs and short back-offs in every deadline.
     pub(super) slack: u64,
+    /// The time that the confirm or the delivery of one message of a backlog may take.
+    pub(super) round: u64,
     /// `raft.adaptive_failure_detector.poll_interval`; 0 on ActiveMQ.
     pub(super) poll_interval: u64,
     /// The silence after which a node has closed its connection to another: 1.25 times `net_ticktime`. 0 on ActiveMQ.
@@ -90,9 +92,12 @@ impl RecoveryTimeouts {
                 _ => {}
             }
         }
+        let clients = plan.producers.iter().map(|it| it.count).chain(plan.consumers.iter().map(|it| it.count));
         Some(RecoveryTimeouts {
             brokers: ids.clone().map(|id| broker_name(id as i32)).collect(),
             slack: 10 * SECOND + 100 * (latency + sync),
+            // The clients share a broker, which may serve them in turn.
+            round: SECOND / 50 * clients.map(u64::from).sum::<u64>() + 8 * (latency + sync),
             poll_interval: millis(System::RabbitMq, "raft.adaptive_failure_detector.poll_interval"),
             net_tick: seconds("net_ticktime") / 4 * 5,
             lock_interval: millis(System::ActiveMq, "lockAcquireSleepInterval"),

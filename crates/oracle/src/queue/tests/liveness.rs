@@ -89,9 +89,12 @@ fn a_held_dead_letter_must_be_released_or_refused_if_settle_outlasts_its_retries
 }
 
 #[test]
-fn only_a_client_whose_broker_is_outside_the_live_core_may_wait_to_the_end() {
-    for (broker, exemptions, violations) in [("broker-3", 2, 0), ("broker-2", 0, 3)] {
+fn only_a_client_whose_broker_has_a_fault_outside_the_live_core_may_wait_to_the_end() {
+    for (broker, stalled, exemptions, violations) in
+        [("broker-3", "broker-3", 2, 0), ("broker-2", "broker-3", 0, 3), ("broker-3", "broker-1", 0, 3)]
+    {
         let mut run = settling("");
+        run.fault("stall-disk", stalled);
         run.context.core = Some(["broker-1", "broker-2"].map(Name::new).into());
         for client in ["shop-0", "mailer-0"] {
             run.emit(client, K::ConnectionOpened { connection: 1, peer: Name::new(broker) });

@@ -177,3 +177,40 @@ fn a_standby_must_take_over_after_a_crash_and_after_the_lease_but_not_from_a_fro
     with_primary().emit("broker-1", K::NodePaused).pass(300).assert_overdue(&[]);
     with_primary().crash("broker-1").fault("stall-disk", "store-1").pass(300).assert_overdue(&[]);
 }
+
+#[test]
+fn a_broker_that_takes_the_lock_again_and_again_must_become_the_primary() {
+    let (holder, reason) = (Name::new("broker-2"), Name::new("acquired"));
+    let mut run = with_primary();
+    run.crash("broker-1");
+    for held in [true, false].repeat(6) {
+        run.pass(5).emit("store-1", K::StoreLockChanged { holder, held, reason });
+    }
+    run.assert_overdue(&["liveness/recovery/no-takeover"]);
+}
+
+#[test]
+fn slow_confirms_of_a_backlog_are_overdue_but_not_those_of_recent_messages() {
+    let mut run = TestRun::in_chaos("");
+    (1..9).fold(&mut run, |run, message| run.publish(message));
+    (1..9).fold(&mut run, |run, message| run.pass(5).confirm(message));
+    run.assert_overdue(&["liveness/recovery/unconfirmed"]);
+    let mut run = TestRun::in_chaos("");
+    (1..9).fold(run.publish(1), |run, message| run.pass(5).publish(message + 1).confirm(message)).assert_overdue(&[]);
+}
+
+#[test]
+fn slow_deliveries_of_a_backlog_to_an_idle_consumer_are_overdue() {
+    let mut run = TestRun::in_chaos("");
+    (1..9).fold(&mut run, |run, message| run.store(message));
+    (1..9).fold(&mut run, |run, message| run.pass(5).consume(message, false));
+    run.assert_overdue(&["liveness/recovery/no-deliveries"]);
+}
+
+#[test]
+fn an_allowed_violation_at_the_end_does_not_cover_an_earlier_missed_deadline() {
+    let mut run = TestRun::in_chaos("");
+    run.context.allow.insert("liveness/unreadable".into());
+    run.fault("isolate", "broker-1").pass(60).elect("broker-2", 2).pass(2).heal("isolate");
+    run.drain_with(&[], DrainOutcome::Unavailable).assert_fires(NO_LEADER);
+}

@@ -54,6 +54,8 @@ pub struct QuorumClient {
     /// The number in `pending` of the command whose reply the channel waits for.
     call: Option<u64>,
     awaited: Option<Awaited>,
+    /// The deliveries of a new leader that arrived during the wait for the old one, with their sender.
+    deferred: Vec<(NodeId, Response)>,
     /// The sequence number of each consumer's latest delivery.
     delivered: sorted::Map<ConsumerId, u64>,
     /// Whether any command was sent to a leader.
@@ -81,6 +83,7 @@ impl QuorumClient {
             last_sequence: 0,
             call: None,
             awaited: None,
+            deferred: Vec::new(),
             delivered: sorted::Map::new(),
             has_sent: false,
             is_full: false,
@@ -156,6 +159,9 @@ impl QuorumClient {
         if has_waited {
             self.resend(ctx);
         }
+        for (from, delivery) in std::mem::take(&mut self.deferred) {
+            self.on_response(ctx, from, delivery);
+        }
     }
 
     pub fn on_timeout(&mut self, ctx: &mut Context) {
@@ -168,6 +174,8 @@ impl QuorumClient {
         let follows_partition = self.lost_nodes.contains(&leader.node);
         self.is_stuck |= self.has_sent && follows_partition && !ctx.is_running(leader.node) && ctx.is_in_minority();
         self.lost_nodes.clear();
+        // The leader repeats all unsettled deliveries after its announcement.
+        self.deferred.clear();
         self.leader = Some(leader);
         if self.has_sent && follows_partition && ctx.has_flaw(Flaw::PublishNotResent)
             || self.is_blocked && !self.has_response && ctx.has_flaw(Flaw::FlowControlNotReleased)
@@ -200,6 +208,10 @@ impl QuorumClient {
             return;
         }
         match response {
+            // A channel that is blocked in a call reads nothing from its mailbox.
+            Response::Reply(Reply::Deliver { .. }) if self.waits_for_old_leader() => {
+                return self.deferred.push((from, response));
+            }
             Response::Reply(reply) => self.on_reply(ctx, reply),
             Response::Applied(number) => drop(self.pending.remove(&number)),
             Response::Gone { .. } | Response::Redirect => {}

@@ -37,7 +37,8 @@ impl StoryFold {
 
 fn new_builder(plan: Option<&Plan>) -> DigestBuilder {
     let notes = 0..plan.map_or(0, |plan| plan.notes.len());
-    DigestBuilder::new(String::new(), notes.map(|note| note.to_string()).collect())
+    let core = plan.map_or(&scenario::Core::All, |plan| &plan.core);
+    DigestBuilder::new(String::new(), notes.map(|note| note.to_string()).collect()).with_core(core)
 }
 
 /// The kind of event that a caption describes.

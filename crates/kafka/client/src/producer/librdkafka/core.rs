@@ -60,6 +60,13 @@ impl ProducerCore {
         self.config.delivery_timeout.saturating_sub(now - oldest)
     }
 
+    /// Whether a partition has requests in flight to another broker than `leader`. With idempotence, librdkafka sends
+    /// nothing to a new leader until they have ended (`rd_kafka_idemp_drain_toppar`).
+    pub(in crate::producer) fn awaits_former_leader(&self, queue_index: usize, leader: i32) -> bool {
+        let queue = &self.queues[queue_index];
+        queue.in_flight > 0 && queue.last_broker != leader && self.id_and_epoch.is_some() && self.config.is_librdkafka()
+    }
+
     /// Fails the batches that are in flight, or else all the others.
     pub(in crate::producer) fn purge(&mut self, in_flight: bool, error: Name) -> Effects {
         let mut effects = Effects::default();

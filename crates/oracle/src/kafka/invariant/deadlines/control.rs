@@ -4,7 +4,7 @@ use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, QuorumRole, ZabRole};
 
 use super::health::{Condition, Health, latest};
-use super::{Kind, Recovery, RecoverySpec};
+use super::{Goal, Kind, Recovery, RecoverySpec};
 
 /// The largest number of voters among which a connected majority is searched.
 const MAX_VOTERS: usize = 9;
@@ -102,7 +102,13 @@ impl Control {
     }
 
     /// The view of KRaft's active controller, if one works. Adds the recoveries that are pending.
-    pub fn check_kraft(&self, health: &Health, spec: &RecoverySpec, out: &mut Vec<Recovery>) -> Option<ControlView> {
+    pub fn check_kraft(
+        &self,
+        health: &Health,
+        spec: &RecoverySpec,
+        fetch_round: Option<u64>,
+        out: &mut Vec<Recovery>,
+    ) -> Option<ControlView> {
         let unchanged = voters_certain_since(health, spec);
         // Pre-votes keep a leader that a majority follows in office (KIP-996).
         if let Some(since) = unchanged.filter(|since| self.elections[0] > since + spec.election_ns) {
@@ -132,7 +138,9 @@ impl Control {
                 && !health.has_failed_directory(node)
             {
                 let recovery = Recovery::new(Kind::StaleMetadata, ready).of_node(node);
-                out.push(recovery.with_progress(known).with_evidence(controller.event));
+                let takes = fetch_round.map(|round| round.saturating_mul(committed.abs_diff(known)));
+                let goal = takes.map(|takes| Goal { offset: committed, takes });
+                out.push(recovery.with_progress(known, goal).with_evidence(controller.event));
             }
         }
         Some(ControlView { elected: controller.event, since, brokers: by_id(spec, standing) })

@@ -1,8 +1,8 @@
 //! Tracks the real condition of processes, disks, clocks and links, whatever the controller believes.
 
 use scenario::FaultType;
-use sorted::Map;
-use trace::{Event, EventKind, Name, Phase};
+use sorted::{Map, Set};
+use trace::{Event, EventKind, Name};
 
 use super::RecoverySpec;
 
@@ -82,6 +82,8 @@ pub(super) struct Health {
     nodes: Map<Name, Node>,
     /// The last change of single links, by their ends in ascending order.
     links_changed_at: Map<(Name, Name), u64>,
+    /// The brokers and voters outside the live core, once settle has healed it.
+    unhealed: Option<Vec<Name>>,
     /// Whether a voter has lost its disk. Neither Raft nor Zab promises anything after that.
     pub has_lost_votes: bool,
     /// Whether a broker's wall clock may be wrong. The offset from a drift stays after the fault.
@@ -112,13 +114,18 @@ impl Health {
             EventKind::ReplicaStopped { deleted: false, .. } if self.is_under(event.node, Effect::FailsDisk) => {
                 self.change(event.node, event.at).is_stopping = true;
             }
-            // Settle restores the links within a live core without ending their faults.
-            EventKind::PhaseBegan { phase: Phase::Settle } => {
-                let cuts = self.faults.values_mut().filter(|fault| fault.effect == Effect::CutsLinks);
-                cuts.for_each(|fault| fault.effect = Effect::DegradesLinks);
-            }
             _ => {}
         }
+    }
+
+    /// Restores the links within a live core, which settle does without ending their faults.
+    pub fn heal_core(&mut self, core: &Set<Name>, at: u64, spec: &RecoverySpec) {
+        let nodes = spec.brokers.iter().chain(&spec.voters).copied();
+        self.unhealed = Some(nodes.filter(|node| !core.contains(node)).collect());
+        let faults = std::mem::take(&mut self.faults);
+        let of_links = faults.values().filter(|it| matches!(it.effect, Effect::CutsLinks | Effect::DegradesLinks));
+        of_links.for_each(|fault| self.record_change(fault, at));
+        self.faults = faults;
     }
 
     fn begin(&mut self, id: Name, kind: Name, target: Name, at: u64, spec: &RecoverySpec) {
@@ -194,7 +201,9 @@ impl Health {
         let single = self.links_changed_at.get(&(a.min(b), a.max(b))).copied().unwrap_or(0);
         let since = single.max(self.get(a).links_changed_at).max(self.get(b).links_changed_at);
         let has = |effect| self.faults.values().any(|fault| fault.effect == effect && fault.affects_link(a, b));
-        if has(Effect::CutsLinks) {
+        if self.unhealed.as_ref().is_some_and(|nodes| !nodes.contains(&a) && !nodes.contains(&b)) {
+            Condition::Working(since)
+        } else if has(Effect::CutsLinks) {
             Condition::Failed(since)
         } else if has(Effect::DegradesLinks) {
             Condition::Degraded

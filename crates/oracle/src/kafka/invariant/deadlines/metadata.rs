@@ -4,7 +4,8 @@ use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, broker_id};
 
 use super::RecoverySpec;
-use crate::kafka::fold::PartitionFold;
+use crate::kafka::fold::{PartitionFold, World};
+use crate::sparse::Table;
 
 /// A reassignment in progress.
 pub(super) struct Reassignment {
@@ -29,6 +30,8 @@ pub(super) struct Metadata {
     sessions: Map<u64, i32>,
     /// The last event at which each broker stopped, was fenced or lost its session.
     departures: Map<i32, EventId>,
+    /// The last event at which each broker joined or left the ISR of a partition.
+    isr_changes: Table<(Partition, i32), EventId>,
 }
 
 impl Metadata {
@@ -65,6 +68,24 @@ impl Metadata {
             }
             _ => {}
         }
+    }
+
+    /// Takes an event, and the state before it.
+    pub fn observe_isr(&mut self, event: &Event, world: &World) {
+        let (EventKind::LeadershipDecided { partition, isr, .. } | EventKind::IsrChanged { partition, isr, .. }) =
+            event.kind
+        else {
+            return;
+        };
+        let Some(before) = world.partition(partition).and_then(|fold| fold.decided) else { return };
+        for broker in isr.iter().chain(before.isr.iter()).filter(|id| isr.contains(*id) != before.isr.contains(*id)) {
+            self.isr_changes.insert((partition, broker), event.id);
+        }
+    }
+
+    /// The last event at which the partition began a leader epoch, or the follower joined or left its ISR.
+    pub fn follower_changed(&self, fold: &PartitionFold, follower: i32) -> Option<EventId> {
+        self.isr_changes.get(&(fold.partition, follower)).copied().max(fold.newest_term().map(|term| term.event))
     }
 
     /// The replicas outside the ISR that the controller may elect (KIP-966). `elected` is the controller's election.

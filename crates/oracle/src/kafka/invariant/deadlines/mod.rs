@@ -2,13 +2,14 @@
 //!
 //! Once a second, the checks list the recoveries that are possible and have not happened. They start from the real
 //! condition of nodes and links (see `health`), not from the controller's view. A recovery's deadline follows from the
-//! settings (see [`RecoverySpec`]), and restarts whenever a node, a link or a partition that it depends on changes.
+//! settings (see [`RecoverySpec`]), and restarts whenever a node, a link or a leader that it depends on changes.
+//! Slow progress does not restart it (see `timer`).
 //!
 //! Legal:
 //! - any delay that involves a degraded node or link;
 //! - a leader that is cut off from its followers or clients, but not from the controller or ZooKeeper;
 //! - with ZooKeeper, a broker that is cut off from the controller, and an ensemble that is connected only in part;
-//! - a follower that stays in the ISR of an idle partition, or that catches up slowly or under a throttle.
+//! - a follower that stays in the ISR of an idle partition, or that catches up under a throttle.
 //!
 //! Not checked: writes, which `outage` covers once the leader and the ISR are right; the reads of groups.
 
@@ -18,16 +19,18 @@ mod metadata;
 mod partitions;
 mod reads;
 mod spec;
+mod timer;
 mod transactions;
 
 use sorted::Map;
-use trace::{EventId, Name, Partition, Phase};
+use trace::{EventId, EventKind, Name, Partition, Phase};
 
 use self::control::{Control, ControlView};
 use self::health::Health;
 use self::metadata::Metadata;
 use self::reads::Reads;
 pub use self::spec::RecoverySpec;
+use self::timer::{Goal, Overdue, Timer};
 use self::transactions::Transactions;
 use crate::Context;
 use crate::finding::{Findings, ViolationDraft};
@@ -104,16 +107,18 @@ struct Recovery {
     ready: u64,
     /// The time that the recovery may take from then on, in nanoseconds.
     takes: u64,
-    /// The id of the last event that changed the state, and an offset that may advance. A change restarts the deadline.
+    /// The id of the last event that changed the state. A change restarts the deadline.
     version: u64,
+    /// An offset that must advance, and the offset that it must reach.
     progress: i64,
+    goal: Option<Goal>,
     evidence: EventId,
 }
 
 impl Recovery {
     fn new(kind: Kind, ready: u64) -> Recovery {
         let subject = Subject { partition: None, kind, name: None };
-        Recovery { subject, ready, takes: 0, version: 0, progress: 0, evidence: EventId::ROOT }
+        Recovery { subject, ready, takes: 0, version: 0, progress: 0, goal: None, evidence: EventId::ROOT }
     }
 
     fn of_node(self, name: Name) -> Recovery {
@@ -124,8 +129,8 @@ impl Recovery {
         Recovery { takes, ..self }
     }
 
-    fn with_progress(self, progress: i64) -> Recovery {
-        Recovery { progress, ..self }
+    fn with_progress(self, progress: i64, goal: Option<Goal>) -> Recovery {
+        Recovery { progress, goal, ..self }
     }
 
     fn with_evidence(self, evidence: EventId) -> Recovery {
@@ -141,16 +146,8 @@ struct View<'a> {
     health: &'a Health,
     control: ControlView,
     metadata: &'a Metadata,
-}
-
-/// A recovery that was pending at the last check.
-#[derive(Clone, Copy)]
-struct Timer {
-    /// The first check that found the recovery with this version and progress.
-    since: u64,
-    version: u64,
-    progress: i64,
-    is_reported: bool,
+    /// The number of partitions with records, which may take turns in the responses to one fetcher.
+    used_partitions: u64,
 }
 
 #[derive(Default)]
@@ -177,8 +174,12 @@ impl Deadlines {
     pub fn observe(&mut self, ctx: &EventContext) {
         let Some(spec) = &ctx.context.recovery else { return };
         self.health.observe(ctx.event, spec);
+        if let (EventKind::PhaseBegan { phase: Phase::Settle }, Some(core)) = (&ctx.event.kind, &ctx.context.core) {
+            self.health.heal_core(core, ctx.event.at, spec);
+        }
         self.control.observe(ctx.event);
         self.metadata.observe(ctx.event, spec);
+        self.metadata.observe_isr(ctx.event, ctx.world);
         self.transactions.observe(ctx.event);
         self.reads.observe(ctx.event);
     }
@@ -191,14 +192,12 @@ impl Deadlines {
         let Some(spec) = ctx.context.recovery.as_ref().filter(|_| is_checked) else { return };
         let mut timers = Vec::new();
         for recovery in self.pending(ctx, spec) {
-            let Recovery { subject, version, progress, .. } = recovery;
-            let known = self.timers.get(&subject).filter(|it| (it.version, it.progress) == (version, progress));
-            let mut timer = known.copied().unwrap_or(Timer { since: now, version, progress, is_reported: false });
-            let deadline = timer.since.max(recovery.ready).saturating_add(recovery.takes + spec.margin_ns);
-            if now >= deadline && !std::mem::replace(&mut timer.is_reported, true) {
-                findings.raise(draft_violation(ctx, &recovery, timer.since, deadline));
+            let known = self.timers.get(&recovery.subject).filter(|timer| timer.version == recovery.version);
+            let mut timer = known.copied().unwrap_or_else(|| Timer::start(&recovery, now));
+            if let Some(overdue) = timer.advance(&recovery, now, spec.margin_ns) {
+                findings.raise(draft_violation(ctx, &recovery, overdue));
             }
-            timers.push((subject, timer));
+            timers.push((recovery.subject, timer));
         }
         self.timers = timers.into_iter().collect();
     }
@@ -206,11 +205,21 @@ impl Deadlines {
     fn pending(&self, ctx: &EventContext, spec: &RecoverySpec) -> Vec<Recovery> {
         let (health, mut pending) = (&self.health, Vec::new());
         let control = match ctx.context.kraft {
-            true => self.control.check_kraft(health, spec, &mut pending),
+            true => self.control.check_kraft(health, spec, ctx.world.timing.replica_round, &mut pending),
             false => self.control.check_zookeeper(health, spec, &mut pending),
         };
         let Some(control) = control else { return pending };
-        let view = View { world: ctx.world, context: ctx.context, spec, health, control, metadata: &self.metadata };
+        let used = ctx.world.current().filter(|(_, fold)| fold.replicas.iter().any(|it| it.log.end > 0));
+        let used_partitions = used.count() as u64;
+        let view = View {
+            world: ctx.world,
+            context: ctx.context,
+            spec,
+            health,
+            control,
+            metadata: &self.metadata,
+            used_partitions,
+        };
         for (_, fold) in ctx.world.current().filter(|(_, fold)| view.exists(fold)) {
             view.check_partition(fold, &mut pending);
         }
@@ -220,13 +229,18 @@ impl Deadlines {
     }
 }
 
-fn draft_violation(ctx: &EventContext, recovery: &Recovery, since: u64, deadline: u64) -> ViolationDraft {
+fn draft_violation(
+    ctx: &EventContext,
+    recovery: &Recovery,
+    Overdue { since, deadline, goal }: Overdue,
+) -> ViolationDraft {
     let Subject { partition, kind, name } = recovery.subject;
     let (slug, description) = kind.text();
     let summary = format!(
-        "{}{}; that has lasted for {} s, and the settings allow {} s",
+        "{}{}{}; that has lasted for {} s, and the settings allow {} s",
         partition.map_or(String::new(), |partition| format!("{partition}: ")),
         description.replace("{}", name.map_or("", Name::as_str)),
+        goal.map_or(String::new(), |goal| format!(" (too slow: at offset {}, and {goal} is due)", recovery.progress)),
         (ctx.event.at - since).div_ceil(1_000_000_000),
         (deadline - since) / 1_000_000_000
     );

@@ -1,11 +1,13 @@
 //! Finds the pending recoveries of a partition: of its leader, its ISR, its high watermark and its reassignment.
 
+use std::ops::Range;
+
 use scenario::OFFSETS_TOPIC;
 use trace::{BrokerList, Name};
 
 use super::control::Standing;
 use super::health::{Condition, latest};
-use super::{Kind, Recovery, View};
+use super::{Goal, Kind, Recovery, View};
 use crate::kafka::fold::{Decision, LossCause, PartitionFold, Replica, Role};
 
 /// A leader that acts in the newest epoch, and that can change its ISR.
@@ -78,7 +80,11 @@ impl View<'_> {
         for recovery in &mut out[first..] {
             recovery.subject.partition = Some(fold.partition);
             if let Some(decision) = &fold.decided {
-                (recovery.version, recovery.evidence) = (decision.event.0, decision.event);
+                // Another follower that leaves and joins the ISR again and again must not restart a follower's deadline.
+                let is_of_follower = matches!(recovery.subject.kind, Kind::DeadFollower | Kind::LaggingFollower);
+                let follower = recovery.subject.name.filter(|_| is_of_follower).and_then(trace::broker_id);
+                let changed = follower.and_then(|follower| self.metadata.follower_changed(fold, follower));
+                (recovery.version, recovery.evidence) = (changed.unwrap_or(decision.event).0, decision.event);
             }
         }
     }
@@ -149,13 +155,15 @@ impl View<'_> {
         (!may_be_back).then(|| Recovery::new(kind, noticed.max(leader.ready)))
     }
 
-    /// Checks an ISR member that does not advance, for whatever reason.
+    /// Checks an ISR member that does not reach an earlier end of the leader's log, for whatever reason.
     fn check_lag(&self, leader: &WorkingLeader, follower: Option<&Replica>) -> Option<Recovery> {
         // The leader knows only the follower's last fetch, which may precede a loss of its records.
         let end = follower.map_or(0, |it| it.losses.iter().map(|loss| loss.from).fold(it.log.end, i64::max));
         let ready = leader.ready + self.spec.control_retry_ns;
-        (end < leader.replica.log.end)
-            .then(|| Recovery::new(Kind::LaggingFollower, ready).taking(self.spec.isr_shrink_ns).with_progress(end))
+        let goal = Some(Goal { offset: leader.replica.log.end, takes: 0 });
+        (end < leader.replica.log.end).then(|| {
+            Recovery::new(Kind::LaggingFollower, ready).taking(self.spec.isr_shrink_ns).with_progress(end, goal)
+        })
     }
 
     /// Checks a follower outside the ISR, which must catch up and then join.
@@ -165,8 +173,18 @@ impl View<'_> {
         }
         let ready = self.fetches_at(follower.broker, leader)?.max(leader.ready + self.spec.control_retry_ns);
         let required = fold.newest_term().map_or(0, |term| term.start).max(leader.replica.hw);
-        let progress = if follower.log.end < required { follower.log.end } else { -1 };
-        Some(Recovery::new(Kind::FollowerLeftOut, ready).with_progress(progress))
+        let recovery = Recovery::new(Kind::FollowerLeftOut, ready);
+        if follower.log.end >= required {
+            return Some(recovery.with_progress(-1, None));
+        }
+        let goal = self.fetch_goal(leader, follower.log.end..required, self.world.timing.replica_round);
+        Some(recovery.with_progress(follower.log.end, goal))
+    }
+
+    /// The goal of fetching these offsets, if a fetch takes `round`. A response has at least one batch (KIP-74).
+    pub(super) fn fetch_goal(&self, leader: &WorkingLeader, offsets: Range<i64>, round: Option<u64>) -> Option<Goal> {
+        let batches = leader.replica.log.range(offsets.start, offsets.end).len() as u64;
+        Some(Goal { offset: offsets.end, takes: round?.saturating_mul(batches * self.used_partitions) })
     }
 
     fn check_high_watermark(&self, fold: &PartitionFold, leader: &WorkingLeader) -> Option<Recovery> {
@@ -175,7 +193,9 @@ impl View<'_> {
         }
         let (ready, takes) = self.commits_at(fold, leader)?;
         let recovery = Recovery::new(Kind::StalledReplication, ready).of_node(self.name(leader.replica.broker));
-        Some(recovery.taking(takes).with_progress(leader.replica.hw))
+        // A follower that is too slow for this must leave the ISR.
+        let goal = Goal { offset: leader.replica.log.end, takes: self.spec.isr_shrink_ns };
+        Some(recovery.taking(takes).with_progress(leader.replica.hw, Some(goal)))
     }
 
     fn check_reassignment(&self, fold: &PartitionFold, leader: &WorkingLeader) -> Option<Recovery> {

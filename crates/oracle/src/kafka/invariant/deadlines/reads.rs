@@ -70,5 +70,7 @@ fn check_position(view: &View, records: &Records, reader: Name, fold: &Partition
     }
     let mut recovery = Recovery::new(Kind::StalledReads, ready).of_node(reader).with_evidence(position.event);
     recovery.subject.partition = Some(fold.partition);
-    Some(Recovery { version: position.event.max(leader.decision.event).0, ..recovery })
+    let round = view.world.timing.readers.get(&reader).map(|it| it.round);
+    let goal = view.fetch_goal(&leader, position.next..leader.replica.hw, round);
+    Some(Recovery { version: leader.decision.event.0, ..recovery.with_progress(position.next, goal) })
 }

@@ -149,14 +149,91 @@ fn follower_that_reaches_its_leader_must_join_the_isr() {
     throttled.fault("reassign", "email/0 to broker-2").isr(1, &[1, 3]).assert_never_overdue();
 }
 
-#[test]
-fn follower_may_take_any_time_while_it_catches_up() {
-    let mut run = kraft();
-    run.isr(1, &[1, 3]).produce(1, 100).replicate(1, 3).hw(1, 100);
-    for offset in 0..20 {
-        run.append(2, offset, 1, 0, 1).elapse(4);
+/// Takes 40 steps, with a pause of `seconds` after each `burst` of them.
+fn advance_in_bursts(
+    run: &mut TestRun,
+    (burst, seconds): (i64, u64),
+    step: impl Fn(&mut TestRun, i64),
+) -> &mut TestRun {
+    for offset in 0..40 {
+        step(run, offset);
+        run.elapse(if (offset + 1) % burst == 0 { seconds } else { 0 });
     }
-    run.assert_overdue(&[]).elapse(4).assert_overdue(&["follower-left-out"]);
+    run
+}
+
+const SLOW: (i64, u64) = (1, 2);
+const FAST: (i64, u64) = (10, 1);
+
+fn copy_to_broker_2(run: &mut TestRun, offset: i64) {
+    run.append(2, offset, 1, 0, 1);
+}
+
+#[test]
+fn follower_outside_the_isr_must_fetch_a_batch_in_each_round() {
+    for (rate, overdue) in [(SLOW, &["follower-left-out"][..]), ((7, 1), &[])] {
+        let mut run = kraft();
+        (0..41).fold(run.isr(1, &[1, 3]), |run, _| run.produce(1, 1)).replicate(1, 3).hw(1, 41);
+        advance_in_bursts(&mut run, rate, copy_to_broker_2).elapse(2).assert_overdue(overdue);
+    }
+}
+
+#[test]
+fn follower_that_advances_without_catching_up_must_leave_the_isr() {
+    let mut run = kraft();
+    run.fault("slow-disk", "broker-2").produce(1, 40).replicate(1, 3);
+    advance_in_bursts(&mut run, SLOW, copy_to_broker_2).assert_overdue(&["lagging-follower"]);
+}
+
+#[test]
+fn follower_that_is_always_just_behind_may_stay_in_the_isr() {
+    let step = |run: &mut TestRun, offset| _ = run.replicate(1, 2).replicate(1, 3).hw(1, offset).produce(1, 1);
+    advance_in_bursts(&mut kraft(), SLOW, step).assert_overdue(&[]);
+}
+
+#[test]
+fn isr_changes_of_another_follower_do_not_restart_a_deadline() {
+    let step = |run: &mut TestRun, _| _ = run.isr(1, &[1, 2]).isr(1, &[1, 2, 3]);
+    advance_in_bursts(kraft().crash(2), SLOW, step).assert_overdue(&["dead-follower"]);
+}
+
+#[test]
+fn slow_high_watermark_is_overdue() {
+    for (rate, overdue) in [(SLOW, &["stalled-replication"][..]), (FAST, &[])] {
+        let mut run = kraft();
+        run.produce(1, 40).replicate(1, 2).replicate(1, 3);
+        advance_in_bursts(&mut run, rate, |run, offset| _ = run.hw(1, offset + 1)).assert_overdue(overdue);
+    }
+}
+
+#[test]
+fn slow_metadata_is_overdue() {
+    for (rate, overdue) in [(SLOW, &["stale-metadata"][..]), (FAST, &[])] {
+        let mut run = kraft();
+        run.learn_metadata(&["controller-1", "controller-2", "controller-3", "broker-1", "broker-2"], 40);
+        let step = |run: &mut TestRun, offset| _ = run.learn_metadata(&["broker-3"], offset + 1);
+        advance_in_bursts(&mut run, rate, step).assert_overdue(overdue);
+    }
+}
+
+#[test]
+fn consumer_that_reads_slowly_or_in_a_loop_is_overdue() {
+    let stalled = &["stalled-reads"][..];
+    for (rate, period, overdue) in [(SLOW, 40, stalled), (SLOW, 3, stalled), (FAST, 40, &[])] {
+        let step = |run: &mut TestRun, offset: i64| _ = run.polled(offset % period, (offset % period) as u64);
+        advance_in_bursts(kraft().reset(-1, 0).commit(40), rate, step).assert_overdue(overdue);
+    }
+}
+
+#[test]
+fn leader_that_stays_cut_off_outside_the_live_core_must_be_replaced() {
+    let isolated = |core: &[&str]| {
+        let mut run = zookeeper();
+        run.set_live_core(core).fault("isolate", "broker-1").settle();
+        run
+    };
+    isolated(&["broker-2", "broker-3", "zk-1", "zk-2"]).assert_overdue_after(25, "dead-leader");
+    isolated(&["broker-1", "broker-3", "zk-1", "zk-2"]).assert_never_overdue();
 }
 
 #[test]

@@ -19,13 +19,14 @@
 //! - records that were pending when their producer's process died;
 //! - partitions of a topic that was deleted and not recreated, and records with sequence numbers for a deleted topic;
 //! - a broker that exits during a fault, on request, or because it cannot reach a controller to register with;
-//! - with a live core, partitions that provably cannot recover (see `exemption`);
+//! - with a live core, partitions that provably cannot recover (see `exemption`), or only too late (see `obstacles`);
 //! - with a live core, clients that get metadata from no broker of the core (see `stale_metadata`);
 //! - lag on a partition that provably has no owner (see `unassigned`).
 //!
 //! A partition that recovers and becomes unhealthy again is checked only when the clients stop.
 //! Not checked: hanging transactions (see `last-stable-offset`); other delayed operations past their deadline.
 
+pub(super) mod obstacles;
 mod programs;
 mod shares;
 pub(super) mod stale_metadata;
@@ -35,6 +36,7 @@ use scenario::{FaultType, OracleId};
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
+use self::obstacles::Obstacles;
 use self::stale_metadata::MetadataSources;
 use super::convergence::Convergence;
 use super::deadlines::Deadlines;
@@ -81,6 +83,7 @@ pub(crate) struct Liveness {
     convergence: Convergence,
     unassigned: UnassignedPartitions,
     metadata_sources: MetadataSources,
+    obstacles: Obstacles,
 }
 
 impl Oracle for Liveness {
@@ -94,6 +97,9 @@ impl Oracle for Liveness {
         self.outages.observe(ctx.range, (ctx.world, ctx.records), ctx.context, findings);
         self.deadlines.check_if_due(ctx, findings);
         self.progress.observe(ctx.range);
+        if ctx.context.core.is_some() && ctx.world.settle_at.is_some() && event.at >= self.obstacles.next_check {
+            self.obstacles.check(ctx.world, ctx.context, self.controller, event.at);
+        }
         let deadline = |settle: u64| settle.saturating_add(ctx.context.bounds.liveness());
         let is_due = !self.deadline_passed && ctx.world.settle_at.is_some_and(|settle| event.at >= deadline(settle));
         if is_due || Traffic::of(&event.kind).is_none() {
@@ -168,7 +174,8 @@ impl Liveness {
         {
             let fatal = self.fatal.as_ref().filter(|(id, ..)| *id == event.cause);
             let reason = fatal.map_or(String::new(), |(.., message)| format!(": {message}"));
-            let summary = format!("{} ended by itself, although everything is healed{reason}", event.node);
+            let summary =
+                format!("{} ended by itself, although {} is healed{reason}", event.node, ctx.context.healed_label());
             let is_duplicate = fatal.is_some_and(|(_, error, _)| error.as_str() == "duplicate-log-dirs");
             let mut partitions = ctx.world.current().map(|(_, fold)| fold.partition);
             let stray = partitions.find(|partition| is_duplicate && ctx.world.has_stray_log(event.node, *partition));
@@ -261,11 +268,21 @@ impl Liveness {
 
     /// Whether the partition provably has no owner in the consumer's group, or the consumer cannot learn its leader.
     /// Always false if the scenario names `liveness`.
-    fn try_excuse_lag(&self, context: &Context, consumer: Name, fold: &PartitionFold, findings: &mut Findings) -> bool {
+    fn try_excuse_lag(
+        &self,
+        world: &World,
+        context: &Context,
+        consumer: Name,
+        fold: &PartitionFold,
+        findings: &mut Findings,
+    ) -> bool {
         let partition = fold.partition;
         let group = context.clients.get(&consumer).and_then(|spec| spec.group);
         let proof = group.and_then(|group| self.unassigned.prove_unassigned(group, partition, fold.recreated));
-        let proof = proof.or_else(|| self.metadata_sources.prove_stale(context, consumer));
+        let proof = proof.or_else(|| self.metadata_sources.prove_stale(world, context, consumer));
+        let end = world.settle_at.unwrap_or(0).saturating_add(context.bounds.settle_ns);
+        let client = (consumer, world.timing.readers.get(&consumer));
+        let proof = proof.or_else(|| Some(self.obstacles.prove_unusable(client, end, |it| it == partition)?.1));
         let Some(proof) = proof.filter(|_| !context.is_requested(OracleId::Liveness.slug())) else { return false };
         findings.stats.exemptions.push(LivenessExemption { partition, group: Some(group.unwrap_or(consumer)), proof });
         true
@@ -285,7 +302,7 @@ impl Liveness {
             }
             if let Some((kind, detail)) = problem {
                 let seconds = context.bounds.liveness() / 1_000_000_000;
-                let summary = format!("{partition} {detail}, {seconds} s after everything was healed");
+                let summary = format!("{partition} {detail}, {seconds} s after {} was healed", context.healed_label());
                 findings.raise(ViolationDraft::at(event, Some(partition), kind, summary));
             } else {
                 self.recovered.insert(partition);
@@ -321,17 +338,8 @@ impl Liveness {
             }
         }
         self.check_outcomes(world, records, context, event, findings);
-        // With a live core, a producer may have no working partition left.
-        let cannot_write = |core: &Set<Name>| {
-            let mut folds = world.current().map(|(_, fold)| fold);
-            folds.any(|fold| {
-                prove_unrecoverable((world, context.kraft), core, self.controller, min_insync(context, fold), fold)
-                    .is_some()
-            })
-        };
-        if self.excused.is_empty() && !context.core.as_ref().is_some_and(cannot_write) {
-            self.progress.conclude((world, records), context, event, &self.metadata_sources, findings);
-        }
+        let excuses = (&self.metadata_sources, &self.obstacles, &self.outages.overtaken);
+        self.progress.conclude((world, records), context, event, excuses, findings);
         let stuck = stuck::check(world, records, context, event, findings);
         // The record on which a reader is stuck explains its lag.
         let is_stuck = |member: &Name| stuck.contains(&records.group_of(*member).unwrap_or(*member));
@@ -342,6 +350,28 @@ impl Liveness {
         for reading in records.programs.readings(context) {
             self.check_commits((world, records), context, event, &reading, findings);
         }
+    }
+
+    /// Whether a producer's pending records for a partition are excused, or are reported under their cause.
+    fn explain_pending(
+        &mut self,
+        (world, records): (&World, &Records),
+        context: &Context,
+        event: &Event,
+        (producer, partition): (Name, Partition),
+        findings: &mut Findings,
+    ) -> bool {
+        if is_blocked_by_stale_sequence(world, records, (producer, partition), event.at)
+            || self.try_excuse(world, context, partition, findings)
+        {
+            return true;
+        }
+        let client = (producer, world.timing.writers.get(&producer));
+        if let Some((_, proof)) = self.obstacles.prove_unusable(client, event.at, |it| it == partition) {
+            findings.stats.exemptions.push(LivenessExemption { partition, group: Some(producer), proof });
+            return true;
+        }
+        self.outages.overtaken.report((world, records), context, event, (producer, partition), findings)
     }
 
     fn check_outcomes(
@@ -361,10 +391,10 @@ impl Liveness {
             let is_pending = |record: &Record| record.outcome == Outcome::Pending && record.sent > sender.last_stop();
             for (sequence, record) in sender.records.iter().filter(|(_, record)| is_pending(record)) {
                 let partition = records.partition(record.partition);
-                let is_blocked = *blocked
-                    .entry(partition)
-                    .or_insert_with(|| is_blocked_by_stale_sequence(world, records, *name, partition));
-                if !is_blocked && !self.try_excuse(world, context, partition, findings) {
+                let is_blocked = *blocked.entry(partition).or_insert_with(|| {
+                    self.explain_pending((world, records), context, event, (*name, partition), findings)
+                });
+                if !is_blocked {
                     unresolved.push((sequence, record));
                 }
             }
@@ -425,7 +455,7 @@ impl Liveness {
                 .iter()
                 .any(|batch| world.is_delivered_to(fold.partition, batch, reader))
                 && !self.try_excuse(world, context, fold.partition, findings)
-                && !self.try_excuse_lag(context, *live_member, fold, findings)
+                && !self.try_excuse_lag(world, context, *live_member, fold, findings)
             {
                 let summary = format!(
                     "{}: {live_member} stands at offset {position}, and the high watermark is {}",

@@ -33,7 +33,7 @@ impl Liveness {
             let is_fetched = behind.iter().all(|batch| reading.was_sent(partition, batch.end() - 1));
             if (is_fetched && count <= reading.largest_step().saturating_mul(2))
                 || self.try_excuse(world, context, partition, findings)
-                || self.try_excuse_lag(context, member, fold, findings)
+                || self.try_excuse_lag(world, context, member, fold, findings)
             {
                 continue;
             }

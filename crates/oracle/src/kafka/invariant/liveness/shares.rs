@@ -37,7 +37,7 @@ impl Liveness {
                 if self.try_excuse(world, context, partition, findings) {
                     continue;
                 }
-                if let Some(proof) = self.prove_uncoordinated(world, context) {
+                if let Some(proof) = self.prove_uncoordinated(world, context, group) {
                     let proof = format!("share group {group} cannot read {partition}: {proof}");
                     findings.stats.exemptions.push(LivenessExemption { partition, group: Some(group), proof });
                     continue;
@@ -52,10 +52,11 @@ impl Liveness {
     }
 
     /// The proof that a partition of a topic in which share groups store their members or their state cannot recover.
-    fn prove_uncoordinated(&self, world: &World, context: &Context) -> Option<String> {
+    fn prove_uncoordinated(&self, world: &World, context: &Context, group: trace::Name) -> Option<String> {
         let core = context.core.as_ref()?;
+        let of_members = world.offsets_partition(group);
         let is_needed = |fold: &&PartitionFold| {
-            matches!(fold.partition.topic.as_str(), "__consumer_offsets" | "__share_group_state")
+            Some(fold.partition) == of_members || fold.partition.topic.as_str() == "__share_group_state"
         };
         world.current().map(|(_, fold)| fold).filter(is_needed).find_map(|fold| {
             let min_insync = min_insync(context, fold);

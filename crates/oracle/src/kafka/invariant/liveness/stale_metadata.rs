@@ -8,6 +8,8 @@ use trace::{EventKind, Name};
 
 use crate::Context;
 use crate::judge::EventContext;
+use crate::kafka::fold::World;
+use crate::kafka::invariant::exemption::must_work;
 use crate::sparse::Table;
 
 /// The broker of each client's last Metadata response since settle began; `None` if the client has only failed to get one.
@@ -30,11 +32,12 @@ impl MetadataSources {
 
     /// The proof that `client` has no metadata from the core; `None` if it has, if it never tried to get any, or if
     /// everything is healed.
-    pub fn prove_stale(&self, context: &Context, client: Name) -> Option<String> {
+    pub fn prove_stale(&self, world: &World, context: &Context, client: Name) -> Option<String> {
         let core = context.core.as_ref()?;
         match self.0.get(&client)? {
+            None if world.broker_names().all(|broker| must_work(world, core, broker)) => None,
             None => Some(format!("{client} cannot learn the leaders: no broker that it knows responds")),
-            Some(broker) if core.contains(broker) => None,
+            Some(broker) if must_work(world, core, *broker) => None,
             Some(broker) => {
                 Some(format!("{client} cannot learn the leaders: it asks only {broker}, which is not in the core"))
             }

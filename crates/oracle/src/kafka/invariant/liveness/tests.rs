@@ -151,7 +151,12 @@ fn partition_in_a_live_core_is_excused_only_with_a_proof() {
     // Broker 1 is outside the core, keeps its ZooKeeper session, and is leader or controller, so it is never
     // deposed.
     let mut run = new_run();
-    run.set_live_core(&["broker-2", "broker-3"]).isr(1, &[1]).settle().wait(31).verify().assert_passes();
+    run.set_live_core(&["broker-2", "broker-3"]).fault("partition", "broker-1 <-> broker-2, broker-3");
+    run.isr(1, &[1]).settle().wait(31).verify().assert_passes();
+    // Without a fault it must work like a broker of the core.
+    run = new_run();
+    run.set_live_core(&["broker-2", "broker-3"]).isr(1, &[1]).settle().wait(31).verify();
+    run.assert_violations(&["isr-incomplete"]);
     // Without a session it is deposed, so nothing blocks the core.
     run = new_run();
     run.set_live_core(&["broker-2", "broker-3"]).isr(2, &[2, 3]).elect_controller(2, 2).elect(2, &[2]).crash(1);
@@ -179,6 +184,13 @@ fn send_numbered_for_a_deleted_topic_may_stay_pending() {
         .assert_violations(&["unresolved-sends"]);
     // The producer's later records for the partition are blocked too.
     new_run().sent(0).recreate_kraft().delete_replica(1).become_follower(1).sent(1).settle().verify().assert_passes();
+}
+
+#[test]
+fn send_numbered_for_a_deleted_topic_must_end_at_its_delivery_timeout() {
+    let mut run = new_run();
+    run.use_timing().sent(0).recreate_kraft().delete_replica(1).become_follower(1).settle().wait(125).verify();
+    assert!(run.findings().iter().any(|it| it.signature == "liveness/unresolved-sends"));
 }
 
 #[test]

@@ -1,0 +1,51 @@
+//! Checks that a delay is excused only as far as its proof reaches, and otherwise fails under its cause.
+
+use scenario::{Options, Scenario};
+use sim::{Outcome, Verdict};
+
+use super::{assert_verdict, outcome};
+use crate::support::{file, run};
+
+const LATE_LEADER: &str = "leader-returns-to-core-late";
+
+#[test]
+fn producer_is_excused_if_its_leader_returns_to_the_core_after_it_has_stopped() {
+    let outcome = outcome(LATE_LEADER, "", &[]);
+    assert_verdict(&outcome, Verdict::Pass, &[]);
+    let [excuse] = &outcome.record.excused[..] else { panic!("expected one exemption: {:?}", outcome.record.excused) };
+    assert!(excuse.starts_with("shop-0 cannot use orders/0") && excuse.contains("its leader, broker-3"), "{excuse}");
+    let heading = "settle: only broker-1, broker-2, zk-1 healed, other faults stay";
+    assert!(outcome.digest.chapters.iter().any(|chapter| chapter.heading == heading));
+}
+
+#[test]
+fn partition_that_cannot_recover_excuses_only_the_conditions_that_depend_on_it() {
+    for (condition, verdict) in [
+        ("acked(orders) > 1000 and acked(logs) > 5", Verdict::Pass),
+        ("acked(orders) > 1000 and acked(logs) > 1000", Verdict::Fail),
+        ("acked(logs) > 1000", Verdict::Fail),
+    ] {
+        let expect = format!("expect = {{ eventually = [{{ that = '{condition}', within = '20s' }}] }}");
+        let parts: &[&str] = if verdict == Verdict::Fail { &["did not become true"] } else { &[] };
+        assert_verdict(&outcome("one-topic-outside-the-core", &expect, &[]), verdict, parts);
+    }
+}
+
+fn retry_behind_five_batches(set: &[&str]) -> Outcome {
+    let text = std::fs::read_to_string(file("tests/cases/verdicts/retry-behind-five-batches.toml")).expect("the case");
+    let options = Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() };
+    run(&Scenario::parse_with("retry.toml", &text, &options).expect("a scenario").resolve(2, None).expect("a plan"))
+}
+
+#[test]
+fn retry_of_java_behind_five_batches_fails_under_its_cause() {
+    let parts = ["until delivery.timeout.ms", "OUT_OF_ORDER_SEQUENCE_NUMBER", "only five batches"];
+    assert_verdict(&retry_behind_five_batches(&[]), Verdict::Fail, &parts);
+    assert_verdict(&retry_behind_five_batches(&["expect.allow=['liveness/overtaken-retry']"]), Verdict::Pass, &[]);
+}
+
+#[test]
+fn librdkafka_waits_for_the_former_leader_so_that_no_retry_is_overtaken() {
+    let set = ["producer.shop.client=librdkafka", "producer.shop.config.enable.idempotence=true"];
+    assert_verdict(&retry_behind_five_batches(&set), Verdict::Pass, &[]);
+}
