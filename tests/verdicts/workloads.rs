@@ -44,6 +44,12 @@ fn burst_after_producers_stop_gets_a_warning() {
 }
 
 #[test]
+fn burst_that_a_blocking_producer_cannot_finish_counts_against_its_rate() {
+    let set = ["producer.shop.client='jms'", "producer.shop.bursts=[{ at = '18s', count = 20000 }]"];
+    assert_warning(&run(SYSTEMS[2], "", &set).1, "rate-not-reached/shop", &["and its bursts"]);
+}
+
+#[test]
 fn records_without_a_key_pass_unless_the_topic_is_compacted() {
     for client in ["producer.shop.client='java'", "producer.shop.client='librdkafka'"] {
         let set = [client, "producer.shop.keys=0", "topic.mail.config.cleanup.policy='compact'"];

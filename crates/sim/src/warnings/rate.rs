@@ -28,7 +28,12 @@ fn shortfall(plan: &Plan, producer: &Producer, RunData { results, .. }: &RunData
     let Producer { name, rate, count, .. } = producer;
     let start =
         results.tally.first_sent_at()?.saturating_add(plan.producer_delays.get(name).map_or(0, |it| it.nanos()));
-    let due_by = |time: u64| time.saturating_sub(start) / rate.interval().nanos().max(1) * u64::from(*count);
+    let due_by = |time: u64| {
+        let bursts = plan.bursts_of(name).iter();
+        let begun = bursts.filter(|it| plan.phases.chaos_starts().plus(it.at).nanos().max(start) < time);
+        let in_bursts: u64 = begun.map(|it| u64::from(it.count)).sum();
+        (time.saturating_sub(start) / rate.interval().nanos().max(1) + in_bursts) * u64::from(*count)
+    };
     let slack = if producer.transactions.is_some() { TRANSACTIONAL_START_NS } else { START_NS };
     let is_behind = |sent: u64, time: u64| sent * 100 < due_by(time.saturating_sub(slack)) * MIN_PERCENT;
 
@@ -45,6 +50,7 @@ fn shortfall(plan: &Plan, producer: &Producer, RunData { results, .. }: &RunData
             System::Kafka => "for commits and for space in buffer.memory",
             System::RabbitMq | System::ActiveMq => "for the broker's response and for its flow control",
         };
+        let rate = if plan.bursts_of(name).is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };
         let message = format!(
             "{name} did not reach its rate of {rate}: it sent {sent} of about {due} {record}s, {faults}. The verdict \
              holds only for that lower load. A node can wait {waits}; `count` divides a load among more nodes."
