@@ -42,6 +42,7 @@ mod real_sockets;
 #[path = "../crates/serve/tests/serve/kafka/load.rs"]
 mod load;
 mod random_streams;
+mod sabotage;
 mod scenarios;
 mod screen;
 mod serving;

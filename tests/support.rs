@@ -68,6 +68,16 @@ pub fn command(folder: &Path, arguments: &[&str]) -> Command {
     command
 }
 
+/// Compiles a C file of the repository, and returns the path of the program.
+pub fn compile_c(source: &str) -> PathBuf {
+    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(source.trim_end_matches(".c").replace('/', "-"));
+    // Another run of the tests may be executing the old file.
+    let fresh = path.with_extension(std::process::id().to_string());
+    assert!(Command::new("cc").arg(file(source)).arg("-o").arg(&fresh).status().expect("cc starts").success());
+    std::fs::rename(fresh, &path).expect("the program can be renamed");
+    path
+}
+
 /// A new temporary folder, deleted on drop.
 pub struct Folder(pub PathBuf);
 

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use trace::{Event, EventKind, TraceReader};
 
-use crate::support::{Folder, command, file};
+use crate::support::{Folder, command, compile_c};
 
 /// One broker, a topic, and `app.sh` as its producer. Further keys of the producer may follow.
 pub const PRODUCER: &str = r#"
@@ -31,16 +31,7 @@ command = ["sh", "app.sh"]
 /// Compiles `client.c` once.
 pub fn client() -> &'static Path {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
-    PATH.get_or_init(|| {
-        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("programs-client");
-        // Another run of the tests may be executing the old file.
-        let fresh = path.with_extension(std::process::id().to_string());
-        assert!(
-            Command::new("cc").arg(file("tests/programs/client.c")).arg("-o").arg(&fresh).status().unwrap().success()
-        );
-        fs::rename(fresh, &path).unwrap();
-        path
-    })
+    PATH.get_or_init(|| compile_c("tests/programs/client.c"))
 }
 
 /// A folder with `service/s.toml`, `service/app.sh` and `service/client`, and with `tmp` for the working folders.

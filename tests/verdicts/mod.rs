@@ -11,6 +11,7 @@ mod record_causes;
 mod unknown_states;
 mod vacuity;
 mod warnings;
+mod work;
 mod workloads;
 
 use scenario::{Options, Plan, Scenario, ScenarioError};

@@ -11,6 +11,11 @@ use trace::{ConnectFailure, EventId, EventKind, Name};
 use crate::sleep::Sleep;
 use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, Time, real, sim};
 
+/// The mark with which tests make brokers acknowledge records without storing them. Unlike the legal marks of
+/// [`Host::buggify`], it fires only during settle, when no fault can explain a loss.
+#[doc(hidden)]
+pub const DROP_RECORDS: &str = "sabotage/drop-records";
+
 /// A process's only access to the clock, network, disk, entropy, tasks and tracer. Cheap to clone, and bound to its
 /// thread.
 ///

@@ -16,6 +16,7 @@ mod registry;
 mod retry_order;
 mod sparse;
 mod traffic;
+mod work;
 
 #[allow(deprecated)]
 pub use compat::{ClientFacts, Excuse, TopicFacts};

@@ -111,7 +111,8 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["acknowledged and never processed"], "A consumer of a queue acknowledged the message, automatically or before processing, and then stopped or failed."),
     ]),
     ("Times", &[
-        term(&["longest wait", "median wait"], "The time from sending a record to its acknowledgement (producer) or to its first poll (consumer, and tables of variants)."),
+        term(&["longest wait"], "The time from sending a record to its acknowledgement (producer) or to the start of its processing (consumer). An unprocessed record waits until the end."),
+        term(&["median delivery", "median wait"], "The time from sending a record until a consumer's client has it, which may be long before its processing."),
         term(&["send to ack", "send to poll"], "The time from sending a record to its acknowledgement, or to its first poll by a reader."),
         term(&["p50", "p99", "max", "sum"], "The median, the 99th percentile, the maximum and the total."),
         term(&["blocked", "unavailable", "unavailable at worst"], "The time in which a producer had records waiting for a partition and none was acknowledged."),

@@ -81,13 +81,16 @@ pub(crate) fn table(record: &RunRecord, terms: Terms) -> String {
     text
 }
 
-/// The fates that even a passing verdict mentions: `14 processed again, 3 never read`.
-pub(crate) fn caveats(rows: &[FateRow]) -> Vec<String> {
+/// The fates that even a passing verdict mentions, such as `3 never read`: those of missed records, and the others.
+pub(crate) fn caveats(rows: &[FateRow]) -> [Vec<String>; 2] {
     let mut sums: Map<Fate, u64> = Map::new();
     // Lost records are counted once, by topic.
     let is_listed = |fate: &Fate| !matches!(fate, Fate::Processed | Fate::Committed | Fate::Acknowledged | Fate::Lost);
     for (fate, count) in rows.iter().flat_map(|row| &row.counts).filter(|(fate, _)| is_listed(fate)) {
         *sums.entry(*fate).or_default() += count;
     }
-    sums.iter().map(|(fate, count)| format!("{count} {}", fate.label())).collect()
+    [true, false].map(|is_missed| {
+        let selected = sums.iter().filter(|(fate, _)| fate.is_missed() == is_missed);
+        selected.map(|(fate, count)| format!("{count} {}", fate.label())).collect()
+    })
 }

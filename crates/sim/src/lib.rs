@@ -32,6 +32,8 @@ mod reason;
 mod relevance;
 mod run;
 mod run_state;
+#[doc(hidden)]
+pub mod sabotage;
 mod send_schedule;
 mod service_rows;
 mod shutdown;

@@ -100,6 +100,7 @@ async fn run_until_read(system: &dyn System, run: &RunContext, judge: &Judge, in
         }
     }
 
+    crate::sabotage::start_when_due(run).await;
     world.sleep_until(plan.phases.settle_starts().nanos()).await;
     world.disable_buggify();
     injector.settle();

@@ -16,7 +16,7 @@ pub struct ServiceRow {
     pub activity: Activity,
     /// Records that were stored (producer) or processed (consumer) more than once.
     pub duplicates: u64,
-    /// The longest time from sending a record to its acknowledgement (producer) or its first poll (consumer), in nanoseconds.
+    /// The longest time from sending a record to its acknowledgement (producer) or the start of its processing (consumer), in nanoseconds.
     pub longest_wait_ns: u64,
 }
 
@@ -146,6 +146,6 @@ fn consumer(row: &FateRow, plan: &Plan, tally: &Tally) -> ServiceRow {
         topic: row.topic.to_string(),
         activity: Activity::Consumes { processed, missed: row.acked - processed },
         duplicates: count(Fate::ProcessedAgain),
-        longest_wait_ns: tally.longest_delivery(row.topic, is_instance),
+        longest_wait_ns: tally.longest_wait(row, &is_instance),
     }
 }

@@ -1,6 +1,6 @@
 //! Decides a run's verdict, and says why in one sentence. A run passes only if no check failed and none was vacuous.
 
-use oracle::{AbortReason, RecordCounts, Summary};
+use oracle::{AbortReason, FateRow, RecordCounts, Summary};
 use scenario::Plan;
 
 use crate::kafka::client_errors;
@@ -85,23 +85,37 @@ fn describe_counts(plan: &Plan, run_data: &RunData, summary: &Summary) -> String
     if plan.has_queues() {
         return queue::results::describe_counts(plan, &run_data.results.fates, summary);
     }
-    let RecordCounts { acked, lost, duplicated, out_of_order, unreadable, .. } = summary.total;
+    let acked = summary.total.acked;
     let called_services = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
     let unanswered: u64 = called_services.map(|row| row.records.failed + row.records.unknown).sum();
     if unanswered > 0 {
         return format!("{acked} answered calls, no violation; {unanswered} more failed or had no answer");
     }
-    let mut parts = vec![match lost {
-        0 if unreadable > 0 => "none lost in the live core".to_owned(),
-        0 => "none lost".to_owned(),
-        _ if plan.expect.oracles().contains(&"lost-write") => format!("{lost} lost as this configuration permits"),
-        _ => format!("{lost} lost (`always` leaves lost-write out)"),
+    describe_outcomes(plan, &format!("{acked} acknowledged records"), &run_data.results.fates, summary)
+}
+
+/// Describes what became of the records, on any kind of broker. `total` is their number with its noun. Records that were
+/// lost or missed come first, and only a run without any says `none lost`.
+pub(crate) fn describe_outcomes(plan: &Plan, total: &str, fates: &[FateRow], summary: &Summary) -> String {
+    let RecordCounts { lost, duplicated, out_of_order, unreadable, .. } = summary.total;
+    let [mut missed, others] = fates::caveats(fates);
+    match lost {
+        0 => {}
+        _ if plan.oracles().contains(&"lost-write") => {
+            missed.insert(0, format!("{lost} lost as this configuration permits"))
+        }
+        _ => missed.insert(0, format!("{lost} lost (`always` leaves lost-write out)")),
+    }
+    let mut parts = vec![match missed.is_empty() {
+        true if unreadable > 0 => format!("{total}, none lost in the live core"),
+        true => format!("{total}, none lost"),
+        false => format!("{}; {total}", missed.join(", ")),
     }];
     let counts = [(duplicated, "stored twice"), (out_of_order, "out of order"), (unreadable, "unreadable")];
     parts.extend(counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}")));
     parts.extend(aborted(summary));
-    parts.extend(fates::caveats(&run_data.results.fates));
-    format!("{acked} acknowledged records, {}, no violation", parts.join(", "))
+    parts.extend(others);
+    format!("{}, no violation", parts.join(", "))
 }
 
 /// For example `40 aborted (25 by transaction.timeout.ms)`; the tables have every reason.

@@ -219,7 +219,8 @@ fn compare_settings(screen: &mut Screen, rows: &[table::Row], done: &[FinishedRu
     result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
     screen.blank();
     let routing = rows[0].has_queues.then(|| table::routing_table(&records)).flatten();
-    for table in routing.into_iter().chain(table::reader_tables(&records, verbose)) {
+    let reports: Vec<&Report> = done.iter().map(|done| &done.report).collect();
+    for table in routing.into_iter().chain(table::reader_tables(&reports, verbose)) {
         screen.table(&table);
         screen.blank();
     }

@@ -287,15 +287,18 @@ pub fn routing_table(records: &[&RunRecord]) -> Option<String> {
 
 /// Renders the variants' latencies and, if there are any, their consumer groups, for a single seed. `verbose` adds the
 /// 99th percentile.
-pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {
+pub fn reader_tables(reports: &[&crate::worker::Report], verbose: bool) -> Vec<String> {
     let variant = |record: &RunRecord| record.variant.clone().unwrap_or_default();
-    let header = &["variant", "network hops", "median wait", "longest wait", "p99"][..if verbose { 5 } else { 4 }];
+    let header =
+        &["variant", "network hops", "median delivery", "longest wait", "p99 delivery"][..if verbose { 5 } else { 4 }];
     let mut latencies = Columns::new(header, 1);
     let mut groups =
         Columns::new(&["variant", "group", "generations a minute", "done twice", "without owner: max", "sum"], 2);
-    for record in records {
+    for (record, services) in reports.iter().map(|report| (&report.record, &report.services)) {
         let latency = &record.send_to_poll_ms;
-        let times = [latency.p50, latency.max, latency.p99].map(|ms| format!("{ms:.1} ms"));
+        let consumers = services.iter().filter(|row| matches!(row.activity, sim::Activity::Consumes { .. }));
+        let longest_wait = consumers.map(|row| row.longest_wait_ns as f64 / 1e6).fold(latency.max, f64::max);
+        let times = [latency.p50, longest_wait, latency.p99].map(|ms| format!("{ms:.1} ms"));
         let has_program = is_read_by_program(record);
         let times = times.map(|time| unless_unknown(has_program && latency.max == 0.0, time));
         latencies.add([variant(record), record.hops.to_string()].into_iter().chain(times).take(header.len()));
@@ -311,7 +314,7 @@ pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {
             ]);
         }
     }
-    let has_groups = records.iter().any(|record| !record.groups.is_empty());
+    let has_groups = reports.iter().any(|report| !report.record.groups.is_empty());
     [latencies.render_to_fit()].into_iter().chain(has_groups.then(|| groups.render_to_fit())).collect()
 }
 

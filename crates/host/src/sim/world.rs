@@ -168,7 +168,8 @@ impl Inner {
 
     #[inline]
     pub fn is_mark_enabled(&self, mark: &str) -> bool {
-        !self.buggify_disabled.get() && self.options.buggify.iter().any(|enabled_mark| enabled_mark.as_str() == mark)
+        self.options.buggify.iter().any(|enabled_mark| enabled_mark.as_str() == mark)
+            && self.buggify_disabled.get() == (mark == crate::DROP_RECORDS)
     }
 
     pub fn find(&self, name: Name) -> Option<Rc<Node>> {

@@ -22,6 +22,7 @@ pub(crate) mod share;
 pub(crate) mod tally;
 #[cfg(test)]
 pub(crate) mod testing;
+mod waits;
 
 use trace::EventKind;
 

@@ -42,6 +42,8 @@ impl Sent {
 #[derive(Default)]
 pub(crate) struct ProgramReads {
     programs: Set<Name>,
+    /// The nodes whose process has stopped.
+    stopped: Set<Name>,
     /// By client and partition.
     sent: Table<(Name, Partition), Sent>,
     /// By client, group and topic: the last request for a committed offset.
@@ -81,6 +83,10 @@ impl ProgramReads {
         self.programs.contains(&node)
     }
 
+    pub fn is_running(&self, node: Name) -> bool {
+        !self.stopped.contains(&node)
+    }
+
     #[inline(never)]
     pub fn observe(&mut self, event: &Event) {
         match event.kind {
@@ -97,6 +103,8 @@ impl ProgramReads {
                 sent.furthest = sent.furthest.max(offset);
                 self.offset_fetches.insert((client, group, partition.topic), event.id);
             }
+            EventKind::NodeStarted { .. } => drop(self.stopped.remove(&event.node)),
+            EventKind::NodeStopped { .. } => drop(self.stopped.insert(event.node)),
             EventKind::MemberJoined { group, client, .. } => drop(self.members.insert((client, group))),
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
                 let before = self.committed.insert((group, partition), offset).unwrap_or(0);
@@ -172,6 +180,11 @@ impl Reading<'_> {
     /// Whether a Fetch response to one of the reader's clients had this offset.
     pub fn was_sent(&self, partition: Partition, offset: i64) -> bool {
         self.sent(partition).any(|sent| sent.contains(offset))
+    }
+
+    /// Whether the reader was sent a record of any topic.
+    pub fn has_fetched(&self) -> bool {
+        self.clients.iter().any(|client| self.reads.fetched_topics(*client).next().is_some())
     }
 
     /// The offset at which the reader began: the first one that it was sent, or else the one that ListOffsets gave it.

@@ -204,6 +204,8 @@ pub(crate) struct Records {
     consumers: HintedTable<Name, (usize, bool)>,
     /// The event that began the verify phase.
     verify_event: Option<EventId>,
+    /// The time of that event, in nanoseconds.
+    pub verify_at: Option<u64>,
     groups: Table<Name, Name>,
     /// One entry for each client of the scenario.
     guarantees: Table<Name, Guarantees>,
@@ -517,7 +519,7 @@ impl Records {
                 }
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => {
-                self.verify_event = Some(event.id);
+                (self.verify_event, self.verify_at) = (Some(event.id), Some(event.at));
                 self.positions_at_verify = Table::clone(&self.positions);
             }
             EventKind::NodeStarted { .. } => self.on_started(event.node),

@@ -9,6 +9,7 @@ use crate::kafka::accounting::{AbortReason, Accounting, Disposition};
 use crate::kafka::group_tally::{GroupRow, GroupTally};
 use crate::kafka::records::{Outcome, Records};
 use crate::kafka::share;
+use crate::kafka::waits::Waits;
 use crate::latency::Latency;
 use crate::queue::QueueTally;
 use crate::sparse::{HintedTable, Table, recent_entry};
@@ -238,6 +239,7 @@ pub struct Tally {
     accounting: Accounting,
     groups: GroupTally,
     pub(super) keys: super::keys::KeyEvents,
+    pub(super) waits: Waits,
     /// In a run on a queue broker, this replaces all other fields.
     pub(crate) queues: Option<Box<QueueTally>>,
 }
@@ -257,6 +259,7 @@ impl Tally {
             accounting: Accounting::new(context),
             groups: GroupTally::new(context),
             keys: Default::default(),
+            waits: Waits::default(),
             queues: context.queues.as_ref().map(|queues| Box::new(QueueTally::new(queues))),
         }
     }
@@ -293,6 +296,7 @@ impl Tally {
             EventKind::RecordPolled { partition, producer, .. } => self.on_polled(range, partition, producer),
             EventKind::RecordProcessed { partition, producer, .. } => {
                 self.groups.on_processed(range, partition.topic, producer, &self.records.lineage);
+                self.waits.on_processed(range, partition.topic, producer, &self.records);
                 self.records.on_processed(range, partition, producer);
                 self.consumers.slot(event.node, ConsumerTotals::default).processed += count;
             }
@@ -347,6 +351,7 @@ impl Tally {
     fn on_polled(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
         let (event, index) = (range.first(), self.records.partition_index(partition));
         let samples = self.end_to_end.slot((event.node, producer, partition.topic), Vec::new);
+        self.waits.on_polled(event.node, event.at);
         let (mut polled, mut redelivered) = (0, 0);
         self.records.on_polled(range, index, producer, |delivery| {
             polled += 1;

@@ -8,7 +8,7 @@ use trace::{DeadLetter, DrainOutcome, EventId, Name, RemovalReason, Settlement};
 
 use super::ledger::Ledger;
 use super::loss::{self, Loss};
-use super::rules::Rules;
+use super::rules::{Rules, may_dead_letter_to};
 use super::{MessageLife, MessageStep, StepKind, activemq, programs};
 
 /// The outcome of a confirmed message in one queue.
@@ -297,10 +297,11 @@ pub(super) fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) ->
     let dead_letters = |step: &MessageStep| match step.kind {
         StepKind::Removed(_, dead_letter) => dead_letter != DeadLetter::No,
         // `reject-publish-dlx` dead-letters the message that it refuses.
-        StepKind::Refused(_) => step.queue.is_some_and(|refuser| refuser != queue),
+        StepKind::Refused(reason) => reason.as_str() == "queue-full" && step.queue != Some(queue),
         _ => false,
     };
-    let steps = life.steps.iter().take_while(|step| !dead_letters(step));
+    let may_arrive = |step: &MessageStep| step.queue.is_some_and(|from| may_dead_letter_to(ledger, life, from, queue));
+    let steps = life.steps.iter().take_while(|step| !(dead_letters(step) && may_arrive(step)));
     let mut copies: Vec<_> =
         steps.filter(|step| step.queue == Some(queue) && step.kind == StepKind::Enqueued).collect();
     if ledger.context.queue(queue).is_some_and(|spec| spec.queue_type == QueueType::Mirrored) {

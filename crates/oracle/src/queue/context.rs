@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use scenario::{Ack, Core, Payload, Plan, Publisher, Queue, QueueOracleId, Reaction, Subscriber, System};
+use scenario::{
+    Ack, Core, FailurePolicy, Failures, Payload, Plan, Publisher, Queue, QueueOracleId, Reaction, Subscriber, System,
+};
 use sorted::Map;
 use state::Router;
 use trace::Name;
@@ -10,7 +12,7 @@ use trace::Name;
 use super::programs::initial_options;
 use super::{ActiveMqSettings, ProgramOptions, RecoveryTimeouts};
 pub(super) use crate::context::service_of;
-use crate::{Bounds, Context, program_nodes};
+use crate::{Bounds, ClientSpec, Context, program_nodes};
 
 /// The queues, routes and clients of a run on a queue broker. The default suits a cluster without a plan.
 #[derive(Clone, Debug, Default)]
@@ -93,11 +95,9 @@ impl Context {
         let router = Arc::new(Router::of(plan));
         let (largest_body, nodes) = (largest_body.filter(|_| plan.programs.is_empty()), program_nodes(plan));
         let programs = initial_options(&nodes);
-        let reactions = plan.consumers.iter().map(|it| (Name::new(&it.name), plan.failure_policy(&it.name).on_failure));
-        let blocking = reactions.filter(|(_, reaction)| matches!(reaction, Reaction::Crash | Reaction::Retry));
-        // A consumer with only `fails` and `on_failure = "crash"` is judged by the messages that wait (`unseen`).
-        let blocking = blocking.filter(|(name, _)| plan.failure_policies.contains_key(name.as_str()));
-        let blocking_consumers = blocking.map(|(name, reaction)| (name, reaction == Reaction::Crash)).collect();
+        let policies = plan.consumers.iter().map(|it| (Name::new(&it.name), plan.failure_policy(&it.name)));
+        let blocking = policies.filter(|(_, policy)| may_block(policy));
+        let blocking_consumers = blocking.map(|(name, it)| (name, it.on_failure == Reaction::Crash)).collect();
         Context {
             queues: Some(QueueContext {
                 router,
@@ -112,6 +112,7 @@ impl Context {
                 brokers: plan.cluster.brokers as usize,
                 recovery: RecoveryTimeouts::of(plan),
             }),
+            clients: built_in_producers(plan),
             programs: nodes,
             allow: plan.expect.allow.iter().cloned().collect(),
             expected: plan.expect.violation.iter().cloned().collect(),
@@ -131,6 +132,26 @@ impl Context {
         let queues = QueueContext { visibility: Visibility::Brokers, activemq, ..QueueContext::default() };
         Context { queues: Some(queues), ..Context::default() }
     }
+}
+
+/// Whether a consumer with this policy can fail on one message for ever.
+fn may_block(policy: &FailurePolicy) -> bool {
+    match policy.on_failure {
+        Reaction::Crash | Reaction::Retry => true,
+        // A share without `fails_for` is drawn again for each delivery.
+        Reaction::Requeue => matches!(policy.fails, Failures::Messages(_)) || policy.fails_for.is_some(),
+        Reaction::Skip | Reaction::DeadLetter(_) | Reaction::Reject => false,
+    }
+}
+
+/// The nodes of the built-in producers, with their intervals.
+fn built_in_producers(plan: &Plan) -> Map<Name, ClientSpec> {
+    let mut nodes = Map::new();
+    for producer in plan.producers.iter().filter(|it| plan.program(&it.name).is_none()) {
+        let spec = ClientSpec { interval_ns: producer.rate.interval().nanos(), ..ClientSpec::default() };
+        nodes.extend(plan.group(&producer.name).unwrap_or_default().iter().map(|it| (Name::new(it), spec.clone())));
+    }
+    nodes
 }
 
 impl QueueContext {

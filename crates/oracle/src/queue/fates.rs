@@ -3,12 +3,13 @@
 
 use scenario::Ack;
 use sorted::{Map, Set};
-use trace::{EventId, Name, RemovalReason};
+use trace::{EventId, Name, PublishFailure, RemovalReason};
 
 use super::accounting::{Account, Disposition, copies, is_acknowledgement};
 use super::context::service_of;
+use super::ledger::Ledger;
 use super::rules::is_delay_queue;
-use super::{MessageStep, QueueTally, StepKind, activemq};
+use super::{MessageLife, MessageStep, QueueTally, StepKind, activemq};
 use crate::abandonments::{self, Resolution};
 use crate::{Fate, FateCause, FateRow};
 
@@ -87,10 +88,7 @@ impl QueueTally {
                 (fate, format!("no broker serves {unread} at the end"))
             }
             (_, 1) => (Fate::Processed, String::new()),
-            (_, 2..) if copies(ledger, life, queue).len() > 1 => {
-                (Fate::ProcessedAgain, "the publisher sent them again, and the queue stored both copies".into())
-            }
-            (_, 2..) => (Fate::ProcessedAgain, "the queue got no acknowledgement, and delivered them again".into()),
+            (_, 2..) => (Fate::ProcessedAgain, repetition_reason(ledger, life, queue).into()),
             (Disposition::Consumed, _) if life.steps_in(queue).any(is_program_ack) => {
                 (Fate::Acknowledged, String::new())
             }
@@ -108,12 +106,15 @@ impl QueueTally {
                     false => (Fate::Unread, format!("{queue} has no consumer")),
                 }
             }
+            (Disposition::Left, _) if !ledger.holders(life, queue, ledger.settled().last).is_empty() => {
+                (Fate::Unread, "a consumer holds them, within its `prefetch`, and has not finished them".into())
+            }
             (Disposition::Left, _) => (Fate::Unread, format!("they are still in {queue}")),
             (Disposition::Held, _) => {
                 (Fate::DeadLettered, format!("{queue} holds them until their target confirms them"))
             }
-            (Disposition::DeadLettered(reason), _) => (Fate::DeadLettered, self.removal_reason(*reason)),
-            (Disposition::Dropped(reason), _) => (Fate::Dropped, self.removal_reason(*reason)),
+            (Disposition::DeadLettered(reason), _) => (Fate::DeadLettered, self.removal_reason(life, queue, *reason)),
+            (Disposition::Dropped(reason), _) => (Fate::Dropped, self.removal_reason(life, queue, *reason)),
             (Disposition::Deleted(reason), _) => (Fate::Dropped, format!("{queue} was deleted ({reason})")),
             (Disposition::Unselected, _) => (Fate::Dropped, format!("no subscription of {queue} selects them")),
             (Disposition::BeforeSubscription, _) => {
@@ -123,15 +124,50 @@ impl QueueTally {
         Some(MessageFate { queue, fate, why, event })
     }
 
-    fn removal_reason(&self, reason: RemovalReason) -> String {
-        let text = match reason {
-            RemovalReason::Rejected => "a consumer rejected them",
-            RemovalReason::Expired => "their time to live passed",
-            RemovalReason::MaxLength => "the queue was over its length limit",
-            RemovalReason::DeliveryLimit => "they exceeded the delivery limit",
+    /// The rule that removed the message, with the settings behind it.
+    fn removal_reason(&self, life: &MessageLife, queue: Name, reason: RemovalReason) -> String {
+        let context = &self.ledger.context;
+        let setting = |name: &str| Some(format!("{name}={}", context.queue(queue)?.integer(name)?));
+        let (text, settings) = match reason {
+            RemovalReason::Rejected => ("a consumer rejected them", vec![]),
+            RemovalReason::Expired => {
+                // Dead-lettering removes the property `expiration`.
+                let publisher = life.publisher.filter(|_| life.queues.contains(&queue));
+                let own = publisher.and_then(|node| context.publisher(node)?.expiration);
+                ("their time to live passed", vec![setting("x-message-ttl"), own.map(|it| format!("expiration={it}"))])
+            }
+            RemovalReason::MaxLength => {
+                ("the queue was over its length limit", vec![setting("x-max-length"), setting("x-max-length-bytes")])
+            }
+            RemovalReason::DeliveryLimit => {
+                let limit = setting("x-delivery-limit").unwrap_or_else(|| "x-delivery-limit".into());
+                ("they exceeded the delivery limit", vec![Some(limit)])
+            }
             RemovalReason::Acked | RemovalReason::Purged => unreachable!("no rule permits this removal"),
         };
-        if self.ledger.context.sees_brokers() { text.into() } else { format!("presumably {text}") }
+        let settings: Vec<String> = settings.into_iter().flatten().collect();
+        let text = if settings.is_empty() { text.into() } else { format!("{text} ({})", settings.join(", ")) };
+        if context.sees_brokers() { text } else { format!("presumably {text}") }
+    }
+}
+
+/// The reason why the queue's consumers processed the message more than once, by the message's own steps.
+pub(super) fn repetition_reason(ledger: &Ledger, life: &MessageLife, queue: Name) -> &'static str {
+    let is_nack = |step: &MessageStep| matches!(step.kind, StepKind::Failed(PublishFailure::Nacked, _));
+    let is_redelivery =
+        |step: &MessageStep| matches!(step.kind, StepKind::Requeued | StepKind::Received { redelivered: true, .. });
+    match copies(ledger, life, queue).len() > 1 && life.attempts() > 1 {
+        true if life.steps.iter().any(is_nack) => {
+            "the publisher sent them again after a nack, and the queue stored each copy"
+        }
+        true => "the publisher sent them again, and the queue stored both copies",
+        false if life.count(queue, StepKind::Enqueued) > 1 && !life.queues.contains(&queue) => {
+            "they arrived more than once as dead letters"
+        }
+        false if life.steps_in(queue).any(is_redelivery) => {
+            "the queue got no acknowledgement, and delivered them again"
+        }
+        false => "their events show no cause",
     }
 }
 

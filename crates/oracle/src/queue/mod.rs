@@ -21,6 +21,8 @@ mod rules;
 mod tally;
 #[cfg(test)]
 mod tests;
+mod unfinished;
+mod waits;
 
 pub use activemq::ActiveMqSettings;
 pub use context::{QueueContext, Visibility};

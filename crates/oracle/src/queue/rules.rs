@@ -1,6 +1,7 @@
 //! Checks whether a rule that the scenario set for a queue permits the removal of a message.
 
 use scenario::{Queue, QueueType};
+use sorted::Set;
 use trace::{DeadLetter, Name, RemovalReason, Settlement};
 
 use super::ledger::Ledger;
@@ -113,6 +114,18 @@ impl Rules<'_> {
 /// The queue's dead-letter exchange, and the routing key that replaces a message's.
 pub(super) fn dead_letter_route(queue: &Queue) -> Option<(Name, Option<Name>)> {
     Some((Name::new(queue.text("x-dead-letter-exchange")?), queue.text("x-dead-letter-routing-key").map(Name::new)))
+}
+
+/// Whether the message can enter `target` as a dead letter of `source`. A program may have declared any route.
+pub(super) fn may_dead_letter_to(ledger: &Ledger, life: &MessageLife, source: Name, target: Name) -> bool {
+    let (context, router) = (&ledger.context, &ledger.state.queueing.router);
+    let Some(spec) = context.queue(source) else { return true };
+    let Some((exchange, own_key)) = dead_letter_route(spec) else { return false };
+    let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
+    // An earlier queue of the message may have replaced its routing key.
+    let replacements = life.steps.iter().filter_map(|step| dead_letter_route(context.queue(step.queue?)?)?.1);
+    let keys: Set<Name> = replacements.chain([life.routing_key]).map(|key| own_key.unwrap_or(key)).collect();
+    !context.programs.is_empty() || keys.iter().any(|key| router.route(exchange, *key, &headers).contains(&target))
 }
 
 /// Whether the queue dead-letters its messages after a time to live, as the waiting queue of a retry loop does.

@@ -14,7 +14,7 @@ pub(super) static ORACLES: &[Oracle] = &[
     oracle("", Id::LostWrite, "In each queue and subscription that it is sent to, an accepted message is acknowledged by a consumer, still there, in ActiveMQ.DLQ, or dropped by a rule that the scenario set."),
     oracle("", Id::Delivery, "A queue or subscription delivers only messages that were sent to it and that match the selector."),
     oracle("", Id::Duplicate, "A queue stores a message only as often as its producer sent it, and a persistent message of a jms producer only once."),
-    oracle("", Id::Unseen, "Every accepted message is delivered in the end, if a running consumer of its queue selects it."),
+    oracle("", Id::Unseen, "Every accepted message is delivered and processed in the end, if a consumer of its queue selects it."),
     oracle("", Id::Redelivery, "No message is processed twice. No broker promises this, so it is checked only if `always` or `violation` names it."),
     oracle("", Id::Unprocessed, "A consumer has processed every message that it acknowledged, or that its jms client rejected as a duplicate."),
     oracle("", Id::Skipped, "No consumer acknowledges a message that it failed on, unless a retry or dead-letter queue has a copy."),

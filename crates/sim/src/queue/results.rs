@@ -6,7 +6,7 @@ use state::Columns;
 
 use crate::conclude::bucket;
 use crate::phases::RunData;
-use crate::{Terms, fates};
+use crate::{Terms, verdict};
 
 /// For example `1200 confirmed messages`.
 fn accepted(plan: &Plan, count: u64) -> String {
@@ -29,24 +29,16 @@ fn accepted(plan: &Plan, count: u64) -> String {
 
 /// Describes the counts of a passing run, including anything that `PASS` would not suggest.
 pub fn describe_counts(plan: &Plan, fates: &[FateRow], summary: &Summary) -> String {
-    let RecordCounts { acked, failed, unknown, lost, duplicated, out_of_order, unreadable, .. } = summary.total;
-    let mut parts = vec![match lost {
-        0 if unreadable > 0 => "none lost in the live core".to_owned(),
-        0 => "none lost".to_owned(),
-        _ if plan.oracles().contains(&"lost-write") => format!("{lost} lost as this configuration permits"),
-        _ => format!("{lost} lost (`always` leaves lost-write out)"),
-    }];
-    let counts = [(duplicated, "stored twice"), (out_of_order, "out of order"), (unreadable, "unreadable")];
-    parts.extend(counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}")));
+    let RecordCounts { acked, failed, unknown, .. } = summary.total;
     // A dead letter counts in the queue that it left, and not again in a target without consumers.
     let is_counted = |row: &&FateRow| has_consumer(plan, row) || summary.topics.iter().any(|it| it.topic == row.topic);
-    parts.extend(fates::caveats(&fates.iter().filter(is_counted).cloned().collect::<Vec<_>>()));
+    let fates: Vec<FateRow> = fates.iter().filter(is_counted).cloned().collect();
     let unconfirmed = match failed + unknown {
         0 => String::new(),
         count if plan.system == System::ActiveMq => format!("; {count} more were rejected or got no response"),
         count => format!("; {count} more got no confirm"),
     };
-    format!("{}, {}, no violation{unconfirmed}", accepted(plan, acked), parts.join(", "))
+    verdict::describe_outcomes(plan, &accepted(plan, acked), &fates, summary) + &unconfirmed
 }
 
 /// Describes a loss that the scenario expects, if there is one.

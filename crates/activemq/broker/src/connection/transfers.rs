@@ -68,10 +68,12 @@ impl Client {
 impl Primary {
     pub(super) fn on_delivery(&mut self, id: ConnectionId, link: LinkId, delivery: Delivery) {
         let wall = self.destinations.wall;
+        let is_dropped = self.host.buggify(host::DROP_RECORDS, self.cause);
         let client = self.client(id);
         client.wait = Some(Wait::Send(link, delivery.id));
         let (target, is_settled) = (client.producers.get(&link).cloned().flatten(), delivery.is_settled);
         match read_message(delivery, target, client.is_openwire, wall) {
+            Ok(_) if is_dropped => client.complete(Ok(())),
             Ok((destination, message)) => self.destinations.send(id, destination, Rc::new(message)),
             Err(refusal) => {
                 // A pre-settled message has no outcome that could carry the error.

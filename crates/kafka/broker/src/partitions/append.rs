@@ -129,6 +129,19 @@ impl Partitions {
             return Err(ErrorCode::InvalidTxnState);
         }
         let appended = match entry {
+            Entry::Produced(_) if self.local.host.buggify(host::DROP_RECORDS, cause) => {
+                let (base_offset, log_start, event) = (state.log.end_offset(), state.log.start_offset(), cause);
+                let last_offset = base_offset - 1;
+                return Ok(AppendInfo {
+                    base_offset,
+                    last_offset,
+                    leader_epoch,
+                    first_epoch,
+                    log_start,
+                    log_append_time,
+                    event,
+                });
+            }
             Entry::Produced(batch) => state.log.append_as_leader(batch, leader_epoch, now),
             Entry::Coordinator(_, Some(required_epoch)) if required_epoch != leader_epoch => {
                 return Err(ErrorCode::NotLeaderOrFollower);

@@ -13,5 +13,6 @@ pub(crate) mod redelivery;
 mod retry_delay;
 pub(crate) mod skipped;
 pub(crate) mod uncommitted_read;
+mod unfinished;
 pub(crate) mod unprocessed;
 pub(crate) mod unseen;

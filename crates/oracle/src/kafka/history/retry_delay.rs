@@ -4,10 +4,11 @@ use sorted::Map;
 use trace::{Name, Partition};
 
 use crate::Fate;
-use crate::finding::{Findings, ViolationDraft};
+use crate::finding::Findings;
 use crate::judge::FinalContext;
 use crate::kafka::moves::MoveReason;
 use crate::kafka::records::Records;
+use crate::work::{Hindrance, Unfinished};
 
 impl Records {
     /// Whether the reader has polled a copy in this partition of a retry topic, and went back to it without an attempt.
@@ -35,9 +36,10 @@ pub(super) fn check(ctx: &FinalContext, findings: &mut Findings) {
         if records.partitions.keys().any(|it| it.topic == topic && records.awaits_retry(reader, *it)) {
             let more = if count > 1 { format!(" ({count} records in all)") } else { String::new() };
             let record = format!("{partition}: {producer}'s record {sequence}");
-            let summary = format!("{record} failed, and still waits for its next attempt in {topic}{more}");
-            let draft = ViolationDraft::at_end(ctx.end, Some(partition), "retry-delay", summary);
-            findings.raise(draft.with_evidence([evidence]).with_count(count));
+            let unfinished = Unfinished { hindrance: Hindrance::AwaitsRetry(topic), evidence };
+            let mut draft = unfinished.draft(ctx.end, Some(partition), &record).with_count(count);
+            draft.summary += &more;
+            findings.raise(draft);
         }
     }
 }

@@ -1,15 +1,13 @@
 //! `unprocessed`: reports an acknowledged record below a group's committed offset that no member processed.
 //!
 //! For a share group it reports records that were given up (`delivery-limit`), passed by the start offset
-//! (`passed-over`), or accepted without success (`accepted`).
+//! (`passed-over`), rejected (`rejected`), or accepted without success (`accepted`).
 //!
 //! The signature says if the topic was recreated. Brokers store offsets by topic name, so a late commit for the deleted
 //! topic applies to the new one. It also says if auto-commit covered a record in progress, as librdkafka's does.
 //!
 //! Sources: the delivery semantics in Kafka's documentation.
-//! Legal: records in progress when a member that commits before processing dies (at most once), unless the scenario
-//! names this oracle; offsets skipped by a declared start or reset; groups without a running member;
-//! records that the group gave up on (see `skipped`).
+//! Legal: offsets skipped by a declared start or reset; records that the group gave up on (see `skipped`).
 //! Not checked: offsets that are not committed at the end.
 
 use scenario::OracleId;
@@ -30,19 +28,17 @@ pub(crate) struct Unprocessed;
 impl Oracle for Unprocessed {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         share::fates::check_unprocessed(ctx, findings);
-        for (reader_index, reader) in ctx.records.readers.iter().enumerate().filter(|(_, it)| it.alive) {
+        for (reader_index, reader) in ctx.records.readers.iter().enumerate() {
             let mut members = ctx.context.clients.values().filter(|spec| spec.group == Some(reader.name));
             let Some(spec) = members.next().filter(|_| !ctx.context.is_program_reader(reader.name)) else { continue };
-            if spec.commits == Commits::BeforeProcessing && !ctx.context.is_requested(OracleId::Unprocessed.slug()) {
-                continue;
-            }
+            let is_early = spec.commits == Commits::BeforeProcessing;
             for read in ctx.reads.iter().filter(|read| read.is_complete) {
                 let since = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
                 let committed = ctx.records.committed(reader.name, read.partition);
                 // An offset committed for a deleted topic says nothing about the recreated one.
                 let committed = committed.filter(|it| !ctx.world.predates_deletion(read.partition, it.event));
                 if let Some(committed) = committed {
-                    check(ctx, read, (reader_index, reader.name, committed.offset), since, findings);
+                    check(ctx, read, (reader_index, reader.name, committed.offset), (since, is_early), findings);
                 }
             }
         }
@@ -53,7 +49,7 @@ fn check(
     ctx: &FinalContext,
     read: &PartitionRead,
     (reader_index, group, committed): (usize, Name, i64),
-    since: Option<EventId>,
+    (since, commits_early): (Option<EventId>, bool),
     findings: &mut Findings,
 ) {
     let requested = ctx.context.is_requested(OracleId::Unprocessed.slug());
@@ -79,6 +75,9 @@ fn check(
                 }
                 _ if since.is_some() && !ctx.records.read_state(record, reader_index).polled => {
                     ("committed/topic-created-again", "")
+                }
+                _ if commits_early && ctx.records.read_state(record, reader_index).polled => {
+                    ("committed/before-processing", "")
                 }
                 _ => ("committed", ""),
             };

@@ -1,11 +1,11 @@
 //! `unseen`: reports an acknowledged record that is readable at the end and that a reader of its topic never polled. A
-//! reader is a group, or a consumer without one.
+//! reader is a group, or a consumer without one. `unfinished` adds the records that were polled and never processed.
 //!
 //! Sources: Jepsen's Kafka workload.
 //! Legal: readers that stay down; offsets skipped by a declared start or reset (`PositionReset`); partitions that
 //! provably have no owner in the reader's group; records that compaction removed, since the final read does not return
 //! them.
-//! Not checked: deleted topics; whether polled records were processed (see `never-read` and `unprocessed`).
+//! Not checked: deleted topics; records that the reader passed over (see `never-read` and `unprocessed`).
 
 use trace::Partition;
 
@@ -20,6 +20,7 @@ pub(crate) struct Unseen;
 
 impl Oracle for Unseen {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        super::unfinished::check(ctx, findings);
         for read in ctx.reads.iter().filter(|read| read.is_complete) {
             if ctx.world.is_deleted(read.partition) {
                 continue;

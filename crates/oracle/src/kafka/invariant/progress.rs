@@ -11,8 +11,9 @@ use super::liveness::stale_metadata::MetadataSources;
 use super::overtaken_retry::OvertakenRetries;
 use crate::finding::{Findings, ViolationDraft};
 use crate::kafka::fold::World;
-use crate::kafka::records::Records;
+use crate::kafka::records::{Outcome, Records, Sender};
 use crate::sparse::Table;
+use crate::work::ProducerActivity;
 use crate::{Context, LivenessExemption};
 
 #[derive(Default)]
@@ -87,8 +88,27 @@ impl Progress {
                 let mut drafts = partitions.into_iter().map(|partition| draft(Some(partition)));
                 let explained = drafts.find(|it| world.known_cause(context, OracleId::Liveness.slug(), it).is_some());
                 findings.raise(explained.unwrap_or_else(|| draft(None)));
+            } else if !spec.transactional {
+                check_silence(*name, sender, (context, settle), event, findings);
             }
         }
+    }
+}
+
+/// Reports a producer that stopped sending later in settle. One with transactions may wait for its coordinator instead.
+fn check_silence(
+    node: Name,
+    sender: &Sender,
+    (context, settle): (&Context, u64),
+    event: &Event,
+    findings: &mut Findings,
+) {
+    let latest =
+        sender.records.pages().last().and_then(|(_, page)| page.iter().rfind(|it| it.outcome != Outcome::Unsent));
+    let Some(latest) = latest.filter(|it| it.outcome == Outcome::Acked && it.sent > sender.last_stop()) else { return };
+    let activity = ProducerActivity { node, last: (latest.resolved_at, latest.resolved) };
+    if let Some(draft) = activity.check(context, settle, event) {
+        findings.raise(draft);
     }
 }
 

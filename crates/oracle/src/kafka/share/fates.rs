@@ -71,6 +71,7 @@ pub(crate) fn check_unprocessed(ctx: &FinalContext, findings: &mut Findings) {
             let kind = match cause.fate {
                 Fate::GivenUp => "delivery-limit",
                 Fate::AckedOnly => "accepted",
+                Fate::Rejected => "rejected",
                 Fate::Skipped if !ctx.reported.contains(&OracleId::Unseen) => "passed-over",
                 _ => continue,
             };

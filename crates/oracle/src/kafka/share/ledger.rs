@@ -45,6 +45,10 @@ pub(crate) struct OffsetHistory {
     pub is_processed: bool,
     /// Whether a service failed on the record, and has not learned the result of an acknowledgement since.
     pub has_open_failure: bool,
+    /// The number of failed attempts of services.
+    pub failures: u32,
+    /// The node and the event of the last failed attempt.
+    pub last_failure: Option<(Name, EventId)>,
     /// A client's last acceptance or rejection, whatever its result. A failed one may have been stored.
     pub acknowledgement: Option<ShareOutcome>,
     /// The node and event of the last acquisition, until a leader settles it.
@@ -150,6 +154,9 @@ impl SharePartition {
                 history.is_processed |= succeeded;
                 history.first_success = history.first_success.or(succeeded.then_some((event.node, event.id)));
                 history.has_open_failure = !succeeded;
+                if !succeeded {
+                    (history.failures, history.last_failure) = (history.failures + 1, Some((event.node, event.id)));
+                }
             }
             EventKind::ShareAcknowledged { first, last, outcome, .. } => {
                 for offset in first..=last {

@@ -73,12 +73,12 @@ fn left(ledger: &Ledger, life: &MessageLife, account: &Account) -> Option<(Fate,
 
 fn repetition_reason(ledger: &Ledger, life: &MessageLife, queue: Name) -> &'static str {
     let mut after_receipt = life.steps_in(queue).skip_while(|step| !step.is_receipt());
-    if copies(ledger, life, queue).len() > 1 {
+    if copies(ledger, life, queue).len() > 1 && life.attempts() > 1 {
         "the producer got no response and sent them again, and the queue stored both copies"
     } else if after_receipt.any(|step| step.kind == StepKind::Recovered) {
         "the primary changed before their acknowledgement was stored, and the next one delivered them as new"
     } else {
-        "the queue got no acknowledgement, and delivered them again"
+        crate::queue::fates::repetition_reason(ledger, life, queue)
     }
 }
 
@@ -92,7 +92,7 @@ fn removal_reason(ledger: &Ledger, life: &MessageLife, queue: Name, reason: Remo
         RemovalReason::Rejected if is_jms => "the jms client gave them up after max_redeliveries",
         RemovalReason::Rejected => "a consumer rejected them",
         RemovalReason::MaxLength => "the subscriber was too slow for constantPendingMessageLimitStrategy.limit",
-        _ if ledger.context.sees_brokers() => "their time to live passed",
+        _ if ledger.context.sees_brokers() => "their time to live passed (`expiration`)",
         _ => "presumably their time to live passed",
     }
 }

@@ -4,6 +4,7 @@
 //! - Every running consumer is subscribed, by its own account and by its broker's, and gets the messages that wait.
 //! - No consumer is stuck on a message on which it fails.
 //! - Every message of a running publisher has an outcome, and the last one that it sent during settle was not nacked.
+//! - No running publisher has stopped sending.
 //! - Every at-least-once dead letter is released or published again, if half of settle is long enough for two retries.
 //!
 //! The signature is `partitioned` if nodes of RabbitMQ 3.10 have stayed in separate partitions. On ActiveMQ a primary must hold
@@ -28,6 +29,7 @@ use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 use crate::queue::rules::rejects_when_full;
 use crate::queue::tally::failure_label;
 use crate::queue::{MessageLife, MessageStep, StepKind, activemq};
+use crate::work::ProducerActivity;
 
 /// The time for which a message may wait while the queue's consumers are idle and get nothing.
 const MAX_STALL_NS: u64 = 5_000_000_000;
@@ -63,6 +65,7 @@ impl QueueOracle for Liveness {
             .exemptions
             .extend(ctx.ledger.connections.keys().filter_map(|client| excuse_client(ctx, *client)));
         check_publishers(ctx, &unavailable, findings);
+        check_silence(ctx, findings);
         // A dead letter waits without a trace for a target that is unavailable.
         if unavailable.is_empty() {
             check_dead_letters(ctx, findings);
@@ -148,7 +151,9 @@ fn check_poison(ctx: &FinalContext, name: Name) -> Option<Problem> {
         true => {
             ("crash-loop", format!("is in a crash loop: it crashes on {message}, and gets it again after a restart"))
         }
-        false => ("poison-record", format!("is stuck on {message}: every attempt fails, and later messages wait")),
+        false => {
+            ("poison-record", format!("is stuck on {message}: every attempt fails, and nothing ends the attempts"))
+        }
     };
     Some((kind, format!("{consumer} {problem}"), failure.event))
 }
@@ -310,6 +315,26 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
         });
     }
     violations.raise(findings);
+}
+
+fn check_silence(ctx: &FinalContext, findings: &mut Findings) {
+    let state = ctx.ledger.settled();
+    let Some((Phase::Settle, healed)) = state.phase else { return };
+    for &node in ctx.context.clients.keys() {
+        let Some(process) = state.nodes.get(&node).filter(|it| it.up && !it.paused) else { continue };
+        let mut last = (process.started_at, process.event);
+        let latest = ctx.ledger.messages.values().rfind(|life| life.publisher == Some(node));
+        if let Some(life) = latest.filter(|life| life.steps[0].at >= process.started_at) {
+            // `check_publishers` judges a publisher that waits for an outcome.
+            if life.acceptance().is_none() && !matches!(life.last_failure(), Some((_, false))) {
+                continue;
+            }
+            last = life.steps.iter().rfind(|step| step.node == node).map_or(last, |step| (step.at, step.event));
+        }
+        if let Some(draft) = (ProducerActivity { node, last }).check(ctx.context, healed, &ctx.end.event()) {
+            findings.raise(draft);
+        }
+    }
 }
 
 /// Whether a healthy cluster refuses the message too: a queue of its route is full, or it has no route.

@@ -69,7 +69,8 @@ pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool 
             Id::Skipped => queues.may_skip,
             Id::OnePrimary => queues.is_activemq(),
             Id::Redelivery => context.is_requested(id.slug()),
-            Id::Unseen | Id::Unprocessed | Id::OutOfOrder => !queues.consumers.is_empty(),
+            Id::Unseen | Id::Unprocessed => !queues.consumers.is_empty() || !queues.programs.is_empty(),
+            Id::OutOfOrder => !queues.consumers.is_empty(),
             Id::OneHolder | Id::Liveness | Id::LostWrite | Id::Delivery | Id::Duplicate => true,
         }
 }

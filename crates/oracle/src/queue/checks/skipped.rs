@@ -1,7 +1,7 @@
 //! `skipped`: reports a message that a consumer failed on and then acknowledged, without a copy in a dead-letter queue.
 //!
 //! Legal: a message that a consumer of the queue processed in another delivery.
-//! Not checked: rejected messages, which the queue's own rules dead-letter or drop (see `lost-write`).
+//! Not checked: rejected messages, which the queue's own rules dead-letter or drop (see `unprocessed`).
 
 use crate::Fate;
 use crate::finding::Findings;

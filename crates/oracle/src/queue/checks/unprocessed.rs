@@ -1,16 +1,17 @@
-//! `unprocessed`: reports a message that a consumer acknowledged and that no consumer of the queue processed.
+//! `unprocessed`: reports a message that no consumer of the queue processed, and that one acknowledged, or rejected without a
+//! dead-letter queue.
 //!
 //! Sources: RabbitMQ's guide on acknowledgements.
-//! Legal: messages in progress when a consumer that acknowledges automatically or before processing stops or fails (at
-//! most once), unless the scenario names this oracle. The fates count them. Messages that a consumer gave up on (see `skipped`).
+//! Legal: messages that a consumer gave up on (see `skipped`).
 //! On ActiveMQ, a `jms` client must not reject a message as a duplicate that its service has not processed (AMQ-7298).
 //! Not checked: the acknowledgements of programs; automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
 
-use scenario::{Ack, QueueOracleId};
+use scenario::Ack;
+use trace::{RemovalReason, Settlement};
 
 use crate::finding::Findings;
 use crate::queue::StepKind;
-use crate::queue::accounting::is_acknowledgement;
+use crate::queue::accounting::{Disposition, is_acknowledgement};
 use crate::queue::fates::unprocessed_reason;
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
 
@@ -18,7 +19,6 @@ pub(super) struct Unprocessed;
 
 impl QueueOracle for Unprocessed {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
-        let is_requested = ctx.context.is_requested(QueueOracleId::Unprocessed.slug());
         let mut violations = Grouped::default();
         for (account, life) in ctx.accounts() {
             let suppression = life.steps_in(account.queue).find(|step| step.kind == StepKind::Suppressed);
@@ -37,6 +37,17 @@ impl QueueOracle for Unprocessed {
                 }
                 continue;
             }
+            if matches!(account.disposition, Some(Disposition::Dropped(RemovalReason::Rejected)))
+                && life.count(account.queue, StepKind::Processed) == 0
+                && let Some(step) =
+                    life.steps_in(account.queue).rfind(|it| it.kind == StepKind::Settled(Settlement::Reject))
+            {
+                findings.count_check();
+                violations.add(account.queue, "rejected", &|kind| {
+                    let summary = format!("{} rejected {}, and no dead-letter queue keeps it", step.node, life.label());
+                    ctx.draft(kind, summary, (step.event, step.at))
+                });
+            }
             let Some(ack) = life.steps_in(account.queue).find(|step| is_acknowledgement(ctx.ledger, step)) else {
                 continue;
             };
@@ -44,9 +55,6 @@ impl QueueOracle for Unprocessed {
                 continue;
             }
             let mode = ctx.ledger.context.ack_mode(ack.node);
-            if mode != Ack::AfterProcessing && !is_requested {
-                continue;
-            }
             findings.count_check();
             let is_abandoned = ctx.ledger.abandonments.get((account.queue, life.id)).is_some();
             if life.count(account.queue, StepKind::Processed) == 0 && !is_abandoned {

@@ -1,58 +1,113 @@
-//! `unseen`: reports a confirmed message that is still in its queue and was never delivered, although a consumer runs.
+//! `unseen`: reports a confirmed message that is due to a consumer, and is not processed at the end of settle. It may wait in
+//! its queue, in a client's prefetch buffer, or for a retry. Also reports a consumer whose selector matches no message.
 //!
 //! Sources: Jepsen's queue workload.
-//! Legal: queues whose consumers stay down or outside the live core; queues that provably cannot recover; messages that
-//! arrived in the last second of settle; messages that match the selector of no running consumer.
-//! Not checked: dead letters; whether delivered messages were processed (see `unprocessed`).
+//! Legal: queues without consumers, or whose consumers a fault removed or left outside the live core; queues that provably
+//! cannot recover; messages that arrived in the last second of settle; messages that match the selector of no consumer.
+//! Not checked: messages that a consumer acknowledged or rejected (see `unprocessed`).
 
-use sorted::Map;
+use sorted::{Map, Set};
 use trace::Name;
 
 use crate::finding::Findings;
+use crate::queue::MessageLife;
 use crate::queue::accounting::Disposition;
 use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
-
-/// The time that a delivery may take in a healthy cluster.
-const GRACE_NS: u64 = 1_000_000_000;
+use crate::work::{Hindrance, is_due};
 
 pub(super) struct Unseen;
 
 impl QueueOracle for Unseen {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
-        let context = &ctx.ledger.context;
-        let queues = context.consumers.keys().filter(|queue| !ctx.tally.excused.contains(queue));
-        let with_consumers = |queue: &Name| {
-            let consumers = ctx.served_consumers(*queue);
-            (*queue, (ctx.is_page_unselected(*queue, &consumers), consumers))
+        let with_backlog = check_undelivered(ctx, findings);
+        check_unfinished(ctx, with_backlog, findings);
+        check_selectors(ctx, findings);
+    }
+}
+
+/// Reports the messages that running consumers never got. Returns the queues in which only the consumers are to blame.
+fn check_undelivered(ctx: &FinalContext, findings: &mut Findings) -> Set<Name> {
+    let context = &ctx.ledger.context;
+    let queues = context.consumers.keys().filter(|queue| !ctx.tally.excused.contains(queue));
+    let with_consumers = |queue: &Name| {
+        let consumers = ctx.served_consumers(*queue);
+        (*queue, (ctx.is_page_unselected(*queue, &consumers), consumers))
+    };
+    let consumed: Map<Name, (bool, Vec<Name>)> = queues.map(with_consumers).collect();
+    let is_partitioned = super::liveness::lasting_partition(ctx).is_some();
+    let (mut violations, mut with_backlog) = (Grouped::default(), Set::new());
+    for (account, life) in ctx.accounts().filter(|(it, _)| !it.is_dead_letter) {
+        let is_selected = |(_, consumers): &&(bool, Vec<Name>)| consumers.iter().any(|it| context.selects(*it, life));
+        let Some((is_hidden, _)) = consumed.get(&account.queue).filter(is_selected) else { continue };
+        let Some(accepted) = life.acceptance().filter(|it| is_due(it.at, ctx.ledger.settled().at)) else {
+            continue;
         };
-        let consumed: Map<Name, (bool, Vec<Name>)> = queues.map(with_consumers).collect();
-        let is_partitioned = super::liveness::lasting_partition(ctx).is_some();
-        let mut violations = Grouped::default();
-        for (account, life) in ctx.accounts().filter(|(it, _)| !it.is_dead_letter) {
-            let is_selected =
-                |(_, consumers): &&(bool, Vec<Name>)| consumers.iter().any(|it| context.selects(*it, life));
-            let Some((is_hidden, _)) = consumed.get(&account.queue).filter(is_selected) else { continue };
-            let Some(accepted) = life.acceptance().filter(|it| it.at + GRACE_NS <= ctx.ledger.settled().at) else {
-                continue;
+        findings.count_check();
+        if matches!(account.disposition, Some(Disposition::Left))
+            && !life.steps_in(account.queue).any(|it| it.is_receipt())
+        {
+            let (kind, why) = match is_hidden {
+                true => ("behind-unselected", ": selectors see only maxPageSize messages, and none of those matches"),
+                false if is_partitioned => ("left-in-queue/partitioned", ": the brokers are still partitioned"),
+                false => {
+                    with_backlog.insert(account.queue);
+                    ("left-in-queue", "")
+                }
             };
-            findings.count_check();
-            if matches!(account.disposition, Some(Disposition::Left))
-                && !life.steps_in(account.queue).any(|it| it.is_receipt())
-            {
-                let (kind, why) = match is_hidden {
-                    true => {
-                        ("behind-unselected", ": selectors see only maxPageSize messages, and none of those matches")
-                    }
-                    false if is_partitioned => ("left-in-queue/partitioned", ": the brokers are still partitioned"),
-                    false => ("left-in-queue", ""),
-                };
-                violations.add(account.queue, kind, &|kind| {
-                    let summary =
-                        format!("{} is still in the queue, and its running consumers never got it{why}", life.label());
-                    ctx.draft(kind, summary, Default::default()).with_evidence([accepted.event])
-                });
-            }
+            violations.add(account.queue, kind, &|kind| {
+                let summary =
+                    format!("{} is still in the queue, and its running consumers never got it{why}", life.label());
+                ctx.draft(kind, summary, Default::default()).with_evidence([accepted.event])
+            });
         }
-        violations.raise(findings);
+    }
+    violations.raise(findings);
+    with_backlog
+}
+
+/// Reports the other unfinished messages, except in queues whose consumers are `reported` already.
+fn check_unfinished(ctx: &FinalContext, mut reported: Set<Name>, findings: &mut Findings) {
+    let consumed = &ctx.ledger.context.consumers;
+    reported.extend(consumed.keys().copied().filter(|queue| ctx.is_stuck && ctx.find_poison(*queue).is_some()));
+    let is_partitioned = super::liveness::lasting_partition(ctx).is_some();
+    let mut violations = Grouped::default();
+    for (account, life) in ctx.accounts().filter(|(it, _)| !reported.contains(&it.queue)) {
+        let Some(unfinished) = ctx.unfinished(account, life) else { continue };
+        let kind = match unfinished.hindrance {
+            Hindrance::Undelivered if !account.is_dead_letter && consumed.contains_key(&account.queue) => continue,
+            _ if is_partitioned && ctx.final_holder(life, account.queue).is_none() => "left-in-queue/partitioned",
+            hindrance => hindrance.kind(),
+        };
+        findings.count_check();
+        violations.add(account.queue, kind, &|kind| {
+            let mut draft = unfinished.draft(ctx.end, None, &life.label());
+            draft.kind = kind.into();
+            draft
+        });
+    }
+    violations.raise(findings);
+}
+
+/// Reports each consumer whose selector matches none of the messages that were sent to its queues and topics.
+fn check_selectors(ctx: &FinalContext, findings: &mut Findings) {
+    let context = &ctx.ledger.context;
+    for receiver in &context.router.topology.receivers {
+        let Some(selector) = receiver.selector.as_ref().map(|it| it.text()) else { continue };
+        let (service, node) = (Name::new(&receiver.name), Name::new(&format!("{}-0", receiver.name)));
+        let is_offered = |life: &&MessageLife| {
+            receiver.topics.iter().any(|topic| topic == life.exchange.as_str())
+                || life.queues.iter().any(|queue| context.consumers_of(*queue).contains(&service))
+        };
+        // The headers of a program's message are in no event.
+        let is_selected = |life: &MessageLife| context.selects(node, life) || context.is_from_program(life);
+        let mut offered = ctx.ledger.messages.values().filter(|life| life.acceptance().is_some()).filter(is_offered);
+        let count = offered.clone().count();
+        if count > 0 && !offered.any(is_selected) {
+            findings.count_check();
+            let summary = format!(
+                "{service} got no message: its selector `{selector}` matches none of the {count} that were sent"
+            );
+            findings.raise(ctx.draft("unselected", summary, Default::default()));
+        }
     }
 }

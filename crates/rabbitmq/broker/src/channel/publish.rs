@@ -44,6 +44,9 @@ impl ChannelContext<'_> {
                 self.connection.core.send_content(self.state.number, method, message.content());
             }
         }
+        if self.ctx.host.buggify(host::DROP_RECORDS, self.ctx.cause) {
+            queues.clear();
+        }
         tag.into_iter().for_each(|tag| self.state.confirms.expect(tag, queues.len()));
         for queue in queues {
             self.clients.publish(self.ctx, self.state.key, queue, message.clone(), tag);

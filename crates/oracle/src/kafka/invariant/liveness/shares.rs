@@ -3,13 +3,14 @@
 //! Legal: a processed record whose acknowledgement is still on its way; with a live core, a group whose coordinators may be unable to
 //! recover.
 
-use trace::Event;
+use trace::{Event, Partition, StopReason};
 
 use super::{Liveness, min_insync};
 use crate::finding::{Findings, ViolationDraft};
 use crate::kafka::fold::{PartitionFold, World};
 use crate::kafka::invariant::exemption::prove_unrecoverable;
 use crate::kafka::records::Records;
+use crate::kafka::share::SharePartition;
 use crate::kafka::share::fates::{is_done, live_member};
 use crate::{Context, LivenessExemption};
 
@@ -22,7 +23,8 @@ impl Liveness {
         findings: &mut Findings,
     ) {
         for (&group, spec) in &context.share_groups {
-            let Some(member) = live_member(world, spec) else { continue };
+            let running = live_member(world, spec);
+            let Some(member) = running.or(spec.members.first().copied()) else { continue };
             for (_, fold) in world.current().filter(|(_, fold)| spec.topics.contains(&fold.partition.topic)) {
                 let (partition, Some(leader)) = (fold.partition, fold.leader()) else { continue };
                 findings.count_check();
@@ -40,6 +42,16 @@ impl Liveness {
                 if let Some(proof) = self.prove_uncoordinated(world, context, group) {
                     let proof = format!("share group {group} cannot read {partition}: {proof}");
                     findings.stats.exemptions.push(LivenessExemption { partition, group: Some(group), proof });
+                    continue;
+                }
+                let is_open = |offset: &i64| state.is_some_and(|state| !is_done(state, spec, *offset));
+                let mut open = std::iter::once(offset).chain(offsets).filter(is_open);
+                if let Some(draft) = open.find_map(|it| stuck_member(world, event, (partition, it), state?)) {
+                    findings.raise(draft);
+                    continue;
+                }
+                // `never-read` reports a group whose members have all exited.
+                if running.is_none() {
                     continue;
                 }
                 let summary = format!(
@@ -64,4 +76,24 @@ impl Liveness {
             Some(format!("{} cannot recover: {proof}", fold.partition))
         })
     }
+}
+
+/// The violation, if a member exits on the unfinished record at this offset, or keeps failing on it.
+fn stuck_member(
+    world: &World,
+    event: &Event,
+    (partition, offset): (Partition, i64),
+    state: &SharePartition,
+) -> Option<ViolationDraft> {
+    let history = state.history(offset);
+    let (node, failure) = history.last_failure?;
+    let (kind, problem) = match world.node(node)?.last_stop {
+        Some(StopReason::Exit) if history.has_open_failure => ("crash-loop", "is in a crash loop: it crashes on"),
+        _ if history.has_open_failure && history.failures > u32::from(history.max_count) => {
+            ("poison-record", "is stuck: every attempt fails on")
+        }
+        _ => return None,
+    };
+    let summary = format!("{partition}: {node} {problem} the record at offset {offset}");
+    Some(ViolationDraft::at(event, Some(partition), kind, summary).with_evidence([failure]))
 }

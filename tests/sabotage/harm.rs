@@ -1,0 +1,95 @@
+//! The harms that the test adds to a passing plan, and the signatures that name them.
+
+use scenario::{Consumer, Duration, FailurePolicy, Failures, OnFailure, Plan, Reaction, System};
+use sim::{Outcome, Verdict, sabotage};
+
+/// A defect of a service or a broker. Each begins near the end of chaos, so that the plan's faults keep their effects.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Harm {
+    /// The consumers retry a record for ever.
+    StuckConsumer,
+    /// The consumers never finish a record, and report no failure.
+    HungConsumer,
+    /// The consumers exit on a record, and get it again after each restart.
+    CrashLoop,
+    /// The brokers acknowledge some records without storing them.
+    DroppedRecord,
+    /// The producers keep running, and send nothing.
+    SilentProducer,
+}
+
+impl Harm {
+    pub const ALL: [Harm; 5] =
+        [Harm::StuckConsumer, Harm::HungConsumer, Harm::CrashLoop, Harm::DroppedRecord, Harm::SilentProducer];
+
+    /// A copy of the plan with this harm.
+    pub fn add_to(self, plan: &Plan) -> Plan {
+        let mut plan = plan.clone();
+        match self {
+            Harm::StuckConsumer => make_consumers_fail(&mut plan, Reaction::Retry),
+            Harm::CrashLoop => make_consumers_fail(&mut plan, Reaction::Crash),
+            Harm::HungConsumer => plan.buggify.push(sabotage::HANG_CONSUMERS.into()),
+            Harm::DroppedRecord => plan.buggify.push(sabotage::DROP_RECORDS.into()),
+            Harm::SilentProducer => plan.buggify.push(sabotage::SILENCE_PRODUCERS.into()),
+        }
+        // consumer.c implements the harms of a consumer itself.
+        for program in &mut plan.programs {
+            program.env.insert("HARM".into(), format!("{self:?}"));
+        }
+        plan
+    }
+
+    /// The beginnings of the signatures that name the harm in this plan.
+    fn signatures(self, plan: &Plan) -> &'static [&'static str] {
+        let unfinished: &[&str] = match plan.system {
+            System::Kafka => &["liveness/lag", "unseen/unfinished"],
+            System::RabbitMq | System::ActiveMq => &["unseen/unfinished", "unseen/left-in-queue"],
+        };
+        // The failures of a program are in no event.
+        let is_program = !plan.programs.is_empty();
+        match self {
+            Harm::HungConsumer => unfinished,
+            Harm::StuckConsumer if is_program => unfinished,
+            Harm::StuckConsumer => &["liveness/poison-record"],
+            Harm::CrashLoop if is_program => &["program/crash-loop"],
+            Harm::CrashLoop => &["liveness/crash-loop"],
+            Harm::DroppedRecord => &["lost-write"],
+            Harm::SilentProducer => &["liveness/stands-still"],
+        }
+    }
+
+    /// Checks that the run of a plan with this harm fails and names the harm. The error describes the result.
+    pub fn check(self, plan: &Plan, outcome: &Outcome) -> Result<(), String> {
+        let (record, names) = (&outcome.record, self.signatures(plan));
+        let found: Vec<&str> = record.violations.iter().filter(|it| !it.expected).map(|it| &*it.signature).collect();
+        if record.verdict == Verdict::Fail && found.iter().any(|it| names.iter().any(|name| it.starts_with(name))) {
+            return Ok(());
+        }
+        Err(format!("{self:?} needs one of {names:?}, and the run has {found:?}: {}", record.reason))
+    }
+}
+
+/// Makes every built-in consumer fail on the records that the slowest producer sends from about the end of chaos.
+fn make_consumers_fail(plan: &mut Plan, on_failure: Reaction) {
+    let interval = plan.producers.iter().map(|it| it.rate.interval().nanos()).max().expect("the plan has a producer");
+    let fails =
+        Failures::Messages((plan.phases.chaos.nanos() / interval..plan.phases.end().nanos() / interval).collect());
+    for consumer in plan.consumers.iter_mut().filter(|it| plan.programs.iter().all(|own| own.service != it.name)) {
+        if on_failure == Reaction::Crash {
+            consumer.restart = Some(Consumer::RESTART);
+        }
+        match plan.queueing.subscribers.iter_mut().find(|it| it.name == consumer.name) {
+            // A scenario with only `fails` and `on_failure` resolves to this form.
+            Some(subscriber) if on_failure == Reaction::Crash => {
+                (subscriber.fails, subscriber.on_failure) = (fails.clone(), OnFailure::Crash);
+                plan.failure_policies.remove(&consumer.name);
+            }
+            _ => {
+                let (fails, on_failure, backoff) =
+                    (fails.clone(), on_failure.clone(), Duration::from_nanos(500_000_000));
+                let policy = FailurePolicy { fails, on_failure, backoff, ..FailurePolicy::default() };
+                plan.failure_policies.insert(consumer.name.clone(), policy);
+            }
+        }
+    }
+}
