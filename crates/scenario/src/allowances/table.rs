@@ -59,6 +59,30 @@ declare_allowances! {
         lasts: "the whole run",
         releases: Releases::All,
     }
+    "unprocessed/committed/before-processing" {
+        meaning: "A group that commits before it processes loses the records of a member that stops.",
+        scope: "the records that such a group has polled",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/committed/auto-commit" {
+        meaning: "librdkafka's auto-commit covers the record in progress, which is lost if the consumer stops.",
+        scope: "the record that was in progress",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/rejected" {
+        meaning: "A share group does not deliver a rejected record again.",
+        scope: "the records that a member rejected",
+        lasts: "the whole run",
+        releases: Releases::KraftFrom(4, 1),
+    }
+    "unseen/retry-delay" {
+        meaning: "A record that failed may still wait for its next attempt at the end.",
+        scope: "the records that wait for a retry",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
     "skipped" {
         meaning: "A consumer may skip a record after its last failed attempt.",
         scope: "the records that a consumer failed on",
@@ -329,6 +353,36 @@ declare_allowances! {
         lasts: "while the alarm lasts",
         releases: Releases::All,
     }
+    "unprocessed/auto" {
+        meaning: "With automatic acknowledgement, a consumer that stops or fails loses the messages that it has.",
+        scope: "the messages that such a consumer received",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/before-processing" {
+        meaning: "A consumer that acknowledges first loses the message in progress when it stops or fails.",
+        scope: "the messages that such a consumer acknowledged",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/rejected" {
+        meaning: "A rejected message is dropped if no dead-letter queue takes it.",
+        scope: "the messages that a consumer rejected",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen/retry-delay" {
+        meaning: "A message that failed may still wait for its next attempt at the end.",
+        scope: "the messages that wait for a retry",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen/consumer-down" {
+        meaning: "Messages stay in a queue whose consumers have all stopped.",
+        scope: "the queues without a running consumer",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
     "skipped" {
         meaning: "A consumer may skip a message after its last failed attempt.",
         scope: "the messages that a consumer failed on",
@@ -404,6 +458,42 @@ declare_allowances! {
         meaning: "A primary that stays at its memory, store or temp limit stops producers to the end.",
         scope: "the producers that are stopped",
         lasts: "while the primary is at the limit",
+        releases: Releases::All,
+    }
+    "unprocessed/auto" {
+        meaning: "With automatic acknowledgement, a consumer that stops or fails loses the messages that it has.",
+        scope: "the messages that such a consumer received",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/before-processing" {
+        meaning: "A consumer that acknowledges first loses the message in progress when it stops or fails.",
+        scope: "the messages that such a consumer acknowledged",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unprocessed/rejected" {
+        meaning: "A rejected message is dropped if no dead-letter queue takes it.",
+        scope: "the messages that a consumer rejected",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen/retry-delay" {
+        meaning: "A message that failed may still wait for its next attempt at the end.",
+        scope: "the messages that wait for a retry",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen/consumer-down" {
+        meaning: "Messages stay in a queue whose consumers have all stopped.",
+        scope: "the queues without a running consumer",
+        lasts: "the whole run",
+        releases: Releases::All,
+    }
+    "unseen/unselected" {
+        meaning: "A consumer's selector may match no message.",
+        scope: "that consumer",
+        lasts: "the whole run",
         releases: Releases::All,
     }
     "skipped" {

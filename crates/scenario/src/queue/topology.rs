@@ -91,8 +91,12 @@ pub enum ExchangeType {
 }
 
 impl ExchangeType {
+    /// The types of the AMQP standard, with their names.
+    pub const NAMES: [(&'static str, ExchangeType); 4] =
+        *Self::ALL.first_chunk().expect("the standard's types are first");
+
     /// Every type with its name.
-    pub const NAMES: [(&'static str, ExchangeType); 5] = [
+    pub const ALL: &'static [(&'static str, ExchangeType)] = &[
         ("direct", ExchangeType::Direct),
         ("fanout", ExchangeType::Fanout),
         ("topic", ExchangeType::Topic),
@@ -102,7 +106,7 @@ impl ExchangeType {
 
     /// The name in `[[exchange]]` and in AMQP.
     pub fn name(self) -> &'static str {
-        Self::NAMES[self as usize].0
+        Self::ALL[self as usize].0
     }
 }
 

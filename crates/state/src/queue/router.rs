@@ -70,7 +70,7 @@ impl Router {
                 let name = exchange.as_str();
                 exchanges.retain(|it| it.name != name);
                 if exists {
-                    let known = ExchangeType::NAMES.iter().find(|(text, _)| *text == exchange_type.as_str());
+                    let known = ExchangeType::ALL.iter().find(|(text, _)| *text == exchange_type.as_str());
                     let declared =
                         |it: &(_, ExchangeType)| Exchange { name: name.into(), exchange_type: it.1, alternate: None };
                     exchanges.extend(known.map(declared));

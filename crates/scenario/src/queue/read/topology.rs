@@ -37,7 +37,7 @@ pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchan
     let (mut exchanges, mut alternates) = (Vec::new(), Vec::new());
     for mut table in tables(reader, root, "exchange") {
         let name = name(reader, &mut table);
-        let exchange_type = choice(reader, &mut table, "type", &ExchangeType::NAMES);
+        let exchange_type = choice(reader, &mut table, "type", ExchangeType::ALL);
         let alternate = table.optional::<Spanned<String>>("alternate", &mut reader.report);
         table.finish(&mut reader.report);
         alternates.extend(alternate.clone());
