@@ -111,7 +111,11 @@ fn a_run_that_passes_says_how_many_records_were_lost() {
     let record = crate::support::run(&plan).record;
     let lost = record.records.lost;
     assert!(record.verdict == sim::Verdict::Pass && lost > 0, "{}: {lost}", record.reason);
-    assert!(record.reason.contains(&format!(", {lost} lost (`always` leaves lost-write out)")), "{}", record.reason);
+    assert!(
+        record.reason.contains(&format!("PASS: {lost} lost (`always` leaves lost-write out)")),
+        "{}",
+        record.reason
+    );
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn delivery_counts(outcome: &Outcome, number: u64) -> Vec<u32> {
 #[test]
 fn a_jms_client_tries_a_message_7_times_while_the_next_waits_and_then_dead_letters_it_if_it_is_persistent() {
     for (shop, dead_letters) in [(JMS, vec![id(10)]), ("client = 'jms', persistent = false", vec![])] {
-        let outcome = run_mail("", "8s", (shop, FAILS_ON_10), "");
+        let outcome = run_mail("", "8s", (shop, FAILS_ON_10), "expect.allow = ['unprocessed/rejected']");
         let (failures, next) = (processed(&outcome, id(10), false), processed(&outcome, id(11), true));
         assert_eq!((failures.len(), delivery_counts(&outcome, 10)), (7, vec![0]));
         assert!(failures.windows(2).all(|pair| (1.0..1.1).contains(&(pair[1] - pair[0]))), "{failures:?}");
@@ -65,7 +65,8 @@ fn a_jms_consumer_that_dies_again_and_again_marks_its_whole_prefetch_and_never_r
 
 #[test]
 fn an_amqp_client_has_no_redelivery_limit() {
-    let outcome = run_mail("", "1s", ("resends = true", "fails = [10], process = '50ms'"), "");
+    let outcome =
+        run_mail("", "1s", ("resends = true", "fails = [10], process = '50ms'"), "expect.violation = ['liveness']");
     assert_eq!(delivery_counts(&outcome, 10)[..30], (0..30).collect::<Vec<_>>());
     assert_eq!((left_in(&outcome, "mail").contains(&id(10)), left_in(&outcome, DEAD_LETTER_QUEUE)), (true, vec![]));
 }

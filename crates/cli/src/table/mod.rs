@@ -289,8 +289,7 @@ pub fn routing_table(records: &[&RunRecord]) -> Option<String> {
 /// 99th percentile.
 pub fn reader_tables(reports: &[&crate::worker::Report], verbose: bool) -> Vec<String> {
     let variant = |record: &RunRecord| record.variant.clone().unwrap_or_default();
-    let header =
-        &["variant", "network hops", "median delivery", "longest wait", "p99 delivery"][..if verbose { 5 } else { 4 }];
+    let header = &["variant", "network hops", "median delivery", "longest wait", "p99"][..if verbose { 5 } else { 4 }];
     let mut latencies = Columns::new(header, 1);
     let mut groups =
         Columns::new(&["variant", "group", "generations a minute", "done twice", "without owner: max", "sum"], 2);

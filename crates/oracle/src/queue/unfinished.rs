@@ -58,23 +58,30 @@ impl FinalContext<'_> {
 
     /// The delivery that a consumer holds at the end of settle, and does not reject while it stops.
     pub(super) fn final_holder<'a>(&self, life: &'a MessageLife, queue: Name) -> Option<&'a MessageStep> {
-        let is_open = |receipt: &&MessageStep| {
-            let mut later = life.steps_in(queue).filter(|step| step.event > receipt.event);
-            self.is_served(receipt.node)
-                && self.ledger.context.ack_mode(receipt.node) != Ack::Auto
-                && !later.any(|step| matches!(step.kind, StepKind::Settled(Settlement::Reject) | StepKind::Suppressed))
+        let (context, end) = (&self.ledger.context, self.ledger.settled().last);
+        let ends_delivery = |step: &MessageStep| match step.kind {
+            // A jms client gives up an expired message without an event of its own.
+            StepKind::Removed(..) => step.event < end,
+            kind => matches!(kind, StepKind::Settled(Settlement::Reject) | StepKind::Suppressed),
         };
-        self.ledger.holders(life, queue, self.ledger.settled().last).into_iter().find(is_open)
+        let is_open = |receipt: &&MessageStep| {
+            self.is_served(receipt.node)
+                && context.ack_mode(receipt.node) != Ack::Auto
+                && (context.sees_brokers() || !context.is_jms(receipt.node))
+                && !life.steps_in(queue).any(|step| step.event > receipt.event && ends_delivery(step))
+        };
+        self.ledger.holders(life, queue, end).into_iter().find(is_open)
     }
 
-    /// The rejection that sent the message to this delay queue, from which it will return to the same consumers.
+    /// The last rejection of a message in a retry loop: it is back in the queue, or in a delay queue that leads there.
     fn rejection_before_retry<'a>(&self, life: &'a MessageLife, queue: Name) -> Option<&'a MessageStep> {
         let context = &self.ledger.context;
-        context.queue(queue).filter(|spec| is_delay_queue(spec) && context.consumers_of(queue).is_empty())?;
         let rejection = life.steps.iter().rfind(|step| step.kind == StepKind::Settled(Settlement::Reject))?;
         let source = rejection.queue.filter(|source| life.count(*source, StepKind::Processed) == 0)?;
-        (!self.tally.excused.contains(&source) && may_dead_letter_to(self.ledger, life, queue, source))
-            .then_some(rejection)
+        let is_delayed = context.queue(queue).is_some_and(is_delay_queue)
+            && context.consumers_of(queue).is_empty()
+            && may_dead_letter_to(self.ledger, life, queue, source);
+        (!self.tally.excused.contains(&source) && (source == queue || is_delayed)).then_some(rejection)
     }
 
     /// A consumer of the message that is down, although all faults are healed and none removed it.

@@ -49,7 +49,8 @@ fn the_final_read_finds_the_messages_that_circle_in_a_retry_loop() {
             { name = "mail", arguments = { x-dead-letter-exchange = "", x-dead-letter-routing-key = "wait" } },
             { name = "wait", arguments = { x-message-ttl = "100ms", x-dead-letter-exchange = "", x-dead-letter-routing-key = "mail" } },
         ]
-        consumer = [{ name = "mailer", queues = ["mail"], fails = [20, 21, 22], on_failure = "reject" }]"#,
+        consumer = [{ name = "mailer", queues = ["mail"], fails = [20, 21, 22], on_failure = "reject" }]
+        expect = { allow = ["unseen/retry-delay"] }"#,
     );
     assert_eq!(count(&outcome, |kind| matches!(kind, EventKind::MessageDrained { .. })), 3);
     assert_eq!(

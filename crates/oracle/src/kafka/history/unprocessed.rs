@@ -144,13 +144,9 @@ mod tests {
     }
 
     #[test]
-    fn at_most_once_loss_is_reported_only_if_expected() {
-        new_run(Commits::BeforeProcessing).commit_offset("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_vacuous();
-        let mut requested = new_run(Commits::BeforeProcessing);
-        requested
-            .expect("unprocessed")
-            .commit_offset("a", 1, 2)
-            .read(&[(0, 0), (1, 1)])
-            .assert_violations(&["committed"]);
+    fn at_most_once_loss_is_a_violation_unless_allowed() {
+        let mut run = new_run(Commits::BeforeProcessing);
+        run.commit_offset("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_violations(&["committed/before-processing"]);
+        run.allow("unprocessed/committed/before-processing").assert_passes();
     }
 }

@@ -142,6 +142,7 @@ fn missed_records_are_violations_unless_allowed() {
         .allow("never-read/before-start")
         .assert_passes();
     let mut given_up = one_of_each_fate("unprocessed");
+    given_up.assert_violations(&["rejected", "delivery-limit"]).allow("unprocessed/rejected");
     given_up.assert_violations(&["delivery-limit"]).allow("unprocessed/delivery-limit").assert_passes();
     one_of_each_fate("unseen").assert_violations(&["acked"]).receive("a", 4, 1).assert_passes();
     first_acquired("unprocessed").settle_share(1, 0, Accepted, true).assert_violations(&["accepted"]);
@@ -156,7 +157,11 @@ fn record_of_an_earlier_leader_that_the_start_offset_passes_must_be_processed_or
     };
     passed().assert_violations(&["passed-over"]);
     passed().work("a", 0, true).assert_passes();
-    passed().work("a", 0, false).assert_passes().acknowledge("a", 0, Released).assert_violations(&["passed-over"]);
+    passed()
+        .work("a", 0, false)
+        .assert_violations(&["rejected"])
+        .acknowledge("a", 0, Released)
+        .assert_violations(&["passed-over"]);
 }
 
 #[test]

@@ -269,10 +269,10 @@ fn a_copy_that_only_the_next_primary_reports_counts_and_a_jms_producer_may_have_
 }
 
 #[test]
-fn a_message_that_no_selector_matches_may_stay_and_must_not_be_delivered() {
+fn a_message_that_no_selector_matches_is_no_backlog_and_must_not_be_delivered() {
     let mut run = start(MAIL, "headers = { region = 'us' }", "selector = \"region = 'eu'\"");
     run.store(0).drain(&[("mail", 0)]).assert_passes("liveness");
-    assert_eq!(run.judge(&["unseen"]).1, []);
+    run.assert_fires("unseen/unselected");
     run.deliver(0, false).assert_fires("delivery/unselected");
     start(MAIL, "", "").store(0).drain(&[("mail", 0)]).assert_fires("unseen/left-in-queue");
 }

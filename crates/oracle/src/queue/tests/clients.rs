@@ -62,21 +62,21 @@ fn processing_twice_is_a_violation_only_on_request() {
 }
 
 #[test]
-fn an_acknowledgement_without_processing_is_legal_only_at_most_once() {
+fn an_acknowledgement_without_processing_is_a_violation_in_every_mode() {
     TestRun::new().store(0).consume(0, false).assert_passes("unprocessed");
     TestRun::new().store(0).deliver(0, false).settle(0, Settlement::Ack).assert_fires("unprocessed/after-processing");
     let mut run = TestRun::with("", "", "ack = \"before-processing\"");
     run.store(0).deliver(0, false).settle(0, Settlement::Ack).crash("mailer-0").drain(&[]);
     let (judge, findings) = run.judge(&["unprocessed"]);
-    assert_eq!((findings.len(), judge.fates()[0].counts[&crate::Fate::AckedOnly]), (0, 1));
-    run.request("unprocessed").assert_fires("unprocessed/before-processing");
+    assert_eq!((findings.len(), judge.fates()[0].counts[&crate::Fate::AckedOnly]), (1, 1));
+    run.assert_fires("unprocessed/before-processing");
 }
 
 #[test]
-fn a_message_may_stay_undelivered_only_without_a_running_consumer() {
+fn an_undelivered_message_is_a_violation_whether_or_not_its_consumer_runs() {
     TestRun::new().store(0).drain(&[("mail", 0)]).assert_fires("unseen/left-in-queue");
     TestRun::new().store(0).consume(0, false).drain(&[]).assert_passes("unseen");
-    assert_eq!(TestRun::new().store(0).crash("mailer-0").drain(&[("mail", 0)]).judge(&["unseen"]).1, []);
+    TestRun::new().store(0).crash("mailer-0").drain(&[("mail", 0)]).assert_fires("unseen/consumer-down");
 }
 
 #[test]

@@ -32,7 +32,7 @@ name = "mail"
 #queue
 [[producer]]
 name = "shop"
-rate = "1/s"
+rate = "1/h"   # the tests publish single messages, and the producer must not count as silent
 value = "10B"
 #producer
 [[consumer]]
