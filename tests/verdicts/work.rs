@@ -119,6 +119,16 @@ fn a_rejected_message_fails_unless_a_dead_letter_queue_keeps_it() {
 }
 
 #[test]
+fn a_consumers_dead_letter_counts_once_in_the_verdict() {
+    let set = [
+        "consumer.mailer.fails=[5]",
+        "consumer.mailer.on_failure='dead-letter'",
+        "consumer.mailer.dead_letter='retry'",
+    ];
+    assert_verdict(&outcome("work-queue", "", &set), Verdict::Pass, &["PASS: 1 dead-lettered; "]);
+}
+
+#[test]
 fn a_selector_that_matches_no_message_fails() {
     let set = [ACTIVEMQ, "producer.shop.headers={ region = 'us' }", "consumer.mailer.selector=\"region = 'eu'\""];
     assert_needs_allowance("work-queue", "", &set, ("unseen/unselected", "still unread"));

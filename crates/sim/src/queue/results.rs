@@ -1,11 +1,12 @@
 //! Describes the result of a run on a queue broker: the verdict's sentence, the digest's closing lines and the table of queues.
 
-use oracle::{FateRow, QueueRow, RecordCounts, Summary};
+use oracle::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
 use scenario::{ClientKind, Plan, Producer, Publisher, Queue, QueueType, System};
 use state::Columns;
 
 use crate::conclude::bucket;
 use crate::phases::RunData;
+use crate::service_rows::service_of;
 use crate::{Terms, verdict};
 
 /// For example `1200 confirmed messages`.
@@ -31,7 +32,11 @@ fn accepted(plan: &Plan, count: u64) -> String {
 pub fn describe_counts(plan: &Plan, fates: &[FateRow], summary: &Summary) -> String {
     let RecordCounts { acked, failed, unknown, .. } = summary.total;
     // A dead letter counts in the queue that it left, and not again in a target without consumers.
-    let is_counted = |row: &&FateRow| has_consumer(plan, row) || summary.topics.iter().any(|it| it.topic == row.topic);
+    let is_counted = |row: &&FateRow| {
+        let is_original =
+            |it: &ClientRow| it.topic == row.topic && !plan.failure_policies.contains_key(service_of(it.client));
+        has_consumer(plan, row) || summary.clients.iter().any(is_original)
+    };
     let fates: Vec<FateRow> = fates.iter().filter(is_counted).cloned().collect();
     let unconfirmed = match failed + unknown {
         0 => String::new(),
