@@ -84,6 +84,8 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         let seconds = match plan.name.as_str() {
             "rabbitmq-chaos" => 320,
             "activemq-chaos" => 425,
+            // The blocked call begins at the end of chaos, and settle must outlast its timeout.
+            "deliveries-during-a-call-to-a-deposed-leader" => 163,
             // Settle follows from the timeouts that the seed draws.
             _ if is_search => 600,
             _ => 120,
