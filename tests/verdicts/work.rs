@@ -80,6 +80,14 @@ fn a_consumer_that_crashes_on_a_message_fails_whether_or_not_it_restarts() {
 }
 
 #[test]
+fn a_crash_loop_is_named_although_the_delivery_limit_drops_each_of_its_messages() {
+    let consumer =
+        "consumer=[{ name = 'mailer', queues = ['mail'], fails = '100%', on_failure = 'crash', prefetch = 1 }]";
+    let looping = outcome("work-queue", "", &[consumer, "queue.mail.arguments={ x-delivery-limit = 0 }"]);
+    assert_verdict(&looping, Verdict::Fail, &["mailer is in a crash loop"]);
+}
+
+#[test]
 fn messages_are_due_to_nobody_after_the_scenario_removes_their_consumer() {
     let removal = "fault = [{ at = '3s', kind = 'remove-member', consumer = 'mailer' }]";
     assert_pass_leads_with(&outcome("work-queue", removal, &[]), "still unread");

@@ -41,10 +41,25 @@ impl FinalContext<'_> {
         };
         let left = self.accounts().filter(|(it, _)| it.queue == queue);
         let mut left = left.filter(|(it, _)| matches!(it.disposition, Some(Disposition::Left)));
-        left.find_map(|(_, life)| {
+        let has_backlog = left.clone().any(|(_, life)| life.count(queue, StepKind::Processed) == 0);
+        let poison = left.find_map(|(_, life)| {
             let mut failures = life.steps_in(queue).filter(is_failure);
             let is_stuck = failures.clone().count() > 1 && life.count(queue, StepKind::Processed) == 0;
             Some((life, failures.next_back().filter(|_| is_stuck)?))
-        })
+        });
+        poison.or_else(|| self.find_last_of_crashes(queue).filter(|_| has_backlog))
+    }
+
+    /// The last of several crashes since the queue's last success. A delivery limit does not end such a loop
+    /// if the consumer crashes on the next message too.
+    fn find_last_of_crashes(&self, queue: Name) -> Option<(&MessageLife, &MessageStep)> {
+        let crashes =
+            |node: Name| self.ledger.context.blocking_consumers.get(&Name::new(service_of(node))) == Some(&true);
+        let steps = self.ledger.messages.values().flat_map(|life| life.steps_in(queue).map(move |step| (life, step)));
+        let last_success = steps.clone().filter(|(_, it)| it.kind == StepKind::Processed).map(|(_, it)| it.event).max();
+        let failures = steps.filter(|(_, it)| {
+            it.kind == StepKind::ProcessingFailed && Some(it.event) > last_success && crashes(it.node)
+        });
+        failures.clone().nth(1).and(failures.max_by_key(|(_, step)| step.event))
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct FinalContext<'a> {
 
 impl FinalContext<'_> {
     /// Every account with its message.
-    pub fn accounts(&self) -> impl Iterator<Item = (&Account, &MessageLife)> {
+    pub fn accounts(&self) -> impl Iterator<Item = (&Account, &MessageLife)> + Clone {
         self.tally.accounts.iter().map(|account| (account, &self.ledger.messages[account.message]))
     }
 

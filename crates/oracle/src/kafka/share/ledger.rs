@@ -86,6 +86,8 @@ pub(crate) struct SharePartition {
     /// By broker. A deposed leader keeps its load until it learns of its successor.
     pub loads: Map<Name, Load>,
     pub offsets: Map<i64, OffsetHistory>,
+    /// The offset of the last attempt of any member, if that attempt failed.
+    pub last_failed: Option<i64>,
     /// Whether an unclean election may have discarded stored state.
     pub may_have_lost_state: bool,
     /// By offset and node: the event of each acquisition that ended without an acceptance or rejection.
@@ -154,6 +156,7 @@ impl SharePartition {
                 history.is_processed |= succeeded;
                 history.first_success = history.first_success.or(succeeded.then_some((event.node, event.id)));
                 history.has_open_failure = !succeeded;
+                self.last_failed = (!succeeded).then_some(offset);
                 if !succeeded {
                     (history.failures, history.last_failure) = (history.failures + 1, Some((event.node, event.id)));
                 }

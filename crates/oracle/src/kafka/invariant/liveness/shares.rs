@@ -45,8 +45,10 @@ impl Liveness {
                     continue;
                 }
                 let is_open = |offset: &i64| state.is_some_and(|state| !is_done(state, spec, *offset));
-                let mut open = std::iter::once(offset).chain(offsets).filter(is_open);
-                if let Some(draft) = open.find_map(|it| stuck_member(world, event, (partition, it), state?)) {
+                let open = std::iter::once(offset).chain(offsets).filter(is_open);
+                // The delivery limit may just have finished the record of the last failure.
+                let mut candidates = open.chain(state.and_then(|it| it.last_failed));
+                if let Some(draft) = candidates.find_map(|it| stuck_member(world, event, (partition, it), state?)) {
                     findings.raise(draft);
                     continue;
                 }
@@ -78,7 +80,7 @@ impl Liveness {
     }
 }
 
-/// The violation, if a member exits on the unfinished record at this offset, or keeps failing on it.
+/// The violation, if a member exits on the record at this offset, or keeps failing on it.
 fn stuck_member(
     world: &World,
     event: &Event,
