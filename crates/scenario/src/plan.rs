@@ -202,6 +202,11 @@ impl Plan {
         producers.chain(consumers)
     }
 
+    /// Whether the run has brokers. Without them it has only programs and stubs, and [`Plan::system`] means nothing.
+    pub fn has_cluster(&self) -> bool {
+        self.cluster.brokers > 0
+    }
+
     /// Whether the plan is for a queue broker, and not for Kafka.
     pub fn has_queues(&self) -> bool {
         self.system != System::Kafka

@@ -42,7 +42,6 @@ mod supervisor;
 mod system;
 mod tables;
 mod takeovers;
-mod terms;
 mod triggers;
 mod unacknowledged;
 #[cfg(madsim)]
@@ -71,11 +70,11 @@ pub use run::{
     DetailedOutcome, RunError, run_plan, run_plan_detailed, run_plan_measured, run_plan_on, run_plan_on_sockets,
     run_plan_with, run_plan_with_extras, run_plan_with_warnings,
 };
+pub use scenario::Terms;
 pub use service_rows::{Activity, ServiceRow};
 pub use story::{initial_state, story};
 pub use system::ExternalNodeFn;
 pub use tables::tables;
-pub use terms::Terms;
 #[cfg(madsim)]
 pub use user_process::{report_service_error, service_bootstrap, wait_for_sigterm};
 pub use user_services::{Broken, Check, CheckFn, Fact, ObserverFn, ServiceFn, UserServices};

@@ -1,6 +1,6 @@
 //! The words in which results are reported.
 
-use scenario::System;
+use crate::System;
 
 /// The words of one kind of broker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
