@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::{
-    Allowance, Buggify, EventForm, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting,
+    Allowance, Buggify, EventForm, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting, Terms,
 };
 
 /// A kind of broker: `[cluster] system`.
@@ -22,6 +22,8 @@ pub enum System {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Catalogue {
+    /// The words in which results are reported.
+    pub terms: Terms,
     /// The settings, in one table for each scope.
     pub settings: &'static [&'static [Setting]],
     /// The selectors, other than plain node names.

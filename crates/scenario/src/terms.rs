@@ -20,31 +20,29 @@ pub struct Terms {
     pub poll: &'static str,
     /// The same as the header of a column: `polled` or `received`.
     pub polled: &'static str,
+    /// The broker that serves a partition or a queue: `leader` or `primary`.
+    pub leader: &'static str,
+    /// `leader change` or `failover`.
+    pub leader_change: &'static str,
+    /// The brokers that can serve a partition or a queue: `replicas`, `members` or `brokers`.
+    pub members: &'static str,
+    /// The heading of the list of what brokers serve: `Partitions`, `Queues` or `Destinations`.
+    pub queues: &'static str,
+    /// `producers` or `publishers`.
+    pub publishers: &'static str,
+    /// `sent` or `published`.
+    pub published: &'static str,
+    /// The count of records for which a producer awaits no response, such as `sent without confirms`.
+    pub unconfirmed: &'static str,
+    /// The time until a record is acknowledged, such as `send to ack`.
+    pub latency: &'static str,
+    /// The parts of a record that a search looks at.
+    pub searched: &'static str,
 }
 
 impl Terms {
     /// The words of a system.
     pub fn of(system: System) -> Terms {
-        match system {
-            System::Kafka => Terms::new(false),
-            System::RabbitMq => Terms::new(true),
-            System::ActiveMq => {
-                Terms { ack: "accept", acked: "accepted", acknowledged: "accepted", ..Terms::new(true) }
-            }
-        }
-    }
-
-    /// The words of RabbitMQ, or else of Kafka.
-    pub fn new(has_queues: bool) -> Terms {
-        let choose = |kafka, queue| if has_queues { queue } else { kafka };
-        Terms {
-            topic: choose("topic", "queue"),
-            record: choose("record", "message"),
-            ack: choose("ack", "confirm"),
-            acked: choose("acked", "confirmed"),
-            acknowledged: choose("acknowledged", "confirmed"),
-            poll: choose("poll", "delivery"),
-            polled: choose("polled", "received"),
-        }
+        system.catalogue().terms
     }
 }

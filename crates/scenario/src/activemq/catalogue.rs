@@ -6,6 +6,7 @@ use crate::selectors::form;
 use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],
     selectors: SELECTORS,
     functions: FUNCTIONS,

@@ -15,6 +15,7 @@ pub(crate) mod settings;
 mod subscriptions;
 pub(crate) mod swarm;
 mod template;
+mod terms;
 pub(crate) mod warnings;
 pub(crate) mod write;
 

@@ -22,6 +22,7 @@ pub(crate) mod read;
 mod selectors;
 pub(crate) mod swarm;
 mod template;
+mod terms;
 pub(crate) mod unsupported;
 mod used_apis;
 pub(crate) mod volume;
@@ -44,6 +45,7 @@ pub use self::write_errors::{WRITE_ERRORS, WriteError};
 use crate::{Catalogue, FaultType};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    terms: terms::TERMS,
     settings: &[
         broker_settings::BROKER,
         group_settings::BROKER,

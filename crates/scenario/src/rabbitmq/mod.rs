@@ -13,6 +13,7 @@ pub(crate) mod read;
 pub(crate) mod settings;
 pub(crate) mod swarm;
 mod template;
+mod terms;
 pub(crate) mod warnings;
 
 pub use self::arguments::{QUEUE_ARGUMENTS, QueueArgument};
