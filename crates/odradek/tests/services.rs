@@ -86,6 +86,27 @@ fn a_flow_judges_a_service_by_the_contents_of_its_output_topic() {
 }
 
 #[test]
+#[allow(clippy::disallowed_types, reason = "services use SystemTime, which madsim simulates")]
+fn the_system_time_of_a_service_agrees_with_the_timestamps_of_the_cluster() {
+    let check_age = || async {
+        let mut config = ClientConfig::new();
+        config.set("bootstrap.servers", "localhost:9092").set("group.id", "billing");
+        let consumer: StreamConsumer = config.set("auto.offset.reset", "earliest").create().unwrap();
+        consumer.subscribe(&["orders"]).unwrap();
+        loop {
+            let sent_ms = consumer.recv().await.unwrap().timestamp().to_millis().unwrap();
+            let age_ms = rdkafka::util::millis_to_epoch(std::time::SystemTime::now()) - sent_ms;
+            assert!((0..10_000).contains(&age_ms), "a record of this run is {age_ms} ms old");
+        }
+    };
+    for seed in 0..2 {
+        let cluster = Cluster::from_toml(CLUSTER.replace("\"5s\"", "\"20s\""));
+        let record = cluster.service("billing", check_age).run(seed).record;
+        assert!(record.signature().is_none() && record.records.delivered > 0, "{}", record.reason);
+    }
+}
+
+#[test]
 fn a_service_that_never_connects_fails_the_test() {
     let message = failure_message(&Cluster::from_toml(CLUSTER).service("billing", pending::<()>));
     assert!(message.contains("billing never connected to the cluster"), "{message}");

@@ -144,7 +144,11 @@ fn simulate(
             Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
-        run_world(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
+        let world_options = world_options(plan, options);
+        // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
+        let world_options =
+            if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
+        run_world(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
     let run_data = if !has_user_code && may_batch(plan, options, extras) { attempt(JudgeMode::Batched)? } else { None };
     let run_data = match run_data {

@@ -48,6 +48,12 @@ impl WorldOptions {
     pub fn with_linux_tcp_timeouts(self) -> WorldOptions {
         WorldOptions { user_timeout_ns: 924_600_000_000, linux_backoff: true, ..self }
     }
+
+    /// Starts all wall clocks at the time that `SystemTime::now()` returns under madsim, which follows from `schedule_seed`.
+    #[must_use]
+    pub fn with_madsim_start_time(self) -> WorldOptions {
+        WorldOptions { start_wall_ms: super::scheduler::madsim_start_ms(self.schedule_seed), ..self }
+    }
 }
 
 impl Default for WorldOptions {

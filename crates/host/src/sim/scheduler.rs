@@ -24,6 +24,17 @@ const POLL_DURATION_NS: std::ops::Range<u64> = 50..100;
 /// When no task is ready, time advances this many nanoseconds past the next deadline.
 const TIMER_OVERSHOOT_NS: u64 = 50;
 
+/// The time at which `SystemTime` starts in a madsim runtime with this seed, in milliseconds since the Unix epoch.
+pub(super) fn madsim_start_ms(seed: u64) -> i64 {
+    draw_start_seconds(&mut Xoshiro256PlusPlus::seed_from_u64(seed)) as i64 * 1000
+}
+
+/// madsim's first draw: a second in or near the year 2022 (`TimeRuntime::new`).
+fn draw_start_seconds(rng: &mut Xoshiro256PlusPlus) -> u64 {
+    const YEAR_SECONDS: u64 = 60 * 60 * 24 * 365;
+    (2022 - 1970) * YEAR_SECONDS + rng.gen_range(0..YEAR_SECONDS)
+}
+
 /// A single-threaded executor that polls ready tasks in a seeded random order.
 pub(super) struct Scheduler {
     /// Indexed by [`TaskId::slot`].
@@ -58,8 +69,8 @@ impl Scheduler {
     /// poll.
     pub fn new(seed: u64) -> Scheduler {
         let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
-        // Before that poll madsim draws its start time within a year, and chooses among one task.
-        rng.gen_range(0..60 * 60 * 24 * 365_u64);
+        // Before that poll madsim draws its start time, and chooses among one task.
+        draw_start_seconds(&mut rng);
         rng.gen_range(0..1_usize);
         Scheduler { tasks: RefCell::default(), paused_tasks: RefCell::default(), rng: RefCell::new(rng) }
     }
