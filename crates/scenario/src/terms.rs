@@ -8,6 +8,8 @@ use crate::System;
 pub struct Terms {
     /// `topic` or `queue`.
     pub topic: &'static str,
+    /// The unit that has one leader: `partition` or `queue`.
+    pub partition: &'static str,
     /// `record` or `message`.
     pub record: &'static str,
     /// The broker's promise as a noun: `ack`, `confirm` or `accept`.

@@ -4,6 +4,7 @@ use crate::Terms;
 
 pub(crate) const TERMS: Terms = Terms {
     topic: "topic",
+    partition: "partition",
     record: "record",
     ack: "ack",
     acked: "acked",

@@ -4,6 +4,7 @@ use crate::Terms;
 
 pub(crate) const TERMS: Terms = Terms {
     topic: "queue",
+    partition: "queue",
     record: "message",
     ack: "confirm",
     acked: "confirmed",
