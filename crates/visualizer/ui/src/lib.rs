@@ -1,8 +1,8 @@
 //! The desktop visualizer, which replays a trace and shows the cause of a violation.
 //!
 //! `model` indexes the trace and `layout` computes positions; neither uses egui. `panels` paint the layouts and collect
-//! commands, which `app` applies in one place. `run` starts the `odradek` program. Code that only Kafka needs is in a
-//! `kafka` module inside `model`, `layout` and `panels`, and code for queue brokers in a `queue` module.
+//! commands, which `app` applies in one place. `run` starts the `odradek` program. Code that only some brokers need is in
+//! the modules `kafka`, `queue`, `rabbitmq` and `activemq` inside these, and `system` chooses among them.
 
 pub mod app;
 mod compat;
@@ -14,6 +14,7 @@ pub mod no_window;
 mod palette;
 pub mod panels;
 pub mod run;
+mod system;
 pub mod theme;
 
 pub use raster;

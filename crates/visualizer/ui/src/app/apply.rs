@@ -99,14 +99,9 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
 
 /// Selects the node, queue or message with this name.
 pub(super) fn select_by_name(view: &mut ViewState, model: &Model, name: Name) {
-    if !model.has_queues() || model.outline().nodes.iter().any(|node| node.name == name) {
-        apply(view, model, Command::Node(name));
-    } else if model.queues().all.contains_key(&name) {
-        apply(view, model, Command::Queue(name));
-    } else if let Some(message) = model.find_message(name.as_str()) {
-        apply(view, model, Command::Message(message));
-    } else {
-        view.notice = Some(format!("The trace has no node, queue or message {name}."));
+    match (model.support().navigation.select)(model, name) {
+        Ok(command) => apply(view, model, command),
+        Err(notice) => view.notice = Some(notice),
     }
 }
 

@@ -3,7 +3,7 @@
 use state::is_internal;
 use trace::{EventKind, Name, Partition};
 
-use crate::layout::{Thing, diverged, first_lost, partitions_by_need};
+use crate::layout::{Thing, partitions_by_need};
 use crate::model::{Model, queue_of};
 
 /// The current event and selection.
@@ -76,29 +76,7 @@ impl Focus {
     /// Selects the evidence in a violation's summary: its queue, the offset at which the logs diverge, or the lost record.
     fn on_evidence(self, model: &Model, violation: usize) -> Focus {
         let item = &model.outline().violations[violation];
-        let summary = &item.summary;
-        let focus = Focus { violation: Some(violation), ..self };
-        if model.has_queues() {
-            let is_named =
-                |queue: &Name| summary.strip_prefix(queue.as_str()).is_some_and(|rest| rest.starts_with(": "));
-            return Focus { queue: model.queues().all.keys().copied().find(is_named).or(self.queue), ..focus };
-        }
-        let Some(partition) = partition_in(summary).or(self.partition) else { return focus };
-        let summary_offset = offset_in(summary);
-        if item.oracle.as_str() == "lost-write" && summary_offset.is_some() {
-            // The summary names the lost record's offset.
-            return Focus { partition: Some(partition), offset: summary_offset, ..focus };
-        }
-        let state = model.state_at(self.event);
-        let ranges = diverged(model, &state, partition);
-        // A summary may name the last offset of a range or the first one after it.
-        let range = match summary_offset {
-            Some(summary_offset) => ranges.iter().find(|(from, to)| (*from..=*to).contains(&summary_offset)),
-            None => ranges.first(),
-        };
-        let lost = || first_lost(model, &state, self.event, partition);
-        let offset = range.map(|(from, _)| *from).or(summary_offset).or_else(lost).or(self.offset);
-        Focus { partition: Some(partition), offset, ..focus }
+        (model.support().navigation.on_evidence)(Focus { violation: Some(violation), ..self }, model, item)
     }
 }
 
@@ -179,30 +157,9 @@ fn partition_and_offset(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
     (kind.partition(), offset)
 }
 
-/// Parses the partition at the start of a violation's summary: `orders/0: ...`.
-fn partition_in(summary: &str) -> Option<Partition> {
-    let (topic, index) = summary.split_once(": ")?.0.rsplit_once('/')?;
-    Some(Partition::new(topic, index.parse().ok()?))
-}
-
-/// Parses the first offset in a violation's summary: `... at offset 141 of ...`.
-fn offset_in(summary: &str) -> Option<i64> {
-    let after = summary.split_once("offset ")?.1;
-    let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
-    digits.parse().ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn partition_and_offset_are_parsed_from_a_violation_summary() {
-        let summary = "orders/0: broker-3 leads epoch 2 without 1 committed record, the first at offset 141 of epoch 0";
-        assert_eq!(partition_in(summary), Some(Partition::new("orders", 0)));
-        assert_eq!(offset_in(summary), Some(141));
-        assert_eq!(partition_in("nothing here"), None);
-    }
 
     #[test]
     fn back_then_forward_restores_the_focus() {

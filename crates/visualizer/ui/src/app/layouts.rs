@@ -51,7 +51,7 @@ impl Pane {
 
     /// The title while `model` is open.
     pub(crate) fn title_for(self, model: &Model) -> &'static str {
-        if self == Pane::Logs && model.has_queues() { "Queues" } else { self.title() }
+        if self == Pane::Logs { model.texts().contents_pane } else { self.title() }
     }
 }
 
@@ -95,7 +95,7 @@ impl Preset {
 
     /// The display name while `model` is open.
     pub(crate) fn name_for(self, model: &Model) -> &'static str {
-        if self == Preset::Log && model.has_queues() { "Queues" } else { self.name() }
+        if self == Preset::Log { model.texts().contents_layout } else { self.name() }
     }
 
     /// Builds the default arrangement.

@@ -6,21 +6,25 @@ pub mod command;
 pub mod files;
 pub mod focus;
 pub mod fonts;
+pub(crate) mod kafka;
 pub mod keys;
 pub mod layouts;
 pub(crate) mod narrative;
 mod pace;
 mod playback;
+pub(crate) mod queue;
 pub mod runs;
 mod session;
 mod settings;
 mod start;
 pub mod story;
+mod system;
 pub mod tour;
 pub mod view;
 mod welcome;
 
 pub use settings::{Settings, ZOOMS};
+pub(crate) use system::Navigation;
 
 use std::path::{Path, PathBuf};
 

@@ -254,8 +254,7 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
             match pane {
                 Pane::Outline => panels::outline::ui(scene, ui, commands),
                 Pane::Cluster => panels::cluster::ui(scene, ui, commands),
-                Pane::Logs if scene.model.has_queues() => panels::queues::ui(scene, ui, commands),
-                Pane::Logs => panels::logs::ui(scene, ui, commands),
+                Pane::Logs => (scene.panels().contents)(scene, ui, commands),
                 Pane::Timeline => panels::timeline::ui(scene, ui, commands),
                 Pane::Events => panels::events::ui(scene, ui, commands),
                 Pane::Result => panels::result::ui(scene, ui, commands),

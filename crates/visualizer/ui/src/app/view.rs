@@ -348,9 +348,8 @@ impl ViewState {
     }
 }
 
-/// The initial event for a run without a violation: the one before the first fault. Without faults, a trace of queues
-/// opens in its middle, because no queue exists at its start.
+/// The initial event for a run without a violation: the one before the first fault.
 fn event_before_first_fault(model: &Model) -> usize {
-    let without_faults = if model.has_queues() { model.len() / 2 } else { 0 };
+    let without_faults = (model.support().navigation.first_event)(model);
     model.outline().faults.first().map_or(without_faults, |fault| fault.index.saturating_sub(1))
 }

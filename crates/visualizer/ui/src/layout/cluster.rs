@@ -168,11 +168,7 @@ pub fn cluster(model: &Model, state: &ClusterState, index: usize, width: f32, he
 pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, width: f32, height: f32) -> Ring {
     let mut ring = Ring { nodes: position_nodes(model, width, height), ..Ring::default() };
     let upper_height = ring.upper_height(height);
-    if model.is_activemq() {
-        super::queue::activemq::arrange_nodes(&mut ring.nodes, width, upper_height);
-    } else if model.has_queues() {
-        super::queue::cluster::spread_nodes(&mut ring.nodes, width, upper_height);
-    }
+    (model.layouts().arrange_nodes)(&mut ring.nodes, width, upper_height);
     ring.nodes.iter_mut().for_each(|node| apply_node_state(node, state));
     // A program is meant to run until the services are stopped, so an earlier exit is a failure.
     if state.phase.is_some_and(|(phase, _)| phase != Phase::Verify) {

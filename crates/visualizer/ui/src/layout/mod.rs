@@ -1,12 +1,14 @@
 //! Computes plain layout structs from the model and a view, in points from the panel's top left corner. Does not use
 //! egui.
 
+pub(crate) mod activemq;
 mod cluster;
 mod inspector;
-mod kafka;
+pub(crate) mod kafka;
 mod lanes;
 pub mod map;
 mod queue;
+pub(crate) mod rabbitmq;
 mod range;
 mod record;
 mod result;
@@ -14,6 +16,7 @@ mod rows;
 mod services;
 mod spans;
 mod subject;
+mod system;
 pub(crate) mod timeline;
 mod traffic;
 mod view;
@@ -30,10 +33,10 @@ pub use kafka::logs::{
 pub use kafka::partitions::{IsrLane, IsrSegment, LeaderBlock, LeaderLane, isr_lanes, leader_lanes};
 pub use kafka::transactions::{TransactionBlock, TransactionLane, transaction_lanes};
 pub use lanes::Lanes;
-pub(crate) use queue::activemq::{activemq_chip_limit, lock_label};
-pub use queue::cluster::{CHIP_HEIGHT, Chip, NAME_HEIGHT, chip_limit, chips};
+pub use queue::cluster::{CHIP_HEIGHT, Chip, NAME_HEIGHT, chips};
 pub use queue::lanes::{DepthColumn, PeriodLane, QueueLane, QueueLanes, queue_lanes};
 pub use queue::table::{MemberRole, QueueDetails, QueueRow, queue_details, queue_rows};
+pub use rabbitmq::cluster::chip_limit;
 pub use range::{RangeSummary, range_summary};
 pub use record::{FateLabel, describe_fates};
 pub use result::{ResultRow, ResultTable, result_table};
@@ -41,6 +44,7 @@ pub use rows::{EventRow, EventRows, event_rows};
 pub use services::{Activity, LagLane, ServiceLane, WaitBar, describe_waits, lag_lanes, service_lanes};
 pub use spans::Span;
 pub use subject::{Subject, Thing, subject};
+pub(crate) use system::{CountsIn, Layouts};
 pub use timeline::{
     DensityColumn, Downed, FaultBar, Marker, NodeLane, OperationColumn, PhaseBand, density, fault_bars, markers,
     node_lanes, operations, phases,

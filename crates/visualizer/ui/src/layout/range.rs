@@ -1,7 +1,6 @@
 //! Computes statistics for a time range: totals, latency percentiles and the longest waits.
 
-use super::queue::subject::count_names;
-use super::{describe_waits, format_time, grouped};
+use super::{CountsIn, describe_waits, format_time, grouped};
 use crate::model::{Counted, Latency, Model, Wait};
 
 /// The limit on APIs listed by name.
@@ -31,14 +30,11 @@ pub fn range_summary(model: &Model, (from, to): (u64, u64)) -> RangeSummary {
     let first = from.checked_sub(1).map_or(0, |before| model.first_after(before));
     let events = first..model.first_after(to).max(first);
     let tallies = model.tallies();
-    let names = count_names(model, None);
-    let names =
-        names.unwrap_or(["records sent", "acknowledged", "failed", "of unknown outcome", "polled", "processed"]);
+    let names = (model.layouts().count_names)(model, None, CountsIn::Range);
     let counts = Counted::ALL.map(|counted| grouped(tallies.count(counted, &events) as u64));
     let mut facts: Vec<(String, String)> = names.map(str::to_owned).into_iter().zip(counts).collect();
     let latency = tallies.acknowledgement(&events).map_or("none".to_owned(), format_latency);
-    let measured = if model.has_queues() { model.terms().latency } else { "send to ack" };
-    facts.push((format!("{measured}: p50 / p99 / max"), latency));
+    facts.push((format!("{}: p50 / p99 / max", model.terms().latency), latency));
     facts.extend(model.services().work.keys().map(|service| {
         let waits = model.waits(*service);
         let clipped = waits.into_iter().filter_map(|wait| clip_wait(wait, (from, to)));

@@ -1,10 +1,7 @@
 //! Builds the result table of a run, with a row for each service, group and queue.
 
-use figures::text::counted;
-
-use super::queue::subject::{count_names, result_rows};
 use super::services::describe_waits;
-use super::{Axis, GroupLanes, Thing, View, group_lanes, grouped};
+use super::{CountsIn, Thing, grouped};
 use crate::model::{Model, service_of};
 
 /// The result of one service or group.
@@ -46,8 +43,7 @@ pub fn result_table(model: &Model) -> ResultTable {
             total(|client| client.polled),
             total(|client| client.processed),
         ];
-        let did: Vec<String> = count_names(model, Some(service))
-            .unwrap_or(["sent", "acknowledged", "failed", "of unknown outcome", "got", "processed"])
+        let did: Vec<String> = (model.layouts().count_names)(model, Some(service), CountsIn::Result)
             .into_iter()
             .zip(counts)
             .filter(|(_, count)| *count > 0)
@@ -58,20 +54,6 @@ pub fn result_table(model: &Model) -> ResultTable {
         let waited = longest.map_or(String::new(), |longest| describe_waits(&[longest]));
         rows.push(ResultRow { thing: Thing::Service(service), name: service.to_string(), did: did.join(", "), waited });
     }
-    let whole = View::whole(model, Axis::Time, 1.0);
-    rows.extend(group_lanes(model, &whole).iter().map(|lanes| group_row(model, lanes)));
-    rows.extend(result_rows(model));
+    rows.extend((model.layouts().result_rows)(model));
     ResultTable { verdict: model.record().map(|record| record.reason.clone()), rows }
-}
-
-fn group_row(model: &Model, lanes: &GroupLanes) -> ResultRow {
-    let longest =
-        lanes.partitions.iter().flat_map(|lane| lane.gaps.iter().map(|gap| (gap.lasted, lane.partition))).max();
-    let waited = longest.map_or(String::new(), |(lasted, partition)| {
-        format!("{partition} without an owner for {:.1} s", lasted as f64 / 1e9)
-    });
-    let done_twice = model.outcome().and_then(|outcome| outcome.done_twice(lanes.group.as_str()));
-    let done_twice = done_twice.map_or(String::new(), |count| format!(", {} done twice", grouped(count)));
-    let did = counted(model.generations(lanes.group), "generation") + &done_twice;
-    ResultRow { thing: Thing::Group(lanes.group), name: format!("group {}", lanes.group), did, waited }
 }

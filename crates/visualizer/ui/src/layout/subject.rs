@@ -1,12 +1,11 @@
 //! Describes the selected node, partition, group, service, record, queue or message at an instant, for the inspector.
 
-use scenario::System;
 use state::ClusterState;
 use trace::{EventId, Name, Partition};
 
-use super::kafka::subject::{broker_facts, describe_group, describe_partition};
-use super::queue::subject::{count_names, describe_message, describe_queue, node_facts};
-use super::{describe_waits, format_time, grouped};
+use super::kafka::subject::{describe_group, describe_partition};
+use super::queue::subject::{describe_message, describe_queue};
+use super::{CountsIn, describe_waits, format_time, grouped};
 use crate::model::wording::node::{condition, runner_job};
 use crate::model::wording::reword_obstacle;
 use crate::model::{Model, RecordId, Severity, service_of, text_of};
@@ -96,11 +95,7 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
         }
     };
     facts.push(fact("process", process_status));
-    facts.extend(match model.system() {
-        System::Kafka => broker_facts(state, node),
-        System::RabbitMq => node_facts(state, node),
-        System::ActiveMq => super::queue::activemq::node_facts(state, node),
-    });
+    facts.extend((model.layouts().node_facts)(state, node));
     if let Some(client) = state.clients.get(&node) {
         facts.extend(counts(model, service_of(node), std::iter::once(client)));
         if let Some((group, share)) = client.membership.group.and_then(|it| Some((it, state.share_groups.get(&it)?))) {
@@ -127,14 +122,7 @@ fn counts<'a>(
         let client_counts = [client.sent, client.acked, client.failed, client.unknown, client.polled, client.processed];
         sums.iter_mut().zip(client_counts).for_each(|(sum, client_counts)| *sum += client_counts);
     }
-    let names = count_names(model, service).unwrap_or([
-        "sent",
-        "acknowledged",
-        "failed",
-        "unknown outcome",
-        "got",
-        "processed",
-    ]);
+    let names = (model.layouts().count_names)(model, service, CountsIn::Subject);
     let non_zero = names.into_iter().zip(sums).filter(|(_, count)| *count > 0);
     non_zero.map(|(name, count)| fact(name, grouped(count))).collect()
 }

@@ -3,6 +3,7 @@
 //! An event is identified by its *index* in [`Model::events`]. Its id is the index plus a constant, because a
 //! ring-buffer trace lacks the first events.
 
+pub(crate) mod activemq;
 mod comparison;
 mod effects;
 mod facts;
@@ -10,7 +11,7 @@ mod flights;
 mod follow;
 mod history;
 mod index;
-mod kafka;
+pub(crate) mod kafka;
 mod life;
 mod life_event;
 mod likelihood;
@@ -20,12 +21,14 @@ mod notes;
 mod outline;
 mod programs;
 mod queue;
+pub(crate) mod rabbitmq;
 mod record;
 mod record_search;
 mod records;
 mod search;
 mod services;
 mod story;
+mod system;
 mod tally;
 mod traffic;
 pub(crate) mod wording;
@@ -36,7 +39,7 @@ use std::sync::{Arc, Mutex};
 use figures::kafka::Lag;
 use figures::outcome::Outcome;
 use scenario::{Plan, System};
-use state::{Causes, ClusterState, KeyFrames, Router};
+use state::{Causes, ClusterState, KeyFrames};
 use trace::{Event, EventId, EventKind, Header, Name, Partition};
 
 pub use comparison::{Divergence, first_divergence};
@@ -64,12 +67,14 @@ pub use records::{Joined, RecordId, Records, text_of};
 pub use search::{NAMED, Query};
 pub use services::{Awaited, Reader, Services, Wait, Work, service_of};
 pub use story::{Caption, CaptionKind};
+pub(crate) use system::Indexing;
 pub use tally::{Counted, Latency, Tallies};
 pub use traffic::*;
 
 #[allow(deprecated)]
 pub use crate::compat::{Happened, MOST_RECORDS, Parting, parting};
 
+use crate::system::Support;
 use effects::Effects;
 use flights::Flights;
 use story::StoryFold;
@@ -118,6 +123,7 @@ pub struct Explanation {
 pub struct Model {
     header: Header,
     plan: Option<Plan>,
+    system: System,
     problem: Option<String>,
     events: Vec<Event>,
     index: Index,
@@ -154,11 +160,8 @@ impl Model {
 
     pub(crate) fn empty(header: Header) -> Model {
         let plan = Plan::parse("plan.toml", &header.plan).ok();
-        let (mut queues, mut state) = (Queues::default(), ClusterState::default());
-        if let Some(plan) = plan.as_ref().filter(|plan| plan.system != System::Kafka) {
-            (queues.is_used, queues.is_activemq) = (true, plan.system == System::ActiveMq);
-            state.queueing.router = Arc::new(Router::of(plan));
-        }
+        let system = plan.as_ref().map(|plan| plan.system).unwrap_or_default();
+        let state = plan.as_ref().map(Support::of(system).indexing.initial_state).unwrap_or_default();
         Model {
             outline: Outline::new(plan.as_ref()),
             programs: Programs::new(plan.as_ref()),
@@ -166,6 +169,7 @@ impl Model {
             lag: Lag::new(plan.as_ref()),
             story: Mutex::new(StoryFold::new(plan.as_ref())),
             plan,
+            system,
             header,
             problem: None,
             events: Vec::new(),
@@ -176,7 +180,7 @@ impl Model {
             history: History::default(),
             groups: Groups::default(),
             transactions: Transactions::default(),
-            queues,
+            queues: Queues::default(),
             tallies: Tallies::default(),
             traffic: Traffic::default(),
             record: None,
@@ -228,13 +232,14 @@ impl Model {
         self.transactions.push(index, event);
         self.programs.push(index, event);
         let outages = Services::outages(event, self.frames.state());
-        let is_new_for_queues = self.queues.push_before(event, self.frames.state());
+        let is_new = self.queues.push_before(event, self.frames.state());
         self.frames.push(event);
+        self.detect_system(event);
         self.lag.observe(event);
         self.push_story(event);
         self.traffic.push(&self.events, index, event, self.frames.state());
-        if is_new_for_queues {
-            self.push_queue(index, event);
+        if is_new {
+            (self.support().indexing.push)(self, index, event);
         }
         self.services.push((index, event), outages, self.frames.state(), &self.transactions);
         self.services.sample_lag(self.frames.state(), &self.lag);
@@ -413,11 +418,7 @@ impl Model {
 
     /// The waits of a service, sorted by start.
     pub fn waits(&self, service: Name) -> Vec<Wait> {
-        if self.has_queues() {
-            let response = if self.is_activemq() { Awaited::Acceptance } else { Awaited::Confirm };
-            return self.queues.waits.of(service, self.last_state(), response);
-        }
-        self.services.waits(service, self.last_state(), &self.transactions)
+        (self.support().indexing.waits)(self, service)
     }
 
     /// Counts and latencies for any range of events.

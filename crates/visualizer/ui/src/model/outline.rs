@@ -1,7 +1,9 @@
 //! Collects the lists of the outline panel: violations, faults, nodes, topics and marks.
 
-use scenario::{Plan, STORE_NODE, System};
+use scenario::Plan;
 use trace::{Event, EventKind, Name};
+
+use crate::system::Support;
 
 /// A violation in the outline.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -106,9 +108,7 @@ impl Outline {
     pub fn new(plan: Option<&Plan>) -> Outline {
         let mut outline = Outline::default();
         if let Some(plan) = plan {
-            if plan.system == System::ActiveMq {
-                outline.add_store(Name::new(STORE_NODE));
-            }
+            Support::of(plan.system).indexing.stores.iter().for_each(|store| outline.add_store(Name::new(store)));
             plan.nodes().iter().for_each(|node| outline.add_node(Name::new(node)));
         }
         outline

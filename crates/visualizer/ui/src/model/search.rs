@@ -9,6 +9,7 @@ use trace::{DeadLetter, Event, EventId, EventKind, Name, Partition, QuorumRole, 
 use super::facts::{Class, Severity, classify, offsets_of};
 use super::queue::{message_in, queue_of};
 use super::{Direction, Model};
+use crate::system::Support;
 
 /// A search keyword that matches certain events.
 pub struct Named {
@@ -168,16 +169,7 @@ pub struct Query {
 impl Query {
     /// Valid queries to show as help.
     pub fn examples() -> &'static [&'static str] {
-        &[
-            "violation",
-            "kind:Truncated partition:orders/0",
-            "node:broker-1 at:12s..15s",
-            "partition:orders/0 offset:283",
-            "leader-change after partition within 2s",
-            "truncation before violation within 60s",
-            "severity:warning node:broker-2",
-            "zookeeper.session",
-        ]
+        Support::of(System::default()).texts.event_searches
     }
 }
 

@@ -155,10 +155,7 @@ impl Model {
                 Phase::Warmup => "Warm-up: no faults yet.".into(),
                 Phase::Chaos => "Chaos: faults happen from here on.".into(),
                 Phase::Settle => "Settle: everything is healed; the cluster must recover.".into(),
-                Phase::Verify if self.has_queues() => {
-                    "Verify: the clients stop; every queue is read to its end.".into()
-                }
-                Phase::Verify => "Verify: the clients have stopped; every log is read from start to end.".into(),
+                Phase::Verify => self.texts().verify_caption.into(),
             },
             _ => self.describe(event),
         };

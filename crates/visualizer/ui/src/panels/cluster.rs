@@ -50,9 +50,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         }
     }
     paint_labels(scene, &painter, &nodes, time);
-    if scene.model.has_queues() {
-        crate::panels::queue::cluster::ui(scene, ui, &ring, rect, commands);
-    }
+    (scene.panels().cluster)(scene, ui, &ring, rect, commands);
     if !scene.view.hidden.is_empty() {
         let names: Vec<&str> = scene.view.hidden.iter().map(|name| name.as_str()).collect();
         let text = format!("hidden: {}", names.join(", "));
@@ -194,6 +192,15 @@ fn paint_node(scene: &Scene, painter: &egui::Painter, node: &RingNode, at: Pos2)
     }
 }
 
+/// The texts beside a node's name.
+pub(super) struct Notes {
+    pub trouble: Option<String>,
+    pub leads: Option<String>,
+    pub role: Option<String>,
+    /// Whether the space below the node is free for the role.
+    pub may_role_be_below: bool,
+}
+
 /// Paints each name below its node, and then the notes for which there is room: trouble, leadership and role.
 fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos2)], time: u64) {
     let (model, state, tokens) = (scene.model, &*scene.state, scene.tokens);
@@ -212,19 +219,19 @@ fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos
     }
     let names: Vec<Name> = nodes.iter().map(|(node, _)| node.name).collect();
     let faults = Faults::of(model, state, &names);
-    let leadership = selected_leader(scene);
+    let leadership = (scene.panels().selected_leader)(scene);
     for ((node, at), mut bottom) in nodes.iter().zip(bottoms) {
         let described = describe_node(model, state, time, &faults, node.name);
         let leads = leadership.clone().filter(|(leader, _)| *leader == node.name && node.up).map(|(_, text)| text);
         if leads.is_some() && node.named {
             crown(painter, *at - Vec2::Y * (node.radius + 6.0), 11.0, true, tokens.text);
         }
-        // The chips of a queue broker tell most of this, and leave one line for a fault.
-        let has_chips = model.has_queues() && node.role != NodeRole::Client;
+        let notes = Notes { trouble: described.trouble, leads, role: described.role, may_role_be_below: true };
+        let notes = (scene.panels().trim_notes)(node, notes);
         let notes = [
-            (described.trouble.filter(|_| !has_chips || !node.badges.is_empty()), tokens.fault, true),
-            (leads.filter(|_| !has_chips), tokens.text, true),
-            (described.role.filter(|_| !model.is_activemq()), tokens.muted, !has_chips),
+            (notes.trouble, tokens.fault, true),
+            (notes.leads, tokens.text, true),
+            (notes.role, tokens.muted, notes.may_role_be_below),
         ];
         for (text, colour, may_be_below) in notes.into_iter().filter(|_| node.named) {
             let reach = Vec2::X * (node.radius * 1.5 + 3.0);
@@ -251,18 +258,6 @@ fn without_duration(trouble: &str) -> &str {
         return trouble;
     }
     trouble.split(|letter: char| letter.is_ascii_digit()).next().unwrap_or(trouble).trim_end().trim_end_matches(" for")
-}
-
-/// The leader of the selected partition or queue, with a note such as `leads email/0`.
-fn selected_leader(scene: &Scene) -> Option<(Name, String)> {
-    let (state, focus) = (&scene.state, &scene.view.focus);
-    if scene.model.has_queues() {
-        let queue = focus.queue.filter(|_| !scene.model.is_activemq())?;
-        return Some((state.queueing.queues.get(&queue)?.leader?, format!("leads {queue}")));
-    }
-    let partition = focus.partition?;
-    let stored = state.partitions.get(&partition).filter(|it| it.leaderless_since.is_none() && !it.deleted)?;
-    Some((trace::broker_name(stored.leader?), format!("leads {partition}")))
 }
 
 /// Paints labels so that none covers a node or another label.

@@ -9,8 +9,8 @@ use trace::Name;
 use crate::app::command::Command;
 use crate::layout::{EventRow, event_rows, grouped};
 use crate::model::wording::node;
-use crate::model::{Direction, Query, Severity};
-use crate::panels::{Scene, queue, severity_colour, severity_glyph, small};
+use crate::model::{Direction, Severity};
+use crate::panels::{Scene, severity_colour, severity_glyph, small};
 
 pub(super) const ROW_HEIGHT: f32 = 18.0;
 /// The height of a row with two lines of text.
@@ -81,8 +81,7 @@ fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         }
         response.on_hover_ui(|ui| {
             ui.label("An event must match every word. Examples:");
-            for example in if scene.model.has_queues() { queue::help::examples(scene.model) } else { Query::examples() }
-            {
+            for example in scene.model.texts().event_searches {
                 ui.monospace(*example);
             }
         });

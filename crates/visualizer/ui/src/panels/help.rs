@@ -5,7 +5,7 @@ use egui::{Align2, RichText, Ui, Vec2};
 use crate::app::command::Command;
 use crate::app::keys;
 use crate::panels::overlays::framed;
-use crate::panels::{Scene, legend, queue, small};
+use crate::panels::{Scene, legend, small};
 
 /// The width at which nothing wraps.
 const WIDTH: f32 = 920.0;
@@ -50,12 +50,7 @@ fn show_keys(scene: &Scene, ui: &mut Ui) {
     ui.label(RichText::new("Keys").strong());
     egui::Grid::new("keys").num_columns(2).spacing([8.0, 1.0]).show(ui, |ui| {
         for (keys, action) in keys::TABLE {
-            let action = if scene.model.has_queues() {
-                queue::help::key_action(scene.model, keys, action)
-            } else {
-                Some(*action)
-            };
-            let Some(action) = action else { continue };
+            let Some(action) = (scene.panels().key_action)(keys, action) else { continue };
             ui.label(RichText::new(*keys).font(egui::FontId::monospace(10.5)).color(scene.tokens.link));
             ui.label(RichText::new(action).font(small()));
             ui.end_row();

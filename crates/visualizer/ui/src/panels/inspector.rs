@@ -56,7 +56,7 @@ fn show_selected_time(scene: &Scene, figures: &RangeSummary, ui: &mut Ui, comman
         }
     });
     show_properties(scene, "selected time", &figures.facts, ui);
-    let title = if scene.model.has_queues() { "Frames" } else { "Messages" };
+    let title = scene.model.texts().frames_heading;
     section(ui, title, "", false, |ui| show_properties(scene, "messages", &figures.messages, ui));
     ui.separator();
 }

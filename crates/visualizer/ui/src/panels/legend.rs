@@ -2,11 +2,13 @@
 
 use egui::{Color32, RichText, Ui};
 
-use crate::panels::{Scene, crown, queue, small};
+use crate::panels::{Scene, crown, small};
 use crate::theme::Tokens;
 
 /// A sign, its colour, and its meaning.
 pub(super) type Row = (&'static str, Color32, &'static str);
+/// A title and its rows.
+pub(super) type Section = (&'static str, Vec<Row>);
 
 /// The sign that is painted as a crown, for which the fonts have no glyph.
 const CROWN: &str = "crown";
@@ -15,16 +17,12 @@ const BROKERS: &str = "brokers";
 
 /// Paints the legend for the trace's kind of broker.
 pub fn ui(scene: &Scene, ui: &mut Ui) {
-    let (tokens, has_queues) = (scene.tokens, scene.model.has_queues());
-    let contents = match has_queues {
-        true => ("Queues", queue::help::legend(scene.model, tokens)),
-        false => ("Replica logs and transactions", logs(tokens)),
-    };
+    let tokens = scene.tokens;
     let sections = [
         ("Everywhere", everywhere(tokens)),
         ("Map", map(tokens)),
         ("Timeline", timeline(tokens)),
-        contents,
+        (scene.panels().contents_legend)(tokens),
         ("Cluster, in Investigate", cluster(scene)),
     ];
     for (title, rows) in sections {
@@ -33,8 +31,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui) {
         egui::Grid::new(title).num_columns(2).min_col_width(56.0).spacing([8.0, 1.0]).show(ui, |ui| {
             for (sign, colour, meaning) in rows {
                 show_sign(ui, sign, colour, tokens);
-                let meaning =
-                    if has_queues { meaning.replace("leader", scene.model.terms().leader) } else { meaning.into() };
+                let meaning = meaning.replace("leader", scene.model.terms().leader);
                 ui.label(RichText::new(meaning).font(small()));
                 ui.end_row();
             }
@@ -84,19 +81,6 @@ fn timeline(tokens: &Tokens) -> Vec<Row> {
     ]
 }
 
-fn logs(tokens: &Tokens) -> Vec<Row> {
-    vec![
-        ("\u{25a0} \u{25a1}", tokens.broker(1), "a record, coloured by the leader that took it; hollow: not committed"),
-        ("\u{25b2}", tokens.text, "the high watermark; the bar after the last record is the end offset"),
-        ("\u{2260}", tokens.violation_text, "framed: differs from the leader; skull: acknowledged, and lost"),
-        ("///", tokens.absent, "below a row: records that were truncated"),
-        ("flag", tokens.text, "a consumer has processed up to here; hollow: its next poll"),
-        ("commit", tokens.muted, "rounded: the marker that commits a transaction"),
-        ("abort", tokens.waiting, "rounded: the marker that aborts one; a solid red bar on the timeline"),
-        ("aborted", tokens.waiting, "a record of an aborted transaction, which read_committed skips"),
-    ]
-}
-
 fn cluster(scene: &Scene) -> Vec<Row> {
     let tokens = scene.tokens;
     let mut rows = vec![
@@ -104,10 +88,6 @@ fn cluster(scene: &Scene) -> Vec<Row> {
         ("\u{25cb}", tokens.fault, "red circle: the smaller side of a cut; a hollow node does not run"),
         ("| |", tokens.fault, "two bars across a dashed line: cut both ways; one bar: cut one way"),
     ];
-    if scene.model.is_activemq() {
-        rows.push(("\u{25c6}", tokens.zookeeper, "the store, or its frame; line: its lock"));
-    } else if !scene.model.has_queues() {
-        rows.push(("\u{25c6}", tokens.zookeeper, "a ZooKeeper node, or its message"));
-    }
+    rows.extend((scene.panels().cluster_legend)(tokens));
     rows
 }

@@ -1,12 +1,13 @@
 //! The panels and their shared drawing helpers. A panel reads the scene, paints and collects commands; it never changes
 //! shared state.
 
+pub(crate) mod activemq;
 pub mod beside;
 pub mod cluster;
 pub mod events;
 mod help;
 pub mod inspector;
-mod kafka;
+pub(crate) mod kafka;
 mod legend;
 pub mod map;
 mod note;
@@ -15,12 +16,14 @@ pub mod output;
 pub mod overlays;
 mod palette;
 mod queue;
+pub(crate) mod rabbitmq;
 mod record;
 pub mod result;
 pub mod run;
 pub mod shell;
 pub mod start;
 pub(crate) mod story;
+mod system;
 pub mod timeline;
 mod toolbar;
 pub(crate) mod tour;
@@ -38,6 +41,7 @@ use crate::theme::Tokens;
 
 pub use kafka::logs;
 pub use queue::table as queues;
+pub(crate) use system::Panels;
 
 /// The read-only input of all panels for one frame.
 pub struct Scene<'a> {

@@ -9,8 +9,8 @@ use crate::layout::{format_time, is_controller};
 use crate::model::wording::node::{condition, runner_job};
 use crate::model::{At, Severity};
 use crate::panels::events::text_format;
-use crate::panels::kafka::outline::{show_aborts, show_groups, show_partitions};
-use crate::panels::{Scene, body, line, queues, severity_colour, severity_glyph, small};
+use crate::panels::kafka::outline::show_aborts;
+use crate::panels::{Scene, body, line, severity_colour, severity_glyph, small};
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -20,12 +20,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         show_faults(scene, ui, commands);
         show_aborts(scene, ui, commands);
         show_filter(scene, ui, commands);
-        if scene.model.has_queues() {
-            queues::show_outline(scene, ui, commands);
-        } else {
-            show_partitions(scene, ui, commands);
-            show_groups(scene, ui, commands);
-        }
+        (scene.panels().outline)(scene, ui, commands);
         show_nodes(scene, ui, commands);
         show_marks(scene, ui, commands);
     });

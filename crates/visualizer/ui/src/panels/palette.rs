@@ -10,9 +10,12 @@ use crate::panels::overlays::{dialog, framed, keep_focus};
 
 const MAX_ROWS: usize = 12;
 
+/// A command with its name.
+pub(super) type Entry = (String, Command);
+
 /// The names and commands that match the typed text.
-fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
-    let mut entries: Vec<(String, Command)> = Vec::new();
+fn matching_commands(scene: &Scene, text: &str) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = Vec::new();
     if let Ok(at) = text.trim().parse::<At>() {
         entries.push((format!("Go to {at}"), Command::GoTo(at)));
     }
@@ -68,10 +71,7 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
         ("Reset the panels", Command::ResetLayouts),
     ];
     entries.extend(fixed.map(|(name, command)| (name.to_owned(), command)));
-    if scene.model.has_queues() {
-        entries =
-            entries.into_iter().filter_map(|it| crate::panels::queue::help::palette_entry(scene.model, it)).collect();
-    }
+    entries = entries.into_iter().filter_map(|entry| (scene.panels().palette_entry)(scene.model, entry)).collect();
     entries.extend(
         Preset::all_for(scene.model)
             .map(|preset| (format!("Layout {}", preset.name_for(scene.model)), Command::Layout(preset))),
@@ -111,7 +111,7 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
     });
     if !text.trim().is_empty() {
         let text = text.trim();
-        let noun = if scene.model.has_queues() { "message" } else { "record" };
+        let noun = scene.model.terms().record;
         entries.push((format!("Find a {noun} with `{text}`"), Command::FindRecord(text.to_owned())));
         entries.push((format!("Search events for `{text}`"), Command::Filter(text.to_owned())));
     }

@@ -34,10 +34,8 @@ pub fn show_search(
     let last = record_search.found().len().saturating_sub(1);
     *selected_row = (*selected_row + usize::from(down)).saturating_sub(usize::from(up)).min(last);
     let mut picked_record = enter.then(|| record_search.found().get(*selected_row).copied()).flatten();
-    let (noun, prompt, hint) = match scene.model.has_queues() {
-        true => ("message", scene.model.terms().searched, "shop-0:17, or part of a body"),
-        false => ("record", "key, value, offset or partition", "orders/0 283, or part of a key or value"),
-    };
+    let (terms, hint) = (scene.model.terms(), scene.model.texts().record_search_hint);
+    let (noun, prompt) = (terms.record, terms.searched);
     dialog(context, "record").show(context, |ui| {
         framed(ui, 620.0, |ui| {
             ui.label(format!("Find a {noun} by its {prompt}. It must match every word."));

@@ -4,6 +4,7 @@ pub(crate) mod catalogue;
 mod folder;
 mod fork;
 mod job;
+pub(crate) mod kafka;
 mod process;
 mod scenarios;
 mod template;
@@ -15,8 +16,8 @@ pub use job::{FinishedRun, Job, RunOptions, variants};
 pub use process::{Running, program};
 pub use scenarios::Scenarios;
 pub(crate) use scenarios::Variant;
-pub(crate) use template::Targets;
 pub use template::fault_template;
+pub(crate) use template::{FaultExamples, Targets};
 
 #[allow(deprecated)]
 pub use crate::compat::{Ran, Wish};

@@ -1,9 +1,27 @@
 //! Writes the example of a fault that the fork dialog starts with.
 
-use scenario::{FaultForm, FaultGroup, FaultType, Plan, System, Takes};
+use scenario::{Consumer, FaultForm, FaultGroup, FaultType, Plan, Takes};
 use trace::{Name, Partition};
 
 use super::fork::{CLIENT_OUTAGE, OUTAGE, is_client};
+use crate::system::Support;
+
+/// A partition, and the number of partitions in its topic.
+pub(crate) type CountedPartition = (Partition, u32);
+
+/// The parts of an example that depend on the kind of broker.
+pub(crate) struct FaultExamples {
+    /// The request that a `hold` fault delays.
+    pub api: &'static str,
+    /// Chooses a partition of the plan, and prefers the selected one.
+    pub partition: fn(&Plan, selected: Option<Partition>) -> Option<CountedPartition>,
+    /// The selector of the broker to hit if no server is selected.
+    pub leader: fn(Option<Partition>) -> String,
+    /// The node whose disk holds a server's data.
+    pub disk: fn(server: &str) -> String,
+    /// Whether a `slow-consumer` fault can name a consumer.
+    pub can_slow_down: fn(&Consumer) -> bool,
+}
 
 /// The names that an example uses.
 pub(crate) struct Targets {
@@ -33,34 +51,25 @@ impl Targets {
     /// Takes the names from the selection where the plan has them, and otherwise from the plan.
     pub fn of(plan: Option<&Plan>, node: Option<Name>, partition: Option<Partition>) -> Targets {
         let Some(plan) = plan else { return Targets::new(node, partition) };
-        let topics = || plan.topics.iter().filter(|topic| !plan.has_queues() && !topic.name.starts_with("__"));
-        let topic_of = |partition: &Partition| topics().find(|topic| topic.name == partition.topic.as_str());
-        let partition = partition.filter(|it| topic_of(it).is_some_and(|topic| it.index < topic.partitions as i32));
-        let partition = partition.or_else(|| Some(Partition::new(&topics().next()?.name, 0)));
-        let leader = match (plan.system, partition) {
-            (System::ActiveMq, _) => "primary".to_owned(),
-            (_, Some(partition)) => format!("leader({partition})"),
-            _ => "broker-1".to_owned(),
-        };
+        let examples = &Support::of(plan.system).fault_examples;
+        let chosen = (examples.partition)(plan, partition);
+        let partition = chosen.map(|(partition, _)| partition);
+        let leader = (examples.leader)(partition);
         let is_queue_leader = |node: &str| plan.queueing.queues.iter().any(|it| node == format!("leader({})", it.name));
         let node = node.map(|node| node.to_string()).filter(|it| plan.nodes().contains(it) || is_queue_leader(it));
         let server = node.clone().filter(|node| !is_client(plan, node) && plan.stub(node).is_none()).unwrap_or(leader);
         let selected_client = node.clone().filter(|node| is_client(plan, node));
         let is_selected = |name: &str| plan.group(name).zip(node.as_ref()).is_some_and(|(all, it)| all.contains(it));
-        let consumers = || plan.consumers.iter().filter(|consumer| consumer.group.is_some() || plan.has_queues());
+        let consumers = || plan.consumers.iter().filter(|consumer| (examples.can_slow_down)(consumer));
         let consumer = consumers().find(|consumer| is_selected(&consumer.name)).or(consumers().next());
         Targets {
-            disk: if plan.system == System::ActiveMq { "store".to_owned() } else { server.clone() },
+            disk: (examples.disk)(&server),
             client: selected_client.or_else(|| plan.group("clients")?.into_iter().next()).unwrap_or_default(),
             consumer: consumer.map(|consumer| consumer.name.clone()).unwrap_or_default(),
             partition: partition.map(|partition| partition.to_string()).unwrap_or_default(),
-            api: match plan.system {
-                System::Kafka => "Produce",
-                System::RabbitMq => "basic.publish",
-                System::ActiveMq => "transfer",
-            },
+            api: examples.api,
             brokers: plan.cluster.brokers,
-            partitions: partition.as_ref().and_then(topic_of).map_or(1, |topic| topic.partitions),
+            partitions: chosen.map_or(1, |(_, count)| count),
             node: node.unwrap_or_else(|| server.clone()),
             server,
         }

@@ -11,6 +11,7 @@ use trace::{TraceWriter, broker_name};
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::{App, Settings, Start};
+use visualizer_ui::layout::map::overlapping_labels;
 use visualizer_ui::model::Model;
 
 pub fn header() -> Header {
@@ -110,6 +111,24 @@ fn a_trace_with_one_event_is_shown() {
     builder.emit("broker-1", EventKind::NodeStarted { incarnation: 0 });
     let harness = exercise_ui(Model::new(header(), builder.0, None));
     assert!(harness.query_all_by_label_contains("node broker-1: up").next().is_some());
+}
+
+#[test]
+fn a_trace_of_a_program_and_a_stub_without_brokers_is_shown() {
+    let mut builder = TraceBuilder::default();
+    ["shop-0", "payments"].into_iter().for_each(|node| builder.emit(node, EventKind::NodeStarted { incarnation: 0 }));
+    builder.emit("shop-0", EventKind::ProgramPrinted { is_stderr: false, line: "charging".into() });
+    let (client, method) = (Name::new("shop-0"), Name::new("POST"));
+    builder.emit("payments", EventKind::HttpRequested { client, method, path: "/charge".into(), status: 200 });
+    let (fault, kind) = (Name::new("cut"), Name::new("isolate"));
+    builder.emit("world", EventKind::FaultBegan { fault, kind, target: Name::new("payments") });
+    let mut harness = exercise_ui(Model::new(header(), builder.0, None));
+    assert!(harness.query_all_by_label_contains("node shop-0: up").next().is_some());
+    run(&mut harness, Command::Layout(Preset::Watch));
+    assert!(harness.query_all_by_label_contains("shop-0 to payments").next().is_some());
+    for size in [(850.0, 420.0), (200.0, 40.0)] {
+        assert_eq!(overlapping_labels(model(&harness), 5_000_000, size), [], "at {size:?}");
+    }
 }
 
 #[test]

@@ -1,12 +1,10 @@
-//! Lays out ActiveMQ's part of the cluster map, and describes its nodes for the inspector.
+//! Lays out ActiveMQ's part of the cluster map: the positions of the store and the brokers, and their chips.
 
 use state::{ClusterState, limit_name};
 use trace::Name;
 
-use super::cluster::{CHIP_HEIGHT, CLIENTS_HEIGHT, Chip, MAX_BROKERS, NAME_HEIGHT};
-use super::table::MemberRole;
-use crate::layout::subject::{fact, format_list};
-use crate::layout::{RingNode, grouped};
+use crate::layout::queue::cluster::{CLIENTS_HEIGHT, MAX_BROKERS};
+use crate::layout::{CHIP_HEIGHT, Chip, MemberRole, NAME_HEIGHT, RingNode, grouped};
 use crate::model::NodeRole;
 
 /// The distance of the store's centre from the top, in points.
@@ -19,13 +17,13 @@ fn brokers_y(brokers: usize, height: f32) -> f32 {
 }
 
 /// The number of chips that fit below each of `brokers` on a map of this height.
-pub fn activemq_chip_limit(brokers: usize, height: f32) -> usize {
+pub fn chip_limit(brokers: usize, height: f32) -> usize {
     let room = height - CLIENTS_HEIGHT - NAME_HEIGHT - brokers_y(brokers, height);
     if brokers > MAX_BROKERS { 0 } else { ((room / CHIP_HEIGHT) as usize).clamp(1, MAX_CHIPS) }
 }
 
 /// Puts the store at the top, and the brokers in a row below it.
-pub fn arrange_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
+pub(super) fn arrange_nodes(nodes: &mut [RingNode], width: f32, height: f32) {
     let brokers = nodes.iter().filter(|node| node.role == NodeRole::Broker).count();
     for (nth, node) in nodes.iter_mut().filter(|node| node.role == NodeRole::Broker).enumerate() {
         (node.x, node.y) = (width * (nth as f32 + 0.5) / brokers as f32, brokers_y(brokers, height));
@@ -41,7 +39,7 @@ pub fn lock_label(state: &ClusterState) -> String {
 }
 
 /// A broker's role and the limits that it has reached; for a primary also its queues, topics and subscriptions.
-pub(super) fn chips(state: &ClusterState, broker: Name, selected: Option<Name>) -> Vec<Chip> {
+pub fn chips(state: &ClusterState, broker: Name, selected: Option<Name>) -> Vec<Chip> {
     let Some(role) = state.broker_role(broker) else { return Vec::new() };
     let store = &state.queueing.store;
     let is_primary = store.primaries.contains(&broker);
@@ -71,22 +69,8 @@ pub(super) fn chips(state: &ClusterState, broker: Name, selected: Option<Name>) 
     chips
 }
 
-fn limits(state: &ClusterState, broker: Name) -> impl Iterator<Item = String> {
+/// The limits that a broker has reached.
+pub(super) fn limits(state: &ClusterState, broker: Name) -> impl Iterator<Item = String> {
     let resources = state.queueing.brokers.get(&broker).into_iter().flat_map(|view| &view.alarms);
     resources.map(|resource| format!("at its {}", limit_name(*resource)))
-}
-
-/// Lists the role of a broker or of the store, or the queues that a client consumes.
-pub fn node_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
-    let store = &state.queueing.store;
-    let mut facts: Vec<_> = state.broker_role(node).map(|role| fact("role", role)).into_iter().collect();
-    if store.node == Some(node) {
-        facts.extend([fact("role", "the shared store"), fact("lock held by", format_list(store.lock_holder.iter()))]);
-    }
-    facts.extend((store.lock_holder == Some(node)).then(|| fact("holds", "the store's lock")));
-    facts.extend(limits(state, node).map(|limit| fact("problem", limit)));
-    let consumed = state.queueing.queues.iter().filter(|(_, it)| it.consumers.values().any(|it| it.client == node));
-    let consumed: Vec<Name> = consumed.map(|(name, _)| *name).collect();
-    facts.extend((!consumed.is_empty()).then(|| fact("consumes", format_list(consumed.iter()))));
-    facts
 }

@@ -33,13 +33,16 @@ impl Builder<'_> {
     /// Adds the brokers as a stack if their chips fit, or else as a grid.
     pub fn add_brokers(&mut self) {
         let brokers = &self.content.brokers;
+        if brokers.is_empty() {
+            return;
+        }
         let chips = brokers.iter().map(|broker| broker.chips.len()).max().unwrap_or(0).max(1);
         if chips > self.rows.chips_per_broker(brokers.len()) {
             return self.add_grid();
         }
         let height_at = |pitch: f32| HEADER_HEIGHT + chips as f32 * pitch + CARD_PADDING;
         // Spare room widens the gaps first, and then the chips.
-        let spacious = (self.columns.brokers.height() + WIDE_GAP) / brokers.len().max(1) as f32 - WIDE_GAP;
+        let spacious = (self.columns.brokers.height() + WIDE_GAP) / brokers.len() as f32 - WIDE_GAP;
         let height = spacious.clamp(height_at(USUAL_CHIP_PITCH), height_at(MAX_CHIP_PITCH));
         let names = widest(brokers.iter().flat_map(|broker| &broker.chips).map(|chip| chip.name.as_str()), BODY);
         for (broker, rect) in brokers.iter().zip(self.columns.brokers.rows(brokers.len(), height, (CARD_GAP, 60.0))) {

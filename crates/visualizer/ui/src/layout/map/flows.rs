@@ -172,6 +172,9 @@ impl Builder<'_> {
 
     /// A line between two sides of the brokers.
     fn below_brokers(&self, from: Point, to: Point) -> Path {
+        if self.content.brokers.is_empty() {
+            return Path::curve(from, to, (16.0, 18.0));
+        }
         let brokers = self.map.cards.iter().filter(|card| self.columns.brokers.contains(card.rect));
         let lowest = brokers.map(|card| card.rect.bottom).fold(0.0, f32::max);
         let (y, reach) = ((lowest + 22.0).min(self.rows.body.bottom + 6.0), 30f32.copysign(to.x - from.x));

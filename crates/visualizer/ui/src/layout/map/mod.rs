@@ -46,8 +46,7 @@ pub(crate) fn map_at(model: &Model, state: &ClusterState, event: usize, options:
     let rows = Rows::new(options.size, count(&[NodeRole::ZooKeeper, NodeRole::Store]) > 0);
     let max_chips = rows.chips_per_broker(count(&[NodeRole::Broker])).max(2);
     let query = MapQuery { event, time: options.time, selected: options.selected, max_chips };
-    let middle = if model.is_activemq() { "topics" } else { "exchanges" };
-    arrange(&map_content(model, state, &query), options, middle)
+    arrange(&map_content(model, state, &query), options, model.texts().exchanges)
 }
 
 /// Gives `content` positions. `exchanges` is the caption of the column of exchanges.

@@ -99,7 +99,7 @@ pub fn queue_lanes(model: &Model, view: &View, selected: Option<Name>) -> QueueL
 }
 
 /// The queues that get lanes: those whose leader changed come first, and the selected one is never left out.
-pub(super) fn shown_queues(model: &Model, selected: Option<Name>) -> Vec<Name> {
+pub fn shown_queues(model: &Model, selected: Option<Name>) -> Vec<Name> {
     let mut names = model.queues().by_need();
     let rest = names.split_off(names.len().min(MAX_QUEUES));
     selected.filter(|name| rest.contains(name)).into_iter().chain(names).collect()
@@ -116,13 +116,13 @@ fn depth_column(depths: &[Depth], from: usize, to: usize) -> DepthColumn {
     DepthColumn { ready: deepest.ready, unacked: deepest.unacked, dead_letters }
 }
 
-pub(super) fn leader_lane(model: &Model, view: &View, history: &QueueHistory) -> PeriodLane {
-    let leaders = if model.is_activemq() { &model.queues().primaries } else { &history.leaders };
+pub fn leader_lane(model: &Model, view: &View, history: &QueueHistory) -> PeriodLane {
+    let leaders = (model.layouts().queue_leaders)(model.queues(), history);
     period_lane(model, view, leaders, &history.deletions)
 }
 
 /// A gap ends at the first of `deletions` in it, because a deleted queue does not lack a leader.
-pub(super) fn period_lane(model: &Model, view: &View, periods: &Periods, deletions: &[usize]) -> PeriodLane {
+pub fn period_lane(model: &Model, view: &View, periods: &Periods, deletions: &[usize]) -> PeriodLane {
     let block = |period: &Period| Some((*period, Span::of(model, view, period.from, period.to)?));
     let mut lane = PeriodLane { blocks: periods.all().iter().filter_map(block).collect(), ..PeriodLane::default() };
     for (from, to, count) in gaps_and_overlaps(periods.all().iter().map(|period| (period.from, period.to))) {

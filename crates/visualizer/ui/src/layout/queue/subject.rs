@@ -1,47 +1,20 @@
-//! Describes a queue, a message or a queue broker's node for the inspector, and the queues for the result table.
+//! Describes a queue or a message for the inspector, and the queues for the result table.
 
 use state::{ClusterState, QueueState};
-use trace::{Name, Phase, RemovalReason, broker_id};
+use trace::{Name, Phase, RemovalReason};
 
-use super::cluster::warnings;
 use super::lanes::leader_lane;
-use super::table::{MemberRole, members, queue_row};
+use super::table::queue_row;
 use crate::layout::subject::{fact, format_list, trouble};
 use crate::layout::{Axis, ResultRow, Subject, Thing, View, grouped};
 use crate::model::{Model, text_of};
 
-/// The names of a service's counts, in the order of `ClientState`'s fields. `None` in a trace of Kafka.
-pub fn count_names(model: &Model, service: Option<Name>) -> Option<[&'static str; 6]> {
+/// The names of a service's counts, in the order of `ClientState`'s fields.
+pub fn count_names(model: &Model, service: Option<Name>) -> [&'static str; 6] {
     let has_confirms = service.is_none_or(|service| !model.queues().unconfirmed.contains(&service));
     let terms = model.terms();
-    let accepted = if has_confirms { terms.confirmed } else { terms.unconfirmed };
-    model.has_queues().then_some([terms.published, accepted, "failed", "of unknown outcome", "received", "processed"])
-}
-
-/// Lists a broker's roles and problems, or the queues that a client consumes.
-pub fn node_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
-    let queues = |has: &dyn Fn(&QueueState) -> bool| -> Vec<Name> {
-        state.queueing.queues.iter().filter(|(_, queue)| has(queue)).map(|(name, _)| *name).collect()
-    };
-    let with_role = |role| queues(&|queue| members(state, queue).contains(&(node, role)));
-    let view = state.queueing.brokers.get(&node);
-    let mut unreachable: Vec<Name> = view.iter().flat_map(|view| &view.unreachable).map(|(peer, _)| *peer).collect();
-    unreachable.dedup();
-    let mut facts = Vec::new();
-    facts.extend((state.metadata_leader() == Some(node)).then(|| fact("role", "the metadata leader")));
-    facts.extend(broker_id(node).map(|_| fact("leads", format_list(with_role(MemberRole::Leader).iter()))));
-    for (name, list) in [
-        ("also leads", with_role(MemberRole::RivalLeader)),
-        ("follows", with_role(MemberRole::Follower)),
-        ("considers down", unreachable),
-        ("consumes", queues(&|queue| queue.consumers.values().any(|consumer| consumer.client == node))),
-    ] {
-        facts.extend((!list.is_empty()).then(|| fact(name, format_list(list.iter()))));
-    }
-    facts.extend(warnings(state, node).into_iter().map(|warning| fact("problem", warning)));
-    let is_blocked = state.queueing.publishers.get(&node).is_some_and(|it| it.is_blocked_by_alarm);
-    facts.extend(is_blocked.then(|| fact("connection", "blocked by an alarm")));
-    facts
+    let accepted = if has_confirms { terms.acknowledged } else { terms.unconfirmed };
+    [terms.published, accepted, "failed", "of unknown outcome", terms.polled, "processed"]
 }
 
 pub fn describe_queue(model: &Model, state: &ClusterState, name: Name) -> Subject {
@@ -49,11 +22,7 @@ pub fn describe_queue(model: &Model, state: &ClusterState, name: Name) -> Subjec
     let Some((row, queue)) = queue_row(state, name).zip(state.queueing.queues.get(&name)) else {
         return Subject { title, facts: vec![fact(leader, "does not exist at this time")], ..Subject::default() };
     };
-    let durability = if queue.durable { "durable" } else { "transient" };
-    let mut facts: Vec<_> = match model.is_activemq() {
-        true => state.topic_of(name).iter().map(|topic| fact("topic", *topic)).collect(),
-        false => queue.queue_type.iter().map(|it| fact("type", format!("{it}, {durability}"))).collect(),
-    };
+    let mut facts = (model.layouts().queue_facts)(state, name, queue);
     facts.extend([
         fact(leader, row.leader),
         fact("ready", grouped(row.ready)),
@@ -89,9 +58,6 @@ fn totals(queue: &QueueState) -> impl Iterator<Item = (&'static str, u64)> {
 
 /// One row for each queue, with its counts before the final read empties it.
 pub fn result_rows(model: &Model) -> Vec<ResultRow> {
-    if !model.has_queues() {
-        return Vec::new();
-    }
     let verify = model.history().phases.iter().find(|(_, phase)| *phase == Phase::Verify);
     let state = model.state_after(verify.map_or(model.len(), |(index, _)| *index));
     let whole = View::whole(model, Axis::Time, 1.0);

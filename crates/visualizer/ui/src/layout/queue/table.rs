@@ -120,7 +120,7 @@ impl MemberRole {
 }
 
 /// Each broker that holds the queue, with its role.
-pub(super) fn members(state: &ClusterState, queue: &QueueState) -> Vec<(Name, MemberRole)> {
+pub fn members(state: &ClusterState, queue: &QueueState) -> Vec<(Name, MemberRole)> {
     let group = state.queueing.raft.get(&queue.index).filter(|_| queue.queue_type == Some(QueueType::Quorum));
     let role = |node: Name| match group.and_then(|group| group.members.get(&node)).map(|member| member.role) {
         _ if queue.leader == Some(node) => MemberRole::Leader,

@@ -6,7 +6,7 @@ use trace::{Name, Partition};
 
 use super::general::{COLUMN_WIDTH, fault_rows, lag_row, node_row, outcome_row, phase_row, program_row, service_row};
 use super::row::Row;
-use crate::layout::{Lanes, QueueLanes, View, kafka, queue, service_lanes};
+use crate::layout::{Lanes, QueueLanes, View, kafka, service_lanes};
 use crate::model::{CaptionKind, Model, NodeRole};
 
 /// The number of rows over which faults spread to make room for their labels.
@@ -40,13 +40,13 @@ pub struct Rows {
 
 impl Rows {
     /// The rows of the full timeline.
-    pub fn full(model: &Model, view: &View, options: &Options, lanes: &Lanes, queues: Option<&QueueLanes>) -> Rows {
+    pub fn full(model: &Model, view: &View, options: &Options, lanes: &Lanes, queues: &QueueLanes) -> Rows {
         let mut all = fault_rows(model, view, FAULT_LABEL_ROWS, usize::MAX);
         all.extend(program_nodes(model, &options.hidden).into_iter().map(|node| program_row(model, view, node)));
         all.extend(lanes.services.iter().map(|lane| Row { is_quiet: false, ..service_row(model, lane) }));
         all.extend(lanes.lags.iter().map(lag_row));
         all.extend(kafka::rows::full(model, view, options, lanes));
-        all.extend(queues.into_iter().flat_map(|lanes| queue::rows::full(model, options, lanes)));
+        all.extend((model.layouts().queue_rows)(model, options, queues));
         all.extend(cluster_nodes(model, &options.hidden).into_iter().map(|node| node_row(model, view, node)));
         all.extend(outcome_row(model, &lanes.operations));
         all.sort_by_key(|row| row.section);
@@ -57,10 +57,7 @@ impl Rows {
     /// The rows of the overview: faults, services and leaders.
     pub fn overview(model: &Model, view: &View, options: &Options) -> Rows {
         let services = service_lanes(model, view, (view.width / COLUMN_WIDTH) as usize);
-        let (leaders, omitted) = match model.has_queues() {
-            true => queue::rows::overview(model, view, options),
-            false => kafka::rows::overview(model, view, options),
-        };
+        let (leaders, omitted) = (model.layouts().overview_rows)(model, view, options);
         let limit = FAULT_LABEL_ROWS - usize::from(services.len() + leaders.len() > MAX_ROOMY_ROWS);
         let mut all = fault_rows(model, view, limit, limit);
         all.extend(services.iter().map(|lane| service_row(model, lane)));

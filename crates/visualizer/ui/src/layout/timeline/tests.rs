@@ -6,13 +6,13 @@ use super::labels::place_labels;
 use super::row::{Bar, Chart, Row, Section, Style};
 use super::rows::{Options, Rows};
 use super::stack::{Slot, describe_omitted, line_up, trim};
-use crate::layout::{Axis, Lanes, Span, View};
+use crate::layout::{Axis, Lanes, QueueLanes, Span, View};
 use crate::model::Model;
 use crate::model::tests::{TraceBuilder, orders};
 
 fn full(model: &Model, width: f32) -> Rows {
     let view = View::whole(model, Axis::Time, width);
-    Rows::full(model, &view, &Options::default(), &Lanes::of(model, &view), None)
+    Rows::full(model, &view, &Options::default(), &Lanes::of(model, &view), &QueueLanes::default())
 }
 
 fn row<'a>(rows: &'a Rows, name: &str) -> &'a Row {

@@ -4,3 +4,25 @@ pub(super) mod groups;
 pub(super) mod history;
 mod life;
 pub(super) mod transactions;
+
+use scenario::System;
+use state::ClusterState;
+
+use super::{Indexing, Model};
+
+pub(crate) const INDEXING: Indexing = Indexing {
+    // Kafka is the default, so a trace needs no evidence for it.
+    recognizes: |_, _| false,
+    initial_state: |_| ClusterState::default(),
+    stores: &[],
+    // The model keeps Kafka's indexes for every trace, because direct calls between services are recorded as records.
+    push: |_, _, _| {},
+    waits: |model, service| model.services.waits(service, model.last_state(), &model.transactions),
+};
+
+impl Model {
+    /// Whether the trace is of a queue broker, and not of Kafka.
+    pub fn has_queues(&self) -> bool {
+        self.system != System::Kafka
+    }
+}

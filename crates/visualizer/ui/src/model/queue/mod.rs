@@ -3,23 +3,22 @@
 mod facts;
 mod messages;
 mod periods;
-mod terms;
 mod waits;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use scenario::System;
-use state::{ClusterState, QueueState, queue_change};
+use scenario::Plan;
+use state::{ClusterState, QueueState, Router, queue_change};
 use trace::{Event, EventKind, Name, QuorumRole};
 
 pub use facts::queue_of;
 pub(super) use facts::{classify, message_in};
 pub(super) use messages::matches_word;
 pub use periods::{Period, Periods};
-use terms::Terms;
 use waits::Waits;
 
 use super::{Model, service_of};
@@ -68,24 +67,18 @@ pub struct Queues {
     /// The index of each message's first `MessagePublished`, by id.
     published: BTreeMap<u64, usize>,
     pub(super) waits: Waits,
-    /// Whether the plan or an event belongs to a queue broker.
-    pub(super) is_used: bool,
-    /// Whether that broker is ActiveMQ.
-    pub(super) is_activemq: bool,
 }
 
 impl Queues {
     /// Indexes the parts of an event that need the state before it. Returns whether the event is new, and not a change
     /// that a new leader reports again.
     pub(super) fn push_before(&mut self, event: &Event, before: &ClusterState) -> bool {
-        self.is_used |= matches!(event.kind, trace::queue_events!());
         self.waits.push_before(event, before);
-        self.is_used && !before.queueing.is_repeated(&event.kind)
+        !before.queueing.is_repeated(&event.kind)
     }
 
     /// Indexes a new event. `state` must already include it.
     fn push(&mut self, index: usize, event: &Event, state: &ClusterState) {
-        self.is_activemq |= state.queueing.store.is_in_use();
         self.waits.push(event, state);
         self.push_periods(index, event);
         match event.kind {
@@ -160,58 +153,26 @@ impl Queues {
     }
 }
 
+/// The cluster before the first event, which knows the plan's exchanges and bindings.
+pub(super) fn initial_state(plan: &Plan) -> ClusterState {
+    let mut state = ClusterState::default();
+    state.queueing.router = Arc::new(Router::of(plan));
+    state
+}
+
 impl Model {
     /// Indexes a new event of a queue broker's trace, which the state already includes.
     pub(super) fn push_queue(&mut self, index: usize, event: &Event) {
-        match event.kind {
-            EventKind::QueueLeaderStarted { queue, .. }
-                if !self.is_activemq()
-                    && self.queues.all.get(&queue).is_some_and(|history| !history.leaders.all().is_empty()) =>
-            {
-                self.history.leader_changes.push(index as u32);
-            }
-            EventKind::PrimaryChanged { is_primary: true } if !self.queues.primaries.all().is_empty() => {
-                self.history.leader_changes.push(index as u32);
-            }
-            EventKind::MessageConfirmed { message } => {
-                let latency = self.queues.published(message).map(|sent| event.at.saturating_sub(self.at(sent)));
-                latency.into_iter().for_each(|latency| self.tallies.push_latency(index, latency));
-            }
-            _ => {}
+        if let EventKind::MessageConfirmed { message } = event.kind
+            && let Some(sent) = self.queues.published(message)
+        {
+            self.tallies.push_latency(index, event.at.saturating_sub(self.at(sent)));
         }
         self.queues.push(index, event, self.frames.state());
-    }
-
-    /// Whether the trace is of a queue broker, and not of Kafka.
-    pub fn has_queues(&self) -> bool {
-        self.queues.is_used
-    }
-
-    /// Whether the trace is of ActiveMQ.
-    pub fn is_activemq(&self) -> bool {
-        self.queues.is_activemq
-    }
-
-    /// The kind of broker that recorded the trace.
-    pub fn system(&self) -> System {
-        match (self.is_activemq(), self.has_queues()) {
-            (true, _) => System::ActiveMq,
-            (false, true) => System::RabbitMq,
-            (false, false) => System::Kafka,
-        }
-    }
-
-    pub(crate) fn terms(&self) -> &'static Terms {
-        if self.is_activemq() { &terms::ACTIVEMQ } else { &terms::RABBITMQ }
     }
 
     /// The queues over time.
     pub fn queues(&self) -> &Queues {
         &self.queues
-    }
-
-    /// The word for the units of network traffic. With queues, `messages` means their contents.
-    pub fn frames_noun(&self) -> &'static str {
-        if self.has_queues() { "frames" } else { "messages" }
     }
 }

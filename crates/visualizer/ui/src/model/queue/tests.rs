@@ -1,5 +1,6 @@
 //! Tests of the indexes of queues, on a synthetic trace with one event per second.
 
+use scenario::System;
 use trace::{BrokerList, DeadLetter, EventKind as K, Name, QueueType, RemovalReason, StopReason, Text, message_id};
 
 use crate::model::tests::TraceBuilder;
@@ -97,4 +98,13 @@ fn an_unfinished_trace_gives_a_message_no_fate() {
 #[test]
 fn a_trace_of_kafka_has_no_queues() {
     assert!(failover().model().has_queues() && !Model::example().has_queues());
+}
+
+#[test]
+fn a_trace_without_a_plan_takes_its_system_from_the_events() {
+    assert_eq!(failover().model().system(), System::RabbitMq);
+    let mut builder = TraceBuilder::new();
+    builder.emit("broker-1", 0, K::PrimaryChanged { is_primary: true });
+    builder.emit("shop-0", 0, published(0));
+    assert_eq!(builder.model().system(), System::ActiveMq);
 }

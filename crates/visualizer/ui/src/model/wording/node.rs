@@ -32,8 +32,7 @@ pub(crate) fn runner_job(model: &Model, node: Name) -> Option<&'static str> {
     // A service may also be called `operator`, but its nodes are numbered.
     let is_operator = node.as_str().strip_prefix("operator-").is_some_and(|fault| fault.parse::<u32>().is_err());
     match node.as_str() {
-        "setup" if model.has_queues() => Some("creates the queues"),
-        "setup" => Some("creates the topics"),
+        "setup" => Some(model.texts().setup_job),
         "auditor" => Some("final read"),
         _ => is_operator.then_some("applies a fault"),
     }
@@ -42,8 +41,7 @@ pub(crate) fn runner_job(model: &Model, node: Name) -> Option<&'static str> {
 /// A node's name as the subject of an event. A node of the runner is named for its job.
 pub(crate) fn label(model: &Model, node: Name) -> &'static str {
     match node.as_str() {
-        "setup" if model.has_queues() => "queue creation",
-        "setup" => "topic creation",
+        "setup" => model.texts().setup_label,
         "auditor" => "final read",
         name => name,
     }

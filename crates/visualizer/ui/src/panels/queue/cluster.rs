@@ -1,74 +1,53 @@
-//! Paints a queue broker's part of the cluster map: the primary's crown, the store's lock, and each broker's chips.
+//! Paints the chips below each queue broker on the cluster map.
 
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{Pos2, Rect, Stroke, StrokeKind, Ui, Vec2};
 use trace::Name;
 
 use crate::app::command::Command;
-use crate::layout::{
-    CHIP_HEIGHT, Chip, MemberRole, NAME_HEIGHT, Ring, activemq_chip_limit, chip_limit, chips, lock_label,
-};
+use crate::layout::{CHIP_HEIGHT, Chip, MemberRole, NAME_HEIGHT, Ring, RingNode, chips};
 use crate::model::NodeRole;
-use crate::panels::{Scene, crown, mark, small};
+use crate::panels::cluster::Notes;
+use crate::panels::{Scene, mark, small};
 use crate::theme::Tokens;
 
-/// Paints over a map that occupies `map`.
-pub fn ui(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec<Command>) {
-    let painter = ui.painter_at(map);
-    let brokers = ring.nodes.iter().filter(|node| node.role == NodeRole::Broker);
-    let count = brokers.clone().count();
-    let height = ring.upper_height(map.height());
-    let (limit, max_width) = match scene.model.is_activemq() {
-        true => (activemq_chip_limit(count, height), map.width() * 0.9 / count.max(1) as f32),
-        false => (chip_limit(count, height), map.width() * 0.42),
-    };
-    paint_lock(scene, ui, ring, map, commands);
-    for node in brokers.filter(|node| !scene.view.hidden.contains(&node.name)) {
-        let centre = map.min + Vec2::new(node.x, node.y);
-        if scene.state.primary() == Some(node.name) {
-            let at = centre - Vec2::Y * (node.radius + 6.0);
-            crown(&painter, at, 11.0, true, scene.tokens.text);
-            let label = format!("{} is the primary", node.name);
-            mark(ui, Rect::from_center_size(at, Vec2::splat(11.0)), "primary", &label).on_hover_text(label);
-        }
-        // The line of a fault's badge is free while the broker has none.
-        let top = centre.y + NAME_HEIGHT - if node.badges.is_empty() { 11.0 } else { 0.0 };
-        for (row, chip) in chips(&scene.state, node.name, scene.view.focus.queue, limit).iter().enumerate() {
-            let at = Pos2::new(centre.x, top + (row as f32 + 0.5) * CHIP_HEIGHT);
-            let rect = paint_chip(scene.tokens, &painter, (node.name, chip), at, max_width);
-            let label = format!("on {}: {}", node.name, chip.text);
-            if mark(ui, rect, ("chip", node.name, row), &label).on_hover_text(&label).clicked() {
-                commands.push(chip.member.map_or(Command::Node(node.name), |(queue, _)| Command::Queue(queue)));
-            }
+/// The brokers on the map, including the hidden ones.
+pub fn brokers(ring: &Ring) -> impl Iterator<Item = &RingNode> {
+    ring.nodes.iter().filter(|node| node.role == NodeRole::Broker)
+}
+
+/// The chips tell most of a broker's notes, and leave one line for a fault.
+pub(in crate::panels) fn trim_notes(node: &RingNode, notes: Notes) -> Notes {
+    if node.role == NodeRole::Client {
+        return notes;
+    }
+    Notes { trouble: notes.trouble.filter(|_| !node.badges.is_empty()), leads: None, may_role_be_below: false, ..notes }
+}
+
+/// Paints at most `limit` chips below a broker, on a map that occupies `map`.
+pub fn paint_chips(
+    scene: &Scene,
+    ui: &Ui,
+    node: &RingNode,
+    map: Rect,
+    (limit, max_width): (usize, f32),
+    commands: &mut Vec<Command>,
+) {
+    let (painter, centre) = (ui.painter_at(map), map.min + Vec2::new(node.x, node.y));
+    // The line of a fault's badge is free while the broker has none.
+    let top = centre.y + NAME_HEIGHT - if node.badges.is_empty() { 11.0 } else { 0.0 };
+    for (row, chip) in chips(&scene.state, node.name, scene.view.focus.queue, limit).iter().enumerate() {
+        let at = Pos2::new(centre.x, top + (row as f32 + 0.5) * CHIP_HEIGHT);
+        let rect = paint_chip(scene.tokens, &painter, (node.name, chip), at, max_width);
+        let label = format!("on {}: {}", node.name, chip.text);
+        if mark(ui, rect, ("chip", node.name, row), &label).on_hover_text(&label).clicked() {
+            commands.push(chip.member.map_or(Command::Node(node.name), |(queue, _)| Command::Queue(queue)));
         }
     }
 }
 
-/// Names the holder of the lock beside ActiveMQ's store, and joins the two with a line.
-fn paint_lock(scene: &Scene, ui: &Ui, ring: &Ring, map: Rect, commands: &mut Vec<Command>) {
-    let mut shown = ring.nodes.iter().filter(|node| !scene.view.hidden.contains(&node.name));
-    let Some(store) = shown.clone().find(|node| node.role == NodeRole::Store) else { return };
-    let (painter, centre) = (ui.painter_at(map), map.min + Vec2::new(store.x, store.y));
-    let holder = shown.find(|node| Some(node.name) == scene.state.queueing.store.lock_holder);
-    if let Some(holder) = holder {
-        let end = map.min + Vec2::new(holder.x, holder.y);
-        let margin = (end - centre).normalized() * (store.radius + 5.0);
-        // A line straight down begins below the store's name.
-        let name_height = if (holder.x - store.x).abs() < 1.0 { CHIP_HEIGHT } else { 0.0 };
-        let start = centre + margin + Vec2::Y * name_height;
-        painter.line_segment([start, end - margin], Stroke::new(2.0, scene.tokens.zookeeper));
-    }
-    let chip = Chip { text: lock_label(&scene.state), member: None, is_warning: false };
-    let width = painter.layout_no_wrap(chip.text.clone(), small(), scene.tokens.text).size().x;
-    let at = centre + Vec2::new(store.radius + 10.0 + width / 2.0, -6.0);
-    let rect = paint_chip(scene.tokens, &painter, (store.name, &chip), at, f32::INFINITY);
-    let label = format!("on {}: {}", store.name, chip.text);
-    if mark(ui, rect, "lock", &label).on_hover_text(&label).clicked() {
-        commands.push(Command::Node(store.name));
-    }
-}
-
-fn paint_chip(
+/// Paints a chip of a node around `centre`, and returns its area.
+pub fn paint_chip(
     tokens: &Tokens,
     painter: &egui::Painter,
     (node, chip): (Name, &Chip),

@@ -41,8 +41,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let view = View { width: area.width(), ..scene.view.timeline };
     let lanes = scene.view.lanes(model, view);
     let rows = pair.rows(scene, ui, view, |options| {
-        let queues = model.has_queues().then(|| scene.view.queue_lanes(model, view));
-        Rows::full(model, &view, options, &lanes, queues.as_deref())
+        Rows::full(model, &view, options, &lanes, &scene.view.queue_lanes(model, view))
     });
 
     let header = Vec2::new(rect.width().max(0.0), RULER_HEIGHT + DENSITY_HEIGHT);

@@ -59,8 +59,7 @@ pub fn overview(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         }
         top = paint_row(&frame, &Slot { height, ..*slot }, top, commands);
     }
-    let noun = if scene.model.has_queues() { "queue" } else { "partition" };
-    if let Some(text) = describe_omitted(&removed, rows.omitted, noun) {
+    if let Some(text) = describe_omitted(&removed, rows.omitted, scene.model.terms().partition) {
         let rect = frame.paint_line(top, ROW_HEIGHTS[0], &text, scene.tokens.muted);
         frame.describe(rect, "omitted", &text).on_hover_text("Select one on the map, or switch to Investigate.");
     }

@@ -78,8 +78,7 @@ pub(super) fn role(context: &Context, broker: Name, channel: Channel) -> (ChipRo
         let text = match stop {
             None => NOT_CREATED,
             Some(stop) if context.last_leader(channel, stop) != Some(broker) => "down",
-            Some(_) if context.model.is_activemq() => "was primary",
-            Some(_) => "was leader",
+            Some(_) => context.model.texts().former_leader,
         };
         return (ChipRole::Offline, text);
     }
@@ -109,7 +108,7 @@ fn own_chip(context: &Context, broker: Name, channel: Channel) -> Chip {
 fn summary_chip(context: &Context, broker: Name, key: ChipKey, roles: &[ChipRole], has_siblings: bool) -> Chip {
     let count = |role: ChipRole| roles.iter().filter(|it| **it == role).count() as u64;
     let (leads, stale, behind) = (count(ChipRole::Leader), count(ChipRole::StaleLeader), count(ChipRole::Behind));
-    let noun = if context.model.has_queues() { "queue" } else { "partition" };
+    let noun = context.model.terms().partition;
     let total = grouped(roles.len() as u64);
     let name = match key {
         ChipKey::Topic(topic) => format!("{topic} ({total})"),

@@ -205,7 +205,7 @@ impl Builder<'_> {
             };
             let Some((to, rate, is_stalled)) = target else { continue };
             let flow = self.add((End::Exchange(exchange), to), FlowKind::Binding, rate, is_stalled);
-            if !context.model.is_activemq() && !matches!(to, End::Chip(_, ChipKey::Others)) {
+            if context.model.layouts().has_binding_keys && !matches!(to, End::Chip(_, ChipKey::Others)) {
                 flow.label = keys.join(", ");
             }
         }
@@ -307,10 +307,10 @@ impl Builder<'_> {
         }
     }
 
-    /// Adds the flows from the selected channel's leader to its running followers. ActiveMQ's standbys get no copies.
+    /// Adds the flows from the selected channel's leader to its running followers.
     fn add_replication(&mut self) -> Option<()> {
         let context = self.context;
-        let channel = context.query.selected.filter(|_| !context.model.is_activemq())?;
+        let channel = context.query.selected.filter(|_| context.model.layouts().replicates)?;
         let placement = context.model.traffic().channels.get(&channel)?;
         let holders_with = |roles: &'static [ChipRole]| {
             placement.holders.iter().copied().filter(move |it| roles.contains(&role(context, *it, channel).0))

@@ -7,7 +7,7 @@ use super::chips::NOT_CREATED;
 use super::{Channel, ChipRole, Context, counted};
 use crate::layout::{grouped, is_controller};
 
-pub(super) fn node_role(state: &ClusterState, node: Name) -> Option<String> {
+pub fn node_role(state: &ClusterState, node: Name) -> Option<String> {
     // A group of clients outside the trace stays on the map with its lag after its last member has left.
     if let Some(group) = node.as_str().strip_prefix("group ") {
         let group = state.groups.get(&Name::known(group)?)?;

@@ -3,9 +3,9 @@
 mod chips;
 mod faults;
 mod flows;
-mod kafka;
+pub(in crate::layout) mod kafka;
 mod nodes;
-mod queue;
+pub(in crate::layout) mod queue;
 #[cfg(test)]
 mod tests;
 mod types;
@@ -60,7 +60,7 @@ pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> Map
     MapContent {
         metadata: roster.metadata.iter().map(node).collect(),
         producers: roster.producers.iter().map(client).collect(),
-        exchanges: queue::exchanges(model),
+        exchanges: (model.layouts().exchanges)(model),
         brokers: roster.brokers.iter().map(broker).collect(),
         consumers: roster.consumers.iter().map(client).collect(),
         flows,

@@ -5,7 +5,7 @@ use state::{ClusterState, NodeState};
 use trace::{Name, Phase, StopReason, broker_id};
 
 use super::faults::ActiveFault;
-use super::{Effect, Faults, Node, Status, counted, kafka, queue};
+use super::{Effect, Faults, Node, Status, counted};
 use crate::model::{Model, NodeRole, ProgramRole, service_of};
 
 /// The nodes of each column, which do not depend on the instant.
@@ -83,9 +83,11 @@ pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faul
         }
         None if !runs_without_start() => (Status::Absent, None),
         _ if faults.isolated.contains(&name) => (Status::Isolated, Some("cut off".to_owned())),
-        _ => (Status::Up, queue::trouble(state, name).or_else(|| own_faults().find_map(describe_fault))),
+        _ => {
+            (Status::Up, (model.layouts().node_trouble)(state, name).or_else(|| own_faults().find_map(describe_fault)))
+        }
     };
-    let role = if model.has_queues() { queue::node_role(state, name) } else { kafka::node_role(state, name) };
+    let role = (model.layouts().node_role)(state, name);
     Node { name, status, role: role.filter(|_| !matches!(status, Status::Down | Status::Absent)), trouble }
 }
 

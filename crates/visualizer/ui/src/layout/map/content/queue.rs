@@ -1,56 +1,38 @@
-//! Describes the queues, exchanges and roles of nodes of RabbitMQ and ActiveMQ for the map.
+//! Describes the queues, exchanges and publishers of a queue broker for the map.
 
-use state::{ClusterState, limit_name};
+use scenario::ExchangeType;
+use state::ClusterState;
 use trace::{Name, QueueType, QuorumRole, broker_id};
 
 use super::chips::NOT_CREATED;
 use super::{ChipRole, Context, Exchange};
-use crate::layout::{grouped, lock_label};
+use crate::layout::grouped;
 use crate::model::Model;
 
-pub(super) fn node_role(state: &ClusterState, node: Name) -> Option<String> {
-    if state.queueing.store.node == Some(node) {
-        return Some(lock_label(state));
-    }
-    let is_primary = state.queueing.store.primaries.contains(&node);
-    let role = state.broker_role(node).map(|_| if is_primary { "primary" } else { "standby" });
-    role.or((state.metadata_leader() == Some(node)).then_some("metadata leader")).map(str::to_owned)
+/// The trouble of a publisher whose connection an alarm blocks.
+pub fn blocked_publisher(state: &ClusterState, node: Name) -> Option<String> {
+    state.queueing.publishers.get(&node)?.is_blocked_by_alarm.then(|| "blocked by an alarm".to_owned())
 }
 
-/// The problem that a running broker or publisher has noticed itself.
-pub(super) fn trouble(state: &ClusterState, node: Name) -> Option<String> {
-    let cluster = &state.queueing;
-    if cluster.store.primaries.contains(&node) && cluster.store.lock_holder != Some(node) {
-        return Some("lost the lock".into());
-    }
-    if cluster.publishers.get(&node).is_some_and(|it| it.is_blocked_by_alarm) {
-        return Some("blocked by an alarm".into());
-    }
-    let view = cluster.brokers.get(&node)?;
-    let alarm = view.alarms.iter().next().map(|resource| match cluster.store.is_in_use() {
-        true => format!("at its {}", limit_name(*resource)),
-        false => format!("{resource} alarm"),
-    });
-    view.is_paused_as_minority.then(|| "paused as a minority".to_owned()).or(alarm)
-}
-
-/// The exchanges or topics that have a binding or a publisher.
-pub(super) fn exchanges(model: &Model) -> Vec<Exchange> {
+/// The exchanges or topics that have a binding or a publisher. `kind` names an exchange's type, which is `None` if the
+/// plan does not declare the exchange.
+pub fn exchanges(model: &Model, kind: fn(Option<ExchangeType>) -> &'static str) -> Vec<Exchange> {
     let topology = &model.last_state().queueing.router.topology;
     let is_used = |name: &str| {
         topology.bindings.iter().any(|it| it.exchange == name || (it.to_exchange && it.destination == name))
             || model.traffic().publishes.keys().any(|(_, exchange)| exchange.as_str() == name)
     };
-    let declared = topology.exchanges.iter().filter(|it| !it.name.is_empty() && is_used(&it.name)).map(|it| {
-        let kind = if model.is_activemq() { "topic" } else { it.exchange_type.name() };
-        Exchange { name: Name::new(&it.name), kind: kind.into() }
-    });
+    let declared = topology
+        .exchanges
+        .iter()
+        .filter(|it| !it.name.is_empty() && is_used(&it.name))
+        .map(|it| Exchange { name: Name::new(&it.name), kind: kind(Some(it.exchange_type)).into() });
     let mut exchanges: Vec<Exchange> = declared.collect();
     // Predeclared exchanges, such as `amq.topic`, have no declaration.
     let bound = topology.bindings.iter().filter(|it| !it.exchange.is_empty()).map(|it| Name::new(&it.exchange));
     for name in bound.chain(model.traffic().publishes.keys().map(|(_, exchange)| *exchange)) {
         if exchanges.iter().all(|known| known.name != name) {
-            exchanges.push(Exchange { name, kind: if model.is_activemq() { "topic" } else { "exchange" }.into() });
+            exchanges.push(Exchange { name, kind: kind(None).into() });
         }
     }
     exchanges

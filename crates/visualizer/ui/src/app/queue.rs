@@ -1,0 +1,32 @@
+//! Moves the focus in a trace of a queue broker.
+
+use trace::Name;
+
+use super::Navigation;
+use super::command::Command;
+use super::focus::Focus;
+use crate::model::{Model, ViolationItem};
+
+pub(crate) const NAVIGATION: Navigation = Navigation {
+    // No queue exists at the start of a trace.
+    first_event: |model| model.len() / 2,
+    select,
+    on_evidence,
+};
+
+fn select(model: &Model, name: Name) -> Result<Command, String> {
+    if model.outline().nodes.iter().any(|node| node.name == name) {
+        Ok(Command::Node(name))
+    } else if model.queues().all.contains_key(&name) {
+        Ok(Command::Queue(name))
+    } else {
+        let message = model.find_message(name.as_str()).map(Command::Message);
+        message.ok_or_else(|| format!("The trace has no node, queue or message {name}."))
+    }
+}
+
+/// Selects the queue at the start of the summary.
+fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
+    let is_named = |queue: &Name| item.summary.strip_prefix(queue.as_str()).is_some_and(|rest| rest.starts_with(": "));
+    Focus { queue: model.queues().all.keys().copied().find(is_named).or(focus.queue), ..focus }
+}

@@ -1,0 +1,29 @@
+//! Indexes a trace of ActiveMQ, in which one primary serves all queues.
+
+use scenario::{STORE_NODE, System};
+use trace::{Event, EventKind};
+
+use super::{Awaited, Indexing, Model, queue};
+
+pub(crate) const INDEXING: Indexing = Indexing {
+    recognizes: |_, state| state.queueing.store.is_in_use(),
+    initial_state: queue::initial_state,
+    stores: &[STORE_NODE],
+    push,
+    waits: |model, service| model.queues.waits.of(service, model.last_state(), Awaited::Acceptance),
+};
+
+fn push(model: &mut Model, index: usize, event: &Event) {
+    if matches!(event.kind, EventKind::PrimaryChanged { is_primary: true }) && !model.queues.primaries.all().is_empty()
+    {
+        model.history.leader_changes.push(index as u32);
+    }
+    model.push_queue(index, event);
+}
+
+impl Model {
+    /// Whether the trace is of ActiveMQ.
+    pub fn is_activemq(&self) -> bool {
+        self.system == System::ActiveMq
+    }
+}

@@ -1,0 +1,55 @@
+//! Finds the kind of broker that recorded a trace, and declares the indexing that depends on it.
+
+use scenario::{Plan, System, Terms};
+use state::ClusterState;
+use trace::{Event, Name};
+
+use super::{Model, Wait};
+use crate::system::{Support, Texts};
+
+/// The parts of the model that depend on the kind of broker.
+pub(crate) struct Indexing {
+    /// Whether an event, and the state after it, show that this broker recorded the trace.
+    pub recognizes: fn(&Event, &ClusterState) -> bool,
+    /// The cluster before the first event.
+    pub initial_state: fn(&Plan) -> ClusterState,
+    /// The nodes that store the data of several brokers.
+    pub stores: &'static [&'static str],
+    /// Indexes an event that the state already includes. Not called for a change that a new leader reports again.
+    pub push: fn(&mut Model, index: usize, &Event),
+    /// The waits of a service, sorted by start.
+    pub waits: fn(&Model, service: Name) -> Vec<Wait>,
+}
+
+impl Model {
+    /// Takes the system from the events if the trace has no plan, as that of a served cluster. Until a system recognizes
+    /// an event, the trace has the default one.
+    pub(super) fn detect_system(&mut self, event: &Event) {
+        if self.plan.is_none() {
+            let recognizes = |system: &System| (Support::of(*system).indexing.recognizes)(event, self.last_state());
+            self.system = System::ALL.iter().copied().find(recognizes).unwrap_or(self.system);
+        }
+    }
+
+    /// The kind of broker that recorded the trace.
+    pub fn system(&self) -> System {
+        self.system
+    }
+
+    pub(crate) fn support(&self) -> &'static Support {
+        Support::of(self.system)
+    }
+
+    pub(crate) fn terms(&self) -> Terms {
+        Terms::of(self.system)
+    }
+
+    pub(crate) fn texts(&self) -> &'static Texts {
+        &self.support().texts
+    }
+
+    /// The word for the units of network traffic. With queues, `messages` means their contents.
+    pub fn frames_noun(&self) -> &'static str {
+        self.texts().frames
+    }
+}
