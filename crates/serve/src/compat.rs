@@ -1,9 +1,12 @@
-//! Deprecated names of renamed items, kept so that existing programs compile.
+//! Deprecated names of renamed items, and other items that are kept so that existing programs compile.
 
 use host::real::LinkFault;
 
 use crate::control::Control;
 use crate::control::api::{ActiveFault, ErrorResponse, FaultRequest, HealResponse};
+use crate::event_formatter::lines;
+use crate::kafka::event_formatter::{LeaderLog, log_message};
+use crate::rabbitmq::event_formatter::QueueLog;
 use crate::{Cluster, EventFormatter, ExitedNode, Layout, LayoutOptions, Node, ServeError};
 
 /// Deprecated name of [`ExitedNode`].
@@ -33,6 +36,19 @@ pub type Healed = HealResponse;
 /// Deprecated name of [`ErrorResponse`].
 #[deprecated(since = "0.3.0", note = "renamed to `ErrorResponse`")]
 pub type Refusal = ErrorResponse;
+
+impl Default for EventFormatter {
+    /// Formats the events of both Kafka and RabbitMQ.
+    fn default() -> EventFormatter {
+        let (mut leaders, mut queues) = (LeaderLog::default(), QueueLog::default());
+        EventFormatter {
+            log: Box::new(move |events| {
+                let own_lines = lines(events, |kind| queues.message(kind).or_else(|| log_message(kind)));
+                [own_lines, leaders.lines(events)].concat()
+            }),
+        }
+    }
+}
 
 impl Cluster {
     /// Deprecated name of [`Cluster::set_link_faults`].

@@ -1,46 +1,43 @@
 //! Formats events as log lines while a cluster runs: node starts and stops, and leader changes.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
+
 use scenario::System;
 use state::{describe, one_line};
 use trace::{Event, EventKind};
 
-use crate::activemq;
-use crate::kafka::event_formatter::{LeaderLog, log_message};
-use crate::queue::event_formatter::QueueLog;
+use crate::profile::Profile;
+
+/// Turns the next events of one kind of broker into log lines.
+pub(crate) type EventLog = Box<dyn FnMut(&[Event]) -> Vec<String> + Send + Sync + UnwindSafe + RefUnwindSafe>;
 
 /// Selects the events that matter to an operator, and formats each as a log line.
-#[derive(Default)]
 pub struct EventFormatter {
-    partitions: LeaderLog,
-    queues: QueueLog,
-    is_activemq: bool,
+    pub(crate) log: EventLog,
 }
 
 impl EventFormatter {
     /// Creates a formatter that uses the words of `system`. The default suits Kafka and RabbitMQ.
     pub fn for_system(system: System) -> EventFormatter {
-        EventFormatter { is_activemq: system == System::ActiveMq, ..EventFormatter::default() }
+        EventFormatter { log: (Profile::of(system).new_log)() }
     }
 
     /// Formats the events as lines with the time since the start, the node and a message.
     pub fn lines(&mut self, events: &[Event]) -> Vec<String> {
-        let format = |event| self.message(event).map(|message| line(event, &message));
-        let mut lines: Vec<String> = events.iter().filter_map(format).collect();
-        lines.extend(self.partitions.lines(events));
-        lines
+        (self.log)(events)
     }
+}
 
-    fn message(&mut self, event: &Event) -> Option<String> {
-        match &event.kind {
-            EventKind::NodeStarted { .. }
-            | EventKind::NodeStopped { .. }
-            | EventKind::NodePanicked { .. }
-            | EventKind::FatalError { .. } => Some(describe(&event.kind)),
-            trace::queue_broker_events!() if self.is_activemq => activemq::log_message(&event.kind),
-            trace::queue_broker_events!() => self.queues.message(&event.kind),
-            kind => log_message(kind),
-        }
-    }
+/// The lines for the starts and stops of nodes, and for the events for which `broker_message` returns a message.
+pub(crate) fn lines(events: &[Event], mut broker_message: impl FnMut(&EventKind) -> Option<String>) -> Vec<String> {
+    let mut message = |kind: &EventKind| match kind {
+        EventKind::NodeStarted { .. }
+        | EventKind::NodeStopped { .. }
+        | EventKind::NodePanicked { .. }
+        | EventKind::FatalError { .. } => Some(describe(kind)),
+        _ => broker_message(kind),
+    };
+    events.iter().filter_map(|event| Some(line(event, &message(&event.kind)?))).collect()
 }
 
 pub(crate) fn line(event: &Event, message: &str) -> String {

@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use scenario::System;
 use trace::Name;
 
 use crate::ServeError;
@@ -35,14 +34,6 @@ impl Node {
 impl fmt::Display for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.name().fmt(f)
-    }
-}
-
-/// The groups of nodes that a selector can name in a cluster of `system`.
-pub(crate) fn groups(system: System) -> &'static [&'static str] {
-    match system {
-        System::Kafka | System::RabbitMq => &["brokers", "zookeepers", "controllers"],
-        System::ActiveMq => &["brokers", "store"],
     }
 }
 

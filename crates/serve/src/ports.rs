@@ -9,6 +9,7 @@ use host::Address;
 use host::real::{Addresses, ReservedPort};
 use scenario::System;
 
+use crate::profile::Profile;
 use crate::{Node, ServeError};
 
 /// Each broker takes a thread; more would overload a laptop.
@@ -80,17 +81,12 @@ pub(crate) fn pick_free_port(
 }
 
 fn listen_error(system: System, node: Node, address: SocketAddr, source: io::Error) -> ServeError {
-    let help = match (source.kind(), system) {
-        (io::ErrorKind::AddrInUse, System::Kafka) => {
-            "another program uses this port: stop it, or change --port or --zookeeper-port"
-        }
-        (io::ErrorKind::AddrInUse, System::RabbitMq | System::ActiveMq) => {
-            "another program uses this port: stop it, or change --port"
-        }
-        (io::ErrorKind::AddrNotAvailable, _) => "give --bind an address of this machine, such as 127.0.0.1",
-        (io::ErrorKind::PermissionDenied, _) => "choose ports above 1023",
-        (_, System::Kafka) => "see --bind, --port and --zookeeper-port",
-        (_, System::RabbitMq | System::ActiveMq) => "see --bind and --port",
+    let port_help = &Profile::of(system).port_help;
+    let help = match source.kind() {
+        io::ErrorKind::AddrInUse => port_help.in_use,
+        io::ErrorKind::AddrNotAvailable => "give --bind an address of this machine, such as 127.0.0.1",
+        io::ErrorKind::PermissionDenied => "choose ports above 1023",
+        _ => port_help.other,
     };
     ServeError::Listen { node: node.to_string(), address, source, help }
 }

@@ -7,9 +7,6 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use crate::kafka::probe::{ReadCheck, poll};
-use crate::{Layout, Node};
-
 /// The pause between two rounds of requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -39,17 +36,6 @@ pub struct Probe {
 }
 
 impl Probe {
-    /// Starts polling `nodes` of a Kafka cluster. The whole cluster is ready when all committed records, offsets and transactions can be
-    /// read.
-    ///
-    /// A subset of the cluster must not wait for brokers that may be started only after it is ready. So it is ready as
-    /// soon as its own nodes serve, unless all other brokers serve too: then the check of the whole cluster applies.
-    pub fn start(layout: &Layout, nodes: &[Node]) -> Probe {
-        let (layout, nodes) = (layout.clone(), nodes.to_vec());
-        let mut check = ReadCheck::default();
-        Probe::spawn(Box::new(move || poll(&layout, &nodes, &mut check)))
-    }
-
     /// Repeats `round` until it succeeds.
     pub(crate) fn spawn(mut round: Round) -> Probe {
         let readiness = Arc::new(Mutex::new(Readiness::Waiting(vec!["no node has responded yet".to_owned()])));

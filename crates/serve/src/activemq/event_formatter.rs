@@ -4,8 +4,14 @@ use scenario::System;
 use state::describe_on;
 use trace::EventKind;
 
+use crate::event_formatter::{EventLog, lines};
+
+pub(super) fn new_log() -> EventLog {
+    Box::new(|events| lines(events, log_message))
+}
+
 /// The log message for an event, or `None` if the event is not logged.
-pub(crate) fn log_message(kind: &EventKind) -> Option<String> {
+fn log_message(kind: &EventKind) -> Option<String> {
     let is_logged = match kind {
         // Clients make temporary queues and plain subscriptions for each connection or request.
         EventKind::QueueDeclared { durable, .. } => *durable,

@@ -1,11 +1,25 @@
 //! The parts of serving that only ActiveMQ needs: its nodes, settings, data, log lines and readiness check.
 
+mod control;
 mod directory;
 mod event_formatter;
 mod probe;
 mod settings;
 mod setup;
 
-pub(crate) use activemq_store::{DIRECTORY as JOURNAL_DIR, STORE_NODE};
-pub(crate) use event_formatter::log_message;
+pub(crate) use activemq_store::STORE_NODE;
 pub use setup::{ActiveMqOptions, ActiveMqSetup};
+
+use crate::profile::Profile;
+use crate::queue;
+
+pub(crate) static PROFILE: Profile = Profile {
+    title_with_article: "an ActiveMQ",
+    short_timeouts: &["lockAcquireSleepInterval=200"],
+    node_groups: &["brokers", "store"],
+    port_help: queue::PORT_HELP,
+    manifest_kinds: &["activemq"],
+    owns_folder: |root, name| name == STORE_NODE && root.join(name).join(activemq_store::DIRECTORY).is_dir(),
+    new_log: event_formatter::new_log,
+    new_rules: || Box::new(control::ActiveMqRules),
+};

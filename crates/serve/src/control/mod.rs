@@ -2,12 +2,13 @@
 //!
 //! [`api`] defines the JSON. `http` reads requests on separate threads and passes them to the thread that calls
 //! [`Control::poll`], so no state is shared. `faults` tracks the active faults, `links` builds link faults, and
-//! `status` reports the state.
+//! `status` reports the state. Each kind of broker implements the trait in `rules`.
 
 pub mod api;
 mod faults;
 mod http;
 mod links;
+mod rules;
 mod status;
 
 use std::collections::BTreeSet;
@@ -28,12 +29,15 @@ use self::api::{
 };
 use self::faults::{ActiveFaults, Fault};
 use self::http::{ControlRequest, ControlResponse, PendingRequest};
-use crate::node::{find, groups, nodes_in_group};
-use crate::{Cluster, Node, ServeError, kafka, queue};
+pub(crate) use self::rules::ClusterRules;
+use crate::node::{find, nodes_in_group};
+use crate::profile::Profile;
+use crate::{Cluster, Node, ServeError};
 
 /// The server of the control API, with the state needed to handle its requests.
 pub struct Control {
     system: System,
+    rules: Box<dyn ClusterRules>,
     address: SocketAddr,
     requests: Receiver<PendingRequest>,
     recorder: SharedRecorder,
@@ -42,9 +46,6 @@ pub struct Control {
     /// Nodes that a fault has stopped and that have not been restarted yet.
     stopped: BTreeSet<Node>,
     paused: BTreeSet<Node>,
-    /// Restarted Kafka brokers that have not registered yet. Until its former session expires, such a broker stays in the
-    /// ISR and does not serve.
-    unregistered: BTreeSet<Node>,
     state: ClusterState,
     judge: Judge,
     findings: Vec<Finding>,
@@ -53,21 +54,8 @@ pub struct Control {
 }
 
 impl Control {
-    /// Starts listening at `address` for requests about the `nodes` of a Kafka cluster. Any address other than loopback
+    /// Starts listening at `address` for requests about the `nodes` of a cluster. Any address other than loopback
     /// requires a `token`.
-    ///
-    /// # Errors
-    /// If the address cannot be bound, or a required token is missing.
-    pub fn listen(
-        address: SocketAddr,
-        token: Option<String>,
-        nodes: Vec<Node>,
-        recorder: SharedRecorder,
-    ) -> Result<Control, ServeError> {
-        Control::listen_for(System::Kafka, address, token, nodes, recorder)
-    }
-
-    /// As [`Control::listen`], for a cluster of any `system`.
     ///
     /// # Errors
     /// If the address cannot be bound, or a required token is missing.
@@ -79,12 +67,11 @@ impl Control {
         recorder: SharedRecorder,
     ) -> Result<Control, ServeError> {
         let (address, requests) = http::listen(address, token)?;
-        let judge = match system {
-            System::Kafka => kafka::control::new_judge(&nodes),
-            System::RabbitMq | System::ActiveMq => queue::control::new_judge(system),
-        };
+        let rules = (Profile::of(system).new_rules)();
+        let judge = rules.new_judge(&nodes);
         Ok(Control {
             system,
+            rules,
             address,
             requests,
             recorder,
@@ -92,7 +79,6 @@ impl Control {
             faults: ActiveFaults::default(),
             stopped: BTreeSet::new(),
             paused: BTreeSet::new(),
-            unregistered: BTreeSet::new(),
             state: ClusterState::default(),
             judge,
             findings: Vec::new(),
@@ -107,11 +93,9 @@ impl Control {
 
     /// Applies events to the cluster state and passes them to the oracles.
     pub fn observe(&mut self, events: &[Event]) {
+        self.rules.observe(events);
         for event in events {
             self.state.apply(event);
-            if matches!(event.kind, EventKind::BrokerRegistered { .. }) {
-                self.unregistered.retain(|broker| broker.name() != event.node);
-            }
             self.judge.observe(event, &mut self.findings);
         }
     }
@@ -154,9 +138,7 @@ impl Control {
             if !cluster.is_running(node) {
                 cluster.start(node)?;
                 self.stopped.remove(&node);
-                if self.system == System::Kafka && matches!(node, Node::Broker(_)) {
-                    self.unregistered.insert(node);
-                }
+                self.rules.on_restart(node);
             }
         }
         Ok(())
@@ -231,9 +213,7 @@ impl Control {
         let nodes = self.select("node", &request.node)?;
         let to = request.to.as_ref().map(|to| self.select("to", to)).transpose()?;
         let fault_type = FaultType::from(request.kind);
-        if self.system == System::ActiveMq && fault_type == FaultType::Partition && to.is_none() {
-            return Err("to: the other side is missing, such as `store`; `isolate` cuts a node off from all".into());
-        }
+        self.rules.check_fault(fault_type, to.as_deref())?;
         let link = links::link_fault(fault_type, request.latency.as_deref(), &nodes, to.as_deref())?;
         for node in &nodes {
             let hit = match fault_type {
@@ -272,7 +252,7 @@ impl Control {
         let mut draw = |bound: usize| (RandomState::new().hash_one(0) % bound as u64) as usize;
         let names = selector.resolve(&roles, &mut draw, &[]);
         if names.is_empty() {
-            let mut unknown = None;
+            let (groups, mut unknown) = (Profile::of(self.system).node_groups, None);
             selector.walk(&mut |part| match part {
                 Selector::QueueLeader(queue) | Selector::QueueFollower(queue) if self.state.queue(queue).is_none() => {
                     unknown = Some(format!("there is no queue `{queue}`"));
@@ -286,7 +266,7 @@ impl Control {
                         _ => {}
                     }
                 }
-                Selector::Group(group) if !groups(self.system).contains(&group.as_str()) => {
+                Selector::Group(group) if !groups.contains(&group.as_str()) => {
                     let forms = self.system.catalogue().selectors.iter().map(|form| form.form);
                     unknown = Some(format!(
                         "`{group}` is not a selector; there are {}",
@@ -298,10 +278,10 @@ impl Control {
             if let Some(problem) = unknown {
                 return Err(format!("{field}: {problem}"));
             }
-            if self.system == System::ActiveMq && matches!(selector, Selector::Primary | Selector::QueueLeader(_)) {
-                return Err(format!("{field}: there is no primary now; `odradek state` shows when there is one again"));
+            if let Some(problem) = self.rules.explain_empty_selection(&selector) {
+                return Err(format!("{field}: {problem}"));
             }
-            let groups = groups(self.system).iter().copied().filter(|group| !nodes_of(group).is_empty());
+            let groups = groups.iter().copied().filter(|group| !nodes_of(group).is_empty());
             let groups = groups.collect::<Vec<_>>().join(" and ");
             return Err(format!("{field}: no node is `{text}` now; name one, such as {}, or {groups}", self.nodes[0]));
         }
@@ -317,16 +297,7 @@ impl Control {
             fault: fault.name.clone(),
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
         };
-        let is_in_sync = match self.system {
-            System::Kafka => {
-                self.unregistered.is_empty()
-                    && partitions.iter().all(|it| it.leader.is_some() && it.isr.len() == it.replicas.len())
-            }
-            System::RabbitMq => queue::control::is_in_sync(&self.state, &self.nodes),
-            System::ActiveMq => self.state.is_store_in_sync(),
-        };
-        let queueing = (self.system != System::Kafka).then(|| queue::control::queue_states(&self.state));
-        let shared_store = (self.system == System::ActiveMq).then(|| status::shared_store_state(&self.state));
+        let is_in_sync = self.rules.is_in_sync(&self.state, &self.nodes);
         let state = State {
             controller: self.state.controller.map(|(name, _)| name.to_string()),
             healthy: all_up && self.faults.links().is_empty() && is_in_sync,
@@ -334,7 +305,9 @@ impl Control {
             nodes,
             partitions,
         };
-        StateResponse { state, queueing, shared_store }
+        let mut response = StateResponse { state, queueing: None, shared_store: None };
+        self.rules.add_state(&self.state, &mut response);
+        response
     }
 
     /// Heals the links of these faults, and records that the faults have ended.

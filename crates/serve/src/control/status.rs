@@ -2,7 +2,7 @@
 
 use state::ClusterState;
 
-use super::api::{NodeState, PartitionState, SharedStoreState};
+use super::api::{NodeState, PartitionState};
 use crate::Node;
 
 pub(super) fn node_states(cluster: &ClusterState, nodes: &[Node]) -> Vec<NodeState> {
@@ -34,13 +34,4 @@ pub(super) fn partition_states(cluster: &ClusterState) -> Vec<PartitionState> {
 /// The number of partitions of a topic; 0 if the topic does not exist.
 pub(super) fn partition_count(cluster: &ClusterState, topic: &str) -> usize {
     cluster.partitions.iter().filter(|(partition, it)| partition.topic.as_str() == topic && !it.deleted).count()
-}
-
-/// The roles of ActiveMQ's brokers.
-pub(super) fn shared_store_state(cluster: &ClusterState) -> SharedStoreState {
-    SharedStoreState {
-        primary: cluster.primary().map(|node| node.to_string()),
-        standbys: cluster.standbys().iter().map(|node| node.to_string()).collect(),
-        lock_holder: cluster.queueing.store.lock_holder.map(|node| node.to_string()),
-    }
 }

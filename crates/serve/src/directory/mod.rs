@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 pub(crate) use self::owner::{check_system, system_of_folder};
-use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
+use crate::{Node, ServeError};
 
 /// The directory that holds the data of all nodes.
 #[derive(Debug)]
@@ -41,15 +41,6 @@ impl DataDirectory {
                 Ok(DataDirectory::Temporary(temporary))
             }
         }
-    }
-
-    /// Checks that a Kafka cluster may start on the directory, and records the cluster in the manifest. `nodes` are the nodes
-    /// that this process runs. Returns the brokers that are added to an existing cluster.
-    ///
-    /// # Errors
-    /// If the directory holds another cluster or foreign files, or another process runs one of `nodes`. Nothing is changed then.
-    pub fn claim(&self, layout: &Layout, nodes: &[Node], settings: &ClusterSettings) -> Result<Vec<Node>, ServeError> {
-        kafka::directory::claim(self.path(), layout, nodes, settings)
     }
 
     /// The path of the directory.

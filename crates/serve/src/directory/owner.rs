@@ -4,9 +4,10 @@ use std::path::Path;
 
 use scenario::System;
 
-use super::entries::{list, parse_node};
+use super::entries::list;
 use super::manifest::MANIFEST;
-use crate::{Node, ServeError, activemq, kafka, rabbitmq};
+use crate::ServeError;
+use crate::profile::Profile;
 
 /// Refuses a directory that belongs to another system than `wanted`.
 pub(crate) fn check_system(root: &Path, wanted: System) -> Result<(), ServeError> {
@@ -18,35 +19,21 @@ pub(crate) fn check_system(root: &Path, wanted: System) -> Result<(), ServeError
     let problem = format!(
         "contains {} cluster, and these options start {} cluster\n\
          help: open it with `--system {stored}`, or choose another --data",
-        product(stored),
-        product(wanted)
+        Profile::of(stored).title_with_article,
+        Profile::of(wanted).title_with_article
     );
     Err(ServeError::Data { path: root.to_owned(), problem })
-}
-
-fn product(system: System) -> String {
-    let article = if system == System::ActiveMq { "an" } else { "a" };
-    format!("{article} {}", system.title())
 }
 
 /// Returns `None` for a manifest that is missing or damaged. The system's own reader reports the damage.
 fn system_of_manifest(root: &Path) -> Option<System> {
     let manifest: serde_json::Value = serde_json::from_slice(&std::fs::read(root.join(MANIFEST)).ok()?).ok()?;
-    match manifest["kind"].as_str()? {
-        "zookeeper" | "kraft" => Some(System::Kafka),
-        "rabbitmq" => Some(System::RabbitMq),
-        "activemq" => Some(System::ActiveMq),
-        _ => None,
-    }
+    let kind = manifest["kind"].as_str()?;
+    System::ALL.iter().copied().find(|system| Profile::of(*system).manifest_kinds.contains(&kind))
 }
 
 /// The system whose node has written its data into the entry `name`.
 pub(crate) fn system_of_folder(root: &Path, name: &str) -> Option<System> {
-    let has = |folder| root.join(name).join(folder).is_dir();
-    match parse_node(name).or((name == activemq::STORE_NODE).then_some(Node::Store))? {
-        Node::Store => has(activemq::JOURNAL_DIR).then_some(System::ActiveMq),
-        Node::Broker(_) if has(rabbitmq::DATA_DIR) => Some(System::RabbitMq),
-        Node::Broker(_) => has(kafka::directory::LOG_DIR).then_some(System::Kafka),
-        Node::Member(_) | Node::Controller(_) => Some(System::Kafka),
-    }
+    // The last match decides, because the first system's folder has the least specific name, `data`.
+    System::ALL.iter().copied().rfind(|system| (Profile::of(*system).owns_folder)(root, name))
 }

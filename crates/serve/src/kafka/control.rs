@@ -1,9 +1,14 @@
-//! Supplies the control API with Kafka's oracles.
+//! Supplies the control API with Kafka's oracles, and decides when the cluster is in sync.
+
+use std::collections::BTreeSet;
 
 use oracle::{Context, Judge};
 use scenario::OracleId;
+use state::ClusterState;
+use trace::{Event, EventKind};
 
 use crate::Node;
+use crate::control::ClusterRules;
 
 /// The oracles that need no client events. Clients are other programs, which record none.
 const ORACLES: [OracleId; 15] = [
@@ -24,8 +29,33 @@ const ORACLES: [OracleId; 15] = [
     OracleId::Delivery,
 ];
 
-/// Creates the judge for a cluster of these nodes.
-pub(crate) fn new_judge(nodes: &[Node]) -> Judge {
-    let kraft = nodes.iter().any(|node| matches!(node, Node::Controller(_)));
-    Judge::new(Context { kraft, ..Context::default() }, &ORACLES.map(OracleId::slug))
+#[derive(Default)]
+pub(super) struct KafkaRules {
+    /// Restarted brokers that have not registered yet. Until its former session expires, such a broker stays in the
+    /// ISR and does not serve.
+    unregistered: BTreeSet<Node>,
+}
+
+impl ClusterRules for KafkaRules {
+    fn new_judge(&self, nodes: &[Node]) -> Judge {
+        let kraft = nodes.iter().any(|node| matches!(node, Node::Controller(_)));
+        Judge::new(Context { kraft, ..Context::default() }, &ORACLES.map(OracleId::slug))
+    }
+
+    fn observe(&mut self, events: &[Event]) {
+        for event in events.iter().filter(|event| matches!(event.kind, EventKind::BrokerRegistered { .. })) {
+            self.unregistered.retain(|broker| broker.name() != event.node);
+        }
+    }
+
+    fn on_restart(&mut self, node: Node) {
+        if matches!(node, Node::Broker(_)) {
+            self.unregistered.insert(node);
+        }
+    }
+
+    fn is_in_sync(&self, cluster: &ClusterState, _: &[Node]) -> bool {
+        let mut partitions = cluster.partitions.values().filter(|it| !it.deleted);
+        self.unregistered.is_empty() && partitions.all(|it| it.leader.is_some() && it.isr.len() == it.assignment.len())
+    }
 }

@@ -5,7 +5,12 @@ use std::collections::BTreeMap;
 use state::describe;
 use trace::{Event, EventKind, Name, Partition, ZabRole};
 
-use crate::event_formatter::line;
+use crate::event_formatter::{EventLog, line, lines};
+
+pub(super) fn new_log() -> EventLog {
+    let mut leaders = LeaderLog::default();
+    Box::new(move |events| [lines(events, log_message), leaders.lines(events)].concat())
+}
 
 /// Follows the leaders of partitions.
 #[derive(Default)]

@@ -5,11 +5,7 @@ use scenario::{QueueOracleId, System};
 use state::ClusterState;
 use trace::{Name, broker_name};
 
-use crate::Node;
 use crate::control::api::{QueueState, QueueStates};
-
-/// The id of the metadata store's Raft group.
-const METADATA_GROUP: u64 = 0;
 
 /// Creates a judge with the oracles that need no client events. Clients are other programs, which record none.
 pub(crate) fn new_judge(system: System) -> Judge {
@@ -19,19 +15,8 @@ pub(crate) fn new_judge(system: System) -> Judge {
 }
 
 /// The declared queues that are not deleted.
-fn queues(cluster: &ClusterState) -> impl Iterator<Item = (&Name, &state::QueueState)> {
+pub(crate) fn queues(cluster: &ClusterState) -> impl Iterator<Item = (&Name, &state::QueueState)> {
     cluster.queueing.queues.iter().filter(|(_, queue)| queue.queue_type.is_some() && !queue.deleted)
-}
-
-/// Whether the metadata store and all queues have a leader, all their members have caught up, and the brokers reach
-/// each other.
-pub(crate) fn is_in_sync(cluster: &ClusterState, nodes: &[Node]) -> bool {
-    let now = cluster.at;
-    let Some(metadata) = cluster.queueing.raft.get(&METADATA_GROUP) else { return false };
-    metadata.leader().is_some()
-        && nodes.iter().all(|node| metadata.is_in_sync(node.name(), now))
-        && cluster.queueing.brokers.values().all(|view| view.unreachable.is_empty())
-        && queues(cluster).all(|(_, queue)| cluster.is_queue_in_sync(queue, now))
 }
 
 /// The fields of `GET /v1/state` that only queue brokers have.

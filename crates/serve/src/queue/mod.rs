@@ -1,8 +1,12 @@
-//! The parts of serving that all queue brokers share: their ports, settings, data, log lines, oracles, state and readiness.
+//! The parts of serving that all queue brokers share: their ports, settings, data, oracles, state and readiness.
 
 pub(crate) mod control;
 pub(crate) mod directory;
 pub(crate) mod elections;
-pub(crate) mod event_formatter;
 pub(crate) mod layout;
 pub(crate) mod settings;
+
+use crate::profile::PortHelp;
+
+pub(crate) const PORT_HELP: PortHelp =
+    PortHelp { in_use: "another program uses this port: stop it, or change --port", other: "see --bind and --port" };

@@ -1,12 +1,19 @@
-//! Formats the events of queue brokers as log lines: queues, their leaders, alarms, lost peers and clients' errors.
+//! Formats RabbitMQ's events as log lines: queues, their leaders, alarms, lost peers and clients' errors.
 
 use std::collections::BTreeSet;
 
 use state::describe;
 use trace::{EventKind, Name, QuorumRole};
 
+use crate::event_formatter::{EventLog, lines};
+
 /// The prefix of the names that a broker makes up. Clients declare such queues for each connection or request.
 const SERVER_NAMED: &str = "amq.gen-";
+
+pub(super) fn new_log() -> EventLog {
+    let mut queues = QueueLog::default();
+    Box::new(move |events| lines(events, |kind| queues.message(kind)))
+}
 
 /// Follows the queues, so that a change that several nodes report is logged once.
 #[derive(Default)]
