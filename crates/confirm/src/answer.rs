@@ -161,7 +161,7 @@ mod tests {
 
     use super::*;
     use crate::Installation;
-    use crate::fixtures::{kafka, simulated};
+    use crate::testing::{kafka, simulated};
 
     /// Compares a simulated run with a copy that stands for the real one, after `change` has edited the plan and both runs.
     fn compare_after(change: impl FnOnce(&mut RealPlan, &mut Outcome, &mut Outcome)) -> Comparison {

@@ -2,7 +2,7 @@
 
 use sim::RunError;
 
-use crate::kafka::release::ReleaseError;
+use crate::ReleaseError;
 
 /// An error that prevents the comparison.
 #[derive(Debug, thiserror::Error)]

@@ -2,10 +2,9 @@
 
 use scenario::{Plan, System};
 
-use crate::activemq::release::ActiveMq;
 use crate::error::ConfirmError;
-use crate::kafka::release::Kafka;
-use crate::rabbitmq::release::RabbitMq;
+use crate::system::{Release, implementation};
+use crate::{ActiveMq, Kafka, RabbitMq};
 
 /// A release of a broker on this machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -21,20 +20,12 @@ pub enum Installation {
 impl Installation {
     /// The kind of broker.
     pub fn system(&self) -> System {
-        match self {
-            Installation::Kafka(_) => System::Kafka,
-            Installation::RabbitMq(_) => System::RabbitMq,
-            Installation::ActiveMq(_) => System::ActiveMq,
-        }
+        self.release().system()
     }
 
     /// The release's version, such as `4.2.5`.
     pub fn version(&self) -> &str {
-        match self {
-            Installation::Kafka(kafka) => &kafka.version,
-            Installation::RabbitMq(release) => &release.version,
-            Installation::ActiveMq(release) => &release.version,
-        }
+        self.release().version()
     }
 
     /// The product and its version, such as `RabbitMQ 4.2.5`.
@@ -45,16 +36,21 @@ impl Installation {
     /// Checks that this installation can run the plan's cluster.
     ///
     /// # Errors
-    /// If the plan is for another kind of broker, or needs another release.
+    /// If the plan has no cluster, is for another kind of broker, or needs another release.
     pub fn check(&self, plan: &Plan) -> Result<(), ConfirmError> {
+        if !plan.has_cluster() {
+            let name = &plan.name;
+            return Err(ConfirmError::Mismatch(format!("{name} has no cluster, and cannot run on {}", self.title())));
+        }
         if plan.system != self.system() {
             let (name, planned) = (&plan.name, plan.system.title());
             return Err(ConfirmError::Mismatch(format!("{name} is for {planned}, and cannot run on {}", self.title())));
         }
-        match self {
-            Installation::Kafka(kafka) => crate::kafka::version::check_mode(plan, kafka),
-            Installation::RabbitMq(release) => crate::rabbitmq::version::check(plan, release),
-            Installation::ActiveMq(_) => crate::activemq::support::check(plan),
-        }
+        self.release().check(plan)
+    }
+
+    pub(crate) fn release(&self) -> &dyn Release {
+        let release = System::ALL.iter().find_map(|system| implementation(*system).release(self));
+        release.expect("each variant belongs to a system")
     }
 }

@@ -12,8 +12,6 @@ mod compare;
 mod compat;
 mod disk;
 mod error;
-#[cfg(test)]
-mod fixtures;
 mod installation;
 mod java;
 mod kafka;
@@ -28,6 +26,8 @@ mod run;
 mod simulation;
 mod startup;
 mod system;
+#[cfg(test)]
+mod testing;
 
 pub use activemq::release::{ActiveMq, ActiveMqError};
 pub use answer::{Answer, Comparison};
@@ -37,9 +37,10 @@ pub use compat::{go_inside, is_inside, ours};
 pub use error::ConfirmError;
 pub use installation::Installation;
 pub use kafka::release::{Kafka, ReleaseError};
+pub use kafka::shortcuts::{prepare, run_on_kafka};
 pub use kafka::version::check_mode;
 pub use namespaces::{MEMORY_FOLDER, is_in_namespaces, reexec_in_namespaces, wait_for_parent_exit};
 pub use plan::{Obstacle, RealPlan};
 pub use rabbitmq::release::{RabbitMq, RabbitMqError};
-pub use run::{Cluster, prepare, run_on_kafka};
+pub use run::Cluster;
 pub use simulation::simulate;

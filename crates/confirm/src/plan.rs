@@ -9,11 +9,9 @@ use sorted::{Map, Set};
 use trace::{Event, Name};
 
 use crate::installation::Installation;
-use crate::kafka::release::Kafka;
-use crate::kafka::topics::{self, InternalTopic};
-use crate::kafka::version;
+use crate::kafka::topics::InternalTopic;
 use crate::system::system_of;
-use crate::{MEMORY_FOLDER, activemq, disk, rabbitmq, simulation};
+use crate::{MEMORY_FOLDER, disk, simulation};
 
 /// The defaults of `[network] latency` and `[disk] sync`: a local network and an SSD. The real run has the machine's own, which are no slower.
 const LOCAL_NETWORK: Latency = Latency { p50: Duration::from_millis(1), p99: Duration::from_millis(10) };
@@ -56,11 +54,6 @@ pub struct RealPlan {
 }
 
 impl RealPlan {
-    /// [`RealPlan::for_installation`] with Kafka.
-    pub fn new(plan: &Plan, simulated: &[Event], kafka: &Kafka) -> RealPlan {
-        RealPlan::for_installation(plan, simulated, &Installation::Kafka(kafka.clone()))
-    }
-
     /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
     /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
     pub fn for_installation(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
@@ -99,24 +92,11 @@ impl RealPlan {
             first_starts: simulation::first_starts(simulated),
         };
         let unobservable = remove_unobservable_checks(&mut real.plan);
-        match installation {
-            Installation::Kafka(kafka) => real.adapt_to_kafka(full_plan, simulated, kafka),
-            Installation::RabbitMq(release) => real.left_out.extend(rabbitmq::version::adapt(&mut real.plan, release)),
-            Installation::ActiveMq(release) => real.left_out.extend(activemq::support::adapt(&mut real.plan, release)),
-        }
+        installation.release().adapt(&mut real, full_plan, simulated);
         real.left_out.extend(unobservable);
-        real.left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
-            let reason = "real Kafka does not report how far it has compacted, so a compacted record cannot be told from a lost one";
-            Obstacle::new(format!("compaction of {topic}"), reason)
-        }));
+        real.left_out.extend(system_of(full_plan).unobservable_effects(simulated));
         real.plan.cluster.flaws.clear();
         real
-    }
-
-    fn adapt_to_kafka(&mut self, full_plan: &Plan, simulated: &[Event], kafka: &Kafka) {
-        self.left_out.extend(version::unsupported_settings(full_plan, kafka));
-        self.version_note = version::note(full_plan, kafka);
-        self.internal_topics = topics::internal_topics(full_plan, simulated);
     }
 }
 
@@ -220,7 +200,7 @@ fn remove_unobservable_checks(plan: &mut Plan) -> Vec<Obstacle> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{kafka, plan};
+    use crate::testing::{kafka, plan};
 
     fn real_plan(cluster: &str, rest: &str, shim: Result<Option<PathBuf>, String>) -> RealPlan {
         RealPlan::with_shim(

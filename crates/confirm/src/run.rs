@@ -8,14 +8,11 @@ use std::time::Duration;
 use host::real::{ExternalFaults, RealWorld};
 use host::sim::Keep;
 use host::{Address, Host, LocalBoxFuture};
-use scenario::Plan;
-use sim::{ExternalNodeFn, Outcome, RunError, RunOptions, Skipped};
+use sim::{ExternalNodeFn, Outcome, RunOptions};
 use trace::{EventId, Name};
 
 use crate::error::ConfirmError;
 use crate::installation::Installation;
-use crate::kafka::release::Kafka;
-use crate::kafka::{files, version};
 use crate::machines::Machines;
 use crate::network::Network;
 use crate::plan::RealPlan;
@@ -26,35 +23,6 @@ const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a restart waits for a shutdown that was complete in the simulation.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Returns the plan that both runs can execute, and the faults that are left out. [`RealPlan`] also lists the settings
-/// and checks that are left out.
-///
-/// # Errors
-/// If the plan has a flaw, or this Kafka does not support the plan's metadata mode.
-pub fn prepare(plan: &Plan, kafka: &Kafka) -> Result<(Plan, Vec<Skipped>), ConfirmError> {
-    if let Some(flaw) = plan.cluster.flaws.first() {
-        return Err(ConfirmError::Mismatch(format!(
-            "the flaw {flaw} is switched on, but cannot be enabled in Kafka {}: add --without-flaws",
-            kafka.version
-        )));
-    }
-    version::check_mode(plan, kafka)?;
-    let real = RealPlan::new(plan, &[], kafka);
-    Ok((real.plan, real.skipped))
-}
-
-/// Starts a [`Cluster`] with all files below `data`, and runs the plan on it.
-///
-/// # Errors
-/// If the plan has a fault that cannot be applied, a process does not start, or the run fails with an error.
-pub fn run_on_kafka(plan: &Plan, kafka: &Kafka, options: &RunOptions, data: &Path) -> Result<Outcome, ConfirmError> {
-    let real = RealPlan::new(plan, &[], kafka);
-    if let Some(skipped) = real.skipped.first() {
-        return Err(RunError::NotReal(skipped.clone()).into());
-    }
-    Cluster::start(&real, kafka, data, &|_| {})?.run(options)
-}
-
 /// A real broker's processes, ready for one run. They are killed when this is dropped.
 pub struct Cluster {
     real: RealPlan,
@@ -64,19 +32,6 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// [`Cluster::start_installation`] with Kafka.
-    ///
-    /// # Errors
-    /// If a process does not start.
-    pub fn start(
-        real: &RealPlan,
-        kafka: &Kafka,
-        data: &Path,
-        progress: &dyn Fn(&str),
-    ) -> Result<Cluster, ConfirmError> {
-        Cluster::start_installation(real, &Installation::Kafka(kafka.clone()), data, progress)
-    }
-
     /// Starts the processes with all files below `data`, and waits until they serve. `progress` gets a line at each step, and every few seconds.
     ///
     /// # Errors
@@ -88,11 +43,7 @@ impl Cluster {
         progress: &dyn Fn(&str),
     ) -> Result<Cluster, ConfirmError> {
         let data = data.canonicalize()?;
-        let (machines, network) = match installation {
-            Installation::Kafka(kafka) => crate::kafka::startup::start(real, kafka, &data, progress)?,
-            Installation::RabbitMq(release) => crate::rabbitmq::startup::start(real, release, &data, progress)?,
-            Installation::ActiveMq(release) => crate::activemq::startup::start(real, release, &data, progress)?,
-        };
+        let (machines, network) = installation.release().start(real, &data, progress)?;
         Ok(Cluster { real: real.clone(), data, machines: Arc::new(machines), network })
     }
 
@@ -150,8 +101,8 @@ impl ExternalFaults for FaultTargets {
     }
 
     fn replace_disk(&self, node: Name) {
-        let is_kraft = self.real.plan.cluster.controllers > 0;
-        let result = self.machines.disk(node.as_str()).replace(|path| files::preserve_on_new_disk(path, is_kraft));
+        let plan = &self.real.plan;
+        let result = self.machines.disk(node.as_str()).replace(|path| system_of(plan).preserve_on_new_disk(plan, path));
         result.unwrap_or_else(|error| panic!("cannot empty the disk of {node}: {error}"));
     }
 }

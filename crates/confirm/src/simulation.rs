@@ -6,7 +6,7 @@ use sorted::{Map, Set};
 use trace::{Event, EventKind, Mode, Name, Phase, StopReason};
 
 use crate::error::ConfirmError;
-use crate::kafka::topics;
+use crate::system::system_of;
 
 /// Runs the plan in the simulator with a full trace. Writes the replica assignments that the simulated controller chose
 /// into `plan`.
@@ -15,7 +15,7 @@ use crate::kafka::topics;
 /// If the run fails with an error.
 pub fn simulate(plan: &mut Plan) -> Result<Outcome, ConfirmError> {
     let outcome = sim::run_plan(plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() })?;
-    topics::pin_assignments(plan, &outcome.events);
+    system_of(plan).pin_choices(plan, &outcome.events);
     Ok(outcome)
 }
 
@@ -50,7 +50,8 @@ mod tests {
     use scenario::OFFSETS_TOPIC;
 
     use super::*;
-    use crate::fixtures::simulated;
+    use crate::kafka::topics;
+    use crate::testing::simulated;
 
     #[test]
     fn the_real_run_gets_the_assignments_and_clean_exits_of_the_simulated_one() {

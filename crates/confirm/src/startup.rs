@@ -4,11 +4,12 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use scenario::{FaultKind, System};
+use scenario::FaultKind;
 
 use crate::error::ConfirmError;
 use crate::machines::Machines;
 use crate::plan::RealPlan;
+use crate::system::system_of;
 
 /// The timeout of one step. Six JVMs need minutes on a small machine that has other work.
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
@@ -57,7 +58,8 @@ impl<'a> Startup<'a> {
             while !is_done(name)? {
                 let waiting = format!("{step} {}", names[index..].join(", "));
                 if Instant::now() > deadline {
-                    return Err(self.not_ready(waiting));
+                    let plan = &self.real.plan;
+                    return Err(system_of(plan).not_ready(plan, STEP_TIMEOUT.as_secs(), waiting));
                 }
                 if self.last_report.get().elapsed() >= REPORT_INTERVAL {
                     self.report(&waiting);
@@ -110,13 +112,5 @@ impl<'a> Startup<'a> {
         Err(ConfirmError::Mismatch(format!(
             "the process of {name} ignores LD_PRELOAD, so a power loss cannot be imitated"
         )))
-    }
-
-    fn not_ready(&self, waiting: String) -> ConfirmError {
-        let seconds = STEP_TIMEOUT.as_secs();
-        match self.real.plan.system {
-            System::Kafka => ConfirmError::NotReady { seconds, waiting },
-            system => ConfirmError::ClusterNotReady { system, seconds, waiting },
-        }
     }
 }

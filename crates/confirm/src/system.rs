@@ -1,18 +1,57 @@
 //! The interface between the comparison and one kind of broker.
 
+use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
 use scenario::{Condition, Fault, Plan};
 use sim::{Outcome, ViolationRecord};
+use trace::Event;
 
 use crate::compare::Row;
+use crate::error::ConfirmError;
+use crate::installation::Installation;
 use crate::machines::Machines;
+use crate::network::Network;
 use crate::plan::{Obstacle, RealPlan};
 use crate::{activemq, kafka, rabbitmq};
 
+/// A release of one kind of broker on this machine.
+pub trait Release {
+    fn system(&self) -> scenario::System;
+
+    fn version(&self) -> &str;
+
+    /// Checks that this release can run the plan's cluster.
+    fn check(&self, plan: &Plan) -> Result<(), ConfirmError>;
+
+    /// Adapts the real run to this release, and adds the parts of `full_plan` that it cannot follow to those left out.
+    fn adapt(&self, real: &mut RealPlan, full_plan: &Plan, simulated: &[Event]);
+
+    /// Starts the processes with all files below `data`, and waits until they serve.
+    fn start(&self, real: &RealPlan, data: &Path, progress: &dyn Fn(&str))
+    -> Result<(Machines, Network), ConfirmError>;
+}
+
 /// Observes and measures the real runs of one kind of broker.
 pub trait System {
+    /// The installation's release, if it is of this kind of broker.
+    fn release<'a>(&self, installation: &'a Installation) -> Option<&'a dyn Release>;
+
+    /// Writes the choices of the simulated cluster that the real one must repeat into the plan.
+    fn pin_choices(&self, _: &mut Plan, _simulated: &[Event]) {}
+
+    /// The error for a start that was still `waiting` for a step after the timeout.
+    fn not_ready(&self, plan: &Plan, seconds: u64, waiting: String) -> ConfirmError {
+        ConfirmError::ClusterNotReady { system: plan.system, seconds, waiting }
+    }
+
+    /// Whether an operator would put this entry of a data directory on a new disk. May adapt the file to that disk.
+    fn preserve_on_new_disk(&self, _: &Plan, _: &Path) -> io::Result<bool> {
+        Ok(false)
+    }
+
     /// Starts the tasks that record the state of the processes as events, until the run ends.
     fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, real: &RealPlan);
 
@@ -23,6 +62,11 @@ pub trait System {
 
     /// The reason why a condition cannot be evaluated in a real run, if any.
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String>;
+
+    /// The effects in the simulated run that cannot be observed in a real one.
+    fn unobservable_effects(&self, _simulated: &[Event]) -> Vec<Obstacle> {
+        Vec::new()
+    }
 
     /// Whether an oracle can judge a real run of this plan.
     fn can_judge(&self, plan: &Plan, oracle: &str) -> bool;
@@ -36,7 +80,12 @@ pub trait System {
 
 /// The implementation for the plan's kind of broker.
 pub fn system_of(plan: &Plan) -> &'static dyn System {
-    match plan.system {
+    implementation(plan.system)
+}
+
+/// The implementation for a kind of broker.
+pub fn implementation(system: scenario::System) -> &'static dyn System {
+    match system {
         scenario::System::Kafka => &kafka::KafkaSystem,
         scenario::System::RabbitMq => &rabbitmq::RabbitMqSystem,
         scenario::System::ActiveMq => &activemq::ActiveMqSystem,

@@ -4,24 +4,30 @@ mod launcher;
 mod observable;
 mod observer;
 pub mod release;
-pub mod startup;
+mod startup;
 mod status;
-pub mod support;
+mod support;
 mod takeovers;
 #[cfg(test)]
 mod tests;
 
+use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
 use scenario::{Condition, Fault, Plan};
 use sim::Outcome;
+use trace::Event;
 
+use self::release::ActiveMq;
 use crate::compare::Row;
+use crate::error::ConfirmError;
+use crate::installation::Installation;
 use crate::machines::Machines;
+use crate::network::Network;
 use crate::plan::{Obstacle, RealPlan};
 use crate::queue::{self, Labels};
-use crate::system::System;
+use crate::system::{Release, System};
 
 const LABELS: Labels = Labels {
     confirmed: "accepted",
@@ -31,10 +37,41 @@ const LABELS: Labels = Labels {
     slow_start_advice: "an idle machine shortens it",
 };
 
+impl Release for ActiveMq {
+    fn system(&self) -> scenario::System {
+        scenario::System::ActiveMq
+    }
+
+    fn version(&self) -> &str {
+        &self.version
+    }
+
+    fn check(&self, plan: &Plan) -> Result<(), ConfirmError> {
+        support::check(plan)
+    }
+
+    fn adapt(&self, real: &mut RealPlan, _: &Plan, _: &[Event]) {
+        real.left_out.extend(support::adapt(&mut real.plan, self));
+    }
+
+    fn start(
+        &self,
+        real: &RealPlan,
+        data: &Path,
+        progress: &dyn Fn(&str),
+    ) -> Result<(Machines, Network), ConfirmError> {
+        startup::start(real, self, data, progress)
+    }
+}
+
 /// Real runs on ActiveMQ.
 pub struct ActiveMqSystem;
 
 impl System for ActiveMqSystem {
+    fn release<'a>(&self, installation: &'a Installation) -> Option<&'a dyn Release> {
+        if let Installation::ActiveMq(release) = installation { Some(release) } else { None }
+    }
+
     fn start_observer(
         &self,
         world: &RealWorld,

@@ -83,7 +83,7 @@ fn broker_version(folder: &Path) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::folder_with;
+    use crate::testing::folder_with;
 
     #[test]
     fn the_jars_are_found_in_a_distribution_and_in_a_plain_folder() {

@@ -10,8 +10,8 @@ use trace::{Event, EventId, EventKind, Name, StopReason, broker_name};
 use super::launcher::{Launcher, SOURCE};
 use super::observer::Observer;
 use super::status::Status;
-use crate::fixtures::{activemq, activemq_plan};
 use crate::machines::Launch;
+use crate::testing::{activemq, activemq_plan};
 use crate::{Answer, Comparison, Installation, RealPlan};
 
 fn real_plan(rest: &str, version: &str) -> RealPlan {

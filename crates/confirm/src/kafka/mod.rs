@@ -11,34 +11,93 @@ mod outage;
 mod properties;
 pub mod release;
 mod rows;
-pub mod startup;
+pub mod shortcuts;
+mod startup;
 pub mod topics;
 pub mod version;
 
+use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
 use scenario::{Condition, Plan};
 use sim::Outcome;
-use trace::EventKind;
+use trace::{Event, EventKind};
 
+use self::release::Kafka;
 use crate::compare::Row;
+use crate::error::ConfirmError;
+use crate::installation::Installation;
 use crate::machines::Machines;
+use crate::network::Network;
 use crate::outage::late_broker;
 use crate::plan::{Obstacle, RealPlan};
 use crate::simulation::warmup;
-use crate::system::System;
+use crate::system::{Release, System};
+
+impl Release for Kafka {
+    fn system(&self) -> scenario::System {
+        scenario::System::Kafka
+    }
+
+    fn version(&self) -> &str {
+        &self.version
+    }
+
+    fn check(&self, plan: &Plan) -> Result<(), ConfirmError> {
+        version::check_mode(plan, self)
+    }
+
+    fn adapt(&self, real: &mut RealPlan, full_plan: &Plan, simulated: &[Event]) {
+        real.left_out.extend(version::unsupported_settings(full_plan, self));
+        real.version_note = version::note(full_plan, self);
+        real.internal_topics = topics::internal_topics(full_plan, simulated);
+    }
+
+    fn start(
+        &self,
+        real: &RealPlan,
+        data: &Path,
+        progress: &dyn Fn(&str),
+    ) -> Result<(Machines, Network), ConfirmError> {
+        startup::start(real, self, data, progress)
+    }
+}
 
 /// Real runs on Apache Kafka.
 pub struct KafkaSystem;
 
 impl System for KafkaSystem {
+    fn release<'a>(&self, installation: &'a Installation) -> Option<&'a dyn Release> {
+        if let Installation::Kafka(release) = installation { Some(release) } else { None }
+    }
+
+    fn pin_choices(&self, plan: &mut Plan, simulated: &[Event]) {
+        topics::pin_assignments(plan, simulated);
+    }
+
+    fn not_ready(&self, _: &Plan, seconds: u64, waiting: String) -> ConfirmError {
+        ConfirmError::NotReady { seconds, waiting }
+    }
+
+    fn preserve_on_new_disk(&self, plan: &Plan, path: &Path) -> io::Result<bool> {
+        files::preserve_on_new_disk(path, plan.cluster.controllers > 0)
+    }
+
     fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, RealPlan { plan, .. }: &RealPlan) {
         observer::start(world, machines, plan);
     }
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
         observable::unsupported_reason(plan, condition)
+    }
+
+    fn unobservable_effects(&self, simulated: &[Event]) -> Vec<Obstacle> {
+        let reason =
+            "real Kafka does not report how far it has compacted, so a compacted record cannot be told from a lost one";
+        let compacted = topics::compacted_topics(simulated);
+        compacted.iter().map(|topic| Obstacle::new(format!("compaction of {topic}"), reason)).collect()
     }
 
     fn can_judge(&self, plan: &Plan, oracle: &str) -> bool {

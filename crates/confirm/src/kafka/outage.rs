@@ -32,7 +32,7 @@ mod tests {
     use trace::{EventId, Name};
 
     use super::*;
-    use crate::fixtures::simulated;
+    use crate::testing::simulated;
 
     #[test]
     fn only_a_start_that_ends_within_the_outage_counts() {

@@ -153,7 +153,7 @@ mod tests {
     use scenario::Scenario;
 
     use super::*;
-    use crate::fixtures::kafka;
+    use crate::testing::kafka;
 
     fn plan(cluster: &str) -> Plan {
         let text = format!(

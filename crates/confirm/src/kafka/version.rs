@@ -123,7 +123,7 @@ pub fn unsupported_settings(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{kafka, plan};
+    use crate::testing::{kafka, plan};
 
     fn unsupported_names(cluster: &str, release: &str) -> Vec<String> {
         unsupported_settings(&plan(cluster, ""), &kafka(release)).into_iter().map(|obstacle| obstacle.what).collect()

@@ -1,7 +1,7 @@
 //! The parts of a comparison that every queue broker shares: the measurements, which need only the events of clients and of leaders.
 
 pub mod differences;
-mod measure;
+pub mod measure;
 pub mod observable;
 pub mod rows;
 #[cfg(test)]

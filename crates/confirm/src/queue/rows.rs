@@ -1,42 +1,19 @@
-//! Compares the leaders of queues, the outages and the counts of messages in the two runs.
+//! Compares the outages and the counts of messages in the two runs.
 
-use scenario::{Plan, Producer, Queue, QueueType};
+use scenario::{Plan, Producer, Queue};
 use sim::Outcome;
-use trace::{Event, broker_id};
+use trace::Event;
 
 use super::Labels;
 use super::measure::{self, confirm_pause, delivery_pause, is_serving};
 use crate::compare::{Row, count_row, is_same_duration, outage_row, outages, strict_count_row};
 use crate::outage::{Interval, startup_seconds};
 
-/// The delivery limit of a quorum queue without `x-delivery-limit`, since RabbitMQ 4.0.
-const DEFAULT_DELIVERY_LIMIT: i64 = 20;
-
-/// The rows of a plan for a broker whose queues each have a leader.
-pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Row> {
-    let (queues, runs) = (&plan.queueing.queues, [&*ours.events, &*theirs.events]);
-    let mut rows: Vec<Row> = queues.iter().map(|queue| leader_row(queue, runs)).collect();
-    rows.extend(client_rows(plan, ours, theirs, labels));
-    rows.extend(queues.iter().filter_map(|queue| delivery_limit_row(plan, queue, runs)));
-    rows
-}
-
 /// The rows for the pauses and the counts that the services saw.
 pub fn client_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Row> {
     let mut rows: Vec<Row> = pauses(plan, ours, theirs, labels).iter().map(|pause| pause.row(labels)).collect();
     rows.extend(count_rows(plan, ours, theirs, labels));
     rows
-}
-
-/// An election has a random winner, so the runs must share only the first leader, and whether there was another.
-fn leader_row(queue: &Queue, runs: [&[Event]; 2]) -> Row {
-    let ids = |events| {
-        measure::leaders(events, &queue.name).iter().filter_map(|(node, _)| broker_id(*node)).collect::<Vec<_>>()
-    };
-    let [ours, theirs] = runs.map(ids);
-    let agrees = ours.first() == theirs.first() && (ours.len() > 1) == (theirs.len() > 1);
-    let format_cell = |ids: Vec<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(", ");
-    Row { what: format!("leaders of {}", queue.name), ours: format_cell(ours), theirs: format_cell(theirs), agrees }
 }
 
 /// A time without progress in both runs, in seconds.
@@ -111,19 +88,4 @@ fn count_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) ->
         rows.push(strict_count_row(&format!("{name}: messages at the end"), ours, theirs));
     }
     rows.into_iter().flatten().collect()
-}
-
-/// The deliveries of the most repeated message, if either run reached the queue's delivery limit. A limit has no tolerance.
-fn delivery_limit_row(plan: &Plan, queue: &Queue, runs: [&[Event]; 2]) -> Option<Row> {
-    let has_default = queue.queue_type == QueueType::Quorum && !plan.queueing.is_rabbitmq_3();
-    let limit =
-        u64::try_from(queue.integer("x-delivery-limit").or(has_default.then_some(DEFAULT_DELIVERY_LIMIT))?).ok()?;
-    let [ours, theirs] = runs.map(|events| measure::most_deliveries(events, &queue.name));
-    let what = format!("{}: most deliveries of a message", queue.name);
-    (ours.max(theirs) > limit).then(|| Row {
-        what,
-        ours: ours.to_string(),
-        theirs: theirs.to_string(),
-        agrees: ours == theirs,
-    })
 }

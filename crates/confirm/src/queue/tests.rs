@@ -6,7 +6,7 @@ use scenario::Plan;
 use sim::Outcome;
 use trace::{Event, EventKind, Name, broker_name};
 
-use crate::fixtures::{queue_plan, rabbitmq};
+use crate::testing::{queue_plan, rabbitmq};
 use crate::{Answer, Comparison, RealPlan};
 
 const SECOND: u64 = 1_000_000_000;

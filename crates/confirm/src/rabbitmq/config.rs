@@ -41,7 +41,7 @@ pub fn advanced_config(plan: &Plan, id: u32) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::queue_plan;
+    use crate::testing::queue_plan;
 
     #[test]
     fn each_setting_goes_to_one_file_in_its_own_unit() {

@@ -4,21 +4,28 @@ mod config;
 mod launcher;
 mod observer;
 pub mod release;
-pub mod startup;
+mod rows;
+mod startup;
 mod status;
-pub mod version;
+mod version;
 
+use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
 use scenario::{Condition, Plan};
 use sim::Outcome;
+use trace::Event;
 
+use self::release::RabbitMq;
 use crate::compare::Row;
+use crate::error::ConfirmError;
+use crate::installation::Installation;
 use crate::machines::Machines;
+use crate::network::Network;
 use crate::plan::{Obstacle, RealPlan};
 use crate::queue::{self, Labels};
-use crate::system::System;
+use crate::system::{Release, System};
 
 const LABELS: Labels = Labels {
     confirmed: "confirmed",
@@ -30,10 +37,41 @@ const LABELS: Labels = Labels {
 /// The marks that the observer's and the services' events show.
 const MARKS: [&str; 5] = ["leader-changed", "redelivered", "publish-nacked", "publish-returned", "retried"];
 
+impl Release for RabbitMq {
+    fn system(&self) -> scenario::System {
+        scenario::System::RabbitMq
+    }
+
+    fn version(&self) -> &str {
+        &self.version
+    }
+
+    fn check(&self, plan: &Plan) -> Result<(), ConfirmError> {
+        version::check(plan, self)
+    }
+
+    fn adapt(&self, real: &mut RealPlan, _: &Plan, _: &[Event]) {
+        real.left_out.extend(version::adapt(&mut real.plan, self));
+    }
+
+    fn start(
+        &self,
+        real: &RealPlan,
+        data: &Path,
+        progress: &dyn Fn(&str),
+    ) -> Result<(Machines, Network), ConfirmError> {
+        startup::start(real, self, data, progress)
+    }
+}
+
 /// Real runs on RabbitMQ.
 pub struct RabbitMqSystem;
 
 impl System for RabbitMqSystem {
+    fn release<'a>(&self, installation: &'a Installation) -> Option<&'a dyn Release> {
+        if let Installation::RabbitMq(release) = installation { Some(release) } else { None }
+    }
+
     fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, RealPlan { plan, .. }: &RealPlan) {
         observer::start(world, machines, plan);
     }
@@ -47,7 +85,7 @@ impl System for RabbitMqSystem {
     }
 
     fn rows(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Row> {
-        queue::rows::rows(plan, simulated, real, &LABELS)
+        rows::rows(plan, simulated, real)
     }
 
     fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {

@@ -150,7 +150,7 @@ mod tests {
     use trace::{Event, StopReason, broker_name};
 
     use super::*;
-    use crate::fixtures::queue_plan;
+    use crate::testing::queue_plan;
 
     /// An observer, and the state that its events are folded into.
     struct Fold(Observer, ClusterState);

@@ -92,7 +92,7 @@ fn resolve(script: &Path) -> Option<(PathBuf, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::folder_with;
+    use crate::testing::folder_with;
 
     #[test]
     fn a_conda_prefix_is_found_by_its_folder_and_through_its_wrapper_on_the_path() {

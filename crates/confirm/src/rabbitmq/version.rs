@@ -67,7 +67,7 @@ pub fn adapt(plan: &mut Plan, release: &RabbitMq) -> Vec<Obstacle> {
 #[cfg(test)]
 mod tests {
     use crate::RealPlan;
-    use crate::fixtures::{plan, queue_plan, rabbitmq};
+    use crate::testing::{plan, queue_plan, rabbitmq};
 
     #[test]
     fn another_release_or_another_broker_is_an_error_that_says_what_to_do() {
