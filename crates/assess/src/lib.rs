@@ -19,16 +19,16 @@ pub use assessment::{
 };
 pub use change_set::{AppliedFix, ChangeOptions, ChangeSet, Difference, LeftOutFix, LeftOutReason, PatchScope};
 use deployment::{Cluster, Deployment, Message, Sources};
+use engine::Assess;
 pub use failure::Failure;
 pub use runner::{Error, Run, RunResult, Runner, ScenarioFile};
-use subject::Describe;
 
 /// Assesses a deployment. The same deployment gives the same scenarios and the same result.
 ///
 /// # Errors
 /// If the deployment cannot be simulated, or the runner fails.
 pub fn assess(deployment: &Deployment, runner: &mut dyn Runner) -> Result<Assessment, Error> {
-    dispatch(deployment, None, runner)
+    subject(deployment).assess(deployment, None, runner)
 }
 
 /// As [`assess`], and proves the fixes on an edited copy of the files. `deployment` is the result of [`Sources::read`].
@@ -41,46 +41,25 @@ pub fn assess_and_edit(
     options: &ChangeOptions,
     runner: &mut dyn Runner,
 ) -> Result<Assessment, Error> {
-    dispatch(deployment, Some((sources, options)), runner)
+    subject(deployment).assess(deployment, Some((sources, options)), runner)
 }
 
 /// Lists what was understood of a deployment, without a run.
 pub fn understood(deployment: &Deployment) -> Vec<Statement> {
-    description(deployment).statements()
+    subject(deployment).statements()
 }
 
 /// Lists the parts of a deployment that no file describes, without a run.
 pub fn assumed(deployment: &Deployment) -> Vec<Assumed> {
-    description(deployment).assumed()
+    subject(deployment).assumed()
 }
 
 /// Lists the risks that the standard failures do not show, and then the warnings about the files, without a run.
 pub fn warnings(deployment: &Deployment) -> Vec<Message> {
-    [description(deployment).warnings(), deployment.warnings.clone()].concat()
+    [subject(deployment).warnings(), deployment.warnings.clone()].concat()
 }
 
-fn dispatch(
-    deployment: &Deployment,
-    files: Option<(&Sources<'_>, &ChangeOptions)>,
-    runner: &mut dyn Runner,
-) -> Result<Assessment, Error> {
-    match &deployment.cluster {
-        Cluster::Kafka(cluster) => {
-            let extract = |any| if let Cluster::Kafka(cluster) = any { Some(cluster) } else { None };
-            engine::assess(deployment, cluster, extract, files, runner)
-        }
-        Cluster::RabbitMq(cluster) => {
-            let extract = |any| if let Cluster::RabbitMq(cluster) = any { Some(cluster) } else { None };
-            engine::assess(deployment, cluster, extract, files, runner)
-        }
-        Cluster::ActiveMq(cluster) => {
-            let extract = |any| if let Cluster::ActiveMq(cluster) = any { Some(cluster) } else { None };
-            engine::assess(deployment, cluster, extract, files, runner)
-        }
-    }
-}
-
-fn description(deployment: &Deployment) -> &dyn Describe {
+fn subject(deployment: &Deployment) -> &dyn Assess {
     match &deployment.cluster {
         Cluster::Kafka(cluster) => cluster,
         Cluster::RabbitMq(cluster) => cluster,

@@ -4,6 +4,12 @@ use deployment::{Location, Message};
 
 use crate::{Assumed, Change, ClusterSummary, Effect, Error, Failure, Rollout, RunResult, Statement};
 
+/// The description of one kind of broker's cluster.
+pub(crate) trait Subject: Describe + Simulate + Improve + Clone {
+    /// The cluster, if it is of this kind. Edited files are read again, and may describe any kind.
+    fn extract(cluster: deployment::Cluster) -> Option<Self>;
+}
+
 /// Says what was understood of a cluster.
 pub(crate) trait Describe {
     fn summary(&self) -> ClusterSummary;

@@ -7,6 +7,8 @@ mod trials;
 
 use deployment::activemq::{Cluster, Destination, Setting};
 
+use crate::subject::Subject;
+
 /// The messages that each producer sends in a second.
 const RATE: u64 = 2;
 /// The size of a message with its headers. ActiveMQ counts at least this much memory for each.
@@ -31,4 +33,10 @@ fn lock_millis(cluster: &Cluster) -> u64 {
         _ => None,
     });
     given.max().unwrap_or(DEFAULT_LOCK_MILLIS)
+}
+
+impl Subject for Cluster {
+    fn extract(cluster: deployment::Cluster) -> Option<Cluster> {
+        if let deployment::Cluster::ActiveMq(cluster) = cluster { Some(cluster) } else { None }
+    }
 }

@@ -6,11 +6,8 @@ use std::collections::BTreeSet;
 use deployment::{Edit, Sources};
 
 use super::candidate::Step;
-use crate::subject::{Improve, Remedy, RowSpec};
+use crate::subject::{Remedy, RowSpec, Subject};
 use crate::{AppliedFix, Finding, LeftOutFix, LeftOutReason, PatchScope, Rollout};
-
-/// Takes a cluster of one kind of broker from a deployment.
-pub(crate) type Extract<C> = fn(deployment::Cluster) -> Option<C>;
 
 /// The user's files with the fixes so far.
 pub(super) struct Editor<'a, C> {
@@ -19,14 +16,13 @@ pub(super) struct Editor<'a, C> {
     pub cluster: C,
     pub applied: Vec<AppliedFix>,
     pub left_out: Vec<LeftOutFix>,
-    pub extract: Extract<C>,
     pub accepted: &'a BTreeSet<String>,
     pub scope: PatchScope,
 }
 
 type Refusal = (LeftOutReason, String);
 
-impl<C: Improve> Editor<'_, C> {
+impl<C: Subject> Editor<'_, C> {
     /// Applies the steps that the options allow. `rows` are those of the files without edits.
     pub fn apply_all<'s>(&mut self, steps: impl Iterator<Item = &'s Step<C>>, findings: &[Finding], rows: &[RowSpec])
     where
@@ -95,7 +91,7 @@ impl<C: Improve> Editor<'_, C> {
     }
 }
 
-impl<'a, C> Editor<'a, C> {
+impl<'a, C: Subject> Editor<'a, C> {
     /// The files after a remedy's edits, with their cluster. The error says why a person has to make them.
     fn edit(&self, remedy: &Remedy<C>) -> Result<(Sources<'a>, C), String> {
         let edits: Vec<Edit> = remedy.changes.iter().flat_map(|change| change.edits.iter().cloned()).collect();
@@ -108,7 +104,7 @@ impl<'a, C> Editor<'a, C> {
         }
         let failed = |error: deployment::Message| format!("{} cannot be edited: {}", error.location.file, error.text);
         let sources = self.sources.apply(&edits).map_err(failed)?;
-        let cluster = (self.extract)(sources.read().map_err(failed)?.cluster);
+        let cluster = C::extract(sources.read().map_err(failed)?.cluster);
         Ok((sources, cluster.ok_or("the edited files describe another kind of broker")?))
     }
 }

@@ -21,11 +21,10 @@ mod table;
 
 use deployment::{Deployment, Sources};
 
-use self::editing::Extract;
 use self::experiment::Outcome;
 use self::proof::Prover;
 use self::runs::Runs;
-use crate::subject::{Describe, Improve, RowSpec, Simulate};
+use crate::subject::{Describe, RowSpec, Simulate, Subject};
 use crate::{Assessment, ChangeOptions, Error, Failure, PatchScope, Row, Runner};
 
 /// The number of events in all runs after which a scenario gets only the seeds that it must have. A million events take
@@ -35,11 +34,31 @@ const BUDGET: u64 = 8_000_000;
 const LARGE_BUDGET: u64 = 16_000_000;
 const FEW_ROWS: usize = 12;
 
-/// Assesses the cluster of a deployment. With its `files`, the fixes are also applied to them and simulated together.
-pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
+/// The engine for a [`Subject`] of any type.
+pub(crate) trait Assess: Describe {
+    /// Assesses the cluster of a deployment. With its `files`, the fixes are also applied to them and simulated together.
+    fn assess(
+        &self,
+        deployment: &Deployment,
+        files: Option<(&Sources<'_>, &ChangeOptions)>,
+        runner: &mut dyn Runner,
+    ) -> Result<Assessment, Error>;
+}
+
+impl<C: Subject> Assess for C {
+    fn assess(
+        &self,
+        deployment: &Deployment,
+        files: Option<(&Sources<'_>, &ChangeOptions)>,
+        runner: &mut dyn Runner,
+    ) -> Result<Assessment, Error> {
+        assess(deployment, self, files, runner)
+    }
+}
+
+fn assess<C: Subject>(
     deployment: &Deployment,
     cluster: &C,
-    extract: Extract<C>,
     files: Option<(&Sources<'_>, &ChangeOptions)>,
     runner: &mut dyn Runner,
 ) -> Result<Assessment, Error> {
@@ -56,7 +75,7 @@ pub(crate) fn assess<C: Describe + Simulate + Improve + Clone>(
     let (mut changes, mut patch) = (None, None);
     if let Some((sources, options)) = files {
         let (steps, accepted) = (&steps[..], &options.accepted);
-        let prover = Prover { sources, cluster, extract, rows: &rows, table: &table, steps, accepted };
+        let prover = Prover { sources, cluster, rows: &rows, table: &table, steps, accepted };
         let (all, in_place) = (prover.all(&mut runs, &findings)?, prover.in_place(&mut runs, &mut findings)?);
         patch = options.patch.map(|scope| if scope == PatchScope::NewCluster { all.clone() } else { in_place });
         changes = (!steps.is_empty()).then_some(all);

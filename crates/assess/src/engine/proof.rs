@@ -5,24 +5,23 @@ use std::collections::BTreeSet;
 use deployment::Sources;
 
 use super::candidate::Step;
-use super::editing::{Editor, Extract};
+use super::editing::Editor;
 use super::runs::Runs;
 use super::{comparison, table_rows, whole_table};
-use crate::subject::{Improve, RowSpec, Simulate};
+use crate::subject::{RowSpec, Subject};
 use crate::{ChangeSet, Difference, Effect, Error, Finding, PatchScope, Rollout, Row};
 
 /// The files without edits, with their cluster and its table.
 pub(super) struct Prover<'a, C> {
     pub sources: &'a Sources<'a>,
     pub cluster: &'a C,
-    pub extract: Extract<C>,
     pub rows: &'a [RowSpec],
     pub table: &'a [Row],
     pub steps: &'a [Step<C>],
     pub accepted: &'a BTreeSet<String>,
 }
 
-impl<C: Simulate + Improve + Clone> Prover<'_, C> {
+impl<C: Subject> Prover<'_, C> {
     /// Proves all fixes.
     pub fn all(&self, runs: &mut Runs<'_>, findings: &[Finding]) -> Result<ChangeSet, Error> {
         self.prove(runs, findings, PatchScope::NewCluster, None)
@@ -75,9 +74,8 @@ impl<C: Simulate + Improve + Clone> Prover<'_, C> {
         scope: PatchScope,
         only: Option<&str>,
     ) -> Result<ChangeSet, Error> {
-        let (sources, cluster, extract, accepted) =
-            (self.sources.clone(), self.cluster.clone(), self.extract, self.accepted);
-        let mut editor = Editor { sources, cluster, applied: vec![], left_out: vec![], extract, accepted, scope };
+        let (sources, cluster, accepted) = (self.sources.clone(), self.cluster.clone(), self.accepted);
+        let mut editor = Editor { sources, cluster, applied: vec![], left_out: vec![], accepted, scope };
         editor.apply_all(
             self.steps.iter().filter(|step| only.is_none_or(|id| step.finding == id)),
             findings,

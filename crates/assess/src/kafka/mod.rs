@@ -5,3 +5,13 @@ mod effective;
 mod remedies;
 mod text;
 mod trials;
+
+use deployment::kafka::Cluster;
+
+use crate::subject::Subject;
+
+impl Subject for Cluster {
+    fn extract(cluster: deployment::Cluster) -> Option<Cluster> {
+        if let deployment::Cluster::Kafka(cluster) = cluster { Some(cluster) } else { None }
+    }
+}

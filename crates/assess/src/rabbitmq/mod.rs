@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 
 use deployment::rabbitmq::{Cluster, Queue};
 
+use crate::subject::Subject;
+
 /// The queue with a label of a row. Remedies remove no queue.
 fn queue<'a>(cluster: &'a Cluster, label: &str) -> &'a Queue {
     cluster.queues.iter().find(|queue| queue.label == label).expect("a row names queues of its cluster")
@@ -18,4 +20,10 @@ fn queue<'a>(cluster: &'a Cluster, label: &str) -> &'a Queue {
 fn queues<'a>(cluster: &'a Cluster, labels: &[String]) -> Vec<&'a Queue> {
     let labels: BTreeSet<&String> = labels.iter().collect();
     cluster.queues.iter().filter(|queue| labels.contains(&queue.label)).collect()
+}
+
+impl Subject for Cluster {
+    fn extract(cluster: deployment::Cluster) -> Option<Cluster> {
+        if let deployment::Cluster::RabbitMq(cluster) = cluster { Some(cluster) } else { None }
+    }
 }
