@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use oracle::Fate;
-use scenario::System;
+use scenario::{System, Terms};
 use serde::Deserialize;
 
 use crate::text::{counted, grouped};
@@ -153,8 +153,7 @@ impl Outcome {
             return "The run ended before its final checks, so losses are unknown.".to_owned();
         }
         let Records { acked, lost, .. } = self.records;
-        // A queue broker's messages may be sent without confirms.
-        let noun = if system == System::Kafka { "acknowledged record" } else { "message" };
+        let noun = Terms::of(system).acked_record;
         let loss = match lost {
             0 => format!("No {noun} was lost"),
             1 => format!("1 of {} was lost", counted(acked, noun)),

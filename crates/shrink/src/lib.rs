@@ -14,7 +14,7 @@ use std::fmt;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use scenario::{Plan, SEED_LIMIT};
+use scenario::{Plan, SEED_LIMIT, Terms};
 
 #[allow(deprecated)]
 pub use compat::Trial;
@@ -55,9 +55,10 @@ pub struct Size {
     faults: usize,
     seconds: u64,
     clients: u32,
-    partitions: u32,
-    /// With subscriptions, and without `ActiveMQ.DLQ`; `None` for Kafka.
-    queues: Option<usize>,
+    /// Partitions, or queues with subscriptions and without `ActiveMQ.DLQ`.
+    partitions: u64,
+    /// The word for one of `partitions`.
+    partition_term: &'static str,
     brokers: u32,
     zookeepers: u32,
     controllers: u32,
@@ -66,14 +67,14 @@ pub struct Size {
 impl Size {
     /// Counts a plan's faults, seconds, clients, partitions or queues, and nodes.
     pub fn of(plan: &Plan) -> Size {
+        let partitions: u32 = plan.topics.iter().map(|topic| topic.partitions).sum();
+        let queues = plan.queueing.declared_queues().count() + plan.queueing.subscriptions.len();
         Size {
             faults: plan.faults.len(),
             seconds: plan.phases.end().millis() / 1000,
             clients: plan.clients().map(|(_, count)| count).sum(),
-            partitions: plan.topics.iter().map(|topic| topic.partitions).sum(),
-            queues: plan
-                .has_queues()
-                .then(|| plan.queueing.declared_queues().count() + plan.queueing.subscriptions.len()),
+            partitions: u64::from(partitions) + queues as u64,
+            partition_term: Terms::of(plan.system).partition,
             brokers: plan.cluster.brokers,
             zookeepers: plan.cluster.zookeepers,
             controllers: plan.cluster.controllers,
@@ -84,16 +85,15 @@ impl Size {
 impl fmt::Display for Size {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-        let metadata_nodes = match self.controllers {
-            0 => count(self.zookeepers.into(), "ZooKeeper node"),
-            controllers => count(controllers.into(), "controller"),
-        };
         let (faults, clients) = (count(self.faults as u64, "fault"), count(self.clients.into(), "client"));
-        let (partitions, brokers) = (count(self.partitions.into(), "partition"), count(self.brokers.into(), "broker"));
-        write!(f, "{faults}, {} s, {clients}, ", self.seconds)?;
-        match self.queues {
-            Some(queues) => write!(f, "{}, {brokers}", count(queues as u64, "queue")),
-            None => write!(f, "{partitions}, {brokers}, {metadata_nodes}"),
+        write!(f, "{faults}, {} s, {clients}", self.seconds)?;
+        if self.brokers > 0 {
+            write!(f, ", {}, {}", count(self.partitions, self.partition_term), count(self.brokers.into(), "broker"))?;
+        }
+        match (self.controllers, self.zookeepers) {
+            (0, 0) => Ok(()),
+            (0, zookeepers) => write!(f, ", {}", count(zookeepers.into(), "ZooKeeper node")),
+            (controllers, _) => write!(f, ", {}", count(controllers.into(), "controller")),
         }
     }
 }

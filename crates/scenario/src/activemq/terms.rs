@@ -6,6 +6,8 @@ pub(crate) const TERMS: Terms = Terms {
     topic: "queue",
     partition: "queue",
     record: "message",
+    partition: "queue",
+    acked_record: "message",
     ack: "accept",
     acked: "accepted",
     acknowledged: "accepted",

@@ -6,6 +6,8 @@ pub(crate) const TERMS: Terms = Terms {
     topic: "queue",
     partition: "queue",
     record: "message",
+    partition: "queue",
+    acked_record: "message",
     ack: "confirm",
     acked: "confirmed",
     acknowledged: "confirmed",
