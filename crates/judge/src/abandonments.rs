@@ -6,32 +6,37 @@
 use std::hash::Hash;
 
 use sorted::Map;
+use state::Table;
 use trace::{Abandonment, Event, EventId, Name};
 
 use crate::Fate;
-use crate::sparse::Table;
 
 /// A consumer's decision to give up on a record.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Abandoned {
+pub struct Abandoned {
+    /// The way in which the consumer gave up.
     pub action: Abandonment,
     /// The topic or queue that has the copy; empty if the record was skipped.
     pub to: Name,
+    /// The consumer's node.
     pub node: Name,
+    /// The event that reports the decision.
     pub event: EventId,
+    /// The time of that event, in nanoseconds.
     pub at: u64,
 }
 
 /// The result of all attempts on an abandoned record and its copies.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Resolution {
+pub struct Resolution {
+    /// The fate of the original record.
     pub fate: Fate,
     /// The last decision about the record or a copy.
     pub last: Abandoned,
 }
 
 /// The explanation of the fate of an abandoned record; `None` if it needs none. `to` is as in [`Abandoned`].
-pub(crate) fn explain(fate: Fate, reader: &str, to: Name) -> Option<String> {
+pub fn explain_abandonment(fate: Fate, reader: &str, to: Name) -> Option<String> {
     match fate {
         Fate::Processed => None,
         Fate::ProcessedAgain => Some(format!("{reader} failed on them, and got them more than once")),
@@ -42,7 +47,7 @@ pub(crate) fn explain(fate: Fate, reader: &str, to: Name) -> Option<String> {
 }
 
 /// Abandoned records and their copies. `K` identifies a record for one reader.
-pub(crate) struct Abandonments<K> {
+pub struct Abandonments<K> {
     last_failures: Map<Name, (EventId, K)>,
     abandoned: Table<K, Abandoned>,
     copies: Table<K, Vec<K>>,
@@ -57,6 +62,7 @@ impl<K> Default for Abandonments<K> {
 }
 
 impl<K: Copy + Eq + Hash> Abandonments<K> {
+    /// Notes that a node failed on a record, which the node may copy next.
     pub fn on_failed(&mut self, event: &Event, record: K) {
         self.last_failures.insert(event.node, (event.id, record));
     }
@@ -73,6 +79,7 @@ impl<K: Copy + Eq + Hash> Abandonments<K> {
         }
     }
 
+    /// Notes that a node gave a record up. `to` is as in [`Abandoned`].
     pub fn on_abandoned(&mut self, event: &Event, record: K, action: Abandonment, to: Name) {
         self.abandoned.insert(record, Abandoned { action, to, node: event.node, event: event.id, at: event.at });
     }

@@ -54,28 +54,34 @@ pub struct Context {
 
 impl Context {
     /// Every client that is in a consumer group or a share group, with that group.
-    pub(crate) fn memberships(&self) -> impl Iterator<Item = (Name, Name)> {
+    #[doc(hidden)]
+    pub fn memberships(&self) -> impl Iterator<Item = (Name, Name)> {
         let sharing = self.share_groups.iter().flat_map(|(group, spec)| spec.members.iter().map(|it| (*it, *group)));
         self.clients.iter().filter_map(|(name, spec)| Some((*name, spec.group?))).chain(sharing)
     }
 
     /// Whether a program is a member of this group, or is this consumer without a group. Such a reader is judged by its commits.
-    pub(crate) fn is_program_reader(&self, reader: Name) -> bool {
+    #[doc(hidden)]
+    #[inline]
+    pub fn is_program_reader(&self, reader: Name) -> bool {
         let group_of = |node: &Name| self.clients.get(node).and_then(|spec| spec.group);
         self.programs.iter().any(|node| group_of(node).unwrap_or(*node) == reader)
     }
 
     /// The nodes that settle heals, as the subject of a sentence.
-    pub(crate) fn healed_label(&self) -> &'static str {
+    #[doc(hidden)]
+    pub fn healed_label(&self) -> &'static str {
         if self.core.is_some() { "the live core" } else { "everything" }
     }
 
     /// Whether the scenario names this oracle explicitly, so that it also reports what the configuration permits.
+    #[inline]
     pub fn is_requested(&self, slug: &str) -> bool {
         self.expected.contains(slug) || self.named.contains(slug)
     }
 
     /// Whether the `duplicate` oracle checks this producer's records.
+    #[inline]
     pub fn forbids_duplicates(&self, producer: Name) -> bool {
         let requested = self.is_requested(OracleId::Duplicate.slug());
         self.clients.get(&producer).is_some_and(|spec| spec.idempotent || requested)
@@ -91,16 +97,20 @@ impl Context {
     }
 
     /// Whether a producer's record has a null value.
-    pub(crate) fn is_tombstone(&self, producer: Name, sequence: u64) -> bool {
+    #[doc(hidden)]
+    #[inline]
+    pub fn is_tombstone(&self, producer: Name, sequence: u64) -> bool {
         self.clients.get(&producer).and_then(|spec| spec.tombstones).is_some_and(|it| it.includes(sequence))
     }
 
     /// Whether retention may delete records of the topic during the run. True for topics that are not listed.
+    #[inline]
     pub fn may_expire(&self, topic: Name) -> bool {
         self.topics.get(&topic).is_none_or(|spec| spec.expires)
     }
 
     /// Whether the `out-of-order` oracle checks this producer's records.
+    #[inline]
     pub fn forbids_reordering(&self, producer: Name) -> bool {
         let requested = self.is_requested(OracleId::OutOfOrder.slug());
         self.clients.get(&producer).is_some_and(|spec| spec.keeps_order() || (spec.ordered_keys && requested))
@@ -114,7 +124,7 @@ pub fn program_nodes(plan: &scenario::Plan) -> Set<Name> {
 }
 
 /// Strips the suffix from a node's name of the form `SERVICE-N`.
-pub(crate) fn service_of(node: Name) -> &'static str {
+pub fn service_of(node: Name) -> &'static str {
     node.as_str().rsplit_once('-').map_or(node.as_str(), |(service, _)| service)
 }
 
@@ -211,6 +221,7 @@ pub struct ClientSpec {
 
 impl ClientSpec {
     /// Whether Kafka promises that records of one key keep the order in which this client sent them.
+    #[inline]
     pub fn keeps_order(&self) -> bool {
         self.ordered_keys && (self.idempotent || self.max_in_flight == 1)
     }
@@ -236,6 +247,7 @@ pub struct Bounds {
 
 impl Bounds {
     /// The effective deadline for recovery: `liveness_ns`, or `settle_ns` if that is 0.
+    #[inline]
     pub fn liveness(&self) -> u64 {
         if self.liveness_ns == 0 { self.settle_ns } else { self.liveness_ns }
     }

@@ -1,12 +1,12 @@
 //! Tracks the nodes and links that active faults affect. Operations that depend on them may fail; all others must work.
 
 use scenario::FaultType;
+use state::Table;
 use trace::{Event, EventKind, Name};
 
-use crate::sparse::Table;
-
 /// The nodes or links that one fault affects.
-pub(crate) enum Target {
+pub enum Target {
+    /// These nodes themselves.
     Nodes(Vec<Name>),
     /// These nodes, and their links to all others.
     Isolated(Vec<Name>),
@@ -16,9 +16,10 @@ pub(crate) enum Target {
 
 /// The active faults, by id.
 #[derive(Default)]
-pub(crate) struct Faults(Table<Name, Target>);
+pub struct Faults(Table<Name, Target>);
 
 impl Faults {
+    /// Notes the beginning or the end of a fault.
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::FaultBegan { fault, kind, target } => {
@@ -68,6 +69,7 @@ impl Target {
         }
     }
 
+    /// Reads the `kind` and the `target` of a `FaultBegan`.
     pub fn parse(kind: Name, target: Name) -> Target {
         match parse_target(target.as_str()) {
             (from, Some(to)) => Target::Links(from, to),
@@ -78,7 +80,7 @@ impl Target {
 }
 
 /// Parses targets such as `broker-1, broker-2` and `broker-1 <-> broker-2, zk-1` into their one or two sides.
-pub(crate) fn parse_target(target: &str) -> (Vec<Name>, Option<Vec<Name>>) {
+pub fn parse_target(target: &str) -> (Vec<Name>, Option<Vec<Name>>) {
     let names = |list: &str| list.split(", ").map(Name::new).collect();
     let sides = ["<->", "->", "<-"].iter().find_map(|arrow| target.split_once(&format!(" {arrow} ")));
     sides.map_or_else(|| (names(target), None), |(from, to)| (names(from), Some(names(to))))

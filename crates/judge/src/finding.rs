@@ -1,10 +1,10 @@
 //! The judge's results (violations, reports and exemptions), and its input at the end of a run.
 
-use crate::Context;
-use crate::kafka::fold::World;
 use indexmap::IndexMap;
 use serde::Serialize;
 use trace::{Event, EventId, EventKind, Name, Partition};
+
+use crate::Context;
 
 /// One violation, with its evidence.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -67,7 +67,8 @@ pub struct EndOfRun {
 
 impl EndOfRun {
     /// A `RunEnded` event, for event-based checks that are still pending.
-    pub(crate) fn event(&self) -> Event {
+    #[doc(hidden)]
+    pub fn event(&self) -> Event {
         let (id, at, node) = (self.last_event, self.now, Name::new("world"));
         Event { id, at, node, cause: EventId::ROOT, kind: EventKind::RunEnded }
     }
@@ -117,20 +118,26 @@ const MAX_REPORTS_PER_SIGNATURE: u64 = 3;
 
 /// An oracle's counts of checks and violations, and the exemptions that it granted.
 #[derive(Default)]
-pub(crate) struct OracleStats {
+pub struct OracleStats {
     slug: &'static str,
+    /// The number of checks.
     pub facts: u64,
+    /// The number of violations that the scenario does not allow.
     pub violations: u64,
+    /// The number of violations that the scenario allows.
     pub allowed: u64,
+    /// The liveness exemptions, in the order in which they were granted.
     pub exemptions: Vec<LivenessExemption>,
     reports_by_signature: IndexMap<(String, Option<Partition>), u64>,
 }
 
 impl OracleStats {
+    /// The counts of an oracle that has checked nothing yet.
     pub fn new(slug: &'static str) -> OracleStats {
         OracleStats { slug, ..OracleStats::default() }
     }
 
+    /// The oracle's result so far.
     pub fn report(&self) -> OracleReport {
         let OracleStats { slug, facts, violations, allowed, .. } = *self;
         OracleReport { slug, facts, vacuous: facts == 0, violations, allowed }
@@ -138,22 +145,44 @@ impl OracleStats {
 }
 
 /// The sink for an oracle's checks and violations.
-pub(crate) struct Findings<'a> {
+pub struct Findings<'a> {
+    /// The counts of the oracle that runs.
     pub stats: &'a mut OracleStats,
+    /// The configuration and expectations of the run.
     pub context: &'a Context,
+    /// The violations to report.
     pub out: &'a mut Vec<Finding>,
-    /// `None` on a queue broker.
-    pub world: Option<&'a World>,
+    /// The states of the cluster that may explain a violation.
+    pub causes: &'a dyn KnownCauses,
+}
+
+/// A state in which the real broker breaks a guarantee.
+pub struct KnownCause {
+    /// The name that ends the violation's signature, and that `expect.allow` takes.
+    pub name: &'static str,
+    /// A clause for the violation's summary.
+    pub explanation: String,
+}
+
+/// Recognises the [`KnownCause`]s of one kind of cluster.
+pub trait KnownCauses {
+    /// The cause of a violation of `oracle`, if it is a known one.
+    fn find(&self, context: &Context, oracle: &str, draft: &ViolationDraft) -> Option<KnownCause>;
 }
 
 /// A violation under construction. [`Findings::raise`] adds the oracle's slug.
-pub(crate) struct ViolationDraft {
+pub struct ViolationDraft {
     /// The signature without the oracle's slug.
     pub kind: String,
+    /// As [`Finding::summary`].
     pub summary: String,
+    /// The event that caused the violation.
     pub event: EventId,
+    /// The time of that event, in nanoseconds.
     pub at: u64,
+    /// Other events that prove the violation, oldest first.
     pub evidence: Vec<EventId>,
+    /// The affected partition, if any.
     pub partition: Option<Partition>,
     /// The node of the event at which the violation was found.
     pub reporter: Name,
@@ -225,10 +254,13 @@ impl ViolationDraft {
 
 impl Findings<'_> {
     /// Counts one check. An oracle without any is vacuous.
+    #[inline]
     pub fn count_check(&mut self) {
         self.stats.facts += 1;
     }
 
+    /// Counts several checks.
+    #[inline]
     pub fn count_checks(&mut self, count: usize) {
         self.stats.facts += count as u64;
     }
@@ -239,17 +271,15 @@ impl Findings<'_> {
         self.context.allow.iter().any(|pattern| permits(pattern, slug, &format!("{slug}/{kind}")))
     }
 
-    /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
+    /// Reports a violation, unless the scenario allows it or `MAX_REPORTS_PER_SIGNATURE` is reached.
     pub fn raise(&mut self, mut draft: ViolationDraft) {
         let slug = self.stats.slug;
-        let cause = self.world.and_then(|world| world.known_cause(self.context, slug, &draft));
+        let cause = self.causes.find(self.context, slug, &draft);
         if let Some(cause) = &cause {
             draft.kind = format!("{}/{}", draft.kind, cause.name);
             draft.summary += &format!("; {}", cause.explanation);
         }
         let signature = format!("{slug}/{}", draft.kind);
-        #[cfg(test)]
-        tests::assert_is_listed(&signature, self.context);
         if self.allows(&draft.kind) || cause.is_some_and(|cause| self.context.allow.contains(cause.name)) {
             self.stats.allowed += draft.count;
             return;
@@ -273,15 +303,7 @@ fn permits(pattern: &str, slug: &str, signature: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use scenario::System;
-
     use super::*;
-
-    /// Asserts that `expect.allow` accepts a signature that an oracle reports in a test.
-    pub(super) fn assert_is_listed(signature: &String, context: &Context) {
-        let system = if context.queues.is_some() { System::RabbitMq } else { System::Kafka };
-        assert!(system.signatures().contains(signature), "add `{signature}` to scenario/src/allowances/signatures.rs");
-    }
 
     #[test]
     fn allow_matches_slugs_and_signature_prefixes_that_end_at_a_slash() {

@@ -39,7 +39,8 @@ fn bounds(bucket: usize) -> RangeInclusive<u64> {
 
 impl Latency {
     /// Computes the percentiles over all `parts` without concatenating them.
-    pub(crate) fn of(parts: &[&[u64]]) -> Latency {
+    #[doc(hidden)]
+    pub fn of(parts: &[&[u64]]) -> Latency {
         let count: usize = parts.iter().map(|part| part.len()).sum();
         if count == 0 {
             return Latency::default();

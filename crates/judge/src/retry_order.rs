@@ -1,25 +1,28 @@
 //! Finds the records that a retry topic or queue delayed until later ones of their key were processed, on any kind of broker.
 
 use sorted::Map;
+use state::Table;
 use trace::{EventId, Name};
 
 use crate::finding::{Findings, ViolationDraft};
-use crate::sparse::Table;
 use crate::{Context, EndOfRun};
 
 /// The first successful attempt on a record or on one of its copies. The fields describe the original.
 #[derive(Clone, Copy)]
-pub(crate) struct Success {
+pub struct Success {
     /// The group, or the service that consumes the queue.
     pub reader: Name,
     /// The topic or queue.
     pub source: Name,
+    /// The node that sent the record.
     pub producer: Name,
     /// A hash of the key or routing key.
     pub key: u64,
+    /// The record's number at its producer.
     pub sequence: u64,
     /// The retry topic or queue, if the attempt was on a copy.
     pub retried_in: Option<Name>,
+    /// The event of the success, and its time in nanoseconds.
     pub event: (EventId, u64),
 }
 
@@ -31,8 +34,9 @@ struct Reordered {
     overtaken_by: Success,
 }
 
+/// Finds the records that were processed after a later one of their key, because they waited for a retry.
 #[derive(Default)]
-pub(crate) struct RetryOrder {
+pub struct RetryOrder {
     /// The processed record with the highest number, by reader, source, producer and key.
     newest: Table<(Name, Name, Name, u64), Success>,
     reordered: Map<(Name, Name), Reordered>,
@@ -75,22 +79,6 @@ impl RetryOrder {
         {
             let draft = ViolationDraft::at_end(end, None, "retried", summary).caused_by(first.event.0, first.event.1);
             findings.raise(draft.with_evidence([overtaken_by.event.0]).with_count(*count));
-        }
-    }
-}
-
-/// The `nouns` of Kafka.
-pub(crate) const RECORDS: (&str, &str) = ("record", "key");
-/// The `nouns` of queue brokers, whose messages have no key of their own.
-pub(crate) const MESSAGES: (&str, &str) = ("message", "destination");
-
-impl crate::Tally {
-    /// Describes the records that were processed after later ones of their key, because they waited for a retry.
-    /// Each sentence comes with its topic or queue.
-    pub fn describe_retry_order(&self) -> Vec<(Name, String)> {
-        match &self.queues {
-            Some(queues) => queues.retry_order().describe(MESSAGES),
-            None => self.records.failures.order.describe(RECORDS),
         }
     }
 }

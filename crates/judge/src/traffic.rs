@@ -5,7 +5,7 @@ use trace::EventKind;
 
 /// A step of a record or batch from producer to consumer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Traffic {
+pub enum Traffic {
     /// A service passed the record to its producer.
     Sent,
     /// The send completed: acknowledged, failed, or with an unknown outcome.
@@ -47,6 +47,7 @@ impl Traffic {
     }
 
     /// Whether the step happens at a client rather than at a broker.
+    #[inline]
     pub fn is_client_side(self) -> bool {
         matches!(self, Traffic::Sent | Traffic::Resolved | Traffic::Polled | Traffic::Processed)
     }
@@ -54,7 +55,7 @@ impl Traffic {
 
 /// Whether oracles get this kind of event. Most events are frames, which they do not get.
 #[inline]
-pub(crate) fn is_observed(kind: &EventKind) -> bool {
+pub fn is_observed(kind: &EventKind) -> bool {
     !matches!(EventClass::of(kind), EventClass::Ignored)
 }
 

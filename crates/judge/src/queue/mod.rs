@@ -1,17 +1,18 @@
 //! The part of the judge's context that describes a queue broker.
 
+mod activemq;
+mod rabbitmq;
+mod timeouts;
+
 use std::sync::Arc;
 
-use scenario::{
-    Ack, Core, FailurePolicy, Failures, Payload, Plan, Publisher, Queue, QueueOracleId, Reaction, Subscriber, System,
-};
+use scenario::{Core, FailurePolicy, Failures, Payload, Plan, QueueOracleId, Reaction, System};
 use sorted::Map;
 use state::Router;
 use trace::Name;
 
-use super::programs::initial_options;
-use super::{ActiveMqSettings, ProgramOptions, RecoveryTimeouts};
-pub(super) use crate::context::service_of;
+pub use self::activemq::ActiveMqSettings;
+pub use self::timeouts::RecoveryTimeouts;
 use crate::{Bounds, ClientSpec, Context, program_nodes};
 
 /// The queues, routes and clients of a run on a queue broker. The default suits a cluster without a plan.
@@ -39,6 +40,16 @@ pub struct QueueContext {
     pub brokers: usize,
     /// The limits on the time of a recovery; `None` if none can be derived.
     pub recovery: Option<RecoveryTimeouts>,
+}
+
+/// The options of a program's node that its frames have shown.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct ProgramOptions {
+    /// Whether the program has published a message that is not persistent.
+    pub is_transient: bool,
+    /// Whether the program has subscribed with a selector.
+    pub has_selector: bool,
 }
 
 /// The nodes whose events the judge gets.
@@ -88,13 +99,9 @@ impl Context {
             Payload::Bytes(size) => Some(largest.max(size.0)),
             Payload::Template(_) | Payload::Fields(_) => None,
         });
-        let retry_ms = |id| plan.cluster.broker_config(id).integer("dead_letter_worker_publisher_confirm_timeout");
-        let activemq = (plan.system == System::ActiveMq).then(|| ActiveMqSettings::of(plan));
-        let rabbitmq_brokers = (1..=plan.cluster.brokers).filter(|_| activemq.is_none());
-        let dead_letter_retry_ns = rabbitmq_brokers.map(|id| retry_ms(id).unsigned_abs() * 1_000_000).max();
         let router = Arc::new(Router::of(plan));
         let (largest_body, nodes) = (largest_body.filter(|_| plan.programs.is_empty()), program_nodes(plan));
-        let programs = initial_options(&nodes);
+        let programs = nodes.iter().map(|node| (*node, ProgramOptions::default())).collect();
         let policies = plan.consumers.iter().map(|it| (Name::new(&it.name), plan.failure_policy(&it.name)));
         let blocking = policies.filter(|(_, policy)| may_block(policy));
         let blocking_consumers = blocking.map(|(name, it)| (name, it.on_failure == Reaction::Crash)).collect();
@@ -103,14 +110,12 @@ impl Context {
                 router,
                 consumers,
                 largest_body,
-                dead_letter_retry_ns,
                 visibility,
-                activemq,
                 programs,
                 may_skip: plan.failure_policies.values().any(|it| it.on_failure == Reaction::Skip),
                 blocking_consumers,
                 brokers: plan.cluster.brokers as usize,
-                recovery: RecoveryTimeouts::of(plan),
+                ..broker_settings(plan.system, Some(plan))
             }),
             clients: built_in_producers(plan),
             programs: nodes,
@@ -128,9 +133,16 @@ impl Context {
 
     /// The context of a queue broker whose clients are other programs. There is no plan, and only the brokers record events.
     pub fn for_outside_clients(system: System) -> Context {
-        let activemq = (system == System::ActiveMq).then(ActiveMqSettings::default);
-        let queues = QueueContext { visibility: Visibility::Brokers, activemq, ..QueueContext::default() };
+        let queues = QueueContext { visibility: Visibility::Brokers, ..broker_settings(system, None) };
         Context { queues: Some(queues), ..Context::default() }
+    }
+}
+
+/// A context with only the fields that follow from the settings of the brokers.
+fn broker_settings(system: System, plan: Option<&Plan>) -> QueueContext {
+    match system {
+        System::ActiveMq => activemq::context(plan),
+        _ => rabbitmq::context(plan),
     }
 }
 
@@ -152,39 +164,4 @@ fn built_in_producers(plan: &Plan) -> Map<Name, ClientSpec> {
         nodes.extend(plan.group(&producer.name).unwrap_or_default().iter().map(|it| (Name::new(it), spec.clone())));
     }
     nodes
-}
-
-impl QueueContext {
-    pub(super) fn queue(&self, name: Name) -> Option<&Queue> {
-        self.router.topology.queue(name.as_str())
-    }
-
-    pub(super) fn publisher(&self, node: Name) -> Option<&Publisher> {
-        self.router.topology.publisher(service_of(node))
-    }
-
-    pub(super) fn subscriber(&self, node: Name) -> Option<&Subscriber> {
-        self.router.topology.subscriber(service_of(node))
-    }
-
-    pub(super) fn ack_mode(&self, node: Name) -> Ack {
-        self.subscriber(node).map_or(Ack::AfterProcessing, |subscriber| subscriber.ack)
-    }
-
-    pub(super) fn consumers_of(&self, queue: Name) -> &[Name] {
-        self.consumers.get(&queue).map_or(&[], Vec::as_slice)
-    }
-
-    pub(super) fn is_activemq(&self) -> bool {
-        self.activemq.is_some()
-    }
-
-    /// Chooses between RabbitMQ's words and ActiveMQ's.
-    pub(super) fn words<'a>(&self, rabbitmq: &'a str, activemq: &'a str) -> &'a str {
-        if self.is_activemq() { activemq } else { rabbitmq }
-    }
-
-    pub(super) fn sees_brokers(&self) -> bool {
-        self.visibility != Visibility::Clients
-    }
 }

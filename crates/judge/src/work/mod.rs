@@ -6,8 +6,8 @@
 mod silence;
 mod unfinished;
 
-pub(crate) use silence::ProducerActivity;
-pub(crate) use unfinished::{Hindrance, Unfinished, is_due};
+pub use silence::ProducerActivity;
+pub use unfinished::{Hindrance, Unfinished, is_due};
 
 use crate::Fate;
 

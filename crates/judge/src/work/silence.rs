@@ -10,7 +10,8 @@ use crate::finding::ViolationDraft;
 const MAX_PAUSE_NS: u64 = 5_000_000_000;
 
 /// The last activity of a running producer that has an outcome for every record.
-pub(crate) struct ProducerActivity {
+pub struct ProducerActivity {
+    /// The producer's node.
     pub node: Name,
     /// The time and the event of its last send, outcome or start.
     pub last: (u64, EventId),

@@ -9,13 +9,14 @@ use crate::finding::ViolationDraft;
 const GRACE_NS: u64 = 1_000_000_000;
 
 /// Whether a record that was available from `since` must be finished when settle ends at `end`.
-pub(crate) fn is_due(since: u64, end: u64) -> bool {
+#[inline]
+pub fn is_due(since: u64, end: u64) -> bool {
     since.saturating_add(GRACE_NS) <= end
 }
 
 /// The reason why a record is not finished, by the events of that record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Hindrance {
+pub enum Hindrance {
     /// The record was delivered to this node or group.
     Unprocessed(Name),
     /// The record was delivered to this program, whose processing is unknown.
@@ -41,7 +42,8 @@ impl Hindrance {
 
 /// A record that is not finished.
 #[derive(Clone, Copy)]
-pub(crate) struct Unfinished {
+pub struct Unfinished {
+    /// The reason why the record is not finished.
     pub hindrance: Hindrance,
     /// The event that shows the hindrance.
     pub evidence: EventId,

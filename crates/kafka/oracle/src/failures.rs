@@ -1,13 +1,15 @@
 //! Tracks the records on which consumers failed, and what they did about them.
 
+use judge::{Abandoned, Abandonments, Resolution, RetryOrder, Success};
 use sorted::{Map, Set};
 use trace::{Abandonment, Event, EventId, EventKind, Name, Partition, StopReason};
 
 use super::keys::NO_KEY;
 use super::lineage::RecordId;
 use super::records::Records;
-use crate::abandonments::{Abandoned, Abandonments, Resolution};
-use crate::retry_order::{RetryOrder, Success};
+
+/// The words for a record and for its key in [`RetryOrder`].
+pub(crate) const NOUNS: (&str, &str) = ("record", "key");
 
 /// A reader's failed attempts on one record.
 #[derive(Clone, Copy)]
@@ -70,11 +72,11 @@ impl Failures {
 
 impl Records {
     /// Notes a success on a record of `topic` for the order of processing. Call it before the record counts as processed.
-    pub(super) fn note_order(&mut self, reader: Name, id: RecordId, topic: Name, event: (EventId, u64)) {
+    pub(crate) fn note_order(&mut self, reader: Name, id: RecordId, topic: Name, event: (EventId, u64)) {
         let original = self.failures.abandonments.retried_original((reader, id)).map(|(_, original)| original);
         let (producer, sequence) = original.unwrap_or(id);
         let earlier = self.resolve_abandoned(reader, (producer, sequence)).map(|it| it.fate);
-        let is_repeated = matches!(earlier, Some(crate::Fate::Processed | crate::Fate::ProcessedAgain));
+        let is_repeated = matches!(earlier, Some(judge::Fate::Processed | judge::Fate::ProcessedAgain));
         let Some(record) = self.record(producer, sequence).filter(|it| it.key != NO_KEY && !is_repeated) else {
             return;
         };

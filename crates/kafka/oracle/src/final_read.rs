@@ -3,12 +3,12 @@
 
 use std::cell::OnceCell;
 
+use judge::FreshRead;
 use trace::{Name, Partition};
 
-use crate::FreshRead;
-use crate::kafka::accounting::Disposition;
-use crate::kafka::records::{Guarantees, Outcome, Record, Records, Sender};
+use crate::accounting::Disposition;
 use crate::readers::{bit, is_inline};
+use crate::records::{Guarantees, Outcome, Record, Records, Sender};
 use crate::sparse::{HintedTable, Table};
 
 /// A record that the final read returned.

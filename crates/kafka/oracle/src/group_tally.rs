@@ -1,34 +1,12 @@
 //! Counts each consumer group's generations, commits, reprocessed records, and time with unowned partitions.
 
-use serde::Serialize;
+use judge::{Context, GroupRow};
 use sorted::Map;
 use trace::{Event, EventKind, EventRange, GroupState, GroupType, Name, Partition, Phase};
 
-use crate::Context;
-use crate::kafka::lineage::Lineage;
-use crate::kafka::share::assignments::ShareAssignments;
+use crate::lineage::Lineage;
+use crate::share::assignments::ShareAssignments;
 use crate::sparse::{Sparse, Table};
-
-/// The statistics of one consumer group.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
-pub struct GroupRow {
-    /// The `group.id`.
-    pub group: Name,
-    /// The number of generations or group epochs that had members.
-    pub generations: u64,
-    /// The number of rebalances that began.
-    pub rebalances: u64,
-    /// The largest number of members at one time.
-    pub members: u32,
-    /// The number of accepted commits; each partition in a commit counts as one.
-    pub commits: u64,
-    /// The number of times that a record was processed again within the group.
-    pub reprocessed: u64,
-    /// The longest time that a partition had no owner after its first assignment, in nanoseconds.
-    pub unowned_longest_ns: u64,
-    /// The total of these times over all partitions, in nanoseconds.
-    pub unowned_total_ns: u64,
-}
 
 /// The consumers that believe they own a partition.
 #[derive(Default)]
@@ -56,7 +34,7 @@ struct Totals {
     unowned_total_ns: u64,
 }
 
-/// The per-group part of a [`Tally`](crate::Tally). Ownership follows the consumers' own view, until the clients stop.
+/// The per-group part of a [`KafkaTally`](crate::KafkaTally). Ownership follows the consumers' own view, until the clients stop.
 #[derive(Default)]
 pub(crate) struct GroupTally {
     groups: Map<Name, Totals>,
@@ -191,7 +169,7 @@ impl Totals {
 mod tests {
     use trace::GroupState;
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     const SECOND: u64 = 1_000_000_000;
 

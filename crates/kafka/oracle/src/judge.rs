@@ -1,23 +1,24 @@
-//! Feeds every event of a run to the oracles, the folded state and the tally.
+//! Feeds every event of a run on Kafka to the oracles, the folded state and the tally.
 
 use std::borrow::Cow;
 
-use scenario::OracleId;
+use judge::{
+    ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, LivenessExemption, OracleStats, Traffic,
+    is_observed,
+};
+use scenario::{OracleId, Plan};
 use sorted::Set;
 use trace::{Event, EventKind, EventRange, Partition};
 
-use crate::finding::{Findings, OracleStats};
-use crate::kafka::fates::{self, FateRow};
-use crate::kafka::final_read::PartitionRead;
-use crate::kafka::fold::World;
-use crate::kafka::invariant::timing::Timing;
-use crate::kafka::is_metadata_frame;
-use crate::kafka::late_end_txn::is_end_txn_arrival;
-use crate::kafka::records::{Position, Records};
-use crate::kafka::share;
-use crate::queue::QueueJudge;
-use crate::traffic::{Traffic, is_observed};
-use crate::{Context, EndOfRun, Finding, LivenessExemption, OracleReport, Tally, registry};
+use crate::fates;
+use crate::final_read::PartitionRead;
+use crate::fold::World;
+use crate::invariant::timing::Timing;
+use crate::is_metadata_frame;
+use crate::late_end_txn::is_end_txn_arrival;
+use crate::records::{Position, Records};
+use crate::share;
+use crate::{KafkaTally, registry};
 
 /// A range of events to check, with the state just before it.
 pub(crate) struct EventContext<'a> {
@@ -68,71 +69,41 @@ struct OracleSlot {
     stats: OracleStats,
 }
 
-/// Judges one run.
-pub struct Judge {
+/// Judges one run on a Kafka cluster.
+pub struct KafkaJudge {
     context: Context,
     world: World,
     /// Also holds the records' histories, which the oracles read.
-    tally: Tally,
+    tally: KafkaTally,
     slots: Vec<OracleSlot>,
     /// For each kind of traffic, the indexes in `slots` of the oracles that subscribe to it.
     subscribers: [Vec<usize>; Traffic::ALL.len()],
-    /// The oracles of a run on a queue broker, which has no `slots`.
-    queues: Option<QueueJudge>,
     fates: Vec<FateRow>,
 }
 
-impl Judge {
+impl KafkaJudge {
     /// Creates a judge with those of the `enabled` oracles that apply to this context.
     ///
     /// # Panics
-    /// If a slug is unknown. [`select`](crate::select) returns known slugs only. With [`Context::queues`], the
-    /// slugs are those of [`scenario::QUEUE_ORACLES`].
-    pub fn new<S: AsRef<str>>(context: Context, enabled: &[S]) -> Judge {
-        let enabled: Vec<&str> = enabled.iter().map(S::as_ref).collect();
-        let queues = context.queues.as_ref().map(|queues| QueueJudge::new(&context, queues, &enabled));
-        let of_kafka = if queues.is_some() { &[][..] } else { &enabled };
+    /// If a slug is not in [`SLUGS`](crate::SLUGS).
+    pub fn new(context: Context, enabled: &[&str]) -> KafkaJudge {
         let parse = |slug: &&str| OracleId::parse(slug).unwrap_or_else(|| panic!("unknown oracle `{slug}`"));
         let slot = |id| OracleSlot { id, oracle: registry::create(id), stats: OracleStats::new(id.slug()) };
         let slots: Vec<OracleSlot> =
-            of_kafka.iter().map(parse).filter(|id| registry::applies(*id, &context)).map(slot).collect();
+            enabled.iter().map(parse).filter(|id| registry::applies(*id, &context)).map(slot).collect();
         let subscribers = Traffic::ALL.map(|traffic| {
             let subscribed = slots.iter().enumerate().filter(|(_, slot)| slot.oracle.subscribes_to(traffic));
             subscribed.map(|(index, _)| index).collect()
         });
-        let tally = Tally::new(&context);
-        Judge { context, world: World::default(), tally, slots, subscribers, queues, fates: Vec::new() }
+        let tally = KafkaTally::new(&context);
+        KafkaJudge { context, world: World::default(), tally, slots, subscribers, fates: Vec::new() }
     }
 
-    /// Limits the allowances and the named causes to the anomalies that the plan's release has.
-    #[must_use]
-    pub fn for_release_of(mut self, plan: &scenario::Plan) -> Judge {
-        for rule in plan.system.allowance_rules().iter().filter(|rule| !rule.releases.include(plan)) {
-            self.context.allow.remove(rule.slug);
-            self.world.causes.absent.push(rule.slug);
-        }
-        self
-    }
-
-    /// Checks the next event of the run, and appends its violations to `findings`.
-    pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
-        self.observe_range(EventRange::of(event), findings);
-    }
-
-    /// Adds the deadlines that follow from the slowest rates which the plan's settings allow.
-    #[must_use]
-    pub fn with_timing_of(self, plan: &scenario::Plan) -> Judge {
-        let timing = if plan.has_queues() { Timing::default() } else { Timing::of(plan, &self.context) };
-        self.with_timing(timing)
-    }
-
-    pub(crate) fn with_timing(mut self, timing: Timing) -> Judge {
+    pub(crate) fn set_timing(&mut self, timing: Timing) {
         self.world.timing = timing;
-        self
     }
 
-    /// Checks a range of events together. Finds the same violations as [`Judge::observe`] would one by one, ordered by
-    /// oracle.
+    /// Checks the next events of the run together, and appends their violations to `findings`, ordered by oracle.
     #[inline]
     pub fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
         let kind = &range.first().kind;
@@ -144,7 +115,6 @@ impl Judge {
                 && matches!(kind, EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. }))
             || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
             || matches!(kind, EventKind::ProgramWarned { .. })
-            || (self.queues.is_some() && matches!(kind, EventKind::ConnectionClosed { .. }))
         {
             self.dispatch_other(range, findings);
         } else {
@@ -153,19 +123,17 @@ impl Judge {
     }
 
     /// Records are sent one by one, so this is the most frequent range. It gets its own inlined copy of
-    /// [`Judge::dispatch`], without the other cases.
+    /// [`KafkaJudge::dispatch`], without the other cases.
     fn dispatch_sent(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
         let EventKind::RecordSent { .. } = range.first().kind else { unreachable!("the caller matched RecordSent") };
         self.dispatch(range, Some(Traffic::Sent), findings);
     }
 
     fn dispatch_other(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
-        let traffic = Traffic::of(&range.first().kind);
-        match (traffic, &mut self.queues, &mut self.tally.queues) {
-            (None, Some(queues), Some(tally)) => queues.observe(range.first(), &self.context, tally, findings),
-            // Only the oracles of queues need to know a client's broker.
-            (None, ..) if matches!(range.first().kind, EventKind::ConnectionOpened { .. }) => {}
-            _ => self.dispatch(range, traffic, findings),
+        match &range.first().kind {
+            // No oracle of Kafka needs to know a client's broker.
+            EventKind::ConnectionOpened { .. } => {}
+            kind => self.dispatch(range, Traffic::of(kind), findings),
         }
     }
 
@@ -192,7 +160,7 @@ impl Judge {
         let event = range.first();
         let partition_index =
             if traffic.is_some_and(Traffic::is_client_side) { None } else { self.world.locate(event) };
-        let Judge { context, world, tally, slots, subscribers, .. } = self;
+        let KafkaJudge { context, world, tally, slots, subscribers, .. } = self;
         let records = &tally.records;
         let position = match event.kind {
             EventKind::RecordPolled { partition, .. } => records.position(event.node, partition),
@@ -201,7 +169,7 @@ impl Judge {
         let ctx = EventContext { event, range, world, records, context, partition_index, position };
         let mut observe = |slot: &mut OracleSlot| {
             let OracleSlot { oracle, stats, .. } = slot;
-            oracle.observe(&ctx, &mut Findings { stats, context, out: findings, world: Some(ctx.world) });
+            oracle.observe(&ctx, &mut Findings { stats, context, out: findings, causes: ctx.world });
         };
         match traffic {
             Some(traffic) => subscribers[traffic as usize].iter().for_each(|index| observe(&mut slots[*index])),
@@ -211,7 +179,7 @@ impl Judge {
                     let ctx = EventContext { event, range: EventRange::of(event), ..ctx };
                     for slot in slots.iter_mut().filter(|slot| share::CONSUMER_ORACLES.contains(&slot.id)) {
                         let mut findings =
-                            Findings { stats: &mut slot.stats, context, out: findings, world: Some(ctx.world) };
+                            Findings { stats: &mut slot.stats, context, out: findings, causes: ctx.world };
                         slot.oracle.observe(&ctx, &mut findings);
                     }
                 }
@@ -220,17 +188,26 @@ impl Judge {
         self.world.apply(event, partition_index);
         self.tally.observe_range(range);
     }
+}
 
-    /// Runs the end-of-run checks, and appends their violations to `findings`.
-    pub fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>) {
-        if let (Some(queues), Some(tally)) = (&mut self.queues, &mut self.tally.queues) {
-            queues.finish(end, &self.context, tally, findings);
-            self.fates = tally.fate_rows();
-            return;
-        }
+impl ClusterJudge for KafkaJudge {
+    fn context(&self) -> &Context {
+        &self.context
+    }
+
+    fn withdraw_allowance(&mut self, slug: &'static str) {
+        self.context.allow.remove(slug);
+        self.world.causes.absent.push(slug);
+    }
+
+    fn add_timing_of(&mut self, plan: &Plan) {
+        self.set_timing(Timing::of(plan, &self.context));
+    }
+
+    fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>) {
         self.exempt_stale_reads(end);
         // Ignore the final read of a partition that cannot recover: a deposed leader may have served it.
-        let exemptions: Vec<LivenessExemption> = self.exemptions().cloned().collect();
+        let exemptions: Vec<LivenessExemption> = self.exemptions().into_iter().cloned().collect();
         let excused =
             exemptions.iter().filter(|exemption| exemption.group.is_none()).map(|exemption| exemption.partition);
         let excused: Set<Partition> = excused.collect();
@@ -242,7 +219,7 @@ impl Judge {
         // Only the liveness oracle distinguishes a partition that cannot recover from one that should have.
         let checks_core = self.context.core.is_some() && self.slots.iter().any(|slot| slot.id == OracleId::Liveness);
         self.tally.finish_with(unfiltered, checks_core.then_some(&excused));
-        let Judge { world, tally, context, slots, fates: saved_fates, .. } = self;
+        let KafkaJudge { world, tally, context, slots, fates: saved_fates, .. } = self;
         let records = &tally.records;
         let reads =
             unfiltered.reads.iter().zip(&records.read_stats).filter(|(read, _)| !excused.contains(&read.partition));
@@ -261,7 +238,7 @@ impl Judge {
         let fates = fates::compute(&ctx);
         let mut ctx = FinalContext { fates: &fates, ..ctx };
         for OracleSlot { id, oracle, stats } in slots {
-            oracle.finish(&ctx, &mut Findings { stats, context, out: findings, world: Some(ctx.world) });
+            oracle.finish(&ctx, &mut Findings { stats, context, out: findings, causes: ctx.world });
             if stats.violations + stats.allowed > 0 {
                 ctx.reported.push(*id);
             }
@@ -270,50 +247,22 @@ impl Judge {
         *saved_fates = fates;
     }
 
-    /// Takes the tally of the events so far. The judge cannot be used afterwards.
-    pub fn take_tally(&mut self) -> Tally {
-        std::mem::replace(&mut self.tally, Tally::new(&self.context))
+    fn take_tally(&mut self) -> Box<dyn ClusterTally> {
+        Box::new(std::mem::replace(&mut self.tally, KafkaTally::new(&self.context)))
     }
 
-    /// The fate of every acknowledged record. Call after [`Judge::finish`].
-    pub fn fates(&self) -> &[FateRow] {
+    fn fates(&self) -> &[FateRow] {
         &self.fates
     }
 
-    /// The result of every oracle, in the order in which they were enabled, without those in [`Judge::not_applicable`].
-    pub fn report(&self) -> Vec<OracleReport> {
-        self.stats().map(OracleStats::report).filter(|report| self.is_applicable(report)).collect()
-    }
-
-    /// The slugs of the oracles that had nothing to check in a run with programs, because they need a built-in client, or a feature
-    /// that no program used. An oracle that the scenario names always counts as applicable.
-    pub fn not_applicable(&self) -> Vec<&'static str> {
-        self.stats().map(OracleStats::report).filter(|it| !self.is_applicable(it)).map(|it| it.slug).collect()
-    }
-
-    fn is_applicable(&self, report: &OracleReport) -> bool {
-        let is_optional =
-            || registry::DEPEND_ON_CLIENTS.contains(&report.slug) && !self.context.is_requested(report.slug);
-        self.context.programs.is_empty() || !report.vacuous || report.violations > 0 || !is_optional()
-    }
-
-    /// The liveness exemptions granted so far.
-    pub fn exemptions(&self) -> impl Iterator<Item = &LivenessExemption> {
-        self.stats().flat_map(|stats| &stats.exemptions)
-    }
-
-    fn stats(&self) -> impl Iterator<Item = &OracleStats> {
+    fn stats(&self) -> Vec<&OracleStats> {
         let is_unused = |slot: &OracleSlot| {
             share::ORACLES.contains(&slot.id)
                 && slot.stats.facts == 0
                 && self.context.share_groups.is_empty()
                 && !self.context.named.contains(slot.id.slug())
         };
-        self.slots
-            .iter()
-            .filter(move |slot| !is_unused(slot))
-            .map(|slot| &slot.stats)
-            .chain(self.queues.iter().flat_map(QueueJudge::stats))
+        self.slots.iter().filter(|slot| !is_unused(slot)).map(|slot| &slot.stats).collect()
     }
 }
 
@@ -323,7 +272,7 @@ mod tests {
 
     use super::*;
     use crate::SLUGS;
-    use crate::kafka::testing::{GROUP_ORACLES, TRANSACTION_ORACLES, TestRun};
+    use crate::testing::{GROUP_ORACLES, TRANSACTION_ORACLES, TestRun};
 
     /// A broker crashes, fails over and rejoins. Clients notice only a delay.
     fn failover_without_violations() -> TestRun {
@@ -394,7 +343,7 @@ mod tests {
 
     #[test]
     fn oracle_without_checks_is_vacuous() {
-        let judge = Judge::new(Context::default(), &SLUGS);
+        let judge = KafkaJudge::new(Context::default(), &SLUGS);
         assert_eq!(
             judge.report().len(),
             SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - share::ORACLES.len() - 3,

@@ -4,7 +4,7 @@ use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, Partition};
 
 use super::records::Records;
-use crate::Tally;
+use crate::KafkaTally;
 use crate::sparse::Table;
 
 /// The key hash in the events of a record without a key.
@@ -46,7 +46,7 @@ impl KeyEvents {
     }
 }
 
-impl Tally {
+impl KafkaTally {
     /// The number of records without a key that brokers refused for a topic with `INVALID_RECORD`.
     pub fn refused_without_key(&self, topic: Name) -> u64 {
         self.keys.refused.get(&topic).copied().unwrap_or(0)

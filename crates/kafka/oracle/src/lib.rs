@@ -1,33 +1,44 @@
-//! Everything that only Kafka needs: the folded cluster state, the oracles, and the accounting of records by partition
-//! and offset.
+//! Judges runs on Kafka: the folded cluster state, the oracles, and the accounting of records by partition and offset.
+//!
+//! This crate is internal. Its stable interface is crate `odradek-oracle`.
 
-pub(crate) mod accounting;
+mod accounting;
 mod deletions;
 mod expirations;
-pub(crate) mod failures;
-pub(crate) mod fates;
-pub(crate) mod final_read;
-pub(crate) mod fold;
-pub(crate) mod group_tally;
-pub(crate) mod history;
-pub(crate) mod invariant;
-pub(crate) mod keys;
-pub(crate) mod late_end_txn;
+mod failures;
+mod fates;
+mod final_read;
+mod fold;
+mod group_tally;
+mod history;
+mod invariant;
+mod judge;
+mod keys;
+mod late_end_txn;
 mod lineage;
 mod moves;
-pub(crate) mod programs;
+mod programs;
 mod read_spans;
-pub(crate) mod records;
-pub(crate) mod share;
-pub(crate) mod tally;
+mod readers;
+mod records;
+mod registry;
+mod share;
+mod sparse;
+mod tally;
 #[cfg(test)]
-pub(crate) mod testing;
+mod testing;
 mod waits;
 
 use trace::EventKind;
 
+pub use self::judge::KafkaJudge;
+pub use self::keys::SplitKeys;
+pub use self::registry::{SLUGS, UnknownOracle, select};
+pub use self::tally::KafkaTally;
+
 /// Whether the event is a Metadata or OffsetForLeaderEpoch frame, from which a client may learn that a topic was
 /// recreated.
+#[inline]
 pub(crate) fn is_metadata_frame(kind: &EventKind) -> bool {
     matches!(
         kind,

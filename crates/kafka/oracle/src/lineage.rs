@@ -4,10 +4,10 @@
 
 use std::collections::VecDeque;
 
+use judge::Context;
 use sorted::Set;
 use trace::{Event, EventId, EventRange, Name};
 
-use crate::Context;
 use crate::sparse::Table;
 
 /// A record's producer and sequence number.

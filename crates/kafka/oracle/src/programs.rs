@@ -5,12 +5,11 @@
 
 use std::collections::BTreeMap;
 
+use judge::{Context, ProgramRow, service_of};
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Name, Partition};
 
-use crate::context::service_of;
 use crate::sparse::Table;
-use crate::{Context, ProgramRow};
 
 /// The offsets of one partition that a client has learned of.
 #[derive(Default)]
@@ -161,12 +160,9 @@ impl ProgramReads {
         let row = |&node: &Name| {
             let fetches = || self.offset_fetches.keys().filter(move |(client, ..)| *client == node);
             let joined = self.members.iter().filter(|(client, _)| *client == node).map(|(_, group)| *group);
-            ProgramRow {
-                node,
-                groups: joined.chain(fetches().map(|(_, group, _)| *group)).collect(),
-                subscribed: fetches().map(|(.., topic)| *topic).chain(self.fetched_topics(node)).collect(),
-                read: self.fetched_topics(node).collect(),
-            }
+            let groups = joined.chain(fetches().map(|(_, group, _)| *group)).collect();
+            let subscribed = fetches().map(|(.., topic)| *topic).chain(self.fetched_topics(node)).collect();
+            ProgramRow::new(node, groups, subscribed, self.fetched_topics(node).collect())
         };
         self.programs.iter().map(row).collect()
     }

@@ -1,21 +1,21 @@
 //! Tracks the clients' histories: the outcome of every record, and the readers that polled and processed it.
 
+use judge::{Context, EndOfRun};
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase};
 
-use crate::kafka::accounting::Disposition;
-use crate::kafka::expirations::Expirations;
-use crate::kafka::failures::Failures;
-use crate::kafka::final_read::ReadStats;
-use crate::kafka::fold::{TransactionStatus, World};
-use crate::kafka::late_end_txn::LateEndTxns;
-use crate::kafka::lineage::Lineage;
-use crate::kafka::moves::{MoveReason, ReaderHistory, Skip};
-use crate::kafka::programs::ProgramReads;
-use crate::kafka::read_spans::ReadSpans;
-use crate::kafka::share::ShareLedger;
+use crate::accounting::Disposition;
+use crate::expirations::Expirations;
+use crate::failures::Failures;
+use crate::final_read::ReadStats;
+use crate::fold::{TransactionStatus, World};
+use crate::late_end_txn::LateEndTxns;
+use crate::lineage::Lineage;
+use crate::moves::{MoveReason, ReaderHistory, Skip};
+use crate::programs::ProgramReads;
+use crate::read_spans::ReadSpans;
 use crate::readers::{Overflow, ReadState, ReaderBits, bit};
+use crate::share::ShareLedger;
 use crate::sparse::{HintedTable, Sparse, Table};
-use crate::{Context, EndOfRun};
 
 /// The outcome of a send, as the producer knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

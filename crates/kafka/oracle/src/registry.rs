@@ -1,10 +1,10 @@
 //! Selects and constructs the oracles that [`OracleId`] lists. Their slugs and descriptions are in crate `scenario`.
 
+use judge::Context;
 use scenario::OracleId;
 
-use crate::Context;
 use crate::judge::Oracle;
-use crate::kafka::{history, invariant, share};
+use crate::{history, invariant, share};
 
 /// The slug of each of Kafka's oracles, in the order of reports.
 pub const SLUGS: [&str; OracleId::ALL.len()] = {
@@ -16,33 +16,6 @@ pub const SLUGS: [&str; OracleId::ALL.len()] = {
     }
     slugs
 };
-
-/// The oracles of any system that check only what a built-in client reports, or what a program may never do.
-pub(crate) const DEPEND_ON_CLIENTS: [&str; 16] = [
-    "idempotence",
-    "transaction-atomicity",
-    "last-stable-offset",
-    "producer-fencing",
-    "assignment",
-    "group-offsets",
-    "exactly-once",
-    "duplicate",
-    "aborted-read",
-    "precommitted-read",
-    "unseen",
-    "redelivery",
-    "unprocessed",
-    "never-read",
-    "out-of-order",
-    "prefetch",
-];
-
-/// The property that an oracle checks, in one sentence; `None` if the slug is neither in [`SLUGS`] nor
-/// an oracle of queues.
-pub fn describe(slug: &str) -> Option<&'static str> {
-    let of_queues = || scenario::QUEUE_ORACLES.iter().find(|oracle| oracle.slug == slug);
-    scenario::oracle(slug).or_else(of_queues).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
-}
 
 /// An entry of `expect.always` that names no oracle.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -177,12 +150,5 @@ mod tests {
         assert_eq!(select(&["-liveness"]).expect("known"), without_liveness);
         assert_eq!(select(&["unseen", "lost-write"]).expect("known"), ["lost-write", "unseen"]);
         assert_eq!(select(&["-lost-wrte"]), Err(UnknownOracle("lost-wrte".into())));
-    }
-
-    #[test]
-    fn describe_knows_implemented_oracles_only() {
-        assert!(SLUGS.iter().all(|slug| describe(slug).is_some()));
-        assert_eq!(describe("int-poll-skip"), None);
-        assert!(DEPEND_ON_CLIENTS.iter().all(|slug| describe(slug).is_some()));
     }
 }

@@ -1,196 +1,37 @@
 //! Counts the outcomes of records, and measures unavailability and latency.
 
-use serde::Serialize;
+use judge::{
+    AbortReason, ClientRow, ClusterTally, Context, EndOfRun, FateRow, Latency, PartitionRow, ReaderRow, RecordCounts,
+    Summary, TopicRow,
+};
 use sorted::{Map, Set};
 use state::Blocked;
 use trace::{Event, EventKind, EventRange, Name, Partition};
 
-use crate::kafka::accounting::{AbortReason, Accounting, Disposition};
-use crate::kafka::group_tally::{GroupRow, GroupTally};
-use crate::kafka::records::{Outcome, Records};
-use crate::kafka::share;
-use crate::kafka::waits::Waits;
-use crate::latency::Latency;
-use crate::queue::QueueTally;
+use crate::accounting::{Accounting, Disposition};
+use crate::failures::NOUNS;
+use crate::group_tally::GroupTally;
+use crate::records::{Outcome, Records};
+use crate::share;
 use crate::sparse::{HintedTable, Table, recent_entry};
-use crate::{Context, EndOfRun, MessageFate, MessageLife, QueueRow};
+use crate::waits::Waits;
 
-/// The number of records with each outcome. Every count is of records, not of events.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
-pub struct RecordCounts {
-    /// Passed to a producer by its service.
-    pub sent: u64,
-    /// Acknowledged (with acks=0: handed to the network).
-    pub acked: u64,
-    /// Failed, and certainly not in the log.
-    pub failed: u64,
-    /// With an unknown outcome, including those pending when the producer died.
-    pub unknown: u64,
-    /// Polled by at least one consumer.
-    pub delivered: u64,
-    /// Found at more than one offset by the final read.
-    pub duplicated: u64,
-    /// Polled more than once by one reader (a group, or a consumer without one).
-    pub redelivered: u64,
-    /// Acknowledged (with any `acks`), not readable at the end, and not removed as the scenario ordered.
-    pub lost: u64,
-    /// Stored after a record that the same producer sent later to the same partition.
-    pub out_of_order: u64,
-    /// Acknowledged, but the final read failed before reaching them. These also count as lost, unless the run has a
-    /// live core.
-    pub unreadable: u64,
-    /// Acknowledged, in a transaction that was aborted.
-    pub aborted: u64,
-    /// Acknowledged, and deleted by retention when it was due.
-    pub expired: u64,
-    /// Acknowledged, and removed by compaction.
-    pub compacted: u64,
-    /// Acknowledged, in a topic that the scenario deleted.
-    pub deleted: u64,
-}
-
-impl RecordCounts {
-    /// Counts an acknowledged record that is not readable.
-    #[cold]
-    fn count_missing(&mut self, disposition: Disposition) {
-        self.lost += u64::from(disposition.is_lost());
-        match disposition {
-            Disposition::Unreadable | Disposition::Unavailable => self.unreadable += 1,
-            Disposition::Aborted => self.aborted += 1,
-            Disposition::Expired => self.expired += 1,
-            Disposition::Compacted => self.compacted += 1,
-            Disposition::Deleted => self.deleted += 1,
-            Disposition::Readable
-            | Disposition::Unchecked
-            | Disposition::RolledBack
-            | Disposition::ExpiredEarly
-            | Disposition::Lost => {}
-        }
+/// Counts an acknowledged record that is not readable.
+#[cold]
+fn count_missing(counts: &mut RecordCounts, disposition: Disposition) {
+    counts.lost += u64::from(disposition.is_lost());
+    match disposition {
+        Disposition::Unreadable | Disposition::Unavailable => counts.unreadable += 1,
+        Disposition::Aborted => counts.aborted += 1,
+        Disposition::Expired => counts.expired += 1,
+        Disposition::Compacted => counts.compacted += 1,
+        Disposition::Deleted => counts.deleted += 1,
+        Disposition::Readable
+        | Disposition::Unchecked
+        | Disposition::RolledBack
+        | Disposition::ExpiredEarly
+        | Disposition::Lost => {}
     }
-
-    #[inline(always)]
-    pub(crate) fn add(&mut self, other: &RecordCounts) {
-        self.sent += other.sent;
-        self.acked += other.acked;
-        self.failed += other.failed;
-        self.unknown += other.unknown;
-        self.delivered += other.delivered;
-        self.duplicated += other.duplicated;
-        self.redelivered += other.redelivered;
-        self.lost += other.lost;
-        self.out_of_order += other.out_of_order;
-        self.unreadable += other.unreadable;
-        self.aborted += other.aborted;
-        self.expired += other.expired;
-        self.compacted += other.compacted;
-        self.deleted += other.deleted;
-    }
-}
-
-/// The statistics of one topic.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub struct TopicRow {
-    /// The topic's name.
-    pub topic: Name,
-    /// The outcomes of the topic's records.
-    pub records: RecordCounts,
-    /// The total unavailable time of the topic's worst partition, in nanoseconds.
-    pub unavailable_ns: u64,
-    /// The longest single outage of any of its partitions, in nanoseconds.
-    pub longest_ns: u64,
-    /// The number of records that failed or had an unknown outcome, by the producer's error.
-    pub failures: Map<Name, u64>,
-    /// The number of batches that brokers rejected, by error. A retry may have succeeded.
-    pub refusals: Map<Name, u64>,
-    /// Acknowledged records of aborted transactions, by reason.
-    pub aborts: Vec<(AbortReason, u64)>,
-    /// From `RecordSent` to `RecordAcked`.
-    pub ack: Latency,
-    /// From `RecordSent` to a reader's first poll of the record.
-    pub end_to_end: Latency,
-}
-
-/// The statistics of one producer for one topic.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub struct ClientRow {
-    /// The producer's node name.
-    pub client: Name,
-    /// The topic that the records were sent to.
-    pub topic: Name,
-    /// The outcomes of these records.
-    pub records: RecordCounts,
-    /// From `RecordSent` to `RecordAcked`.
-    pub ack: Latency,
-    /// From `RecordSent` to a reader's first poll of the record.
-    pub end_to_end: Latency,
-}
-
-/// The statistics of one consumer. Counts are of events: a record that is read twice counts twice.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub struct ReaderRow {
-    /// The consumer's node name.
-    pub client: Name,
-    /// Records that its polls returned.
-    pub polled: u64,
-    /// Polled records that the consumer or its group had polled before.
-    pub redelivered: u64,
-    /// Records that the service processed.
-    pub processed: u64,
-    /// From `RecordSent` to its first poll of the record.
-    pub end_to_end: Latency,
-}
-
-/// The availability of one partition.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
-pub struct PartitionRow {
-    /// The topic and partition number.
-    pub partition: Partition,
-    /// The total unavailable time for the most affected producer, in nanoseconds.
-    pub unavailable_ns: u64,
-    /// The longest single outage, in nanoseconds.
-    pub longest_ns: u64,
-}
-
-/// The use that one node of a program really made of the cluster, which may differ from the scenario's declaration.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-#[non_exhaustive]
-pub struct ProgramRow {
-    /// The node's name.
-    pub node: Name,
-    /// The consumer groups that the program joined, or whose offsets it requested.
-    pub groups: Set<Name>,
-    /// The topics or queues that the program tried to read.
-    pub subscribed: Set<Name>,
-    /// The topics or queues of which the program was sent records.
-    pub read: Set<Name>,
-}
-
-/// All statistics of a run, as [`Tally::summary`] returns them.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
-pub struct Summary {
-    /// The outcomes of all records.
-    pub total: RecordCounts,
-    /// By topic, sorted by name.
-    pub topics: Vec<TopicRow>,
-    /// By producing client and topic, sorted by name.
-    pub clients: Vec<ClientRow>,
-    /// By consuming client, sorted by name.
-    pub readers: Vec<ReaderRow>,
-    /// By partition, sorted.
-    pub partitions: Vec<PartitionRow>,
-    /// By consumer group, sorted by name.
-    pub groups: Vec<GroupRow>,
-    /// Transactions that producers began.
-    pub transactions_begun: u64,
-    /// Transactions whose commit succeeded.
-    pub transactions_committed: u64,
-    /// By queue, sorted by name. On a queue broker, `topics` has the queues that were published to, and `partitions` has
-    /// each of those as its partition 0.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub queues: Vec<QueueRow>,
-    /// By node of a program, sorted by name.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub programs: Vec<ProgramRow>,
 }
 
 /// The totals of one client's records in one topic.
@@ -222,7 +63,7 @@ struct ConsumerTotals {
 ///
 /// [`Blocked`] defines when a partition is unavailable to a producer. It measures what producers experience, so an idle
 /// partition is never unavailable.
-pub struct Tally {
+pub struct KafkaTally {
     pub(crate) records: Records,
     /// By producer and partition.
     blocked: HintedTable<(Name, u32), Blocked>,
@@ -238,16 +79,14 @@ pub struct Tally {
     consumers: HintedTable<Name, ConsumerTotals>,
     accounting: Accounting,
     groups: GroupTally,
-    pub(super) keys: super::keys::KeyEvents,
-    pub(super) waits: Waits,
-    /// In a run on a queue broker, this replaces all other fields.
-    pub(crate) queues: Option<Box<QueueTally>>,
+    pub(crate) keys: super::keys::KeyEvents,
+    waits: Waits,
 }
 
-impl Tally {
+impl KafkaTally {
     /// An empty tally.
-    pub fn new(context: &Context) -> Tally {
-        Tally {
+    pub(crate) fn new(context: &Context) -> KafkaTally {
+        KafkaTally {
             records: Records::new(context),
             blocked: HintedTable::default(),
             failures: Map::new(),
@@ -260,15 +99,6 @@ impl Tally {
             groups: GroupTally::new(context),
             keys: Default::default(),
             waits: Waits::default(),
-            queues: context.queues.as_ref().map(|queues| Box::new(QueueTally::new(queues))),
-        }
-    }
-
-    /// Counts the next event of the run.
-    pub fn observe(&mut self, event: &Event) {
-        match &mut self.queues {
-            Some(queues) => queues.observe(event),
-            None => self.observe_range(EventRange::of(event)),
         }
     }
 
@@ -368,25 +198,7 @@ impl Tally {
         }
     }
 
-    /// Adds the counts that depend on the final read.
-    pub fn finish(&mut self, end: &EndOfRun) {
-        match &mut self.queues {
-            Some(queues) => queues.finish(),
-            None => self.finish_with(end, None),
-        }
-    }
-
-    /// The events of a message of a queue broker, by its id.
-    pub fn message(&self, id: u64) -> Option<&MessageLife> {
-        self.queues.as_ref()?.message(id)
-    }
-
-    /// The fates of a confirmed message in each of its queues; call after [`Tally::finish`].
-    pub fn message_fates(&self, id: u64) -> Vec<MessageFate> {
-        self.queues.as_ref().map(|queues| queues.fates_of(id)).unwrap_or_default()
-    }
-
-    /// Like [`Tally::finish`]. With a live core, `excused` has the partitions that provably cannot recover.
+    /// Like [`ClusterTally::finish`]. With a live core, `excused` has the partitions that provably cannot recover.
     pub(crate) fn finish_with(&mut self, end: &EndOfRun, excused: Option<&Set<Partition>>) {
         self.groups.finish(end.now);
         self.now = end.now;
@@ -398,79 +210,6 @@ impl Tally {
         }
         self.records.apply_final_read(end);
         self.accounting.assign_dispositions(&mut self.records, end, excused);
-    }
-
-    /// The time at which the first record was sent, in nanoseconds.
-    pub fn first_sent_at(&self) -> Option<u64> {
-        if let Some(queues) = &self.queues {
-            return queues.first_sent_at();
-        }
-        let first = self.records.senders.values().filter_map(|sender| {
-            let mut records = sender.records.iter().map(|(_, record)| record);
-            records.find(|record| record.outcome != Outcome::Unsent)
-        });
-        first.map(|record| record.sent_at).min()
-    }
-
-    /// The partitions to which records were sent. The index is -1 where a producer never learned a topic's partitions.
-    pub fn written_partitions(&self) -> Set<Partition> {
-        if let Some(queues) = &self.queues {
-            return queues.written_partitions();
-        }
-        let sent = self.blocked.keys().filter_map(|(_, index)| self.records.partitions.get_index(*index as usize));
-        let failed = self.failures.keys().map(|(topic, _)| Partition { topic: *topic, index: -1 });
-        sent.map(|(partition, ())| *partition).chain(failed).collect()
-    }
-
-    /// The longest time from sending a record of the topic to its first poll by one of these consumers, in nanoseconds.
-    pub fn longest_delivery(&self, topic: Name, is_consumer: impl Fn(Name) -> bool) -> u64 {
-        if let Some(queues) = &self.queues {
-            return queues.longest_delivery(topic, &is_consumer);
-        }
-        let samples = self
-            .end_to_end
-            .iter()
-            .filter(|((consumer, _, sample_topic), _)| *sample_topic == topic && is_consumer(*consumer));
-        samples.filter_map(|(_, samples)| samples.iter().copied().max()).max().unwrap_or(0)
-    }
-
-    /// The rows of the report; call after [`Tally::finish`].
-    pub fn summary(&self) -> Summary {
-        if let Some(queues) = &self.queues {
-            return queues.summary();
-        }
-        let mut totals: Table<(Name, Name), Totals> = Table::default();
-        let mut aborts: Map<(Name, AbortReason), u64> = Map::new();
-        let mut recent = 0;
-        for (producer, _, record) in self.records.iter() {
-            let topic = self.records.partition(record.partition).topic;
-            let sum = recent_entry(&mut totals, &mut recent, (producer, topic), Totals::default);
-            let (outcome, acked) = (record.producer_outcome(), record.was_acked());
-            sum.records.add(&RecordCounts {
-                sent: 1,
-                acked: u64::from(acked),
-                failed: u64::from(outcome == Outcome::Failed),
-                unknown: u64::from(matches!(outcome, Outcome::Unknown | Outcome::Pending | Outcome::AckedLate)),
-                delivered: u64::from(record.polled),
-                duplicated: u64::from(record.copies > 1),
-                redelivered: u64::from(record.redelivered),
-                out_of_order: u64::from(record.out_of_order),
-                ..RecordCounts::default()
-            });
-            if acked && record.disposition != Disposition::Readable {
-                sum.records.count_missing(record.disposition);
-                if record.disposition == Disposition::Aborted {
-                    *aborts.entry((topic, self.accounting.abort_reason(producer, record))).or_default() += 1;
-                }
-            }
-            if acked {
-                sum.ack.push(record.resolved_at.saturating_sub(record.sent_at));
-            }
-        }
-        for ((_, producer, topic), samples) in self.end_to_end.iter().filter(|(_, samples)| !samples.is_empty()) {
-            totals.entry((*producer, *topic)).or_default().end_to_end.push(samples);
-        }
-        self.rows(&totals.into_iter().collect(), &aborts)
     }
 
     fn rows(&self, totals: &Map<(Name, Name), Totals>, aborts: &Map<(Name, AbortReason), u64>) -> Summary {
@@ -519,6 +258,81 @@ impl Tally {
     }
 }
 
+impl ClusterTally for KafkaTally {
+    fn observe(&mut self, event: &Event) {
+        self.observe_range(EventRange::of(event));
+    }
+
+    fn finish(&mut self, end: &EndOfRun) {
+        self.finish_with(end, None);
+    }
+
+    fn first_sent_at(&self) -> Option<u64> {
+        let first = self.records.senders.values().filter_map(|sender| {
+            let mut records = sender.records.iter().map(|(_, record)| record);
+            records.find(|record| record.outcome != Outcome::Unsent)
+        });
+        first.map(|record| record.sent_at).min()
+    }
+
+    fn written_partitions(&self) -> Set<Partition> {
+        let sent = self.blocked.keys().filter_map(|(_, index)| self.records.partitions.get_index(*index as usize));
+        let failed = self.failures.keys().map(|(topic, _)| Partition { topic: *topic, index: -1 });
+        sent.map(|(partition, ())| *partition).chain(failed).collect()
+    }
+
+    fn longest_delivery(&self, topic: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+        let samples = self
+            .end_to_end
+            .iter()
+            .filter(|((consumer, _, sample_topic), _)| *sample_topic == topic && is_consumer(*consumer));
+        samples.filter_map(|(_, samples)| samples.iter().copied().max()).max().unwrap_or(0)
+    }
+
+    fn summary(&self) -> Summary {
+        let mut totals: Table<(Name, Name), Totals> = Table::default();
+        let mut aborts: Map<(Name, AbortReason), u64> = Map::new();
+        let mut recent = 0;
+        for (producer, _, record) in self.records.iter() {
+            let topic = self.records.partition(record.partition).topic;
+            let sum = recent_entry(&mut totals, &mut recent, (producer, topic), Totals::default);
+            let (outcome, acked) = (record.producer_outcome(), record.was_acked());
+            sum.records.add(&RecordCounts {
+                sent: 1,
+                acked: u64::from(acked),
+                failed: u64::from(outcome == Outcome::Failed),
+                unknown: u64::from(matches!(outcome, Outcome::Unknown | Outcome::Pending | Outcome::AckedLate)),
+                delivered: u64::from(record.polled),
+                duplicated: u64::from(record.copies > 1),
+                redelivered: u64::from(record.redelivered),
+                out_of_order: u64::from(record.out_of_order),
+                ..RecordCounts::default()
+            });
+            if acked && record.disposition != Disposition::Readable {
+                count_missing(&mut sum.records, record.disposition);
+                if record.disposition == Disposition::Aborted {
+                    *aborts.entry((topic, self.accounting.abort_reason(producer, record))).or_default() += 1;
+                }
+            }
+            if acked {
+                sum.ack.push(record.resolved_at.saturating_sub(record.sent_at));
+            }
+        }
+        for ((_, producer, topic), samples) in self.end_to_end.iter().filter(|(_, samples)| !samples.is_empty()) {
+            totals.entry((*producer, *topic)).or_default().end_to_end.push(samples);
+        }
+        self.rows(&totals.into_iter().collect(), &aborts)
+    }
+
+    fn longest_wait(&self, row: &FateRow, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+        self.waits.longest(&self.records, row, is_consumer)
+    }
+
+    fn describe_retry_order(&self) -> Vec<(Name, String)> {
+        self.records.failures.order.describe(NOUNS)
+    }
+}
+
 /// The error counts of one topic.
 fn errors_of_topic<E: Copy + Ord>(all: &Map<(Name, E), u64>, topic: Name) -> Map<E, u64> {
     let own = all.iter().filter(|((error_topic, _), _)| *error_topic == topic);
@@ -528,7 +342,7 @@ fn errors_of_topic<E: Copy + Ord>(all: &Map<(Name, E), u64>, topic: Name) -> Map
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     #[test]
     fn every_record_is_counted_by_its_outcome() {

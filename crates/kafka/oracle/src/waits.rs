@@ -1,10 +1,10 @@
 //! Measures how long records wait for a consumer. A wait ends when processing begins, not at the poll of the whole batch.
 
+use judge::{Fate, FateRow};
 use trace::{EventRange, Name};
 
 use super::records::Records;
 use crate::sparse::HintedTable;
-use crate::{Fate, FateRow, Tally};
 
 #[derive(Default)]
 pub(crate) struct Waits {
@@ -31,22 +31,14 @@ impl Waits {
             *longest = began - record.sent_at;
         }
     }
-}
 
-impl Tally {
-    /// The longest time in nanoseconds from sending a record of the row until one of these consumers began to process it.
-    /// A record that is still unread has waited until the end of settle.
-    pub fn longest_wait(&self, row: &FateRow, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
-        let until_delivery = self.longest_delivery(row.topic, is_consumer);
-        if let Some(queues) = &self.queues {
-            return queues.longest_wait(row.topic, is_consumer).max(until_delivery);
-        }
-        let processed =
-            self.waits.longest.iter().filter(|((node, topic), _)| *topic == row.topic && is_consumer(*node));
+    /// See [`ClusterTally::longest_wait`](judge::ClusterTally::longest_wait).
+    pub fn longest(&self, records: &Records, row: &FateRow, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+        let processed = self.longest.iter().filter(|((node, topic), _)| *topic == row.topic && is_consumer(*node));
         let unread = row.causes.iter().filter(|cause| cause.fate == Fate::Unread).filter_map(|cause| {
-            let (.., first) = self.records.iter().find(|(.., record)| record.sent == cause.first)?;
-            Some(self.records.verify_at?.saturating_sub(first.sent_at))
+            let (.., first) = records.iter().find(|(.., record)| record.sent == cause.first)?;
+            Some(records.verify_at?.saturating_sub(first.sent_at))
         });
-        processed.map(|(_, wait)| *wait).chain(unread).fold(until_delivery, u64::max)
+        processed.map(|(_, wait)| *wait).chain(unread).max().unwrap_or(0)
     }
 }

@@ -13,7 +13,7 @@ use super::{MessageLife, MessageStep, StepKind, activemq, programs};
 
 /// The outcome of a confirmed message in one queue.
 #[derive(Clone, Debug)]
-pub(super) enum Disposition {
+pub(crate) enum Disposition {
     /// A consumer acknowledged the message, or received it with automatic acknowledgement.
     Consumed,
     /// The message is still in the queue.
@@ -38,7 +38,7 @@ pub(super) enum Disposition {
 }
 
 /// One message in one queue.
-pub(super) struct Account {
+pub(crate) struct Account {
     /// The index in [`Ledger::messages`].
     pub message: usize,
     /// The queue, or the exchange of a message that is routed nowhere.
@@ -62,7 +62,7 @@ impl Account {
 
 /// The arrival of a message in a queue.
 #[derive(Clone, Copy)]
-pub(super) struct Arrival {
+pub(crate) struct Arrival {
     pub queue: Name,
     pub routing_key: Name,
     /// The step that sent the message there: its first publish, or its removal from another queue.
@@ -76,7 +76,7 @@ impl Arrival {
 }
 
 /// The accounts of all published messages. Those of one message are adjacent.
-pub(super) fn compute(ledger: &Ledger) -> Vec<Account> {
+pub(crate) fn compute(ledger: &Ledger) -> Vec<Account> {
     let mut accounts = Vec::with_capacity(ledger.messages.len());
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| life.publisher.is_some()) {
         if let Some(account) = programs::unrouted_account(ledger, message) {
@@ -259,7 +259,7 @@ impl Trace<'_> {
 }
 
 /// Whether the final read found the message, or could not have: the message came later, or a consumer holds it.
-pub(super) fn is_left(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
+pub(crate) fn is_left(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
     if life.count(queue, StepKind::Drained) > 0 {
         return true;
     }
@@ -275,19 +275,19 @@ pub(super) fn is_left(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool 
 }
 
 /// Whether the final read proves which messages the queue holds. A subscription that is not durable holds none by then.
-pub(super) fn is_readable(ledger: &Ledger, queue: Name) -> bool {
+pub(crate) fn is_readable(ledger: &Ledger, queue: Name) -> bool {
     ledger.context.is_non_durable_subscription(queue)
         || matches!(ledger.final_read(queue), Some((DrainOutcome::Complete | DrainOutcome::Missing, _)))
 }
 
 /// Whether a consumer took the responsibility for the message with this step.
-pub(super) fn is_acknowledgement(ledger: &Ledger, step: &MessageStep) -> bool {
+pub(crate) fn is_acknowledgement(ledger: &Ledger, step: &MessageStep) -> bool {
     step.kind == StepKind::Settled(Settlement::Ack)
         || (step.is_receipt() && ledger.context.ack_mode(step.node) == Ack::Auto)
 }
 
 /// The steps that prove a copy of the message in the queue, without those that it got as a dead letter.
-pub(super) fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) -> Vec<&'a MessageStep> {
+pub(crate) fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) -> Vec<&'a MessageStep> {
     if ledger.context.is_activemq() {
         return activemq::accounting::copies(ledger, life, queue);
     }

@@ -1,16 +1,15 @@
 //! Follows the messages on which consumers failed.
 
+use judge::{Resolution, service_of};
 use trace::{Event, EventKind, Name};
 
 use super::accounting::Disposition;
-use super::context::service_of;
 use super::judge::FinalContext;
 use super::ledger::Ledger;
 use super::{MessageLife, MessageStep, StepKind};
-use crate::abandonments::Resolution;
 
 impl Ledger {
-    pub(super) fn observe_failures(&mut self, event: &Event) {
+    pub(crate) fn observe_failures(&mut self, event: &Event) {
         match event.kind {
             EventKind::MessageProcessed { queue, message, succeeded: false, .. } => {
                 self.abandonments.on_failed(event, (queue, message));
@@ -26,7 +25,7 @@ impl Ledger {
     }
 
     /// The result of the attempts on a message and its copies; `None` unless a consumer of the queue gave it up.
-    pub(super) fn resolve_abandoned(&self, queue: Name, id: u64) -> Option<Resolution> {
+    pub(crate) fn resolve_abandoned(&self, queue: Name, id: u64) -> Option<Resolution> {
         let successes = |(queue, id)| self.messages.get(&id).map_or(0, |life| life.count(queue, StepKind::Processed));
         self.abandonments.resolve((queue, id), &successes)
     }
@@ -34,7 +33,7 @@ impl Ledger {
 
 impl FinalContext<'_> {
     /// A message that is still in the queue after repeated failures of a consumer that never gives up, and the last of them.
-    pub(super) fn find_poison(&self, queue: Name) -> Option<(&MessageLife, &MessageStep)> {
+    pub(crate) fn find_poison(&self, queue: Name) -> Option<(&MessageLife, &MessageStep)> {
         let blocking = &self.ledger.context.blocking_consumers;
         let is_failure = |step: &&MessageStep| {
             step.kind == StepKind::ProcessingFailed && blocking.keys().any(|it| it.as_str() == service_of(step.node))

@@ -1,17 +1,15 @@
 //! Determines the fate of every confirmed message in each of its queues. The consumers of a queue share its messages,
 //! so together they are one reader.
 
+use judge::{Fate, FateCause, FateRow, Resolution, service_of};
 use scenario::Ack;
 use sorted::{Map, Set};
 use trace::{EventId, Name, PublishFailure, RemovalReason};
 
 use super::accounting::{Account, Disposition, copies, is_acknowledgement};
-use super::context::service_of;
 use super::ledger::Ledger;
 use super::rules::is_delay_queue;
 use super::{MessageLife, MessageStep, QueueTally, StepKind, activemq};
-use crate::abandonments::{self, Resolution};
-use crate::{Fate, FateCause, FateRow};
 
 /// The fate of one confirmed message in one queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -34,7 +32,7 @@ impl QueueTally {
     }
 
     /// One row for each queue. Its `reader` lists the queue's consumers.
-    pub fn fate_rows(&self) -> Vec<FateRow> {
+    pub(crate) fn fate_rows(&self) -> Vec<FateRow> {
         let mut rows: Map<Name, FateRow> = Map::new();
         for account in &self.accounts {
             let Some(MessageFate { queue, fate, why, event }) = self.fate(account) else { continue };
@@ -70,7 +68,7 @@ impl QueueTally {
         let mut event = (EventId::ROOT, 0);
         let is_kept = !matches!(account.disposition.as_ref()?, Disposition::Lost(_) | Disposition::Unreadable(_));
         if let Some(Resolution { fate, last }) = ledger.resolve_abandoned(queue, life.id).filter(|_| is_kept) {
-            let why = abandonments::explain(fate, service_of(last.node), last.to).unwrap_or_default();
+            let why = judge::explain_abandonment(fate, service_of(last.node), last.to).unwrap_or_default();
             return Some(MessageFate { queue, fate, why, event: (last.event, last.at) });
         }
         if let Some((fate, why)) = ledger.context.activemq.and_then(|_| activemq::fates::fate(ledger, account)) {
@@ -152,7 +150,7 @@ impl QueueTally {
 }
 
 /// The reason why the queue's consumers processed the message more than once, by the message's own steps.
-pub(super) fn repetition_reason(ledger: &Ledger, life: &MessageLife, queue: Name) -> &'static str {
+pub(crate) fn repetition_reason(ledger: &Ledger, life: &MessageLife, queue: Name) -> &'static str {
     let is_nack = |step: &MessageStep| matches!(step.kind, StepKind::Failed(PublishFailure::Nacked, _));
     let is_redelivery =
         |step: &MessageStep| matches!(step.kind, StepKind::Requeued | StepKind::Received { redelivered: true, .. });
@@ -172,7 +170,7 @@ pub(super) fn repetition_reason(ledger: &Ledger, life: &MessageLife, queue: Name
 }
 
 /// The reason why a consumer with this mode acknowledged a message that it never processed.
-pub(super) fn unprocessed_reason(ack: Ack) -> &'static str {
+pub(crate) fn unprocessed_reason(ack: Ack) -> &'static str {
     match ack {
         Ack::Auto => "with ack = \"auto\" a message is gone once it is sent, even if the consumer then stops or fails",
         Ack::BeforeProcessing => {

@@ -1,10 +1,10 @@
 //! Describes one message of a stored trace, for the report and the visualizer. The fates are the judge's own.
 
+use judge::{ClusterJudge, Context, EndOfRun, Fate, Visibility};
 use scenario::{Plan, QueueOracleId, System};
 use trace::{DeadLetter, Event, EventId, EventKind, Name, PublishFailure, RemovalReason, Settlement};
 
-use super::{ActiveMqSettings, MessageFate, MessageLife, MessageStep, QueueContext, StepKind, Visibility, activemq};
-use crate::{Context, EndOfRun, Fate, Judge, Tally};
+use super::{MessageFate, MessageLife, MessageStep, QueueJudge, QueueTally, StepKind, activemq};
 
 /// The steps and the outcomes of one message, as text.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -55,7 +55,7 @@ impl MessageHistory {
         let Some(life) = tally.message(id) else {
             return MessageHistory { id, name: id.to_string(), ..MessageHistory::default() };
         };
-        let fates = tally.message_fates(id);
+        let fates = tally.fates_of(id);
         let decisive = fates.iter().filter(|it| is_bad(it.fate)).find_map(|it| find_event(events, it.event.0));
         let mut steps: Vec<HistoryStep> = life.steps.iter().map(|step| history_step(system, life, step)).collect();
         // A loss can be decided by an event that names no message, such as a broker's stop.
@@ -82,24 +82,25 @@ fn find_event(events: &[Event], id: EventId) -> Option<&Event> {
     events.binary_search_by_key(&id, |event| event.id).ok().map(|index| &events[index])
 }
 
-fn replay(system: System, plan: Option<&Plan>, events: &[Event], is_whole: bool) -> Tally {
+fn replay(system: System, plan: Option<&Plan>, events: &[Event], is_whole: bool) -> QueueTally {
     let has_brokers = events.iter().any(|event| matches!(event.kind, EventKind::QueueDeclared { .. }));
     let context = match plan {
         Some(plan) => Context::for_queues(plan, if has_brokers { Visibility::All } else { Visibility::Clients }),
         None => {
-            let activemq = (system == System::ActiveMq).then(ActiveMqSettings::default);
-            Context { queues: Some(QueueContext { activemq, ..QueueContext::default() }), ..Context::default() }
+            let mut context = Context::for_outside_clients(system);
+            context.queues.iter_mut().for_each(|queues| queues.visibility = Visibility::All);
+            context
         }
     };
     // `liveness` decides whether the messages in an unreadable queue count as lost.
     let mut oracles = plan.map(Plan::oracles).unwrap_or_default();
     oracles.retain(|slug| *slug == QueueOracleId::Liveness.slug());
-    let (mut judge, mut findings) = (Judge::new(context, &oracles), Vec::new());
+    let (mut judge, mut findings) = (QueueJudge::new(context, &oracles), Vec::new());
     events.iter().for_each(|event| judge.observe(event, &mut findings));
     if let Some(last) = events.last().filter(|_| is_whole && plan.is_some()) {
         judge.finish(&EndOfRun { now: last.at, last_event: last.id, ..EndOfRun::default() }, &mut findings);
     }
-    judge.take_tally()
+    judge.tally
 }
 
 fn is_bad(fate: Fate) -> bool {

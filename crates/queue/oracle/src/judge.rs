@@ -1,17 +1,19 @@
 //! Feeds the events of a run on a queue broker to its oracles.
 
+use judge::{
+    ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause, KnownCauses, OracleStats,
+    Target, Traffic, ViolationDraft, Visibility, is_observed,
+};
 use scenario::QueueOracleId;
-use trace::{Event, EventId, Name};
+use trace::{Event, EventId, EventKind, Name};
 
 use super::accounting::Account;
 use super::ledger::Ledger;
 use super::recovery::Recovery;
-use super::{MessageLife, QueueContext, QueueTally, Visibility, checks};
-use crate::finding::{Findings, OracleStats, ViolationDraft};
-use crate::{Context, EndOfRun, Finding};
+use super::{MessageLife, QueueTally, checks};
 
 /// The state at the end of a run.
-pub(super) struct FinalContext<'a> {
+pub(crate) struct FinalContext<'a> {
     pub end: &'a EndOfRun,
     pub context: &'a Context,
     pub ledger: &'a Ledger,
@@ -38,7 +40,7 @@ impl FinalContext<'_> {
         let mut faults = state.faults.values().filter(|fault| fault.ended.is_none());
         self.context.core.as_ref().is_none_or(|core| core.contains(&node))
             || (state.nodes.get(&node).is_some_and(|it| it.up && !it.paused)
-                && !faults.any(|fault| crate::faults::Target::parse(fault.kind, fault.target).involves(node)))
+                && !faults.any(|fault| Target::parse(fault.kind, fault.target).involves(node)))
     }
 
     /// The queue's running consumers that the live core must serve.
@@ -55,7 +57,7 @@ impl FinalContext<'_> {
 
 /// Violations at the end of a run. Those of one kind in one queue are reported as one finding, which names the first.
 #[derive(Default)]
-pub(super) struct Grouped(Vec<(Name, &'static str, ViolationDraft)>);
+pub(crate) struct Grouped(Vec<(Name, &'static str, ViolationDraft)>);
 
 impl Grouped {
     /// Counts a violation. `describe` is called for the first of its kind and queue.
@@ -76,7 +78,7 @@ impl Grouped {
 }
 
 /// A check of one property over a run's events.
-pub(super) trait QueueOracle {
+pub(crate) trait QueueOracle {
     /// Checks an event against the ledger before it. A change that a new leader reports again is left out.
     fn observe(&mut self, _event: &Event, _ledger: &Ledger, _findings: &mut Findings) {}
 
@@ -90,19 +92,35 @@ struct OracleSlot {
     stats: OracleStats,
 }
 
-/// The oracles of one run on a queue broker.
-pub(crate) struct QueueJudge {
+/// No state of a queue broker explains a violation.
+struct NoKnownCauses;
+
+impl KnownCauses for NoKnownCauses {
+    fn find(&self, _context: &Context, _oracle: &str, _draft: &ViolationDraft) -> Option<KnownCause> {
+        #[cfg(test)]
+        crate::tests::assert_is_listed(_oracle, _draft);
+        None
+    }
+}
+
+/// Judges one run on a queue broker.
+pub struct QueueJudge {
+    context: Context,
+    pub(crate) tally: QueueTally,
     slots: Vec<OracleSlot>,
     /// The deadlines of `liveness`, if it runs and gets the events of all nodes.
     recovery: Option<Box<Recovery>>,
+    fates: Vec<FateRow>,
 }
 
 impl QueueJudge {
-    /// Creates those of the `enabled` oracles that apply.
+    /// Creates a judge with those of the `enabled` oracles that apply to this context.
     ///
     /// # Panics
-    /// If a slug is not in [`scenario::QUEUE_ORACLES`].
-    pub fn new(context: &Context, queues: &QueueContext, enabled: &[&str]) -> QueueJudge {
+    /// If the context has no queues, or a slug is not in [`scenario::QUEUE_ORACLES`].
+    pub fn new(context: Context, enabled: &[&str]) -> QueueJudge {
+        let tally = empty_tally(&context);
+        let queues = &tally.ledger.context;
         let parse =
             |slug: &&str| QueueOracleId::parse(slug).unwrap_or_else(|| panic!("`{slug}` is not an oracle of queues"));
         let slot =
@@ -110,34 +128,62 @@ impl QueueJudge {
         let mut ids: Vec<QueueOracleId> = enabled.iter().map(parse).collect();
         // `liveness` must finish before the oracles that use its exemptions.
         ids.sort_unstable();
-        ids.retain(|id| checks::applies(*id, context, queues));
+        ids.retain(|id| checks::applies(*id, &context, queues));
         let has_deadlines = ids.contains(&QueueOracleId::Liveness) && queues.visibility == Visibility::All;
         let timeouts = queues.recovery.clone().filter(|_| has_deadlines);
         let recovery = timeouts.map(|timeouts| Box::new(Recovery::new(timeouts, context.core.is_none())));
-        QueueJudge { slots: ids.into_iter().map(slot).collect(), recovery }
+        QueueJudge { context, tally, slots: ids.into_iter().map(slot).collect(), recovery, fates: Vec::new() }
     }
 
-    #[inline(never)]
-    pub fn observe(&mut self, event: &Event, context: &Context, tally: &mut QueueTally, out: &mut Vec<Finding>) {
+    /// Checks the next event of the run, and appends its violations to `out`.
+    #[inline]
+    pub fn observe(&mut self, event: &Event, out: &mut Vec<Finding>) {
+        let is_needed = match &event.kind {
+            EventKind::ProgramWarned { .. } | EventKind::ConnectionClosed { .. } => true,
+            EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. } => self.context.core.is_some(),
+            kind => is_observed(kind) && Traffic::of(kind).is_none(),
+        };
+        if is_needed {
+            self.dispatch(event, out);
+        }
+    }
+
+    fn dispatch(&mut self, event: &Event, out: &mut Vec<Finding>) {
+        let (context, tally) = (&self.context, &mut self.tally);
         if tally.ledger.state.queueing.is_repeated(&event.kind) {
             return;
         }
         // The other oracles work on the ledger at the end.
         for OracleSlot { oracle, stats, .. } in self.slots.iter_mut().take_while(|it| it.id < QueueOracleId::Liveness) {
-            oracle.observe(event, &tally.ledger, &mut Findings { stats, context, out, world: None });
+            oracle.observe(event, &tally.ledger, &mut Findings { stats, context, out, causes: &NoKnownCauses });
         }
         if let Some(recovery) = &mut self.recovery {
             recovery.observe(event, &tally.ledger);
         }
         tally.observe(event);
     }
+}
 
-    pub fn finish(&mut self, end: &EndOfRun, context: &Context, tally: &mut QueueTally, out: &mut Vec<Finding>) {
-        tally.finish();
+fn empty_tally(context: &Context) -> QueueTally {
+    QueueTally::new(context.queues.as_ref().expect("the context is not that of a queue broker"))
+}
+
+impl ClusterJudge for QueueJudge {
+    fn context(&self) -> &Context {
+        &self.context
+    }
+
+    fn withdraw_allowance(&mut self, slug: &'static str) {
+        self.context.allow.remove(slug);
+    }
+
+    fn finish(&mut self, end: &EndOfRun, out: &mut Vec<Finding>) {
+        let (context, tally) = (&self.context, &mut self.tally);
+        tally.finish(end);
         let mut is_stuck = false;
         for OracleSlot { id, oracle, stats } in &mut self.slots {
             let ctx = FinalContext { end, context, ledger: &tally.ledger, tally, is_stuck };
-            oracle.finish(&ctx, &mut Findings { stats, context, out, world: None });
+            oracle.finish(&ctx, &mut Findings { stats, context, out, causes: &NoKnownCauses });
             if *id == QueueOracleId::Liveness {
                 is_stuck = stats.violations + stats.allowed > 0;
                 let of_queues = stats.exemptions.iter().filter(|exemption| exemption.group.is_none());
@@ -150,12 +196,21 @@ impl QueueJudge {
         let liveness =
             self.slots.iter_mut().find(|slot| slot.id == QueueOracleId::Liveness && slot.stats.violations == 0);
         if let Some((recovery, OracleSlot { stats, .. })) = self.recovery.take().zip(liveness) {
-            let mut findings = Findings { stats, context, out, world: None };
+            let mut findings = Findings { stats, context, out, causes: &NoKnownCauses };
             recovery.drafts().for_each(|draft| findings.raise(draft));
         }
+        self.fates = tally.fate_rows();
     }
 
-    pub fn stats(&self) -> impl Iterator<Item = &OracleStats> {
-        self.slots.iter().map(|slot| &slot.stats)
+    fn take_tally(&mut self) -> Box<dyn ClusterTally> {
+        Box::new(std::mem::replace(&mut self.tally, empty_tally(&self.context)))
+    }
+
+    fn fates(&self) -> &[FateRow] {
+        &self.fates
+    }
+
+    fn stats(&self) -> Vec<&OracleStats> {
+        self.slots.iter().map(|slot| &slot.stats).collect()
     }
 }

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use judge::{Abandonments, QueueContext, Visibility};
 use sorted::{Map, Set};
 use state::{ClusterState, Table, queue_change};
 use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
 
 use super::activemq::async_sends::AsyncSends;
-use super::{MessageLife, MessageStep, QueueContext, StepKind, Visibility, programs};
-use crate::abandonments::Abandonments;
+use super::{BrokerContext, MessageLife, MessageStep, StepKind, programs};
 
 /// The folded state, and the history of messages, queues and nodes.
-pub(super) struct Ledger {
-    pub context: QueueContext,
+pub(crate) struct Ledger {
+    pub context: BrokerContext,
     pub state: ClusterState,
     /// By id, in the order of their first events.
     pub messages: Table<u64, MessageLife>,
@@ -45,14 +45,14 @@ pub(super) struct Ledger {
 
 /// An event with one name, such as a node or a reason.
 #[derive(Clone, Copy)]
-pub(super) struct Occurrence {
+pub(crate) struct Occurrence {
     pub event: EventId,
     pub at: u64,
     pub name: Name,
 }
 
 #[derive(Default)]
-pub(super) struct QueueHistory {
+pub(crate) struct QueueHistory {
     /// The result of the final read, and its event.
     pub final_read: Option<(DrainOutcome, EventId)>,
     /// Each deletion, with its reason.
@@ -67,7 +67,7 @@ pub(super) struct QueueHistory {
 
 /// A subscription, as its client sees it.
 #[derive(Clone, Copy)]
-pub(super) struct Subscription {
+pub(crate) struct Subscription {
     pub began: EventId,
     pub ended: Option<EventId>,
 }
@@ -84,7 +84,7 @@ impl Ledger {
         state.queueing.router = context.router.clone();
         let (messages, queues, stops, power_losses, connections) = Default::default();
         Ledger {
-            context: context.clone(),
+            context: BrokerContext::new(context),
             state,
             messages,
             queues,
@@ -302,7 +302,7 @@ impl Ledger {
         let consumes = |node: Name| match self.context.topic_subscription(queue) {
             _ if self.context.is_program(node) => self.has_read(node, queue),
             Some(subscription) => subscription.node == node.as_str(),
-            None => services.iter().any(|it| it.as_str() == super::context::service_of(node)),
+            None => services.iter().any(|it| it.as_str() == judge::service_of(node)),
         };
         let running = self.settled().nodes.iter().filter(|(node, state)| state.up && !state.paused && consumes(**node));
         running.map(|(node, _)| *node).collect()

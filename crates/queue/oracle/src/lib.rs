@@ -1,5 +1,7 @@
-//! Everything that only queue brokers need: the life of each message, the accounting that decides which messages are
-//! lost, the tally and the oracles.
+//! Judges runs on a queue broker: the life of each message, the accounting that decides which messages are lost, the
+//! tally and the oracles.
+//!
+//! This crate is internal. Its stable interface is crate `odradek-oracle`.
 
 mod accounting;
 mod activemq;
@@ -24,14 +26,10 @@ mod tests;
 mod unfinished;
 mod waits;
 
-pub use activemq::ActiveMqSettings;
-pub use context::{QueueContext, Visibility};
-pub use fates::MessageFate;
-pub use history::{HistoryStep, MessageHistory, MessageOutcome, message_of};
-pub use life::{MessageLife, MessageStep, StepKind};
-pub use programs::{NOT_PERSISTENT, ProgramOptions, SELECTOR};
-pub use recovery::RecoveryTimeouts;
-pub use tally::QueueRow;
-
-pub(crate) use judge::QueueJudge;
-pub(crate) use tally::QueueTally;
+use self::context::BrokerContext;
+pub use self::fates::MessageFate;
+pub use self::history::{HistoryStep, MessageHistory, MessageOutcome, message_of};
+pub use self::judge::QueueJudge;
+pub use self::life::{MessageLife, MessageStep, StepKind};
+pub use self::programs::{NOT_PERSISTENT, SELECTOR};
+pub use self::tally::QueueTally;

@@ -35,7 +35,7 @@ pub struct MessageStep {
     /// The kind of step.
     pub kind: StepKind,
     /// For a removal, the number of ready messages and held dead letters in the queue just before it.
-    pub(super) backlog: u64,
+    pub(crate) backlog: u64,
 }
 
 /// A kind of step. Each corresponds to the event of the same name, such as `MessageEnqueued`.
@@ -123,18 +123,18 @@ impl MessageStep {
         Some((message, MessageStep { event: event.id, at: event.at, node: event.node, queue, kind, backlog: 0 }))
     }
 
-    pub(super) fn is_receipt(&self) -> bool {
+    pub(crate) fn is_receipt(&self) -> bool {
         matches!(self.kind, StepKind::Received { .. })
     }
 
     /// Whether a broker took a decision about the sent message with this step.
-    pub(super) fn is_handling(&self) -> bool {
+    pub(crate) fn is_handling(&self) -> bool {
         matches!(self.kind, StepKind::Enqueued | StepKind::Refused(_) | StepKind::Suppressed)
             && trace::broker_id(self.node).is_some()
     }
 
     /// Whether a client received the message as new: neither redelivered nor dead-lettered.
-    pub(super) fn is_unmarked_receipt(&self) -> bool {
+    pub(crate) fn is_unmarked_receipt(&self) -> bool {
         matches!(self.kind, StepKind::Received { redelivered: false, deaths: 0, .. })
     }
 }
@@ -160,19 +160,19 @@ impl MessageLife {
     }
 
     /// The reason why the last failed attempt failed, and whether another was to follow.
-    pub(super) fn last_failure(&self) -> Option<(PublishFailure, bool)> {
+    pub(crate) fn last_failure(&self) -> Option<(PublishFailure, bool)> {
         self.steps.iter().rev().find_map(|step| match step.kind {
             StepKind::Failed(reason, will_retry) => Some((reason, will_retry)),
             _ => None,
         })
     }
 
-    pub(super) fn count(&self, queue: Name, kind: StepKind) -> usize {
+    pub(crate) fn count(&self, queue: Name, kind: StepKind) -> usize {
         self.steps_in(queue).filter(|step| step.kind == kind).count()
     }
 
     /// The name of the message in a violation, such as `shop-0's message 17`.
-    pub(super) fn label(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         match self.publisher {
             Some(publisher) => format!("{publisher}'s message {}", self.sequence),
             None => format!("the message with id {}", self.id),

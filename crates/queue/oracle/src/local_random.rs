@@ -6,7 +6,7 @@ use super::MessageLife;
 use super::ledger::Ledger;
 
 /// Removes the queues that the exchange passed over. If none has the message, one stays, so that the loss is reported.
-pub(super) fn keep_chosen(ledger: &Ledger, life: &MessageLife, queues: &mut Vec<Name>) {
+pub(crate) fn keep_chosen(ledger: &Ledger, life: &MessageLife, queues: &mut Vec<Name>) {
     let is_candidate = |queue: &Name| ledger.context.router.topology.is_chosen_at_random(queue.as_str());
     let passed_over: Vec<Name> =
         queues.extract_if(.., |it| is_candidate(it) && life.steps_in(*it).next().is_none()).collect();

@@ -10,7 +10,7 @@ use super::{MessageLife, MessageStep, StepKind};
 
 /// The cause of a loss.
 #[derive(Clone, Debug)]
-pub(super) struct Loss {
+pub(crate) struct Loss {
     /// The signature after `lost-write/`.
     pub kind: &'static str,
     /// The explanation. It has no counts, times or brokers, so it is the same under another schedule.
@@ -29,18 +29,18 @@ impl Loss {
     }
 }
 
-pub(super) const AUTO_ACK: &str =
+pub(crate) const AUTO_ACK: &str =
     "with ack = \"auto\" the broker removes a message when it sends it, and the consumer's connection ended first";
 
 /// The loss of an accepted message that reached no queue.
-pub(super) fn unroutable(life: &MessageLife) -> Loss {
+pub(crate) fn unroutable(life: &MessageLife) -> Loss {
     let why =
         "no binding led to an existing queue, and the broker confirms and drops such a message unless it is mandatory";
     Loss::at_step("unroutable", why, life.acceptance().unwrap_or(&life.steps[0]))
 }
 
 /// The loss of a message that a broker routed to a consumer's queue before it learned of that queue's deletion.
-pub(super) fn routed_to_deleted(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss> {
+pub(crate) fn routed_to_deleted(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Loss> {
     let has_owner = ledger.context.queue(queue)?.owner.is_some();
     let was_deleted = !ledger.history(queue)?.deletions.is_empty();
     let accepted = life.acceptance().filter(|_| has_owner && was_deleted && !had_no_route(life))?;
@@ -52,12 +52,12 @@ fn had_no_route(life: &MessageLife) -> bool {
     life.steps.iter().any(|step| step.queue.is_none() && matches!(step.kind, StepKind::Refused(_)))
 }
 
-pub(super) fn unroutable_dead_letter(removal: &MessageStep, exchange: Name, routing_key: Name) -> Loss {
+pub(crate) fn unroutable_dead_letter(removal: &MessageStep, exchange: Name, routing_key: Name) -> Loss {
     let why = format!("the dead-letter exchange \"{exchange}\" routes the key \"{routing_key}\" to no queue");
     Loss::at_step("dead-letter-dropped/unroutable", why, removal)
 }
 
-pub(super) fn default_delivery_limit(removal: &MessageStep) -> Loss {
+pub(crate) fn default_delivery_limit(removal: &MessageStep) -> Loss {
     let why = format!(
         "a quorum queue drops a message after {} deliveries, since x-delivery-limit is {DEFAULT_DELIVERY_LIMIT} by default; \
          give the queue an x-dead-letter-exchange",
@@ -67,7 +67,7 @@ pub(super) fn default_delivery_limit(removal: &MessageStep) -> Loss {
 }
 
 /// The loss of a message that its queue removed although no rule permitted it.
-pub(super) fn removed_without_rule(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -> Loss {
+pub(crate) fn removed_without_rule(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -> Loss {
     let (kind, why) = match reason {
         RemovalReason::Acked if has_auto_ack(rules.ledger, rules.queue) => ("auto-ack", AUTO_ACK),
         RemovalReason::Acked => {
@@ -89,7 +89,7 @@ pub(super) fn removed_without_rule(rules: &Rules, removal: &MessageStep, reason:
     Loss::at_step(kind, why, removal)
 }
 
-pub(super) fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
+pub(crate) fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
     let subscriber = |name: &Name| ledger.context.router.topology.subscriber(name.as_str());
     ledger.auto_acked.contains(&queue)
         || ledger
@@ -101,7 +101,7 @@ pub(super) fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
 }
 
 /// The loss of a message that is not in its queue, and that the queue did not report as removed.
-pub(super) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> Loss {
+pub(crate) fn missing(ledger: &Ledger, life: &MessageLife, arrival: Arrival) -> Loss {
     let is_enqueued = |step: &&MessageStep| step.kind == StepKind::Enqueued && step.event > arrival.from.event;
     let enqueued = life.steps_in(arrival.queue).rfind(is_enqueued);
     let accepted = life.acceptance().unwrap_or(&arrival.from);

@@ -10,7 +10,7 @@ use super::ledger::Ledger;
 use super::{MessageLife, MessageStep, StepKind};
 
 /// The first delivery of a message from a queue.
-pub(super) struct FirstDelivery {
+pub(crate) struct FirstDelivery {
     /// The index in [`Ledger::messages`], which is also the order of publishing.
     pub message: usize,
     pub queue: Name,
@@ -20,7 +20,7 @@ pub(super) struct FirstDelivery {
 }
 
 /// The first deliveries of the published messages that `is_compared` selects, in order.
-pub(super) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLife) -> bool) -> Vec<FirstDelivery> {
+pub(crate) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLife) -> bool) -> Vec<FirstDelivery> {
     let mut deliveries = Vec::new();
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| is_compared(life)) {
         // A program may use several channels and priorities, between which there is no order.

@@ -3,13 +3,13 @@
 //! A program may declare exchanges, bindings and queues, so routes come from the brokers' events. It may also forward a message
 //! with its `message-id` or its body, so one id can stand for several messages.
 
-use sorted::{Map, Set};
+use judge::ProgramRow;
+use sorted::Set;
 use trace::{DeadLetter, Event, EventKind, Name, RemovalReason};
 
 use super::accounting::{Account, Disposition, is_acknowledgement};
 use super::ledger::Ledger;
-use super::{MessageLife, MessageStep, QueueContext, StepKind};
-use crate::ProgramRow;
+use super::{BrokerContext, MessageLife, MessageStep, StepKind};
 
 /// The `problem` of the `ProgramWarned` event that reports a program's first message that is not persistent.
 pub const NOT_PERSISTENT: &str = "not-persistent";
@@ -21,36 +21,26 @@ const ID_BITS: u32 = 53;
 /// The maximum number of messages that are distinguished under one id.
 const MAX_PER_ID: u64 = 64;
 
-/// The options of a program's node that its frames have shown.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct ProgramOptions {
-    /// Whether the program has published a message that is not persistent.
-    pub is_transient: bool,
-    /// Whether the program has subscribed with a selector.
-    pub has_selector: bool,
-}
-
-impl QueueContext {
-    pub(super) fn is_program(&self, node: Name) -> bool {
+impl BrokerContext {
+    pub(crate) fn is_program(&self, node: Name) -> bool {
         self.programs.contains_key(&node)
     }
 
     /// Whether a program published the message, first or again.
-    pub(super) fn is_from_program(&self, life: &MessageLife) -> bool {
+    pub(crate) fn is_from_program(&self, life: &MessageLife) -> bool {
         !self.programs.is_empty()
             && life.steps.iter().any(|step| step.kind == StepKind::Published && self.is_program(step.node))
     }
 
     /// Whether only a program declares the queue. Its rules are then unknown, and the final read leaves it out.
-    pub(super) fn is_undeclared(&self, queue: Name) -> bool {
+    pub(crate) fn is_undeclared(&self, queue: Name) -> bool {
         !self.programs.is_empty() && self.queue(queue).is_none()
     }
 }
 
 impl Ledger {
     /// Notes the options of a program's client that an event shows.
-    pub(super) fn observe_program(&mut self, event: &Event) {
+    pub(crate) fn observe_program(&mut self, event: &Event) {
         match event.kind {
             EventKind::ProgramWarned { problem, .. } => {
                 if let Some(options) = self.context.programs.get_mut(&event.node) {
@@ -71,7 +61,7 @@ impl Ledger {
     /// The key in [`Ledger::messages`] of the message that a step with this id is about.
     ///
     /// A publish to other queues than before begins a message of its own. A publish to the same ones is another attempt.
-    pub(super) fn key_of(&self, id: u64, step: &MessageStep, event: &Event) -> u64 {
+    pub(crate) fn key_of(&self, id: u64, step: &MessageStep, event: &Event) -> u64 {
         let keys = (0..MAX_PER_ID).map(|number| id | number << ID_BITS);
         let lives: Vec<(u64, &MessageLife)> = keys.map_while(|key| Some((key, self.messages.get(&key)?))).collect();
         let find = |matches: &dyn Fn(&MessageLife) -> bool| lives.iter().find(|it| matches(it.1)).map(|it| it.0);
@@ -98,23 +88,22 @@ impl Ledger {
     }
 
     /// Whether a node of a program has subscribed to the queue or got a message from it.
-    pub(super) fn has_read(&self, node: Name, queue: Name) -> bool {
+    pub(crate) fn has_read(&self, node: Name, queue: Name) -> bool {
         self.program_receipts.contains(&(node, queue))
             || self.history(queue).is_some_and(|history| history.subscriptions.contains_key(&node))
     }
 
     /// The programs that have got messages from the queue.
-    pub(super) fn program_readers(&self, queue: Name) -> impl Iterator<Item = Name> {
+    pub(crate) fn program_readers(&self, queue: Name) -> impl Iterator<Item = Name> {
         self.program_receipts.iter().filter(move |(_, from)| *from == queue).map(|(node, _)| *node)
     }
 
     /// One row for each node of a program.
-    pub(super) fn program_rows(&self) -> Vec<ProgramRow> {
-        let row = |&node: &Name| ProgramRow {
-            node,
-            groups: Set::new(),
-            subscribed: self.state.queueing.queues.keys().copied().filter(|it| self.has_read(node, *it)).collect(),
-            read: self.program_receipts.iter().filter(|(by, _)| *by == node).map(|(_, queue)| *queue).collect(),
+    pub(crate) fn program_rows(&self) -> Vec<ProgramRow> {
+        let row = |&node: &Name| {
+            let subscribed = self.state.queueing.queues.keys().copied().filter(|it| self.has_read(node, *it));
+            let read = self.program_receipts.iter().filter(|(by, _)| *by == node).map(|(_, queue)| *queue);
+            ProgramRow::new(node, Set::new(), subscribed.collect(), read.collect())
         };
         self.context.programs.keys().map(row).collect()
     }
@@ -135,7 +124,7 @@ fn awaits_outcome(life: &MessageLife, node: Name) -> bool {
 }
 
 /// Adds a queue to the message's route when a broker puts it there, unless it can be a dead letter.
-pub(super) fn extend_route(life: &mut MessageLife, step: &MessageStep) {
+pub(crate) fn extend_route(life: &mut MessageLife, step: &MessageStep) {
     if let Some(queue) = step.queue.filter(|queue| step.kind == StepKind::Enqueued && !life.queues.contains(queue))
         && !life
             .steps
@@ -147,7 +136,7 @@ pub(super) fn extend_route(life: &mut MessageLife, step: &MessageStep) {
 }
 
 /// Keeps only the queues in which a broker has handled the message, if there are any. The plan's route is a guess.
-pub(super) fn keep_observed(life: &MessageLife, queues: &mut Vec<Name>) {
+pub(crate) fn keep_observed(life: &MessageLife, queues: &mut Vec<Name>) {
     let is_observed = |queue: &Name| life.steps_in(*queue).next().is_some();
     if queues.iter().any(is_observed) {
         queues.retain(is_observed);
@@ -156,7 +145,7 @@ pub(super) fn keep_observed(life: &MessageLife, queues: &mut Vec<Name>) {
 
 /// The account of a program's message whose route is unknown: it went to an exchange, a queue or a topic of the program's own,
 /// and no broker has enqueued it. A message for a missing queue or a declared exchange is left to the usual accounting.
-pub(super) fn unrouted_account(ledger: &Ledger, message: usize) -> Option<Account> {
+pub(crate) fn unrouted_account(ledger: &Ledger, message: usize) -> Option<Account> {
     let (life, topology) = (&ledger.messages[message], &ledger.context.router.topology);
     let is_declared = life.exchange.as_str().is_empty() || topology.exchange(life.exchange.as_str()).is_some();
     let is_refused = life.steps.iter().any(|step| matches!(step.kind, StepKind::Refused(_)));
@@ -173,7 +162,7 @@ pub(super) fn unrouted_account(ledger: &Ledger, message: usize) -> Option<Accoun
 }
 
 /// The outcome in a queue that only a program declares. The broker's reason for a removal is taken on trust.
-pub(super) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
+pub(crate) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
     if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
         return Disposition::Consumed;
     }
@@ -183,9 +172,4 @@ pub(super) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name
         Some(StepKind::Removed(reason, _)) => Disposition::DeadLettered(reason),
         _ => Disposition::Unchecked,
     }
-}
-
-/// The nodes of a plan's programs, of which nothing is known yet.
-pub(super) fn initial_options(nodes: &Set<Name>) -> Map<Name, ProgramOptions> {
-    nodes.iter().map(|node| (*node, ProgramOptions::default())).collect()
 }

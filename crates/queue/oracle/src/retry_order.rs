@@ -1,11 +1,13 @@
 //! Supplies [`RetryOrder`] with the processed messages of a queue broker.
 
+use judge::{RetryOrder, Success, service_of};
+use state::Table;
 use trace::Name;
 
-use super::context::service_of;
 use super::{QueueTally, StepKind};
-use crate::retry_order::{RetryOrder, Success};
-use crate::sparse::Table;
+
+/// The words for a record and for its key in [`RetryOrder`]. A message has no key of its own.
+pub(crate) const NOUNS: (&str, &str) = ("message", "destination");
 
 impl QueueTally {
     pub(crate) fn retry_order(&self) -> RetryOrder {

@@ -8,13 +8,13 @@ use super::ledger::Ledger;
 use super::{MessageLife, MessageStep, StepKind};
 
 /// The delivery limit of a quorum queue without `x-delivery-limit`, since RabbitMQ 4.0.
-pub(super) const DEFAULT_DELIVERY_LIMIT: u64 = 20;
+pub(crate) const DEFAULT_DELIVERY_LIMIT: u64 = 20;
 
 /// Brokers compare whole milliseconds, at both ends of a time to live.
 const TTL_TOLERANCE_NS: u64 = 2_000_000;
 
 /// The rules of one queue, for one stay of a message in it.
-pub(super) struct Rules<'a> {
+pub(crate) struct Rules<'a> {
     pub ledger: &'a Ledger,
     pub life: &'a MessageLife,
     pub queue: Name,
@@ -112,12 +112,12 @@ impl Rules<'_> {
 }
 
 /// The queue's dead-letter exchange, and the routing key that replaces a message's.
-pub(super) fn dead_letter_route(queue: &Queue) -> Option<(Name, Option<Name>)> {
+pub(crate) fn dead_letter_route(queue: &Queue) -> Option<(Name, Option<Name>)> {
     Some((Name::new(queue.text("x-dead-letter-exchange")?), queue.text("x-dead-letter-routing-key").map(Name::new)))
 }
 
 /// Whether the message can enter `target` as a dead letter of `source`. A program may have declared any route.
-pub(super) fn may_dead_letter_to(ledger: &Ledger, life: &MessageLife, source: Name, target: Name) -> bool {
+pub(crate) fn may_dead_letter_to(ledger: &Ledger, life: &MessageLife, source: Name, target: Name) -> bool {
     let (context, router) = (&ledger.context, &ledger.state.queueing.router);
     let Some(spec) = context.queue(source) else { return true };
     let Some((exchange, own_key)) = dead_letter_route(spec) else { return false };
@@ -129,12 +129,12 @@ pub(super) fn may_dead_letter_to(ledger: &Ledger, life: &MessageLife, source: Na
 }
 
 /// Whether the queue dead-letters its messages after a time to live, as the waiting queue of a retry loop does.
-pub(super) fn is_delay_queue(queue: &Queue) -> bool {
+pub(crate) fn is_delay_queue(queue: &Queue) -> bool {
     dead_letter_route(queue).is_some() && queue.arguments.contains_key("x-message-ttl")
 }
 
 /// Whether the queue nacks publishes while it is full. A quorum queue treats `reject-publish-dlx` as `drop-head`.
-pub(super) fn rejects_when_full(queue: &Queue) -> bool {
+pub(crate) fn rejects_when_full(queue: &Queue) -> bool {
     match queue.text("x-overflow") {
         Some("reject-publish") => true,
         Some("reject-publish-dlx") => queue.queue_type != QueueType::Quorum,

@@ -1,45 +1,24 @@
 //! Counts the outcomes of messages, and measures unavailability and latency. Queues take the place of topics.
 
-use serde::Serialize;
+use judge::{
+    ClientRow, ClusterTally, EndOfRun, FateRow, Latency, PartitionRow, QueueContext, QueueRow, ReaderRow, RecordCounts,
+    Summary, TopicRow,
+};
 use sorted::{Map, Set};
 use trace::{Event, Name, Partition, PublishFailure, RemovalReason};
 
 use super::accounting::{self, Account, Disposition};
 use super::ledger::Ledger;
 use super::order::first_deliveries;
-use super::{MessageLife, MessageStep, QueueContext, StepKind};
-use crate::{ClientRow, Latency, PartitionRow, ReaderRow, RecordCounts, Summary, TopicRow};
-
-/// The statistics that only a queue has. The counts of messages include those that arrived as dead letters.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub struct QueueRow {
-    /// The queue's name.
-    pub queue: Name,
-    /// Deliveries that consumers received, repeats included.
-    pub deliveries: u64,
-    /// Deliveries with the flag `redelivered`.
-    pub redelivered: u64,
-    /// Confirmed messages that a consumer acknowledged.
-    pub consumed: u64,
-    /// Confirmed messages that left for the dead-letter exchange and were never acknowledged here, by reason.
-    pub dead_lettered: Map<RemovalReason, u64>,
-    /// Confirmed messages that a rule of the scenario dropped, by reason.
-    pub dropped: Map<RemovalReason, u64>,
-    /// Confirmed messages that are still in the queue, including at-least-once dead letters that it holds.
-    pub left: u64,
-    /// The longest time between two confirms, in nanoseconds.
-    pub longest_confirm_pause_ns: u64,
-    /// The longest time between two deliveries, in nanoseconds.
-    pub longest_delivery_pause_ns: u64,
-}
+use super::{BrokerContext, MessageLife, MessageStep, StepKind, retry_order};
 
 /// The tally of a run on a queue broker.
-pub(crate) struct QueueTally {
-    pub(super) ledger: Ledger,
+pub struct QueueTally {
+    pub(crate) ledger: Ledger,
     /// Empty until the run has finished.
-    pub(super) accounts: Vec<Account>,
+    pub(crate) accounts: Vec<Account>,
     /// The queues that provably cannot recover.
-    pub(super) excused: Set<Name>,
+    pub(crate) excused: Set<Name>,
 }
 
 /// The totals of some messages.
@@ -52,41 +31,32 @@ struct Totals {
     refusals: Map<Name, u64>,
 }
 
-impl QueueTally {
-    pub fn new(context: &QueueContext) -> QueueTally {
-        QueueTally { ledger: Ledger::new(context), accounts: Vec::new(), excused: Set::new() }
-    }
-
-    #[inline(never)]
-    pub fn observe(&mut self, event: &Event) {
+impl ClusterTally for QueueTally {
+    fn observe(&mut self, event: &Event) {
         self.ledger.observe(event);
     }
 
-    pub fn finish(&mut self) {
+    fn finish(&mut self, _end: &EndOfRun) {
         self.accounts = accounting::compute(&self.ledger);
     }
 
-    pub fn message(&self, id: u64) -> Option<&MessageLife> {
-        self.ledger.messages.get(&id)
-    }
-
-    pub fn first_sent_at(&self) -> Option<u64> {
+    fn first_sent_at(&self) -> Option<u64> {
         self.ledger.messages.values().find(|life| life.publisher.is_some()).map(|life| life.steps[0].at)
     }
 
     /// Each queue that a message was sent to, as its partition 0.
-    pub fn written_partitions(&self) -> Set<Partition> {
+    fn written_partitions(&self) -> Set<Partition> {
         let queues: Set<Name> = self.accounts.iter().map(|account| account.queue).collect();
         queues.into_iter().map(|topic| Partition { topic, index: 0 }).collect()
     }
 
-    pub fn longest_delivery(&self, queue: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+    fn longest_delivery(&self, queue: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
         let delay =
             |life| first_receipt(life, queue).filter(|(step, _)| is_consumer(step.node)).map(|(_, delay)| delay);
         self.ledger.messages.values().filter_map(delay).max().unwrap_or(0)
     }
 
-    pub fn summary(&self) -> Summary {
+    fn summary(&self) -> Summary {
         let deliveries = first_deliveries(&self.ledger, &|_| true);
         let late: Set<(usize, Name)> =
             deliveries.iter().filter(|it| it.overtaken_by.is_some()).map(|it| (it.message, it.queue)).collect();
@@ -124,6 +94,25 @@ impl QueueTally {
             summary.topics.push(row);
         }
         summary
+    }
+
+    fn longest_wait(&self, row: &FateRow, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+        self.longest_wait_in(row.topic, is_consumer)
+    }
+
+    fn describe_retry_order(&self) -> Vec<(Name, String)> {
+        self.retry_order().describe(retry_order::NOUNS)
+    }
+}
+
+impl QueueTally {
+    pub(crate) fn new(context: &QueueContext) -> QueueTally {
+        QueueTally { ledger: Ledger::new(context), accounts: Vec::new(), excused: Set::new() }
+    }
+
+    /// The events of a message, by its id.
+    pub fn message(&self, id: u64) -> Option<&MessageLife> {
+        self.ledger.messages.get(&id)
     }
 
     /// The counts of one message in one queue, each 0 or 1.
@@ -213,7 +202,7 @@ impl QueueTally {
 }
 
 impl Totals {
-    fn add(&mut self, context: &QueueContext, life: &MessageLife, queue: Name, counts: &RecordCounts) {
+    fn add(&mut self, context: &BrokerContext, life: &MessageLife, queue: Name, counts: &RecordCounts) {
         self.records.add(counts);
         self.ack.extend(life.acceptance().map(|step| step.at.saturating_sub(life.steps[0].at)));
         self.end_to_end.extend(first_receipt(life, queue).map(|(_, delay)| delay));
@@ -237,12 +226,12 @@ impl Totals {
 }
 
 /// The name of a failure in results.
-pub(super) fn failure_label(context: &QueueContext, reason: PublishFailure) -> String {
+pub(crate) fn failure_label(context: &BrokerContext, reason: PublishFailure) -> String {
     if context.is_activemq() && reason == PublishFailure::Nacked { "rejected".into() } else { reason.to_string() }
 }
 
 /// Whether every attempt ended in a way that leaves the message in no queue. A nacked message may be in one.
-pub(super) fn is_certainly_failed(life: &MessageLife) -> bool {
+pub(crate) fn is_certainly_failed(life: &MessageLife) -> bool {
     let is_certain = |step: &&MessageStep| {
         matches!(step.kind, StepKind::Failed(PublishFailure::Returned | PublishFailure::BufferFull, _))
     };

@@ -1,19 +1,17 @@
 //! Finds the messages that were due to a consumer and are not finished at the end of settle.
 
+use judge::{Fate, Hindrance, Unfinished, is_due, service_of};
 use scenario::{Ack, FaultType};
 use trace::{Name, Settlement};
 
 use super::accounting::{Account, Disposition};
-use super::context::service_of;
 use super::judge::FinalContext;
 use super::rules::{is_delay_queue, may_dead_letter_to};
 use super::{MessageLife, MessageStep, StepKind};
-use crate::Fate;
-use crate::work::{Hindrance, Unfinished, is_due};
 
 impl FinalContext<'_> {
     /// `None` if the message is finished in the account's queue, or due to nobody.
-    pub(super) fn unfinished(&self, account: &Account, life: &MessageLife) -> Option<Unfinished> {
+    pub(crate) fn unfinished(&self, account: &Account, life: &MessageLife) -> Option<Unfinished> {
         let (ledger, queue, settled) = (self.ledger, account.queue, self.ledger.settled());
         let disposition = account.disposition.as_ref().filter(|_| !self.tally.excused.contains(&queue))?;
         let found = |hindrance, evidence| Some(Unfinished { hindrance, evidence });
@@ -57,7 +55,7 @@ impl FinalContext<'_> {
     }
 
     /// The delivery that a consumer holds at the end of settle, and does not reject while it stops.
-    pub(super) fn final_holder<'a>(&self, life: &'a MessageLife, queue: Name) -> Option<&'a MessageStep> {
+    pub(crate) fn final_holder<'a>(&self, life: &'a MessageLife, queue: Name) -> Option<&'a MessageStep> {
         let (context, end) = (&self.ledger.context, self.ledger.settled().last);
         let ends_delivery = |step: &MessageStep| match step.kind {
             // A jms client gives up an expired message without an event of its own.

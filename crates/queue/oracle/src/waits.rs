@@ -11,8 +11,8 @@ fn is_attempt(step: &&MessageStep) -> bool {
 }
 
 impl QueueTally {
-    /// See [`Tally::longest_wait`](crate::Tally::longest_wait).
-    pub fn longest_wait(&self, queue: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
+    /// See [`ClusterTally::longest_wait`](judge::ClusterTally::longest_wait).
+    pub(crate) fn longest_wait_in(&self, queue: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64 {
         let ledger = &self.ledger;
         let mut attempt_ends: Map<Name, Vec<(EventId, u64)>> = Map::new();
         for step in ledger.messages.values().flat_map(|life| &life.steps).filter(is_attempt) {

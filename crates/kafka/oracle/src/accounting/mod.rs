@@ -55,15 +55,12 @@ mod removals;
 mod tombstones;
 mod transactions;
 
+use judge::{AbortReason, Context, EndOfRun, FreshRead, Tombstones};
 use sorted::{Map, Set};
 use trace::{Event, Name, Partition};
 
-pub use tombstones::Tombstones;
-pub use transactions::AbortReason;
-
-use crate::kafka::records::{Outcome, Record, Records};
+use crate::records::{Outcome, Record, Records};
 use crate::sparse::Table;
-use crate::{Context, EndOfRun, FreshRead};
 use removals::{Expiry, Removals};
 use tombstones::DeletedKeys;
 use transactions::Transactions;
@@ -277,7 +274,7 @@ struct OffsetHolder {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// One record, acknowledged at offset 0.
     fn acked() -> TestRun {

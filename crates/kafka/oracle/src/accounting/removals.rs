@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
+use judge::{Context, TopicSpec};
 use scenario::FaultType;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Partition};
 
-use crate::kafka::deletions::Deletions;
-use crate::kafka::records::Record;
+use crate::deletions::Deletions;
+use crate::records::Record;
 use crate::sparse::Table;
-use crate::{Context, TopicSpec};
 
 /// Retention may delete a record this much before it is due, in nanoseconds: clocks drift, and timestamps are rounded.
 const RETENTION_TOLERANCE: u64 = 1_000_000_000;

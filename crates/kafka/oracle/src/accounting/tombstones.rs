@@ -1,37 +1,12 @@
 //! Evidence that compaction removed a key altogether: the key had a tombstone, whose `delete.retention.ms` has passed.
 
+use judge::{Context, Tombstones};
 use sorted::Map;
 use trace::Name;
 
 use super::removals::Removals;
-use crate::Context;
-use crate::kafka::records::{Outcome, Record, Records};
+use crate::records::{Outcome, Record, Records};
 use crate::sparse::Table;
-
-/// The records of one producer's node that have a null value.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Tombstones {
-    /// The seed of the choice, which differs between nodes.
-    pub seed: u64,
-    /// The share of the records, in parts per million.
-    pub ppm: u32,
-}
-
-impl Tombstones {
-    /// The tombstones of this node in a run with this seed.
-    pub fn new(seed: u64, node: Name, ppm: u32) -> Tombstones {
-        Tombstones { seed: trace::message_id(format!("{seed}:{node}").as_bytes()), ppm }
-    }
-
-    /// Whether the record with this number is a tombstone.
-    pub fn includes(self, number: u64) -> bool {
-        // SplitMix64.
-        let mut bits = self.seed.wrapping_add(number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-        bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (bits ^ (bits >> 31)) % 1_000_000 < u64::from(self.ppm)
-    }
-}
 
 /// The tombstones of each node that writes some.
 pub(super) fn of_clients(context: &Context) -> Map<Name, Tombstones> {

@@ -1,39 +1,10 @@
 //! Tracks transactions from their producers' side: how each ended, and why it was aborted.
 
-use std::fmt;
-
-use serde::Serialize;
+use judge::{AbortReason, Context};
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Name};
 
-use crate::Context;
 use crate::sparse::Table;
-
-/// Why a transaction was aborted.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
-pub enum AbortReason {
-    /// The coordinator aborted the transaction after this `transaction.timeout.ms`.
-    TimedOut(i32),
-    /// One of the transaction's records, or its producer, failed with this error.
-    Error(Name),
-    /// The producer called `abortTransaction` although no record had failed.
-    Requested,
-    /// The producer never ended the transaction, and a newer producer with the same `transactional.id` aborted it.
-    Abandoned,
-}
-
-impl fmt::Display for AbortReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            AbortReason::TimedOut(timeout) => write!(f, "open for longer than transaction.timeout.ms={timeout}"),
-            AbortReason::Error(error) => write!(f, "after {error}"),
-            AbortReason::Requested => f.write_str("the service aborted the transaction"),
-            AbortReason::Abandoned => {
-                f.write_str("left open, and aborted by the next producer with that transactional.id")
-            }
-        }
-    }
-}
 
 struct Transaction {
     id: Name,

@@ -1,39 +1,15 @@
 //! Explains each fate in one line that names the responsible setting.
 
+use judge::{Fate, FateCause, FateRow};
 use sorted::Map;
-use trace::{EventId, Name};
+use trace::Name;
 
 use super::repeats::{RepeatCause, explain_handover};
-use super::{Fate, FateRow, Reason, RecordCount};
+use super::{Reason, RecordCount};
+use crate::expirations::RetentionLimit;
 use crate::judge::FinalContext;
-use crate::kafka::expirations::RetentionLimit;
-use crate::kafka::moves::MoveReason;
-use crate::kafka::share;
-
-/// The common cause of a fate for some of a topic's records.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct FateCause {
-    /// The fate that is explained.
-    pub fate: Fate,
-    /// The number of records with this cause.
-    pub count: u64,
-    /// The explanation, with the responsible setting. It has no counts or times, so it is the same under another
-    /// schedule.
-    pub why: String,
-    /// The part of the explanation that depends on the schedule, such as the time.
-    pub detail: String,
-    /// The `RecordSent` event of the first of the records.
-    pub first: EventId,
-    /// The deciding event and its time in nanoseconds; [`EventId::ROOT`] if there is no single one.
-    pub event: (EventId, u64),
-}
-
-impl FateCause {
-    /// The whole line, such as `368 never read: group mail starts at auto.offset.reset=latest, and first got its partitions at 19.2 s`.
-    pub fn line(&self) -> String {
-        format!("{} {}: {}{}", self.count, self.fate.label(), self.why, self.detail)
-    }
-}
+use crate::moves::MoveReason;
+use crate::share;
 
 /// The causes worth reporting, in the order of the fates.
 pub(super) fn causes(
@@ -93,7 +69,7 @@ impl CauseFormatter {
         let time_suffix = format!(" (at {seconds:.1} s)");
         let without_detail = |text: String| Some((text, String::new()));
         match (fate, reason) {
-            (_, Reason::Abandoned(to)) => without_detail(crate::abandonments::explain(fate, reader, to)?),
+            (_, Reason::Abandoned(to)) => without_detail(judge::explain_abandonment(fate, reader, to)?),
             (_, Reason::Stuck) => without_detail(format!("{reader} cannot get past a record on which it fails")),
             (_, Reason::Tombstone) => {
                 without_detail(format!("compaction removed these tombstones before {reader} read them"))

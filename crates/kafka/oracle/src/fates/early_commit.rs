@@ -1,10 +1,10 @@
 //! Finds out why a group committed past a record that it never processed.
 
+use judge::Commits;
 use trace::Name;
 
-use crate::Commits;
 use crate::judge::FinalContext;
-use crate::kafka::records::Record;
+use crate::records::Record;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub(crate) enum EarlyCommit {

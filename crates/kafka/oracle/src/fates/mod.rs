@@ -7,119 +7,22 @@ mod offsets;
 mod programs;
 mod repeats;
 
-use serde::{Deserialize, Serialize};
+use judge::{Fate, FateRow};
 use sorted::Map;
 use trace::{EventId, Name, Partition};
 
-pub use cause::FateCause;
-
+use crate::accounting::Disposition;
+use crate::expirations::RetentionLimit;
+use crate::invariant::liveness::stuck::stuck_partitions;
 use crate::judge::FinalContext;
-use crate::kafka::accounting::Disposition;
-use crate::kafka::expirations::RetentionLimit;
-use crate::kafka::invariant::liveness::stuck::stuck_partitions;
-use crate::kafka::moves::MoveReason;
-use crate::kafka::read_spans::SpanEnd;
-use crate::kafka::records::{Outcome, Record};
-use crate::kafka::share;
+use crate::moves::MoveReason;
+use crate::read_spans::SpanEnd;
+use crate::records::{Outcome, Record};
+use crate::share;
 use crate::sparse::{Table, recent_entry};
 use early_commit::EarlyCommit;
 use offsets::Offsets;
 use repeats::RepeatCause;
-
-/// The final outcome of an acknowledged record for one reader.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Fate {
-    /// The reader processed the record once.
-    Processed,
-    /// The reader processed the record more than once.
-    ProcessedAgain,
-    /// The reader has not reached the record, or the partition cannot be read at its offset.
-    Unread,
-    /// Retention deleted the record before the reader reached it.
-    DeletedUnread,
-    /// Compaction removed the record before the reader reached it, because its key has a newer value.
-    Superseded,
-    /// An offset reset skipped the record.
-    Skipped,
-    /// The reader failed on the record, and went on without keeping a copy.
-    SkippedAfterFailure,
-    /// The reader started at a later offset.
-    SentBeforeStart,
-    /// The group committed past the record without processing it.
-    CommittedOnly,
-    /// The record was deleted with its topic.
-    TopicDeleted,
-    /// The record should be in the log, but is not.
-    Lost,
-    /// A consumer copied the record to a dead-letter topic or queue. Or the message left its queue for the dead-letter
-    /// exchange, and is not lost there.
-    DeadLettered,
-    /// A rule that the scenario set dropped the message, or deleted its queue.
-    Dropped,
-    /// A consumer acknowledged the message without processing it.
-    AckedOnly,
-    /// A consumer processed the message once, and `ActiveMQ.DLQ` has it all the same.
-    ProcessedAndDeadLettered,
-    /// A program was sent the record, and its group committed past it.
-    Committed,
-    /// A program was sent the record, and no commit covers it.
-    Uncommitted,
-    /// A program acknowledged the message.
-    Acknowledged,
-    /// The outcome is unknown, as in a queue that only a program declares.
-    Unchecked,
-    /// A member of a share group rejected the record.
-    Rejected,
-    /// A share group gave the record up at its delivery limit.
-    GivenUp,
-}
-
-impl Fate {
-    /// The text that follows a count in reports, such as `processed once`.
-    pub fn label(self) -> &'static str {
-        match self {
-            Fate::Processed => "processed once",
-            Fate::ProcessedAgain => "processed again",
-            Fate::Unread => "still unread",
-            Fate::DeletedUnread => "deleted unread",
-            Fate::Superseded => "replaced by a newer value of their key",
-            Fate::Skipped => "skipped",
-            Fate::SkippedAfterFailure => "skipped after failing",
-            Fate::SentBeforeStart => "never read",
-            Fate::CommittedOnly => "committed and never processed",
-            Fate::TopicDeleted => "deleted with their topic",
-            Fate::Lost => "lost",
-            Fate::DeadLettered => "dead-lettered",
-            Fate::Dropped => "dropped",
-            Fate::AckedOnly => "acknowledged and never processed",
-            Fate::ProcessedAndDeadLettered => "processed and also in ActiveMQ.DLQ",
-            Fate::Committed => "committed",
-            Fate::Uncommitted => "fetched and not committed",
-            Fate::Acknowledged => "acknowledged",
-            Fate::Unchecked => "not checked",
-            Fate::Rejected => "rejected",
-            Fate::GivenUp => "given up",
-        }
-    }
-}
-
-/// The fates of a topic's records for one reader. The counts add up to `acked`.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct FateRow {
-    /// The topic's name.
-    pub topic: Name,
-    /// The group, or the consumer without one. For a queue, the names of its consumers, separated by commas.
-    pub reader: Name,
-    /// Whether the reader is a group.
-    pub is_group: bool,
-    /// The number of acknowledged records.
-    pub acked: u64,
-    /// The number of records with each fate. Fates without records are absent.
-    pub counts: Map<Fate, u64>,
-    /// The causes of the fates that need an explanation.
-    pub causes: Vec<FateCause>,
-}
 
 /// A reader that the scenario declares.
 struct Reader {
@@ -366,8 +269,8 @@ fn is_behind_failure(ctx: &FinalContext, reader: Name, partition: Partition) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Commits;
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
+    use judge::Commits;
 
     /// Five records, all acknowledged, in a topic that the group `mail` reads.
     fn five_records() -> TestRun {

@@ -1,8 +1,8 @@
 //! Looks up the offsets at which the final read found records.
 
+use judge::EndOfRun;
 use trace::{Name, Partition};
 
-use crate::EndOfRun;
 use crate::sparse::Table;
 
 /// Offsets by producer and sequence number. A partition is indexed on first use; most never are.

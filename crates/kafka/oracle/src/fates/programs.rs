@@ -5,11 +5,11 @@ use trace::{EventId, Partition};
 
 use super::offsets::Offsets;
 use super::{Fate, FateCause, FateRow};
+use crate::accounting::Disposition;
+use crate::expirations::RetentionLimit;
 use crate::judge::FinalContext;
-use crate::kafka::accounting::Disposition;
-use crate::kafka::expirations::RetentionLimit;
-use crate::kafka::programs::Reading;
-use crate::kafka::records::{Outcome, Record};
+use crate::programs::Reading;
+use crate::records::{Outcome, Record};
 
 /// The fates of the reading's topic; `None` if it has no acknowledged record.
 pub(super) fn row(ctx: &FinalContext, reading: &Reading, offsets: &mut Offsets) -> Option<FateRow> {

@@ -1,13 +1,13 @@
 //! Finds out why a reader processed a record again, from the offsets at which it did and the moves of its position.
 
+use judge::Commits;
 use trace::{Name, Partition};
 
-use crate::Commits;
 use crate::judge::FinalContext;
-use crate::kafka::moves::MoveReason;
-use crate::kafka::read_spans::{ReadSpan, SpanEnd};
-use crate::kafka::records::{Record, Repeat};
-use crate::kafka::share::Release;
+use crate::moves::MoveReason;
+use crate::read_spans::{ReadSpan, SpanEnd};
+use crate::records::{Record, Repeat};
+use crate::share::Release;
 
 /// The cause of repeated work.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]

@@ -1,10 +1,10 @@
 //! Updates the folded cluster state from events.
 
+use judge::Traffic;
 use scenario::FaultType;
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 use super::{Decision, Loss, LossCause, Node, Replica, Role, Term, World, appended_batch, group};
-use crate::traffic::Traffic;
 
 impl World {
     /// Applies an event. `index` is the result of [`World::locate`] for it.

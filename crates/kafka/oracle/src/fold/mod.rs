@@ -12,6 +12,7 @@ mod member_epochs;
 mod replica;
 mod transactions;
 
+use judge::Faults;
 use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 pub(crate) use compare::{Difference, MatchedOffsets};
@@ -21,9 +22,8 @@ pub(crate) use member_epochs::MemberEpochs;
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
 pub(crate) use transactions::{TransactionStatus, Transactions};
 
-use crate::faults::Faults;
-use crate::kafka::deletions::Deletions;
-use crate::kafka::invariant::timing::Timing;
+use crate::deletions::Deletions;
+use crate::invariant::timing::Timing;
 use crate::sparse::{HintedTable, Table};
 
 /// A node's process and, for a broker, its registration.

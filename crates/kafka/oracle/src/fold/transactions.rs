@@ -1,11 +1,11 @@
 //! Folds transaction states from coordinators' events, and their outcomes from the markers in the logs.
 
+use judge::ClientSpec;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Partition, TransactionState};
 
 use super::World;
 use super::log::{Batch, BatchLookup};
-use crate::ClientSpec;
 
 /// The status of the transaction that a record belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

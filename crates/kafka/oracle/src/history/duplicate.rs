@@ -15,17 +15,16 @@
 //! `resends`; records sent before their topic was deleted (brokers drop the producer state with the topic, so a retry
 //! may reach the recreated topic).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use sorted::Set;
 use trace::{Event, EventKind, Name, Partition};
 
 use super::first_polls::FirstPolls;
-use crate::finding::{Findings, ViolationDraft};
+use crate::final_read::ReadRecord;
+use crate::fold::World;
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::final_read::ReadRecord;
-use crate::kafka::fold::World;
-use crate::kafka::records::Record;
+use crate::records::Record;
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Duplicate {
@@ -181,7 +180,7 @@ impl Oracle for Duplicate {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("duplicate")

@@ -7,16 +7,15 @@
 //! skipped; no output for a record that the processor gave up on.
 //! Not checked: the content of the output; topics that cannot be read to the end; commits during the final read.
 
+use judge::{ClientSpec, Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Name, Partition};
 
-use crate::ClientSpec;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::TransactionStatus;
 use crate::judge::{FinalContext, Oracle};
-use crate::kafka::fold::TransactionStatus;
-use crate::kafka::late_end_txn;
-use crate::kafka::lineage::RecordId;
-use crate::kafka::records::Outcome;
+use crate::late_end_txn;
+use crate::lineage::RecordId;
+use crate::records::Outcome;
 use crate::sparse::Table;
 
 #[derive(Default)]
@@ -92,7 +91,7 @@ fn count_outputs(ctx: &FinalContext, group: Name, spec: &ClientSpec) -> Option<T
 
 fn count_inputs(
     ctx: &FinalContext,
-    read: &crate::FreshRead,
+    read: &judge::FreshRead,
     (group, spec): (Name, &ClientSpec),
 ) -> Table<RecordId, Input> {
     let reader = ctx.records.readers.iter().position(|reader| reader.name == group);
@@ -123,7 +122,7 @@ fn count_inputs(
 
 fn check(
     ctx: &FinalContext,
-    read: &crate::FreshRead,
+    read: &judge::FreshRead,
     (group, spec): (Name, &ClientSpec),
     outputs: &Table<RecordId, Outputs>,
     findings: &mut Findings,
@@ -192,7 +191,7 @@ fn draft_violation(
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::{CONSUMER, TestRun};
+    use crate::testing::{CONSUMER, TestRun};
 
     #[test]
     fn committed_input_without_an_output_is_lost() {

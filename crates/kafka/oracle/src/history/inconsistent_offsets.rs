@@ -9,12 +9,11 @@
 //! Not checked: a topic after its deletion (a consumer may still return records that it fetched before); the records'
 //! bytes (the producer and sequence number identify a record).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::sparse::{Sparse, Table};
-use crate::traffic::Traffic;
 
 /// The record that a read returned at an offset.
 #[derive(Clone, Copy, Default)]
@@ -92,7 +91,7 @@ impl Oracle for InconsistentOffsets {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("inconsistent-offsets")

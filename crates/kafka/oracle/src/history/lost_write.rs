@@ -14,17 +14,15 @@
 //! Legal: nothing. With acks=0 or 1 it is a hazard, which a scenario may expect or allow.
 //! Not checked: records acknowledged after the final read began.
 
+use judge::{ClientSpec, Findings, Traffic, ViolationDraft};
 use scenario::OracleId;
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::ClientSpec;
-use crate::finding::{Findings, ViolationDraft};
+use crate::accounting::Disposition;
+use crate::fold::PartitionFold;
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::accounting::Disposition;
-use crate::kafka::fold::PartitionFold;
-use crate::kafka::records::Record;
+use crate::records::Record;
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 /// A batch that a leader acknowledged after another broker had become leader.
 struct DeposedAck {
@@ -257,7 +255,7 @@ fn explain_by_election(fold: &PartitionFold, record: &Record) -> Option<LossExpl
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("lost-write")

@@ -11,13 +11,12 @@
 //! Not checked: consumers without a group, which store no offsets and guarantee nothing; records that are unread
 //! because the group lags (see `liveness`).
 
+use judge::{Fate, FateRow, Findings, ViolationDraft};
 use scenario::{FaultType, OracleId};
 use sorted::Set;
 use trace::{EventId, EventKind, Name, StopReason};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fates::{Fate, FateRow};
 
 #[derive(Default)]
 pub(crate) struct NeverRead {
@@ -84,7 +83,7 @@ impl NeverRead {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// Five records, all acknowledged and readable, in a topic that the group `mail` reads.
     fn new_run() -> TestRun {

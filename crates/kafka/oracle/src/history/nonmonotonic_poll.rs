@@ -5,11 +5,10 @@
 //! partition was revoked or assigned (redelivery after a rebalance is at-least-once).
 //! Not checked: records that a group reads again in a later assignment (the tally counts them).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::EventKind;
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct NonmonotonicPoll;
@@ -36,7 +35,7 @@ impl Oracle for NonmonotonicPoll {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("nonmonotonic-poll")

@@ -14,11 +14,11 @@
 //!
 //! Not checked: one key in two partitions (after partitions were added); order between producers.
 
+use judge::{Findings, ViolationDraft};
 use trace::{EventId, Name};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::final_read::ReadRecord;
 use crate::judge::{FinalContext, Oracle};
-use crate::kafka::final_read::ReadRecord;
 use crate::sparse::Table;
 
 #[derive(Default)]
@@ -26,7 +26,7 @@ pub(crate) struct OutOfOrder;
 
 impl Oracle for OutOfOrder {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
-        ctx.records.failures.order.check(ctx.context, ctx.end, crate::retry_order::RECORDS, findings);
+        ctx.records.failures.order.check(ctx.context, ctx.end, crate::failures::NOUNS, findings);
         for read in ctx.reads {
             let recreated = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
             if read.stats.is_regular() && recreated.is_none() {
@@ -78,7 +78,7 @@ impl Oracle for OutOfOrder {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::{PRODUCER, TestRun};
+    use crate::testing::{PRODUCER, TestRun};
 
     fn new_run() -> TestRun {
         TestRun::new("out-of-order")

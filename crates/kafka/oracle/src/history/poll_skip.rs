@@ -6,11 +6,10 @@
 //! or seek; in a group, any gap between two assignments.
 //! Not checked: ranges whose content is unknown after a power loss.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::EventKind;
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct PollSkip;
@@ -49,7 +48,7 @@ impl Oracle for PollSkip {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("poll-skip")

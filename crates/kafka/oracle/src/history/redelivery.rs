@@ -5,13 +5,11 @@
 //! automatically, or is a share group (at least once). It is still reported if the scenario expects `redelivery`.
 //! Not checked: a consumer without a group after a restart.
 
+use judge::{Commits, Findings, Traffic, ViolationDraft};
 use scenario::OracleId;
 use trace::EventKind;
 
-use crate::Commits;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Redelivery;
@@ -50,8 +48,8 @@ impl Oracle for Redelivery {
 
 #[cfg(test)]
 mod tests {
-    use crate::Commits;
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
+    use judge::Commits;
 
     fn new_run(commits: Commits) -> TestRun {
         let mut run = TestRun::with_group("redelivery");

@@ -1,14 +1,12 @@
 //! Part of `unseen`: reports the records whose copy in a retry topic is not due by the end of the run.
 
+use judge::{Fate, Findings, Hindrance, Unfinished};
 use sorted::Map;
 use trace::{Name, Partition};
 
-use crate::Fate;
-use crate::finding::Findings;
 use crate::judge::FinalContext;
-use crate::kafka::moves::MoveReason;
-use crate::kafka::records::Records;
-use crate::work::{Hindrance, Unfinished};
+use crate::moves::MoveReason;
+use crate::records::Records;
 
 impl Records {
     /// Whether the reader has polled a copy in this partition of a retry topic, and went back to it without an attempt.

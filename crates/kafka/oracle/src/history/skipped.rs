@@ -4,11 +4,10 @@
 //! Legal: a record that the reader processed in another delivery.
 //! Not checked: records that an offset reset passed over (see `never-read`).
 
+use judge::{Fate, Findings, ViolationDraft};
 use sorted::Map;
 use trace::Name;
 
-use crate::Fate;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{FinalContext, Oracle};
 
 #[derive(Default)]

@@ -6,13 +6,12 @@
 //! Legal: with `read_uncommitted`, polling aborted records, and processing records that are committed later.
 //! Not checked: records that are no longer in any log.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::TransactionStatus;
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fold::TransactionStatus;
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 /// The offset, event and time of a processed record.
 type ProcessedRecord = (i64, EventId, u64);
@@ -89,7 +88,7 @@ fn check(ctx: &EventContext, forbidden: TransactionStatus, (kind, text): (&str, 
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     #[test]
     fn read_committed_poll_of_a_committed_record_passes() {

@@ -3,17 +3,14 @@
 //! - A built-in consumer or a Rust service has polled a partition to its end, and has not processed those records.
 //! - A program has committed nothing, or none of its processes runs.
 
+use judge::{Fate, FateRow, Findings, Hindrance, Unfinished, is_due};
 use trace::Partition;
 
-use crate::Fate;
-use crate::finding::Findings;
+use crate::final_read::{PartitionRead, ReadRecord};
+use crate::invariant::liveness::stuck::stuck_partitions;
 use crate::judge::FinalContext;
-use crate::kafka::fates::FateRow;
-use crate::kafka::final_read::{PartitionRead, ReadRecord};
-use crate::kafka::invariant::liveness::stuck::stuck_partitions;
-use crate::kafka::programs::Reading;
-use crate::kafka::records::{Outcome, Record};
-use crate::work::{Hindrance, Unfinished, is_due};
+use crate::programs::Reading;
+use crate::records::{Outcome, Record};
 
 pub(super) fn check(ctx: &FinalContext, findings: &mut Findings) {
     let readings = ctx.records.programs.readings(ctx.context);

@@ -10,17 +10,16 @@
 //! Legal: offsets skipped by a declared start or reset; records that the group gave up on (see `skipped`).
 //! Not checked: offsets that are not committed at the end.
 
+use judge::{Commits, Findings, ViolationDraft};
 use scenario::OracleId;
 use sorted::Map;
 use trace::{EventId, Name};
 
-use crate::Commits;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fates::early_commit::EarlyCommit;
+use crate::final_read::{PartitionRead, ReadRecord};
 use crate::judge::{FinalContext, Oracle};
-use crate::kafka::fates::early_commit::EarlyCommit;
-use crate::kafka::final_read::{PartitionRead, ReadRecord};
-use crate::kafka::records::Outcome;
-use crate::kafka::share;
+use crate::records::Outcome;
+use crate::share;
 
 #[derive(Default)]
 pub(crate) struct Unprocessed;
@@ -98,8 +97,8 @@ fn check(
 
 #[cfg(test)]
 mod tests {
-    use crate::Commits;
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
+    use judge::Commits;
 
     fn new_run(commits: Commits) -> TestRun {
         let mut run = TestRun::with_group("unprocessed");

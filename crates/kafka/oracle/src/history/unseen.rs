@@ -7,13 +7,13 @@
 //! them.
 //! Not checked: deleted topics; records that the reader passed over (see `never-read` and `unprocessed`).
 
+use judge::{Findings, ViolationDraft};
 use trace::Partition;
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::final_read::{PartitionRead, ReadRecord};
 use crate::judge::{FinalContext, Oracle};
-use crate::kafka::final_read::{PartitionRead, ReadRecord};
-use crate::kafka::records::{Outcome, Position, Reader};
-use crate::kafka::share;
+use crate::records::{Outcome, Position, Reader};
+use crate::share;
 
 #[derive(Default)]
 pub(crate) struct Unseen;
@@ -44,7 +44,7 @@ fn should_read(ctx: &FinalContext, reader: &Reader, partition: Partition) -> boo
     if ctx.exemptions.iter().any(|exemption| exemption.partition == partition && exemption.group == Some(reader.name)) {
         return false;
     }
-    let is_subscribed_member = |(name, spec): (&trace::Name, &crate::ClientSpec)| {
+    let is_subscribed_member = |(name, spec): (&trace::Name, &judge::ClientSpec)| {
         spec.group.unwrap_or(*name) == reader.name && spec.topics.contains(&partition.topic)
     };
     ctx.context.clients.iter().any(is_subscribed_member)
@@ -101,7 +101,7 @@ fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usiz
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("unseen")

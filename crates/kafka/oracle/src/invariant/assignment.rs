@@ -16,12 +16,12 @@
 
 use std::collections::VecDeque;
 
+use judge::{Findings, ViolationDraft};
 use trace::{Event, EventId, EventKind, GroupState, Name, Partition, StopReason};
 
 use super::reconciliation::Reconciliations;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Group, Member};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{Group, Member};
 use crate::sparse::Table;
 
 /// The number of generations kept per group. A slow consumer may receive its assignment late.
@@ -356,7 +356,7 @@ impl GroupAssignments {
 mod tests {
     use trace::GroupState;
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::with_group("assignment")

@@ -11,15 +11,14 @@
 //! Not checked: the position after a move (`poll-skip` and `nonmonotonic-poll` check the next poll); a client that
 //! still returns records fetched before their topic was deleted.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{Event, EventId, EventKind, Name, Partition};
 
 use super::recreated_topic::RecreatedTopics;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Loss, PartitionFold, Replica};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{Loss, PartitionFold, Replica};
-use crate::kafka::records::{Outcome, Record};
+use crate::records::{Outcome, Record};
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 /// The maximum number of OffsetFetch responses for one partition that may be in flight to a client.
 const MAX_IN_FLIGHT_RESPONSES: usize = 8;
@@ -164,7 +163,7 @@ impl ClientContract {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         let mut run = TestRun::new("client-contract");

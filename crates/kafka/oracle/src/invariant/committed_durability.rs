@@ -12,15 +12,13 @@
 //! Not checked: whether a replica other than the leader still has the data; which records compaction removes (see
 //! `retention`).
 
+use judge::{Context, Findings, Traffic, ViolationDraft};
 use trace::{Event, EventId, EventKind, Partition};
 
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Batch, BatchLookup, PartitionFold, Replica, Term};
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fold::{Batch, BatchLookup, PartitionFold, Replica, Term};
-use crate::kafka::records::Records;
+use crate::records::Records;
 use crate::sparse::Slots;
-use crate::traffic::Traffic;
 
 /// A committed batch, and the event that committed it.
 #[derive(Clone, Copy)]
@@ -101,7 +99,7 @@ impl Oracle for CommittedDurability {
     }
 }
 
-fn is_exempt(world: &crate::kafka::fold::World, fold: &PartitionFold) -> bool {
+fn is_exempt(world: &crate::fold::World, fold: &PartitionFold) -> bool {
     let is_of_former_topic = world.partition(fold.partition).is_some_and(|newest| newest.recreated != fold.recreated);
     fold.unclean.is_some() || world.is_deleted(fold.partition) || is_of_former_topic
 }
@@ -332,7 +330,7 @@ fn check_read(ctx: &FinalContext, fold: &PartitionFold, committed: &CommittedBat
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("committed-durability")

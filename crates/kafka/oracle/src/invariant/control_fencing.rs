@@ -12,10 +12,10 @@
 //! the order of events).
 //! Not checked: requests that are rejected for their controller epoch.
 
+use judge::{Findings, ViolationDraft};
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::sparse::Table;
 
@@ -186,7 +186,7 @@ mod tests {
     use trace::ZnodeChange::{Created, DataChanged};
     use trace::{EventKind, Name};
 
-    use crate::kafka::testing::{STATE_ZNODE, TestRun};
+    use crate::testing::{STATE_ZNODE, TestRun};
 
     fn new_run() -> TestRun {
         TestRun::new("control-fencing")

@@ -5,12 +5,11 @@
 //! revoke partitions, or a classic one, needs its application to poll first.
 //! Legal: a group that waits for the session of a stopped member to end, or for a fault that is never healed.
 
+use judge::{Context, Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, GroupState, Name};
 
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::fold::World;
+use crate::fold::World;
 
 /// The longest time until a running member's next heartbeat arrives, in nanoseconds: `request.timeout.ms` for one that
 /// was lost, and twice the longest interval that brokers allow by default.
@@ -91,7 +90,7 @@ impl Convergence {
 mod tests {
     use trace::GroupState;
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn is_stuck(revoking: &[i32], is_killed: bool, seconds: u64) -> bool {
         let mut run = TestRun::with_consumer_group("liveness");

@@ -13,10 +13,10 @@
 //! Not checked: that a watch event precedes the changed data (no event says when a watch was set); the atomicity of
 //! multi; the uniqueness of sequential names.
 
+use judge::{Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, ZabRole, ZnodeChange};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::sparse::Table;
 
@@ -205,7 +205,7 @@ impl Ensemble {
 mod tests {
     use trace::ZnodeChange::{Created, Deleted};
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("ensemble")

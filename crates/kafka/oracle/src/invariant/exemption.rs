@@ -12,7 +12,7 @@
 use sorted::Set;
 use trace::Name;
 
-use crate::kafka::fold::{PartitionFold, World};
+use crate::fold::{PartitionFold, World};
 
 /// The proof that `fold` cannot recover; `None` if it should. `kraft` is whether the cluster runs in KRaft mode.
 pub(super) fn prove_unrecoverable(

@@ -6,10 +6,10 @@
 //! Not checked: records that are committed around a change of the controller may have no event. A new controller's
 //! decisions are therefore compared only with its own, and with the brokers that have been down since their fencing.
 
+use judge::{Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{BrokerList, EventId, EventKind, Name, Partition, QuorumRole, broker_id};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
 
 /// The last decision about a partition.
@@ -95,7 +95,7 @@ impl FencedBrokers {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         let mut run = TestRun::new("quorum");

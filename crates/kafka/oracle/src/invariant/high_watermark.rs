@@ -18,13 +18,12 @@
 //!
 //! Not checked: `min.insync.replicas` (see `isr-safety`).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::EventKind;
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Difference, MatchedOffsets, PartitionFold, Replica, Role};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{Difference, MatchedOffsets, PartitionFold, Replica, Role};
 use crate::sparse::Slots;
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct HighWatermark {
@@ -128,7 +127,7 @@ fn check_isr(ctx: &EventContext, fold: &PartitionFold, leader: &Replica, to: i64
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("high-watermark")

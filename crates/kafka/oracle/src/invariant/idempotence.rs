@@ -9,15 +9,14 @@
 //! producer epoch starts at 0.
 //! Not checked: appends with an older producer epoch (see `producer-fencing`); transactions.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{EventId, EventKind, Name};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::final_read::{PartitionRead, ReadRecord};
+use crate::fold::{Batch, BatchLookup, PartitionFold, Replica, appended_batch};
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::final_read::{PartitionRead, ReadRecord};
-use crate::kafka::fold::{Batch, BatchLookup, PartitionFold, Replica, appended_batch};
-use crate::kafka::records::Outcome;
+use crate::records::Outcome;
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Idempotence;
@@ -156,7 +155,7 @@ fn check_acked_offsets(ctx: &FinalContext, read: &PartitionRead, findings: &mut 
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("idempotence")

@@ -14,13 +14,12 @@
 
 use std::borrow::Cow;
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{BrokerList, EventId, EventKind};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Decision, PartitionFold, Replica, Role};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{Decision, PartitionFold, Replica, Role};
 use crate::sparse::Slots;
-use crate::traffic::Traffic;
 
 /// One version of a partition's stored state.
 #[derive(Clone, Copy)]
@@ -291,7 +290,7 @@ impl IsrSafety {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("isr-safety")

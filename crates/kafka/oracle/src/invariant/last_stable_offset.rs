@@ -9,14 +9,13 @@
 //! Not checked: whether the last stable offset advances as far as it could (`liveness` checks consumer lag); markers
 //! that are not replicated yet.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::World;
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fold::World;
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 /// The open transactions in a partition's log, by producer id: the offset and event of the first record.
 type OpenTransactions = Map<i64, (i64, EventId)>;
@@ -218,7 +217,7 @@ fn is_known_to_coordinator(world: &World, partition: Partition, producer_id: i64
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         let mut run = TestRun::with_transactions("last-stable-offset");

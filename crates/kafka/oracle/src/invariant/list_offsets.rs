@@ -10,11 +10,11 @@
 //! new leader lost in a power loss or with its disk (`committed-durability` reports those).
 //! Not checked: lookups by timestamp (events do not have record timestamps); the last stable offset.
 
+use judge::{Findings, ViolationDraft};
 use trace::{EventId, EventKind};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::LossCause;
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::LossCause;
 use crate::sparse::Slots;
 
 const LATEST: i64 = -1;
@@ -113,7 +113,7 @@ fn check_bounds(ctx: &EventContext, index: usize, timestamp: i64, offset: i64, f
 #[cfg(test)]
 mod tests {
     use super::{EARLIEST, LATEST};
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("list-offsets")

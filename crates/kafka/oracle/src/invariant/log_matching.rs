@@ -16,15 +16,12 @@
 //!
 //! Not checked: which records compaction removes (see `retention`).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::EventKind;
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Batch, BatchLookup, Difference, MatchedOffsets, PartitionFold, Replica, Role, appended_batch};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{
-    Batch, BatchLookup, Difference, MatchedOffsets, PartitionFold, Replica, Role, appended_batch,
-};
 use crate::sparse::Slots;
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct LogMatching {
@@ -162,7 +159,7 @@ fn compare_append(ctx: &EventContext, fold: &PartitionFold, batch: &Batch, findi
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("log-matching")

@@ -15,12 +15,11 @@
 //!
 //! Not checked: the leader epoch cache while the broker runs; indexes.
 
+use judge::{Findings, ScannedReplica, Traffic, ViolationDraft};
 use trace::{EventKind, Partition};
 
-use crate::finding::{Findings, ScannedReplica, ViolationDraft};
+use crate::fold::{Batch, BatchLookup, Replica, appended_batch};
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fold::{Batch, BatchLookup, Replica, appended_batch};
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct LogShape;
@@ -184,7 +183,7 @@ fn disk_mismatch(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> O
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("log-shape")

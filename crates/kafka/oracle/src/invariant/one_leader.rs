@@ -7,13 +7,12 @@
 //! controller that sends the stored leader and epoch to a restarted broker (ZooKeeper mode has no fence against it).
 //! Not checked: whether the leader was in the ISR (see `isr-safety`).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{Event, EventId, EventKind, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::Role;
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::Role;
 use crate::sparse::Slots;
-use crate::traffic::Traffic;
 
 /// The brokers that were elected, became leader and appended in one epoch, each with its first such event. Broker id 0
 /// means none.
@@ -123,7 +122,7 @@ fn check_unique(
 mod tests {
     use trace::EventKind;
 
-    use crate::kafka::testing::{TestRun, email};
+    use crate::testing::{TestRun, email};
 
     fn new_run() -> TestRun {
         TestRun::new("one-leader-per-epoch")

@@ -8,15 +8,14 @@
 //! requests lost earlier must time out first. In a cluster without faults, an acknowledgement extends that time only by
 //! the time that its records may take.
 
+use judge::{Context, Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, ZabRole, broker_id};
 
 use super::overtaken_retry::OvertakenRetries;
 use super::stale_sequence::is_blocked_by_stale_sequence;
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::fold::{PartitionFold, World};
-use crate::kafka::records::Records;
+use crate::fold::{PartitionFold, World};
+use crate::records::Records;
 use crate::sparse::HintedTable;
 
 /// The time allowed for an election or a producer's next attempt once nothing blocks it, in nanoseconds. It is enough
@@ -487,7 +486,7 @@ fn has_working_leader(fold: &PartitionFold) -> bool {
 mod tests {
     use trace::ZabRole::{Following, Leading, Looking};
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// The chaos phase, with three ZooKeeper members of which the first leads.
     fn new_run() -> TestRun {

@@ -6,14 +6,13 @@
 //! that does not directly follow the last acknowledged one (`TransactionManager.canRetry`) until its
 //! `delivery.timeout.ms`. Retries are sent in order, so once a later batch needs one too, the whole partition waits.
 
+use judge::{Context, Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, Partition};
 
 use super::stale_sequence::retried_records;
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::fold::World;
-use crate::kafka::records::{Record, Records};
+use crate::fold::World;
+use crate::records::{Record, Records};
 
 /// The number of batches that a leader remembers of each producer.
 const NUM_BATCHES_TO_RETAIN: usize = 5;
@@ -108,7 +107,7 @@ fn explain(
 mod tests {
     use trace::{EventKind, Name};
 
-    use crate::kafka::testing::{TestRun, email};
+    use crate::testing::{TestRun, email};
 
     /// Record 0 is stored and has no response. The leader takes `later` batches, and then responds with `error`.
     fn overtaken(later: u64, error: &str) -> TestRun {

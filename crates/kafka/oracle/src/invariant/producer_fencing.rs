@@ -6,14 +6,13 @@
 //! Legal: any append after the newer epoch's batch was truncated, or deleted by retention (KIP-360).
 //! Not checked: partitions that a producer's next epoch never reached.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{EventId, EventKind, Name};
 
 use super::transaction_states::TransactionStates;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{BatchLookup, appended_batch};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{BatchLookup, appended_batch};
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct ProducerFencing {
@@ -89,7 +88,7 @@ impl Oracle for ProducerFencing {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::with_transactions("producer-fencing")

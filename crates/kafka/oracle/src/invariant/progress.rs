@@ -3,18 +3,16 @@
 //! A stuck producer sends nothing, so none of its records is missing. Only its silence reveals a leaked buffer or an
 //! endless wait. (A stuck consumer lags, which `liveness` checks directly.)
 
+use judge::{Context, Findings, LivenessExemption, ProducerActivity, ViolationDraft};
 use scenario::{OracleId, TRANSACTIONS_TOPIC};
 use trace::{Event, EventId, EventKind, EventRange, Name};
 
 use super::liveness::obstacles::Obstacles;
 use super::liveness::stale_metadata::MetadataSources;
 use super::overtaken_retry::OvertakenRetries;
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::fold::World;
-use crate::kafka::records::{Outcome, Records, Sender};
+use crate::fold::World;
+use crate::records::{Outcome, Records, Sender};
 use crate::sparse::Table;
-use crate::work::ProducerActivity;
-use crate::{Context, LivenessExemption};
 
 #[derive(Default)]
 pub(super) struct Progress {
@@ -114,7 +112,7 @@ fn check_silence(
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     #[test]
     fn producer_without_metadata_from_a_live_core_need_not_be_acknowledged() {

@@ -4,11 +4,9 @@
 //! `max.poll.interval.ms`. It then evicts the members that sent none (KAFKA-12890). Until then, a group whose leader is
 //! missing has no assignment, and the partitions of another missing member are not read.
 
+use judge::{Context, Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, GroupState, Name};
-
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
 
 /// The time that a coordinator may need beyond the timeout, in nanoseconds: its timers run twice a second, and it must
 /// store a record.

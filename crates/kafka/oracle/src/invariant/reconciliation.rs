@@ -6,12 +6,12 @@
 //! Legal: a deposed coordinator loads an older state; epochs go back when the group's log has lost records or the group
 //! was deleted; a partition of a deleted topic is not the one of the same name in its successor.
 
+use judge::{Findings, ViolationDraft};
 use sorted::Set;
 use trace::{EventId, EventKind, GroupType, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::MemberEpochs;
 use crate::judge::EventContext;
-use crate::kafka::fold::MemberEpochs;
 use crate::sparse::Table;
 
 #[derive(Default)]
@@ -144,7 +144,7 @@ fn check_one_owner(
 mod tests {
     use trace::{GroupState, GroupType};
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// Member `a` owns partition 0 in epoch 1, and must give it up for `b`.
     fn revoking() -> TestRun {

@@ -9,12 +9,11 @@
 //! after it closed its logs.
 //! Not checked: that the producer state equals a replay (no event reports it); checkpoint files.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::EventKind;
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 use crate::sparse::{Slots, Table};
-use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Recovery {
@@ -114,7 +113,7 @@ impl Recovery {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("recovery")

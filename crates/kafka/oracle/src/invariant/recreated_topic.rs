@@ -8,9 +8,9 @@
 //! - The consumer has validated its position against the new log, and the log contains it. The Java consumer then
 //!   continues there, and `unseen` reports the skipped records.
 
+use judge::{Findings, ViolationDraft};
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
 use crate::sparse::Table;
 
@@ -95,7 +95,7 @@ impl RecreatedTopics {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// A consumer has read two records of a topic that is then deleted and recreated.
     fn recreated_after_two_polls() -> TestRun {

@@ -11,13 +11,13 @@
 //! So is a key whose tombstone is older than `delete.retention.ms`.
 //! Not checked: that a deleted key stays deleted; that compaction removes all that it may.
 
+use judge::{Findings, FreshRead, ViolationDraft};
 use trace::{EventKind, Name};
 
-use crate::finding::{Findings, FreshRead, ViolationDraft};
+use crate::accounting::Disposition;
+use crate::fold::{PartitionFold, Replica};
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::accounting::Disposition;
-use crate::kafka::fold::{PartitionFold, Replica};
-use crate::kafka::records::{Outcome, Record};
+use crate::records::{Outcome, Record};
 use crate::sparse::Table;
 
 #[derive(Default)]
@@ -115,7 +115,7 @@ fn last_read(ctx: &FinalContext, read: &FreshRead, key: u32) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         let mut run = TestRun::new("retention");

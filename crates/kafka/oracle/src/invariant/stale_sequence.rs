@@ -4,8 +4,8 @@
 
 use trace::{Name, Partition};
 
-use crate::kafka::fold::World;
-use crate::kafka::records::{Outcome, Record, Records};
+use crate::fold::World;
+use crate::records::{Outcome, Record, Records};
 
 /// Whether a pending record of the producer for this partition may have a sequence number for the deleted topic.
 pub(super) fn is_blocked_by_stale_sequence(

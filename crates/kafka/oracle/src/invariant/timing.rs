@@ -1,10 +1,9 @@
 //! Derives from a plan's settings the slowest legal rates of replicas and clients. All times are in nanoseconds.
 
+use judge::Context;
 use scenario::{Config, Plan};
 use sorted::Map;
 use trace::Name;
-
-use crate::Context;
 
 /// The time that every round gets for scheduling, so that a network without latency needs no infinite rate.
 const MIN_ROUND: u64 = 10_000_000;

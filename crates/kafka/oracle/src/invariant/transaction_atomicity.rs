@@ -12,16 +12,15 @@
 //! marker that is still on its way when the run ends, since EndTxn is answered before the markers are written.
 //! Not checked: the records of a program that has several transactions open at once, or that got no result.
 
+use judge::{Findings, Traffic, ViolationDraft};
 use sorted::Set;
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::TransactionStatus;
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fold::TransactionStatus;
-use crate::kafka::late_end_txn;
-use crate::kafka::records::{Outcome, Record};
+use crate::late_end_txn;
+use crate::records::{Outcome, Record};
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 /// The time that the markers may take after the response to EndTxn, in nanoseconds.
 const MARKER_DELAY: u64 = 1_000_000_000;
@@ -261,7 +260,7 @@ fn check_marker(ctx: &EventContext, is_repeated: bool, findings: &mut Findings) 
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::{PRODUCER, TestRun};
+    use crate::testing::{PRODUCER, TestRun};
 
     fn new_run() -> TestRun {
         let mut run = TestRun::with_transactions("transaction-atomicity");

@@ -11,13 +11,13 @@
 //! Legal: any state after a coordinator has loaded its log, which may have entries that no event reported; an epoch
 //! that is given out again after `__transaction_state` has lost records; any marker once the producer may have expired.
 
+use judge::{Findings, ViolationDraft};
 use scenario::FaultType;
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Batch, BatchLookup, LossCause, World};
 use crate::judge::EventContext;
-use crate::kafka::fold::{Batch, BatchLookup, LossCause, World};
 
 const STATE_TOPIC: &str = "__transaction_state";
 
@@ -192,7 +192,7 @@ fn may_have_lost_states(world: &World) -> bool {
 mod tests {
     use trace::TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// A transaction with two partitions is open in epoch 3.
     fn new_run() -> TestRun {

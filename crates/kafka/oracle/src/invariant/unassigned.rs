@@ -110,7 +110,7 @@ impl UnassignedPartitions {
 mod tests {
     use trace::{EventKind, Partition, Phase};
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// Static member `a-1` must revoke `email/0` for `b`, so it is unassigned. A second record is waiting there.
     fn unassigned() -> TestRun {

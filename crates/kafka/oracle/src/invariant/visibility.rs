@@ -8,13 +8,12 @@
 //! Not checked: the last stable offset and aborted transactions (see `last-stable-offset` and `aborted-read`); the
 //! transfer to the client (TCP and the CRC protect it, and `inconsistent-offsets` compares what arrived).
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{EventId, EventKind};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::LossCause;
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::LossCause;
 use crate::sparse::Slots;
-use crate::traffic::Traffic;
 
 /// A batch as it was first served.
 #[derive(Clone, Copy)]
@@ -113,7 +112,7 @@ impl Visibility {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     fn new_run() -> TestRun {
         TestRun::new("visibility")

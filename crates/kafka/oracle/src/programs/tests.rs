@@ -1,6 +1,7 @@
+use judge::Fate;
+
 use super::Sent;
-use crate::Fate;
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 /// Ten acknowledged records, of which the program `mail-service-0` has fetched those at `fetched`.
 fn run(slug: &'static str, fetched: impl IntoIterator<Item = i64>) -> TestRun {

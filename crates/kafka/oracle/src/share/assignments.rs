@@ -26,7 +26,7 @@ pub(crate) struct ShareAssignments {
 }
 
 impl ShareAssignments {
-    pub fn new(context: &crate::Context) -> ShareAssignments {
+    pub fn new(context: &judge::Context) -> ShareAssignments {
         ShareAssignments { groups: context.share_groups.keys().copied().collect(), members: Map::new() }
     }
 

@@ -10,10 +10,10 @@
 //! says; a released record that retention has deleted is finished at any count.
 //! Not checked: the limit of a group that the scenario does not declare.
 
+use judge::{Findings, ViolationDraft};
 use trace::{Event, EventKind, Name, Partition, ShareOutcome};
 
 use super::SharePartition;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 
 #[derive(Default)]

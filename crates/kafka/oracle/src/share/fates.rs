@@ -1,13 +1,12 @@
 //! Decides the fate of a record that a share group did not process, and reports the fates that are violations.
 
+use judge::{Fate, FateRow, Findings, ViolationDraft};
 use scenario::OracleId;
 use trace::{EventId, Name, Partition, ShareOutcome};
 
 use super::{Release, ShareGroupSpec, SharePartition};
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::World;
 use crate::judge::FinalContext;
-use crate::kafka::fates::{Fate, FateRow};
-use crate::kafka::fold::World;
 
 /// The fate of an offset at which the group will deliver nothing more, with the deciding event and its time. `None` if the record is
 /// processed or still to come. The brokers' events decide; without them, the clients' do.

@@ -11,24 +11,9 @@ pub(crate) mod one_holder;
 pub(crate) mod window;
 
 use scenario::OracleId;
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind};
 
 pub(crate) use ledger::{Release, ShareLedger, SharePartition};
-
-/// The settings and members of a share group that oracles depend on.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ShareGroupSpec {
-    /// The nodes of the group's consumers. Their [`ClientSpec`](crate::ClientSpec) has neither a group nor topics.
-    pub members: Vec<Name>,
-    /// The topics that the members subscribe to.
-    pub topics: Vec<Name>,
-    /// `share.delivery.count.limit`.
-    pub delivery_limit: u16,
-    /// `share.partition.max.record.locks`.
-    pub max_record_locks: i64,
-    /// `share.auto.offset.reset`.
-    pub offset_reset: Name,
-}
 
 /// The oracles that judge only share groups.
 pub(crate) const ORACLES: [OracleId; 3] = [OracleId::OneHolder, OracleId::ShareWindow, OracleId::Delivery];

@@ -11,12 +11,12 @@
 //! unclean election in `__share_group_state`.
 //! Not checked: two clients that work on a record at once, which any expired lock causes; a topic after its deletion.
 
+use judge::{Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition};
 
 use super::SharePartition;
 use super::ledger::is_final;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 
 /// A group, a partition and an offset.

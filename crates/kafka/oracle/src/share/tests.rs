@@ -1,9 +1,9 @@
 //! Each check of share groups, with a violation and with its legal exception.
 
+use judge::Fate;
 use trace::ShareOutcome::{Accepted, LockExpired, Rejected, Released};
 
-use crate::Fate;
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 const ALL_RECORDS: [(i64, u64); 5] = [(0, 0), (1, 1), (2, 2), (3, 3), (4, 4)];
 

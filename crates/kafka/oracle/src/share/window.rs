@@ -10,12 +10,12 @@
 //! within the limit and ends beyond it.
 //! Not checked: the limit in a compacted topic, or of a group that the scenario does not declare; a topic after its deletion.
 
+use judge::{Findings, ViolationDraft};
 use trace::{EventKind, Name, Partition};
 
 use super::{ShareGroupSpec, SharePartition};
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Batch, BatchLookup, TransactionStatus};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{Batch, BatchLookup, TransactionStatus};
 
 #[derive(Default)]
 pub(crate) struct ShareWindow;

@@ -1,11 +1,11 @@
 //! Test steps for the deadlines of recoveries.
 
+use judge::RecoverySpec;
 use scenario::TRANSACTIONS_TOPIC;
 use trace::{EventKind, Name, Partition, StopReason, ZabRole};
 
 use super::{CONSUMER, PRODUCER, SECOND, TestRun, email, list};
-use crate::RecoverySpec;
-use crate::kafka::invariant::timing::{ClientTiming, Timing};
+use crate::invariant::timing::{ClientTiming, Timing};
 
 impl TestRun {
     /// Starts a run whose cluster has been healthy for a minute. The first voter leads, and with ZooKeeper broker 3 is

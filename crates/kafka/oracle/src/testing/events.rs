@@ -1,11 +1,10 @@
 //! Test steps for faults, time, ZooKeeper, clients, and the final read and disk scan.
 
+use judge::{FreshRead, ScannedBatch, ScannedReplica};
 use trace::{EventKind, Name, Phase, StopReason, Text, ZabRole, ZnodeChange};
 
 use super::{CONSUMER, PRODUCER, SECOND, TestRun, broker, email};
-use crate::FreshRead;
-use crate::finding::{ScannedBatch, ScannedReplica};
-use crate::kafka::fold::Batch;
+use crate::fold::Batch;
 
 /// Faults and time.
 impl TestRun {

@@ -3,11 +3,11 @@
 //! The group `mail` is stored in `__consumer_offsets/0`. Members whose id starts with `a` run on mail-service-0, and
 //! all others on mail-service-1.
 
+use judge::{ClientSpec, Commits, Context};
 use trace::{EventKind, FrameInfo, GroupState, GroupType, Name, Partition, Protocol, ZnodeChange};
 
 use super::{CONSUMER, SECOND, TestRun, broker, email, list};
-use crate::kafka::fold::Batch;
-use crate::{ClientSpec, Commits, Context};
+use crate::fold::Batch;
 
 const OTHER_CONSUMER: &str = "mail-service-1";
 

@@ -12,14 +12,16 @@ mod ranges;
 mod shares;
 mod transactions;
 
-use scenario::OracleId;
-use trace::{BrokerList, Event, EventId, EventKind, Name, Partition};
-
-use crate::kafka::fold::{Batch, Role, World};
-use crate::kafka::share;
-use crate::{
-    Bounds, ClientKind, ClientSpec, Context, EndOfRun, FateRow, Finding, Judge, SLUGS, Summary, Tally, TopicSpec,
+use judge::{
+    Bounds, ClientKind, ClientSpec, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, KnownCause,
+    Summary, TopicSpec, ViolationDraft,
 };
+use scenario::{OracleId, System};
+use trace::{BrokerList, Event, EventId, EventKind, EventRange, Name, Partition};
+
+use crate::fold::{Batch, Role, World};
+use crate::share;
+use crate::{KafkaJudge, KafkaTally, SLUGS};
 
 /// The znode that stores the state of email/0.
 pub(crate) const STATE_ZNODE: &str = "/brokers/topics/email/partitions/0/state";
@@ -53,6 +55,13 @@ pub(crate) struct TestRun {
 
 pub(crate) fn email() -> Partition {
     Partition::new("email", 0)
+}
+
+/// Asserts that `expect.allow` accepts a signature that an oracle reports in a test.
+pub(crate) fn assert_is_listed(oracle: &str, draft: &ViolationDraft, cause: Option<&KnownCause>) {
+    let suffix = cause.map(|cause| format!("/{}", cause.name)).unwrap_or_default();
+    let signature = format!("{oracle}/{}{suffix}", draft.kind);
+    assert!(System::Kafka.signatures().contains(&signature), "add `{signature}` to allowances/signatures.rs");
 }
 
 fn broker(id: i32) -> String {
@@ -99,9 +108,10 @@ impl TestRun {
     fn judge(&mut self, slugs: &[&'static str]) -> (Vec<Finding>, u64) {
         self.end.now = self.now;
         self.end.last_event = EventId(self.events.len() as u64);
-        let mut judge = Judge::new(self.context.clone(), slugs).with_timing(self.world.timing.clone());
+        let mut judge = KafkaJudge::new(self.context.clone(), slugs);
+        judge.set_timing(self.world.timing.clone());
         let mut findings = Vec::new();
-        self.events.iter().for_each(|event| judge.observe(event, &mut findings));
+        self.events.iter().for_each(|event| judge.observe_range(EventRange::of(event), &mut findings));
         judge.finish(&self.end, &mut findings);
         (findings, judge.report().first().map_or(0, |report| report.facts))
     }
@@ -160,15 +170,15 @@ impl TestRun {
     /// The fates of the run's records.
     pub fn fates(&mut self) -> Vec<FateRow> {
         self.end.now = self.now;
-        let mut judge = Judge::new(self.context.clone(), &[self.slug]);
-        self.events.iter().for_each(|event| judge.observe(event, &mut Vec::new()));
+        let mut judge = KafkaJudge::new(self.context.clone(), &[self.slug]);
+        self.events.iter().for_each(|event| judge.observe_range(EventRange::of(event), &mut Vec::new()));
         judge.finish(&self.end, &mut Vec::new());
         judge.fates().to_vec()
     }
 
     /// The tally of the run.
     pub fn summary(&mut self) -> Summary {
-        let mut tally = Tally::new(&self.context);
+        let mut tally = KafkaTally::new(&self.context);
         self.events.iter().for_each(|event| tally.observe(event));
         self.end.now = self.now;
         tally.finish(&self.end);
@@ -289,8 +299,8 @@ impl TestRun {
 
     /// The slugs of the oracles that do not apply.
     pub fn not_applicable(&self) -> Vec<&'static str> {
-        let mut judge = Judge::new(self.context.clone(), &SLUGS);
-        self.events.iter().for_each(|event| judge.observe(event, &mut Vec::new()));
+        let mut judge = KafkaJudge::new(self.context.clone(), &SLUGS);
+        self.events.iter().for_each(|event| judge.observe_range(EventRange::of(event), &mut Vec::new()));
         judge.finish(&self.end, &mut Vec::new());
         judge.not_applicable()
     }

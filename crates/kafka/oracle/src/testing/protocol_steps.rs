@@ -3,7 +3,7 @@
 use trace::{EventKind, Name, Partition, QuorumRole, StopReason, TransactionState};
 
 use super::{PRODUCER, SECOND, TestRun, email, list};
-use crate::kafka::fold::Batch;
+use crate::fold::Batch;
 
 /// The voters of the metadata quorum.
 impl TestRun {

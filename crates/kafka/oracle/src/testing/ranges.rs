@@ -1,11 +1,12 @@
 //! Tests that judging a range of events gives the same result as judging them one by one, for any client behaviour.
 
+use judge::{ClientKind, ClusterJudge, Finding};
 use proptest::prelude::*;
 use state::ClusterState;
-use trace::{EventId, EventKind, EventRanges, Mode, Name, Recorder};
+use trace::{EventId, EventKind, EventRange, EventRanges, Mode, Name, Recorder};
 
 use super::{PRODUCER, TestRun, email};
-use crate::{ClientKind, Finding, Judge, SLUGS};
+use crate::{KafkaJudge, SLUGS};
 
 /// The action, the first offset, the difference between sequence number and offset, and the number of records.
 type Step = (u8, i64, u64, i64);
@@ -63,15 +64,15 @@ fn judged_by_range(run: &TestRun) -> String {
 fn judged_one_by_one(run: &TestRun) -> String {
     render_results(run, |judge, state, findings| {
         for event in &run.events {
-            judge.observe(event, findings);
+            judge.observe_range(EventRange::of(event), findings);
             state.apply(event);
         }
     })
 }
 
 /// Renders all results of judging the run as text.
-fn render_results(run: &TestRun, feed: impl FnOnce(&mut Judge, &mut ClusterState, &mut Vec<Finding>)) -> String {
-    let (mut judge, mut state) = (Judge::new(run.context.clone(), &SLUGS), ClusterState::default());
+fn render_results(run: &TestRun, feed: impl FnOnce(&mut KafkaJudge, &mut ClusterState, &mut Vec<Finding>)) -> String {
+    let (mut judge, mut state) = (KafkaJudge::new(run.context.clone(), &SLUGS), ClusterState::default());
     let mut findings = Vec::new();
     feed(&mut judge, &mut state, &mut findings);
     judge.finish(&run.end, &mut findings);

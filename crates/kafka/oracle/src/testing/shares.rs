@@ -1,9 +1,9 @@
 //! Test steps for the share group `mail`, whose members run on the nodes `a` and `b`. A record's sequence number is its offset.
 
+use judge::{ClientKind, ClientSpec, ShareGroupSpec};
 use trace::{EventKind, Name, ShareOutcome};
 
 use super::{CONSUMER, PRODUCER, TestRun, email};
-use crate::{ClientKind, ClientSpec, ShareGroupSpec};
 
 fn mail() -> Name {
     Name::new("mail")

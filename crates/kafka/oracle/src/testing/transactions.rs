@@ -1,9 +1,9 @@
 //! Test steps for transactions and processors.
 
+use judge::{FreshRead, TopicSpec};
 use trace::{EventId, EventKind, FrameInfo, Name, Partition, Protocol, Text, TransactionState};
 
 use super::{CONSUMER, PRODUCER, TestRun, email};
-use crate::{FreshRead, TopicSpec};
 
 /// The producer id of the transactional producer.
 const PRODUCER_ID: i64 = 9;

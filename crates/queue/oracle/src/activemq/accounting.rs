@@ -4,11 +4,11 @@ use scenario::FaultType;
 use trace::{DeadLetter, Name, RemovalReason, broker_id};
 
 use super::{dead_letter_queue, loss};
-use crate::queue::accounting::{Account, Disposition, is_acknowledgement, is_left, is_readable};
-use crate::queue::ledger::Ledger;
-use crate::queue::loss::{Loss, removed_without_rule};
-use crate::queue::rules::Rules;
-use crate::queue::{MessageLife, MessageStep, StepKind, programs};
+use crate::accounting::{Account, Disposition, is_acknowledgement, is_left, is_readable};
+use crate::ledger::Ledger;
+use crate::loss::{Loss, removed_without_rule};
+use crate::rules::Rules;
+use crate::{MessageLife, MessageStep, StepKind, programs};
 
 /// Adds the accounts of the message with this index in the ledger.
 pub fn add_accounts(ledger: &Ledger, message: usize, accounts: &mut Vec<Account>) {

@@ -5,7 +5,7 @@
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
 
-use crate::queue::{MessageLife, MessageStep, StepKind};
+use crate::{MessageLife, MessageStep, StepKind};
 
 /// The links of each node, in order.
 #[derive(Default)]

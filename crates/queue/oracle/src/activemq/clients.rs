@@ -1,29 +1,29 @@
 //! Answers questions about the options of ActiveMQ's producers and consumers.
 
+use judge::service_of;
 use scenario::{ClientKind, Subscription};
 use trace::Name;
 
-use crate::queue::accounting::Disposition;
-use crate::queue::context::service_of;
-use crate::queue::judge::FinalContext;
-use crate::queue::{MessageLife, QueueContext};
+use crate::accounting::Disposition;
+use crate::judge::FinalContext;
+use crate::{BrokerContext, MessageLife};
 
-impl QueueContext {
+impl BrokerContext {
     /// The subscription that the queue stands for.
-    pub(in crate::queue) fn topic_subscription(&self, queue: Name) -> Option<&Subscription> {
+    pub(crate) fn topic_subscription(&self, queue: Name) -> Option<&Subscription> {
         self.router.topology.subscriptions.get(queue.as_str())
     }
 
     /// Whether the queue is a subscription that ends with its consumer's connection.
-    pub(in crate::queue) fn is_non_durable_subscription(&self, queue: Name) -> bool {
+    pub(crate) fn is_non_durable_subscription(&self, queue: Name) -> bool {
         self.topic_subscription(queue).is_some_and(|subscription| !subscription.durable)
     }
 
-    pub(in crate::queue) fn is_jms(&self, node: Name) -> bool {
+    pub(crate) fn is_jms(&self, node: Name) -> bool {
         self.router.topology.client_kind(service_of(node)) == ClientKind::Jms
     }
 
-    pub(in crate::queue) fn is_persistent(&self, life: &MessageLife) -> bool {
+    pub(crate) fn is_persistent(&self, life: &MessageLife) -> bool {
         match life.publisher.and_then(|node| self.programs.get(&node)) {
             Some(program) => !program.is_transient,
             None => life.publisher.and_then(|node| self.publisher(node)).is_none_or(|publisher| publisher.persistent),
@@ -32,7 +32,7 @@ impl QueueContext {
 
     /// Whether the selector of the consumer's node, if it has one, matches the message. False if that is unknown, because
     /// the selector or the message is a program's.
-    pub(in crate::queue) fn selects(&self, node: Name, life: &MessageLife) -> bool {
+    pub(crate) fn selects(&self, node: Name, life: &MessageLife) -> bool {
         let receiver = self.router.topology.receiver(service_of(node)).filter(|it| it.selector.is_some());
         if self.programs.get(&node).is_some_and(|it| it.has_selector)
             || (receiver.is_some() && self.is_from_program(life))
@@ -45,7 +45,7 @@ impl QueueContext {
     }
 
     /// Whether the broker must recognise the message when its producer sends it again.
-    pub(in crate::queue) fn is_audited(&self, life: &MessageLife, producer_nodes: usize) -> bool {
+    pub(crate) fn is_audited(&self, life: &MessageLife, producer_nodes: usize) -> bool {
         self.activemq.is_some_and(|settings| settings.audited_producers >= producer_nodes as u64)
             && life.publisher.is_some_and(|node| self.is_jms(node))
             && !self.is_from_program(life)
@@ -55,7 +55,7 @@ impl QueueContext {
 
 impl FinalContext<'_> {
     /// Whether a whole page of messages that none of the `consumers` selects waits in the queue, and hides later ones.
-    pub(in crate::queue) fn is_page_unselected(&self, queue: Name, consumers: &[Name]) -> bool {
+    pub(crate) fn is_page_unselected(&self, queue: Name, consumers: &[Name]) -> bool {
         let context = &self.ledger.context;
         context.activemq.is_some_and(|settings| {
             let left = self

@@ -1,13 +1,13 @@
 //! Describes the fates of accepted messages in ActiveMQ's words.
 
+use judge::Fate;
 use trace::{Name, RemovalReason};
 
 use super::accounting::{copies, was_read_as_dead_letter};
 use super::dead_letter_queue;
-use crate::Fate;
-use crate::queue::accounting::{Account, Disposition};
-use crate::queue::ledger::Ledger;
-use crate::queue::{MessageLife, StepKind};
+use crate::accounting::{Account, Disposition};
+use crate::ledger::Ledger;
+use crate::{MessageLife, StepKind};
 
 const SUPPRESSED: &str = "their acknowledgement was lost, and the jms client rejects a second delivery as a duplicate";
 
@@ -78,7 +78,7 @@ fn repetition_reason(ledger: &Ledger, life: &MessageLife, queue: Name) -> &'stat
     } else if after_receipt.any(|step| step.kind == StepKind::Recovered) {
         "the primary changed before their acknowledgement was stored, and the next one delivered them as new"
     } else {
-        crate::queue::fates::repetition_reason(ledger, life, queue)
+        crate::fates::repetition_reason(ledger, life, queue)
     }
 }
 

@@ -3,8 +3,8 @@
 use scenario::STORE_NODE;
 use trace::{EventId, Name, broker_id};
 
-use crate::queue::StepKind;
-use crate::queue::judge::FinalContext;
+use crate::StepKind;
+use crate::judge::FinalContext;
 
 /// Proves that no broker of the live core can serve the queue.
 pub fn prove_unrecoverable(ctx: &FinalContext, queue: Name) -> Option<String> {

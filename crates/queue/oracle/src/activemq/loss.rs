@@ -2,9 +2,9 @@
 
 use trace::{EventId, Name, broker_id};
 
-use crate::queue::ledger::{Ledger, Occurrence};
-use crate::queue::loss::{AUTO_ACK, Loss, has_auto_ack};
-use crate::queue::{MessageLife, MessageStep, StepKind};
+use crate::ledger::{Ledger, Occurrence};
+use crate::loss::{AUTO_ACK, Loss, has_auto_ack};
+use crate::{MessageLife, MessageStep, StepKind};
 
 pub fn over_pending_limit(removal: &MessageStep) -> Loss {
     let why = "the subscriber was too slow, and over constantPendingMessageLimitStrategy.limit the broker discards the oldest \

@@ -12,35 +12,8 @@ mod loss;
 pub(super) mod removals;
 pub(super) mod steps;
 
-use scenario::{DEAD_LETTER_QUEUE, Plan};
+use scenario::DEAD_LETTER_QUEUE;
 use trace::Name;
-
-/// The settings of ActiveMQ that oracles depend on. Where brokers differ, each is the value that permits most.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct ActiveMqSettings {
-    /// `constantPendingMessageLimitStrategy.limit`.
-    pub pending_limit: u64,
-    /// `maxPageSize`.
-    pub page_size: u64,
-    /// `maxFailoverProducersToTrack`.
-    pub audited_producers: u64,
-}
-
-impl ActiveMqSettings {
-    pub(super) fn of(plan: &Plan) -> ActiveMqSettings {
-        let smallest = |key| {
-            let values =
-                (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer(key).unsigned_abs());
-            values.min().unwrap_or(0)
-        };
-        ActiveMqSettings {
-            pending_limit: smallest("constantPendingMessageLimitStrategy.limit"),
-            page_size: smallest("maxPageSize"),
-            audited_producers: smallest("maxFailoverProducersToTrack"),
-        }
-    }
-}
 
 pub(super) fn dead_letter_queue() -> Name {
     Name::new(DEAD_LETTER_QUEUE)

@@ -9,7 +9,7 @@ use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
 
 use super::dead_letter_queue;
-use crate::queue::ledger::Ledger;
+use crate::ledger::Ledger;
 
 /// A queue and one of its entries.
 type EntryKey = (Name, u64);

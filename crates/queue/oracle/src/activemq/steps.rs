@@ -2,7 +2,7 @@
 
 use trace::{DeadLetter, Name, PublishFailure, RemovalReason};
 
-use crate::queue::{MessageLife, MessageStep, StepKind};
+use crate::{MessageLife, MessageStep, StepKind};
 
 /// Returns `None` if the general description fits.
 pub fn describe(life: &MessageLife, step: &MessageStep) -> Option<String> {

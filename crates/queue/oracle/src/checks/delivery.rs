@@ -12,17 +12,17 @@
 //! was sent again; the delivery of a nacked message; the route of an alternate exchange while a queue is absent.
 //! Not checked: the content of messages; in a run with programs, routes and selectors, and queues that only a program declares.
 
+use judge::Findings;
 use scenario::Queueing;
 use sorted::Set;
 use state::Router;
 use trace::{DeadLetter, Name};
 
-use crate::finding::Findings;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
-use crate::queue::ledger::Ledger;
-use crate::queue::rules::dead_letter_route;
-use crate::queue::tally::is_certainly_failed;
-use crate::queue::{MessageLife, MessageStep, StepKind, activemq};
+use crate::judge::{FinalContext, Grouped, QueueOracle};
+use crate::ledger::Ledger;
+use crate::rules::dead_letter_route;
+use crate::tally::is_certainly_failed;
+use crate::{MessageLife, MessageStep, StepKind, activemq};
 
 pub(super) struct Delivery;
 

@@ -6,11 +6,11 @@
 //! On ActiveMQ, the persistent messages of a `jms` producer must be stored once (`not-suppressed`, AMQ-2800).
 //! Not checked: dead letters, which a queue may send again.
 
+use judge::Findings;
 use scenario::QueueOracleId;
 
-use crate::finding::Findings;
-use crate::queue::accounting::copies;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use crate::accounting::copies;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 
 pub(super) struct Duplicate;
 

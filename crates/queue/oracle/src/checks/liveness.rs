@@ -16,20 +16,18 @@
 //! a client that is connected to a broker outside the live core; a program without a subscription, while no message waits.
 //! The time that each recovery takes is checked in `queue::recovery`.
 
+use judge::{Findings, LivenessExemption, ProducerActivity, ViolationDraft};
 use sorted::{Map, Set};
 use state::{ClusterState, QueueState};
 use trace::{
     DeadLetter, Detector, EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name,
 };
 
-use crate::LivenessExemption;
-use crate::finding::{Findings, ViolationDraft};
-use crate::queue::accounting::{Disposition, is_readable};
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
-use crate::queue::rules::rejects_when_full;
-use crate::queue::tally::failure_label;
-use crate::queue::{MessageLife, MessageStep, StepKind, activemq};
-use crate::work::ProducerActivity;
+use crate::accounting::{Disposition, is_readable};
+use crate::judge::{FinalContext, Grouped, QueueOracle};
+use crate::rules::rejects_when_full;
+use crate::tally::failure_label;
+use crate::{MessageLife, MessageStep, StepKind, activemq};
 
 /// The time for which a message may wait while the queue's consumers are idle and get nothing.
 const MAX_STALL_NS: u64 = 5_000_000_000;
@@ -146,7 +144,7 @@ fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
 
 fn check_poison(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let (life, failure) = ctx.find_poison(name)?;
-    let (consumer, message) = (Name::new(crate::context::service_of(failure.node)), life.label());
+    let (consumer, message) = (Name::new(judge::service_of(failure.node)), life.label());
     let (kind, problem) = match ctx.ledger.context.blocking_consumers[&consumer] {
         true => {
             ("crash-loop", format!("is in a crash loop: it crashes on {message}, and gets it again after a restart"))

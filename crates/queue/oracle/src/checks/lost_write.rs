@@ -7,10 +7,11 @@
 //! Legal: nothing. A loss without confirms or persistence is a hazard, which a scenario may expect or allow.
 //! Not checked: messages that got a nack or no response.
 
-use crate::finding::Findings;
-use crate::queue::StepKind;
-use crate::queue::accounting::Disposition;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use judge::Findings;
+
+use crate::StepKind;
+use crate::accounting::Disposition;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 
 pub(super) struct LostWrite;
 

@@ -16,12 +16,12 @@ mod skipped;
 mod unprocessed;
 mod unseen;
 
+use judge::Context;
 use scenario::QueueOracleId as Id;
 
 pub(super) use self::single_active_consumer::is_enabled as has_single_active_consumer;
-use super::QueueContext;
+use super::BrokerContext;
 use super::judge::QueueOracle;
-use crate::Context;
 
 /// Constructs an oracle in its initial state.
 pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
@@ -44,7 +44,7 @@ pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
 }
 
 /// Whether the oracle has anything to check in a run with this context.
-pub(super) fn applies(id: Id, context: &Context, queues: &QueueContext) -> bool {
+pub(super) fn applies(id: Id, context: &Context, queues: &BrokerContext) -> bool {
     // An oracle that the scenario names always runs, so that the report shows if it was vacuous.
     if context.named.contains(id.slug()) {
         return true;

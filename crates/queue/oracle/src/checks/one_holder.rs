@@ -10,15 +10,15 @@
 //! recovers a message whose acknowledgement was not on disk; each side of a split brain has its own copy; a primary of
 //! ActiveMQ recovers a message whose removal was not stored yet.
 
+use judge::{Findings, ViolationDraft, Visibility};
 use scenario::{Ack, QueueOracleId};
 use state::Table;
 use trace::{Event, EventId, EventKind, Name};
 
-use crate::finding::{Findings, ViolationDraft};
-use crate::queue::activemq::removals::StoredRemovals;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
-use crate::queue::ledger::Ledger;
-use crate::queue::{StepKind, Visibility};
+use crate::StepKind;
+use crate::activemq::removals::StoredRemovals;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
+use crate::ledger::Ledger;
 
 /// The queue, the broker of a copy without Raft, and the entry.
 type EntryKey = (Name, Option<Name>, u64);

@@ -7,12 +7,12 @@
 //! Sources: AMQ-4705.
 //! Legal: a broker that has lost the lock acts as the primary until it reaches the store again. It stores nothing meanwhile.
 
+use judge::{Findings, ViolationDraft};
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Name};
 
-use crate::finding::{Findings, ViolationDraft};
-use crate::queue::judge::QueueOracle;
-use crate::queue::ledger::Ledger;
+use crate::judge::QueueOracle;
+use crate::ledger::Ledger;
 
 #[derive(Default)]
 pub(super) struct OnePrimary {

@@ -6,14 +6,14 @@
 //! the scenario names this oracle; redeliveries and dead letters; the order between publishers, and so between
 //! priorities; the order between subscriptions.
 
+use judge::Findings;
 use scenario::QueueOracleId;
 use sorted::Set;
 use trace::EventId;
 
-use crate::finding::Findings;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
-use crate::queue::order::first_deliveries;
-use crate::queue::{MessageLife, StepKind};
+use crate::judge::{FinalContext, Grouped, QueueOracle};
+use crate::order::first_deliveries;
+use crate::{MessageLife, StepKind};
 
 /// Selects the messages whose order is compared.
 type MessageFilter<'a> = &'a dyn Fn(&MessageLife) -> bool;
@@ -59,6 +59,6 @@ impl QueueOracle for OutOfOrder {
             }
         }
         violations.raise(findings);
-        ctx.tally.retry_order().check(ctx.context, ctx.end, crate::retry_order::MESSAGES, findings);
+        ctx.tally.retry_order().check(ctx.context, ctx.end, crate::retry_order::NOUNS, findings);
     }
 }

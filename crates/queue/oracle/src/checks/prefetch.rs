@@ -4,12 +4,12 @@
 //! Legal: Basic.Get and automatic acknowledgement, which ignore the limit.
 //! Not checked: the limit of a whole channel (`global`).
 
+use judge::{Findings, ViolationDraft};
 use scenario::{Ack, Subscriber};
 use trace::{Event, EventKind};
 
-use crate::finding::{Findings, ViolationDraft};
-use crate::queue::judge::QueueOracle;
-use crate::queue::ledger::Ledger;
+use crate::judge::QueueOracle;
+use crate::ledger::Ledger;
 
 pub(super) struct Prefetch;
 

@@ -12,14 +12,13 @@
 //! applies again after a restart.
 //! Not checked: entries that no member has applied; under `serve`, entries that are [`WINDOW`] behind the latest.
 
+use judge::{Findings, ViolationDraft, Visibility};
 use state::Table;
 use trace::{Event, EventId, EventKind, Name, QuorumRole};
 
 use super::raft_rules::RaftRules;
-use crate::finding::{Findings, ViolationDraft};
-use crate::queue::Visibility;
-use crate::queue::judge::QueueOracle;
-use crate::queue::ledger::Ledger;
+use crate::judge::QueueOracle;
+use crate::ledger::Ledger;
 
 /// The entries that are kept for each group of a cluster that runs without end. A member that is further behind usually
 /// gets a snapshot.

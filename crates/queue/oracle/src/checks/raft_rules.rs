@@ -12,7 +12,7 @@
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, QuorumRole};
 
-use crate::queue::ledger::Ledger;
+use crate::ledger::Ledger;
 
 /// The signature, the description and the evidence of a violation.
 type Problem = (&'static str, String, EventId);

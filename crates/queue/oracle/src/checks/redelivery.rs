@@ -4,9 +4,10 @@
 //! Legal: any redelivery, unless the scenario names this oracle. No mode of acknowledgement rules it out, since an
 //! acknowledgement, even an automatic one, may be lost before the queue has stored it.
 
-use crate::finding::Findings;
-use crate::queue::StepKind;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use judge::Findings;
+
+use crate::StepKind;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 
 pub(super) struct Redelivery;
 

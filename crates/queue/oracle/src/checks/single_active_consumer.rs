@@ -5,13 +5,13 @@
 //! Legal: the active consumer is gone or has cancelled, even if it still holds messages; it holds nothing, and a fault
 //! may have made it unreachable or consumers have priorities.
 
+use judge::{Findings, ViolationDraft};
 use scenario::{Queue, Value};
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
 
-use crate::finding::{Findings, ViolationDraft};
-use crate::queue::judge::QueueOracle;
-use crate::queue::ledger::Ledger;
+use crate::judge::QueueOracle;
+use crate::ledger::Ledger;
 
 #[derive(Default)]
 pub(super) struct SingleActiveConsumer {
@@ -19,7 +19,7 @@ pub(super) struct SingleActiveConsumer {
     active: Map<(Name, Option<Name>), (u64, EventId)>,
 }
 
-pub(in crate::queue) fn is_enabled(queue: &Queue) -> bool {
+pub(crate) fn is_enabled(queue: &Queue) -> bool {
     queue.arguments.get("x-single-active-consumer") == Some(&Value::Boolean(true))
 }
 

@@ -3,9 +3,9 @@
 //! Legal: a message that a consumer of the queue processed in another delivery.
 //! Not checked: rejected messages, which the queue's own rules dead-letter or drop (see `unprocessed`).
 
-use crate::Fate;
-use crate::finding::Findings;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use judge::{Fate, Findings};
+
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 
 pub(super) struct Skipped;
 

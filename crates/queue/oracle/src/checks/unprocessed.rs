@@ -6,14 +6,14 @@
 //! On ActiveMQ, a `jms` client must not reject a message as a duplicate that its service has not processed (AMQ-7298).
 //! Not checked: the acknowledgements of programs; automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
 
+use judge::Findings;
 use scenario::Ack;
 use trace::{RemovalReason, Settlement};
 
-use crate::finding::Findings;
-use crate::queue::StepKind;
-use crate::queue::accounting::{Disposition, is_acknowledgement};
-use crate::queue::fates::unprocessed_reason;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
+use crate::StepKind;
+use crate::accounting::{Disposition, is_acknowledgement};
+use crate::fates::unprocessed_reason;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 
 pub(super) struct Unprocessed;
 

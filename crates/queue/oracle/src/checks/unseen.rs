@@ -6,14 +6,13 @@
 //! cannot recover; messages that arrived in the last second of settle; messages that match the selector of no consumer.
 //! Not checked: messages that a consumer acknowledged or rejected (see `unprocessed`).
 
+use judge::{Findings, Hindrance, is_due};
 use sorted::{Map, Set};
 use trace::Name;
 
-use crate::finding::Findings;
-use crate::queue::MessageLife;
-use crate::queue::accounting::Disposition;
-use crate::queue::judge::{FinalContext, Grouped, QueueOracle};
-use crate::work::{Hindrance, is_due};
+use crate::MessageLife;
+use crate::accounting::Disposition;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 
 pub(super) struct Unseen;
 

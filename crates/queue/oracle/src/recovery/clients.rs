@@ -1,5 +1,6 @@
 //! Finds the clients and messages that wait for brokers which could serve them.
 
+use judge::service_of;
 use scenario::Ack;
 use sorted::Set;
 use state::QueueState;
@@ -10,8 +11,7 @@ use super::connections::{Connection, Connections, Holder};
 use super::health::Health;
 use super::timeouts::{COMMAND_TIMEOUT_MARGIN, METADATA_TIMEOUT, RecoveryTimeouts};
 use super::{Step, Wait};
-use crate::queue::context::service_of;
-use crate::queue::ledger::Ledger;
+use crate::ledger::Ledger;
 
 /// The state at one instant at which some brokers must serve.
 pub(super) struct ClientCheck<'a> {
@@ -148,7 +148,7 @@ impl ClientCheck<'_> {
         if receiver.is_some_and(|it| it.selector.is_some()) {
             return None;
         }
-        if !context.queue(name).is_some_and(crate::queue::checks::has_single_active_consumer) {
+        if !context.queue(name).is_some_and(crate::checks::has_single_active_consumer) {
             return Some(0);
         }
         // Some consumer must be active, and an active one would hold a message.

@@ -6,7 +6,7 @@ use state::ClusterState;
 use trace::{Name, QueueType, QuorumRole, broker_name};
 
 use super::health::Health;
-use super::timeouts::{LEASE, RecoveryTimeouts, STORE_CONNECT};
+use super::timeouts::{LEASE, RecoveryTimeouts, STORE_CONNECT, election};
 use super::{Step, Wait};
 
 /// The Raft group of the metadata store.
@@ -61,7 +61,7 @@ pub(super) fn check_rabbitmq(
     waits: &mut Vec<Wait>,
 ) -> Option<ServingBrokers> {
     let (mut majority, from) = find_majority(health, timeouts)?;
-    let mut expect_election = |queue| waits.push(Wait::new(Step::Election, queue, None, from, timeouts.election()));
+    let mut expect_election = |queue| waits.push(Wait::new(Step::Election, queue, None, from, election(timeouts)));
     // A node that has started again learns its queues from the metadata store.
     if find_leader(state, METADATA_GROUP, &majority.brokers).is_none() {
         if state.queueing.raft.contains_key(&METADATA_GROUP) {

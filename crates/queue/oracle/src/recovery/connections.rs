@@ -7,7 +7,7 @@ use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, broker_id};
 
 use super::faults::parse_nodes;
-use crate::queue::ledger::Ledger;
+use crate::ledger::Ledger;
 
 /// A client's latest connection, as the client sees it.
 pub(super) struct Connection {

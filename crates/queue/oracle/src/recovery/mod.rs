@@ -17,19 +17,18 @@ mod health;
 mod timeouts;
 mod timer;
 
+use judge::{RecoveryTimeouts, ViolationDraft};
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Phase, PublishFailure};
 
 use self::clients::ClientCheck;
 use self::connections::Connections;
 use self::health::Health;
-pub use self::timeouts::RecoveryTimeouts;
 use self::timeouts::SECOND;
 use self::timer::{Progress, Timer};
 use super::StepKind;
 use super::ledger::Ledger;
 use super::rules::rejects_when_full;
-use crate::finding::ViolationDraft;
 
 /// A step of a recovery.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,9 +1,9 @@
 //! Tests the oracles on ActiveMQ.
 
+use judge::Fate;
 use scenario::System;
 
 use super::*;
-use crate::Fate;
 
 const SCENARIO: &str = r#"
 schema = 1
@@ -120,7 +120,7 @@ fn only_the_holder_of_the_lock_may_write() {
 fn with_outside_clients_only_the_oracles_that_can_fail_run() {
     let slugs: Vec<&str> = scenario::QueueOracleId::ALL.iter().map(|id| id.slug()).collect();
     let running = |system| {
-        let judge = Judge::new(Context::for_outside_clients(system), &slugs);
+        let judge = QueueJudge::new(Context::for_outside_clients(system), &slugs);
         judge.report().iter().map(|report| report.slug).collect::<Vec<_>>().join(" ")
     };
     assert_eq!(running(System::ActiveMq), "one-primary one-holder");

@@ -132,7 +132,7 @@ fn a_served_cluster_keeps_only_the_recent_entries_of_existing_queues() {
 fn the_judge_runs_only_the_oracles_for_which_it_gets_the_events() {
     let plan = TestRun::with("", "", "prefetch = 2").plan;
     let slugs = |visibility| {
-        let judge = Judge::new(Context::for_queues(&plan, visibility), &plan.oracles());
+        let judge = QueueJudge::new(Context::for_queues(&plan, visibility), &plan.oracles());
         judge.report().iter().map(|report| report.slug).collect::<Vec<_>>().join(" ")
     };
     assert_eq!(slugs(Visibility::Brokers), "one-holder prefetch raft");

@@ -68,7 +68,7 @@ fn an_acknowledgement_without_processing_is_a_violation_in_every_mode() {
     let mut run = TestRun::with("", "", "ack = \"before-processing\"");
     run.store(0).deliver(0, false).settle(0, Settlement::Ack).crash("mailer-0").drain(&[]);
     let (judge, findings) = run.judge(&["unprocessed"]);
-    assert_eq!((findings.len(), judge.fates()[0].counts[&crate::Fate::AckedOnly]), (1, 1));
+    assert_eq!((findings.len(), judge.fates()[0].counts[&judge::Fate::AckedOnly]), (1, 1));
     run.assert_fires("unprocessed/before-processing");
 }
 

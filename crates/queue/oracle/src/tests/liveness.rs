@@ -23,7 +23,7 @@ fn only_a_queue_without_enough_members_in_the_live_core_is_excused() {
         run.context.core = Some(["broker-2", "broker-3"].map(Name::new).into());
         run.store(0).crash("broker-1").emit("broker-2", K::QueueLeaderStarted { queue: Name::new("dead"), term: 2 });
         let (mut judge, findings) = run.drain_with(&[], DrainOutcome::Unavailable).judge(&["lost-write", "liveness"]);
-        assert_eq!((judge.exemptions().count(), findings.len()), (exemptions, 1 - exemptions), "{findings:#?}");
+        assert_eq!((judge.exemptions().len(), findings.len()), (exemptions, 1 - exemptions), "{findings:#?}");
         let total = judge.take_tally().summary().total;
         assert_eq!((total.unreadable, total.lost), (1, lost));
     }
@@ -100,6 +100,6 @@ fn only_a_client_whose_broker_has_a_fault_outside_the_live_core_may_wait_to_the_
             run.emit(client, K::ConnectionOpened { connection: 1, peer: Name::new(broker) });
         }
         let (judge, findings) = run.store(0).publish(1).drain(&[("mail", 0)]).judge(&["liveness", "unseen"]);
-        assert_eq!((judge.exemptions().count(), findings.len()), (exemptions, violations), "{findings:#?}");
+        assert_eq!((judge.exemptions().len(), findings.len()), (exemptions, violations), "{findings:#?}");
     }
 }

@@ -9,14 +9,15 @@ mod programs;
 mod recovery;
 mod tally;
 
-use scenario::{Plan, Scenario};
+use judge::{ClusterJudge, Context, EndOfRun, Finding, ViolationDraft, Visibility};
+use scenario::{Plan, Scenario, System};
 use trace::EventKind as K;
 use trace::{
     BrokerList, DeadLetter, DrainOutcome, Event, EventId, Name, Phase, PublishFailure, QueueType, RemovalReason,
     Settlement, StopReason, Text,
 };
 
-use crate::{Context, EndOfRun, Finding, Judge, Visibility};
+use crate::QueueJudge;
 
 const SCENARIO: &str = r#"
 schema = 1
@@ -44,6 +45,12 @@ queues = ["mail"]
 
 /// The arguments that send a queue's dead letters to the queue `dead`.
 const TO_DEAD: &str = r#"x-dead-letter-exchange = "", x-dead-letter-routing-key = "dead""#;
+
+/// Asserts that `expect.allow` accepts a signature that an oracle reports in a test.
+pub(crate) fn assert_is_listed(oracle: &str, draft: &ViolationDraft) {
+    let signature = format!("{oracle}/{}", draft.kind);
+    assert!(System::RabbitMq.signatures().contains(&signature), "add `{signature}` to allowances/signatures.rs");
+}
 
 /// A run in which `shop-0` publishes, and `mailer-0` consumes `mail` as consumer 1. A message's id is its number.
 struct TestRun {
@@ -229,8 +236,8 @@ impl TestRun {
         self
     }
 
-    fn judge(&self, slugs: &[&str]) -> (Judge, Vec<Finding>) {
-        let (mut judge, mut findings) = (Judge::new(self.context.clone(), slugs), Vec::new());
+    fn judge(&self, slugs: &[&str]) -> (QueueJudge, Vec<Finding>) {
+        let (mut judge, mut findings) = (QueueJudge::new(self.context.clone(), slugs), Vec::new());
         self.events.iter().for_each(|event| judge.observe(event, &mut findings));
         let last_event = self.events.last().expect("a run has events").id;
         judge.finish(&EndOfRun { now: self.now, last_event, ..EndOfRun::default() }, &mut findings);

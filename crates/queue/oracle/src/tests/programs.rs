@@ -1,7 +1,9 @@
 //! Runs in which `mailer` is a program.
 
+use judge::Fate;
+
 use super::*;
-use crate::{Fate, NOT_PERSISTENT};
+use crate::NOT_PERSISTENT;
 
 const PROGRAM: &str = "mailer-0";
 

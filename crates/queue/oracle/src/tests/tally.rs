@@ -1,7 +1,8 @@
 //! Tests the counts and fates.
 
+use judge::{ClusterTally, Fate, RecordCounts};
+
 use super::*;
-use crate::{Fate, RecordCounts};
 
 #[test]
 fn every_message_is_counted_by_its_outcome_and_has_one_fate_in_each_queue() {
@@ -18,14 +19,14 @@ fn every_message_is_counted_by_its_outcome_and_has_one_fate_in_each_queue() {
         PublishFailure::BufferFull,
         false,
     );
-    let (mut judge, _) = run.in_queue("dead").enqueue(2).drain(&[("dead", 2), ("mail", 3)]).judge(&["lost-write"]);
+    let (judge, _) = run.in_queue("dead").enqueue(2).drain(&[("dead", 2), ("mail", 3)]).judge(&["lost-write"]);
 
     let fates: Vec<_> =
         judge.fates().iter().map(|row| (row.topic.as_str(), row.counts.keys().copied().collect())).collect();
     let of_mail = vec![Fate::Processed, Fate::ProcessedAgain, Fate::Unread, Fate::Lost, Fate::DeadLettered];
     assert_eq!(fates, [("dead", vec![Fate::Unread]), ("mail", of_mail)]);
 
-    let tally = judge.take_tally();
+    let tally = judge.tally;
     let summary = tally.summary();
     let expected = RecordCounts {
         sent: 7,
@@ -49,5 +50,5 @@ fn every_message_is_counted_by_its_outcome_and_has_one_fate_in_each_queue() {
     assert_eq!(topic.failures, [(Name::new("buffer-full"), 1), (Name::new("nacked"), 1)].into());
 
     assert_eq!(tally.message(2).expect("it was published").steps.len(), 9);
-    assert_eq!(tally.message_fates(2).iter().map(|it| it.fate).collect::<Vec<_>>(), [Fate::DeadLettered, Fate::Unread]);
+    assert_eq!(tally.fates_of(2).iter().map(|it| it.fate).collect::<Vec<_>>(), [Fate::DeadLettered, Fate::Unread]);
 }

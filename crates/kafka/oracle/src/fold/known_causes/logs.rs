@@ -7,7 +7,7 @@ use scenario::Effect;
 use trace::{EventId, Partition, broker_id};
 
 use super::Violation;
-use crate::kafka::fold::{PartitionFold, World};
+use crate::fold::{PartitionFold, World};
 
 /// The end of a leadership that still lasts.
 const UNBOUNDED: EventId = EventId(u64::MAX);
@@ -26,7 +26,7 @@ impl PartitionFold {
     }
 
     /// Notes that `broker` begins to lead.
-    pub(in crate::kafka::fold) fn note_leader(&mut self, broker: i32, event: EventId) {
+    pub(in crate::fold) fn note_leader(&mut self, broker: i32, event: EventId) {
         if self.strays().any(|stray| stray == broker) {
             self.causes.stray_leaders.push((broker, event..UNBOUNDED));
         }
@@ -37,14 +37,14 @@ impl PartitionFold {
     }
 
     /// Notes that `broker` does not lead any more.
-    pub(in crate::kafka::fold) fn note_resignation(&mut self, broker: Option<i32>, event: EventId) {
+    pub(in crate::fold) fn note_resignation(&mut self, broker: Option<i32>, event: EventId) {
         for (_, events) in self.causes.stray_leaders.iter_mut().filter(|(leader, _)| Some(*leader) == broker) {
             events.end = events.end.min(event);
         }
     }
 
     /// Notes that the log of the replica on `broker` is gone.
-    pub(in crate::kafka::fold) fn note_log_removal(&mut self, broker: Option<i32>, is_only_log: bool, event: EventId) {
+    pub(in crate::fold) fn note_log_removal(&mut self, broker: Option<i32>, is_only_log: bool, event: EventId) {
         self.stray_logs.retain(|stray| Some(*stray) != broker || !is_only_log);
         self.late_replicas.retain(|stray| Some(*stray) != broker);
         self.note_resignation(broker, event);

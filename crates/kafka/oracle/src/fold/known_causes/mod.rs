@@ -10,6 +10,7 @@ mod routing;
 #[cfg(test)]
 mod tests;
 
+use judge::{ClientSpec, Context, KnownCause, KnownCauses, ViolationDraft};
 use scenario::{Effect, System};
 use trace::{Event, EventId, EventKind, Name, broker_id};
 
@@ -17,15 +18,6 @@ use self::assignments::Assignments;
 pub(super) use self::logs::LogCauses;
 use self::routing::Routing;
 use super::{PartitionFold, World};
-use crate::finding::ViolationDraft;
-use crate::{ClientSpec, Context};
-
-/// The cause of a violation.
-pub(crate) struct KnownCause {
-    pub name: &'static str,
-    /// A clause for the violation's summary.
-    pub explanation: String,
-}
 
 /// The evidence of the causes that do not belong to one partition.
 #[derive(Default)]
@@ -55,6 +47,15 @@ impl World {
             Some(KnownCause { name: rule.slug, explanation: rule.effects_with(&signature).find_map(explain)? })
         });
         causes.min_by_key(|cause| !context.allow.contains(cause.name))
+    }
+}
+
+impl KnownCauses for World {
+    fn find(&self, context: &Context, oracle: &str, draft: &ViolationDraft) -> Option<KnownCause> {
+        let cause = self.known_cause(context, oracle, draft);
+        #[cfg(test)]
+        crate::testing::assert_is_listed(oracle, draft, cause.as_ref());
+        cause
     }
 }
 

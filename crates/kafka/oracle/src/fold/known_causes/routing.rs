@@ -4,7 +4,7 @@ use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, Phase, broker_id};
 
 use super::Violation;
-use crate::kafka::fold::{PartitionFold, World};
+use crate::fold::{PartitionFold, World};
 
 /// The time after healing in which a client may still try a former address, in nanoseconds.
 const ADDRESS_REFRESH: u64 = 15_000_000_000;

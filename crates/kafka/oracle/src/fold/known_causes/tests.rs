@@ -1,6 +1,6 @@
 use trace::{EventKind, FrameInfo, Name, Protocol};
 
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 /// A producer that gets no acknowledgement after healing, in a cluster on which `prepare` has acted.
 fn stands_still(prepare: impl FnOnce(&mut TestRun)) -> TestRun {

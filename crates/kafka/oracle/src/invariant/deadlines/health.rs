@@ -130,7 +130,7 @@ impl Health {
 
     fn begin(&mut self, id: Name, kind: Name, target: Name, at: u64, spec: &RecoverySpec) {
         let Some(kind) = FaultType::parse(kind.as_str()) else { return };
-        let (nodes, peers) = crate::faults::parse_target(target.as_str());
+        let (nodes, peers) = judge::parse_target(target.as_str());
         let includes_any = |group: &[Name]| nodes.iter().any(|node| group.contains(node));
         self.has_lost_votes |= kind == FaultType::ReplaceDisk && includes_any(&spec.voters);
         self.has_clock_offsets |= kind == FaultType::Clock && includes_any(&spec.brokers);

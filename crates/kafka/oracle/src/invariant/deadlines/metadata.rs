@@ -4,7 +4,7 @@ use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, broker_id};
 
 use super::RecoverySpec;
-use crate::kafka::fold::{PartitionFold, World};
+use crate::fold::{PartitionFold, World};
 use crate::sparse::Table;
 
 /// A reassignment in progress.

@@ -18,10 +18,10 @@ mod health;
 mod metadata;
 mod partitions;
 mod reads;
-mod spec;
 mod timer;
 mod transactions;
 
+use judge::{Context, Findings, RecoverySpec, ViolationDraft};
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition, Phase};
 
@@ -29,13 +29,10 @@ use self::control::{Control, ControlView};
 use self::health::Health;
 use self::metadata::Metadata;
 use self::reads::Reads;
-pub use self::spec::RecoverySpec;
 use self::timer::{Goal, Overdue, Timer};
 use self::transactions::Transactions;
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::World;
 use crate::judge::EventContext;
-use crate::kafka::fold::World;
 
 /// The interval between two checks, in nanoseconds.
 const CHECK_INTERVAL: u64 = 1_000_000_000;

@@ -8,7 +8,7 @@ use trace::{BrokerList, Name};
 use super::control::Standing;
 use super::health::{Condition, latest};
 use super::{Goal, Kind, Recovery, View};
-use crate::kafka::fold::{Decision, LossCause, PartitionFold, Replica, Role};
+use crate::fold::{Decision, LossCause, PartitionFold, Replica, Role};
 
 /// A leader that acts in the newest epoch, and that can change its ISR.
 pub(super) struct WorkingLeader<'a> {

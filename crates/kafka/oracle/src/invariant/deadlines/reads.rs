@@ -6,8 +6,8 @@ use trace::{Event, EventKind, Name};
 use super::control::Standing;
 use super::health::Condition;
 use super::{Kind, Recovery, View};
-use crate::kafka::fold::PartitionFold;
-use crate::kafka::records::Records;
+use crate::fold::PartitionFold;
+use crate::records::Records;
 
 /// The consumers that have stopped fetching after an error.
 #[derive(Default)]

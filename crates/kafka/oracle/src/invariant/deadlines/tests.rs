@@ -1,7 +1,7 @@
 use scenario::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use trace::{Name, ZabRole};
 
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 fn kraft() -> TestRun {
     TestRun::with_deadlines(true)

@@ -3,12 +3,12 @@
 //! A member commits with its epoch. An older epoch is accepted only for the partitions that the member has had since
 //! that epoch (KIP-1251). A commit without an epoch needs an empty group.
 
+use judge::{Findings, ViolationDraft};
 use sorted::Set;
 use trace::{EventId, EventKind, GroupState, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::MemberEpochs;
 use crate::judge::EventContext;
-use crate::kafka::fold::MemberEpochs;
 use crate::sparse::Table;
 
 /// The time by which the event of a replicated change may follow that of a later commit, in nanoseconds.
@@ -124,7 +124,7 @@ impl EpochFencing {
 mod tests {
     use trace::GroupState;
 
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     /// Member `a` has partition 0 since epoch 1.
     fn new_run() -> TestRun {

@@ -30,15 +30,14 @@ mod stable_offsets;
 
 use std::collections::VecDeque;
 
+use judge::{Findings, Traffic, ViolationDraft};
 use trace::{EventId, EventKind, Name, Partition};
 
 use self::member_epochs::EpochFencing;
 use self::stable_offsets::StableOffsets;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{BatchLookup, Replica};
 use crate::judge::{EventContext, Oracle};
-use crate::kafka::fold::{BatchLookup, Replica};
 use crate::sparse::Table;
-use crate::traffic::Traffic;
 
 /// The number of commits kept per group and partition.
 const MAX_COMMITS: usize = 256;

@@ -4,12 +4,12 @@
 //! Sources: KIP-447.
 //! Legal: an offset whose commit is not in the coordinator's log, or has a marker there; offsets that were deleted.
 
+use judge::{Findings, ViolationDraft};
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{Batch, BatchLookup, Replica};
 use crate::judge::EventContext;
-use crate::kafka::fold::{Batch, BatchLookup, Replica};
 
 #[derive(Default)]
 pub(super) struct StableOffsets {
@@ -65,7 +65,7 @@ fn is_open(replica: &Replica, batch: &Batch) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::testing::TestRun;
+    use crate::testing::TestRun;
 
     #[test]
     fn offset_served_as_stable_before_its_marker_is_reported() {

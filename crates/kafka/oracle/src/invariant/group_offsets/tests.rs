@@ -2,7 +2,7 @@
 
 use trace::GroupState;
 
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 /// Ten records, of which `a` has read and committed those below `upto`.
 fn new_run(upto: i64) -> TestRun {

@@ -32,6 +32,7 @@ mod shares;
 pub(super) mod stale_metadata;
 pub(crate) mod stuck;
 
+use judge::{Context, Findings, LivenessExemption, Traffic, ViolationDraft};
 use scenario::{FaultType, OracleId};
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
@@ -46,12 +47,9 @@ use super::progress::Progress;
 use super::rebalance::Rebalances;
 use super::stale_sequence::is_blocked_by_stale_sequence;
 use super::unassigned::UnassignedPartitions;
-use crate::finding::{Findings, ViolationDraft};
+use crate::fold::{PartitionFold, World};
 use crate::judge::{EventContext, FinalContext, Oracle};
-use crate::kafka::fold::{PartitionFold, World};
-use crate::kafka::records::{Outcome, Record, Records};
-use crate::traffic::Traffic;
-use crate::{Context, LivenessExemption};
+use crate::records::{Outcome, Record, Records};
 
 /// A send that is pending for less than this at the end is reported as still in progress, in nanoseconds.
 const IN_PROGRESS_THRESHOLD: u64 = 1_000_000_000;

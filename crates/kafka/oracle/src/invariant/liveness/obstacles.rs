@@ -3,20 +3,20 @@
 //! Such a state can end late in settle, for example by a preferred election. The partition must then work, but a client
 //! is excused if it had no time left to use it.
 
+use judge::Context;
 use trace::{Name, Partition};
 
 use super::min_insync;
-use crate::Context;
-use crate::kafka::fold::World;
-use crate::kafka::invariant::exemption::prove_unrecoverable;
-use crate::kafka::invariant::timing::ClientTiming;
+use crate::fold::World;
+use crate::invariant::exemption::prove_unrecoverable;
+use crate::invariant::timing::ClientTiming;
 use crate::sparse::Table;
 
 /// The interval between two searches for proofs, in nanoseconds.
 const CHECK_INTERVAL: u64 = 1_000_000_000;
 
 #[derive(Default)]
-pub(in crate::kafka::invariant) struct Obstacles {
+pub(in crate::invariant) struct Obstacles {
     /// The time and the text of each partition's last proof.
     proofs: Table<Partition, (u64, String)>,
     pub next_check: u64,

@@ -3,14 +3,13 @@
 //! Legal: a program that commits nothing of a topic; a few uncommitted records at the end, since a program may commit after every
 //! so many records. These must have been fetched, and be at most twice as many as the largest commit of the group covered.
 
+use judge::{Context, Findings, ViolationDraft};
 use trace::Event;
 
 use super::Liveness;
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::fold::{Batch, PartitionFold, TransactionStatus, World};
-use crate::kafka::programs::Reading;
-use crate::kafka::records::Records;
+use crate::fold::{Batch, PartitionFold, TransactionStatus, World};
+use crate::programs::Reading;
+use crate::records::Records;
 
 impl Liveness {
     pub(super) fn check_commits(

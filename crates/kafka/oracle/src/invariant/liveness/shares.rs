@@ -3,16 +3,15 @@
 //! Legal: a processed record whose acknowledgement is still on its way; with a live core, a group whose coordinators may be unable to
 //! recover.
 
+use judge::{Context, Findings, LivenessExemption, ViolationDraft};
 use trace::{Event, Partition, StopReason};
 
 use super::{Liveness, min_insync};
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::fold::{PartitionFold, World};
-use crate::kafka::invariant::exemption::prove_unrecoverable;
-use crate::kafka::records::Records;
-use crate::kafka::share::SharePartition;
-use crate::kafka::share::fates::{is_done, live_member};
-use crate::{Context, LivenessExemption};
+use crate::fold::{PartitionFold, World};
+use crate::invariant::exemption::prove_unrecoverable;
+use crate::records::Records;
+use crate::share::SharePartition;
+use crate::share::fates::{is_done, live_member};
 
 impl Liveness {
     pub(super) fn check_share_groups(

@@ -4,17 +4,17 @@
 //! those brokers stay down or cut off, or if that one is a deposed leader which does not know it, the client never
 //! reaches the core.
 
+use judge::Context;
 use trace::{EventKind, Name};
 
-use crate::Context;
+use crate::fold::World;
+use crate::invariant::exemption::must_work;
 use crate::judge::EventContext;
-use crate::kafka::fold::World;
-use crate::kafka::invariant::exemption::must_work;
 use crate::sparse::Table;
 
 /// The broker of each client's last Metadata response since settle began; `None` if the client has only failed to get one.
 #[derive(Default)]
-pub(in crate::kafka::invariant) struct MetadataSources(Table<Name, Option<Name>>);
+pub(in crate::invariant) struct MetadataSources(Table<Name, Option<Name>>);
 
 impl MetadataSources {
     pub fn observe(&mut self, ctx: &EventContext) {

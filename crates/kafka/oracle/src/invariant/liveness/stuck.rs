@@ -1,12 +1,11 @@
 //! Finds the readers that cannot get past a record on which they fail.
 
+use judge::{Context, Findings, ViolationDraft};
 use trace::{Event, Name, Partition};
 
-use crate::Context;
-use crate::finding::{Findings, ViolationDraft};
-use crate::kafka::failures::Failure;
-use crate::kafka::fold::World;
-use crate::kafka::records::Records;
+use crate::failures::Failure;
+use crate::fold::World;
+use crate::records::Records;
 
 /// The partitions in which a reader has failed repeatedly on one record, or crashed on it, and must still process it.
 pub(crate) fn stuck_partitions<'a>(

@@ -2,7 +2,7 @@
 
 use trace::GroupState;
 
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 fn new_run() -> TestRun {
     TestRun::new("liveness")

@@ -11,13 +11,13 @@
 //! Not checked: a change whose predecessor no controller reported; the ELR's size once `min.insync.replicas` may have
 //! changed.
 
+use judge::{Findings, ViolationDraft};
 use scenario::FaultType;
 use sorted::Map;
 use trace::{BrokerList, EventId, EventKind, Partition};
 
 use super::log::MetadataLogs;
 use super::registrations::Registrations;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
 
 #[derive(Clone, Copy)]

@@ -8,10 +8,9 @@
 //! Legal: a deposed leader that keeps appending records that are never committed. A voter that loses its disk forgets
 //! votes and records, which Raft forbids. Until a majority commits in a later epoch, the replicas may then diverge.
 
+use judge::{Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, QuorumRole, broker_id};
-
-use crate::finding::{Findings, ViolationDraft};
 
 /// A batch of the log, without its offset.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -15,6 +15,7 @@ mod registrations;
 mod tests;
 mod voters;
 
+use judge::{Findings, ViolationDraft};
 use scenario::FaultType;
 use trace::{EventKind, Name, broker_id};
 
@@ -23,7 +24,6 @@ use self::log::MetadataLogs;
 use self::registrations::Registrations;
 use self::voters::Voters;
 use super::fenced::FencedBrokers;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::{EventContext, Oracle};
 
 #[derive(Default)]

@@ -4,10 +4,10 @@
 //! Sources: KIP-966.
 //! Legal: a process that is killed after it has closed its logs, or before it has led or followed any partition.
 
+use judge::{Findings, ViolationDraft};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition, broker_id};
 
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
 
 #[derive(Default)]

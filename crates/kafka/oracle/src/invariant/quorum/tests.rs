@@ -1,6 +1,6 @@
 //! Tests of the oracle `quorum`.
 
-use crate::kafka::testing::TestRun;
+use crate::testing::TestRun;
 
 /// The first controller leads epoch 1, and two of three have its first record.
 fn new_run() -> TestRun {

@@ -9,12 +9,12 @@
 //! Legal: a restart forgets an epoch in which the voter has neither voted nor led. A voter with a new disk starts anew.
 //! Not checked: pre-votes; check-quorum while the other voters run and stay in the leader's epoch.
 
+use judge::{Findings, ViolationDraft};
 use scenario::FaultType;
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, QuorumRole};
 
 use super::log::MetadataLogs;
-use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
 
 /// The epoch of a log's last record and its end offset. The greater log is more up to date.

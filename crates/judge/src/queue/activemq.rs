@@ -1,0 +1,46 @@
+//! Reads the settings of ActiveMQ that oracles depend on.
+
+use scenario::Plan;
+
+use super::timeouts::{MILLISECOND, longest_setting};
+use super::{QueueContext, RecoveryTimeouts};
+
+/// The settings of ActiveMQ that oracles depend on. Where brokers differ, each is the value that permits most.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct ActiveMqSettings {
+    /// `constantPendingMessageLimitStrategy.limit`.
+    pub pending_limit: u64,
+    /// `maxPageSize`.
+    pub page_size: u64,
+    /// `maxFailoverProducersToTrack`.
+    pub audited_producers: u64,
+}
+
+impl ActiveMqSettings {
+    fn of(plan: &Plan) -> ActiveMqSettings {
+        let smallest = |key| {
+            let values =
+                (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer(key).unsigned_abs());
+            values.min().unwrap_or(0)
+        };
+        ActiveMqSettings {
+            pending_limit: smallest("constantPendingMessageLimitStrategy.limit"),
+            page_size: smallest("maxPageSize"),
+            audited_producers: smallest("maxFailoverProducersToTrack"),
+        }
+    }
+}
+
+/// A context with only the fields that follow from the settings of the brokers.
+pub(super) fn context(plan: Option<&Plan>) -> QueueContext {
+    let settings = plan.map(ActiveMqSettings::of).unwrap_or_default();
+    QueueContext { activemq: Some(settings), recovery: plan.and_then(recovery_timeouts), ..QueueContext::default() }
+}
+
+fn recovery_timeouts(plan: &Plan) -> Option<RecoveryTimeouts> {
+    let nanos = |key| longest_setting(plan, key) * MILLISECOND;
+    let heartbeat = nanos("wireFormat.idleTimeout").max(nanos("wireFormat.maxInactivityDuration"));
+    let shared = RecoveryTimeouts::of(plan, &|_| heartbeat)?;
+    Some(RecoveryTimeouts { lock_interval: nanos("lockAcquireSleepInterval"), ..shared })
+}
