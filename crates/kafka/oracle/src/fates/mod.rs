@@ -289,7 +289,7 @@ mod tests {
         assert_eq!(rows.len(), 1, "{rows:#?}");
         assert_eq!(rows[0].counts, expected.iter().copied().collect(), "{rows:#?}");
         assert_eq!(rows[0].acked, rows[0].counts.values().sum::<u64>());
-        rows[0].causes.iter().map(FateCause::line).collect()
+        rows[0].causes.iter().map(judge::FateCause::line).collect()
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! Determines the fates of acknowledged records for the programs that read them, from commits and Fetch responses.
 
+use judge::{Fate, FateCause, FateRow};
 use sorted::Map;
 use trace::{EventId, Partition};
 
 use super::offsets::Offsets;
-use super::{Fate, FateCause, FateRow};
 use crate::accounting::Disposition;
 use crate::expirations::RetentionLimit;
 use crate::judge::FinalContext;

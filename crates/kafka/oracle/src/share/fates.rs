@@ -1,10 +1,10 @@
 //! Decides the fate of a record that a share group did not process, and reports the fates that are violations.
 
-use judge::{Fate, FateRow, Findings, ViolationDraft};
+use judge::{Fate, FateRow, Findings, ShareGroupSpec, ViolationDraft};
 use scenario::OracleId;
 use trace::{EventId, Name, Partition, ShareOutcome};
 
-use super::{Release, ShareGroupSpec, SharePartition};
+use super::{Release, SharePartition};
 use crate::fold::World;
 use crate::judge::FinalContext;
 

@@ -10,10 +10,10 @@
 //! within the limit and ends beyond it.
 //! Not checked: the limit in a compacted topic, or of a group that the scenario does not declare; a topic after its deletion.
 
-use judge::{Findings, ViolationDraft};
+use judge::{Findings, ShareGroupSpec, ViolationDraft};
 use trace::{EventKind, Name, Partition};
 
-use super::{ShareGroupSpec, SharePartition};
+use super::SharePartition;
 use crate::fold::{Batch, BatchLookup, TransactionStatus};
 use crate::judge::{EventContext, Oracle};
 

@@ -98,7 +98,7 @@ impl TestRun {
 
     /// The fate of message 0 in the current queue.
     fn first_fate(&self) -> Fate {
-        let fates = self.judge(&[]).0.take_tally().message_fates(0);
+        let fates = self.judge(&[]).0.tally.fates_of(0);
         fates.iter().find(|it| it.queue == self.queue).expect("the message has a fate").fate
     }
 }

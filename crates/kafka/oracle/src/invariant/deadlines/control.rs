@@ -1,10 +1,11 @@
 //! Checks that a connected majority has a controller, and derives which brokers that controller can and cannot reach.
 
+use judge::RecoverySpec;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, QuorumRole, ZabRole};
 
 use super::health::{Condition, Health, latest};
-use super::{Goal, Kind, Recovery, RecoverySpec};
+use super::{Goal, Kind, Recovery};
 
 /// The largest number of voters among which a connected majority is searched.
 const MAX_VOTERS: usize = 9;

@@ -1,10 +1,9 @@
 //! Tracks the real condition of processes, disks, clocks and links, whatever the controller believes.
 
+use judge::RecoverySpec;
 use scenario::FaultType;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
-
-use super::RecoverySpec;
 
 /// The condition of a node or link, with the time of its last change in nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,9 +1,9 @@
 //! Folds the parts of the cluster's metadata that only the deadlines need.
 
+use judge::RecoverySpec;
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, broker_id};
 
-use super::RecoverySpec;
 use crate::fold::{PartitionFold, World};
 use crate::sparse::Table;
 
