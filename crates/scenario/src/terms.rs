@@ -12,8 +12,6 @@ pub struct Terms {
     pub partition: &'static str,
     /// `record` or `message`.
     pub record: &'static str,
-    /// The unit that one broker serves: `partition` or `queue`.
-    pub partition: &'static str,
     /// A record that must not be lost: `acknowledged record`, or `message`, since one may be sent without confirms.
     pub acked_record: &'static str,
     /// The broker's promise as a noun: `ack`, `confirm` or `accept`.

@@ -6,7 +6,6 @@ pub(crate) const TERMS: Terms = Terms {
     topic: "queue",
     partition: "queue",
     record: "message",
-    partition: "queue",
     acked_record: "message",
     ack: "accept",
     acked: "accepted",

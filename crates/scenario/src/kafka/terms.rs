@@ -6,7 +6,6 @@ pub(crate) const TERMS: Terms = Terms {
     topic: "topic",
     partition: "partition",
     record: "record",
-    partition: "partition",
     acked_record: "acknowledged record",
     ack: "ack",
     acked: "acked",
