@@ -18,7 +18,7 @@ fn main() {
     generate_scenario_table();
     // Full RELRO, which .cargo/config.toml does not request from rustc: all symbols are bound at startup, and their
     // table then becomes read-only.
-    if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {
+    if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|os| os == "linux") {
         println!("cargo::rustc-link-arg-bins=-Wl,-z,now");
     }
 }

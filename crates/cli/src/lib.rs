@@ -17,6 +17,7 @@ macro_rules! errln {
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+mod activemq;
 mod arguments;
 mod assess;
 mod bench;
@@ -28,21 +29,23 @@ mod directory;
 mod encoding;
 mod error;
 mod export;
-mod import;
 mod input;
 mod kafka;
 mod likelihood;
 mod lines;
 mod memory;
+mod no_cluster;
 mod output;
+mod profile;
 mod programs;
 mod progress;
 mod queue;
+mod rabbitmq;
 mod report;
 mod result;
-mod settings_file;
 mod shrinking;
 mod source;
+mod state_listing;
 mod story;
 mod sweep;
 mod table;
@@ -55,7 +58,7 @@ use sim::Verdict;
 
 use arguments::Command;
 use error::CliError;
-use settings_file::SettingsFile;
+use kafka::settings_file::SettingsFile;
 
 /// The exit status of a command. Scripts rely on these values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -7,6 +7,7 @@ use sorted::Set;
 use state::Columns;
 
 use crate::output::Screen;
+use crate::profile::Profile;
 use crate::programs::output::LAST_LINES_HEADING;
 use crate::programs::warnings::Warnings;
 use crate::story::Kind;
@@ -18,8 +19,8 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     screen.paragraph(Style::new().bold(), "", &report.title);
     screen.blank();
     story(&mut screen, report);
-    if !report.services.is_empty() {
-        screen.table(&services(&report.services, report.system()));
+    if let Some(system) = report.system().filter(|_| !report.services.is_empty()) {
+        screen.table(&services(&report.services, system));
         note_missing_confirms(&mut screen, [report]);
         screen.blank();
     }
@@ -74,17 +75,10 @@ pub fn verdict(screen: &mut Screen, prefix: &str, record: &RunRecord) {
 
 /// Explains the column `confirmed` or `accepted` if a producer in one of these runs waits for no response.
 pub fn note_missing_confirms<'a>(screen: &mut Screen, reports: impl IntoIterator<Item = &'a Report>) {
-    // The scenario does not say whether a program uses confirms.
-    let is_program = |row: &ServiceRow| matches!(row.activity, Activity::ProgramProduces { .. });
-    let may_lack = |it: &Report| it.system() == System::RabbitMq && it.services.iter().any(is_program);
-    let Some(report) = reports.into_iter().find(|report| report.lacks_confirms || may_lack(report)) else { return };
-    let note = match report.system() {
-        System::ActiveMq => {
-            "A JMS client's non-persistent message counts as accepted once it is written to the connection."
-        }
-        _ => "Without confirms, a message counts as confirmed once it is written to the connection.",
-    };
-    screen.paragraph(Style::new(), "", note);
+    let note_of = |report: &Report| (Profile::of(report.system()?).missing_confirms_note)(report);
+    if let Some(note) = reports.into_iter().find_map(note_of) {
+        screen.paragraph(Style::new(), "", note);
+    }
 }
 
 /// Adds a command that can be pasted.
@@ -112,7 +106,7 @@ const COMMITTED_COLUMN: usize = 5;
 
 fn services(rows: &[ServiceRow], system: System) -> String {
     let Terms { topic, acked, .. } = Terms::of(system);
-    let committed = if system == System::Kafka { "committed" } else { "acked" };
+    let committed = Profile::of(system).committed_header;
     let header =
         ["service", topic, acked, "failed", "lost", committed, "processed", "missed", "duplicates", "longest wait"];
     let cells: Vec<_> = rows.iter().map(service_cells).collect();
@@ -145,34 +139,32 @@ fn service_cells(row: &ServiceRow) -> Vec<Option<String>> {
 }
 
 /// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
-fn remarks(record: &RunRecord, system: System) -> Vec<String> {
+fn remarks(record: &RunRecord, system: Option<System>) -> Vec<String> {
+    let mut lines = system.map_or_else(Vec::new, |system| record_remarks(record, Profile::of(system)));
+    lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
+    let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();
+    lines.extend(signatures.into_iter().map(|signature| format!("signature: {signature}")));
+    lines
+}
+
+fn record_remarks(record: &RunRecord, Profile { failed_with, readers, .. }: &Profile) -> Vec<String> {
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {
-        let failed = match system {
-            System::Kafka => "failed with",
-            System::RabbitMq => "got no confirm:",
-            System::ActiveMq => "were not accepted:",
-        };
         lines.extend(errors.failed.iter().map(|(error, count)| {
             // The meaning names the limit or timeout.
             let known = scenario::WRITE_ERRORS.iter().find(|it| it.name == error);
             format!(
-                "{topic}: {count} {failed} {error}{}",
+                "{topic}: {count} {failed_with} {error}{}",
                 known.map_or(String::new(), |it| format!(". {}", it.meaning))
             )
         }));
         lines.extend(errors.aborted.iter().map(|(reason, count)| format!("{topic}: {count} aborted: {reason}")));
     }
     for row in &record.fates {
-        // The consumers of a queue share its messages, so a fate belongs to the queue.
-        let subject =
-            if system != System::Kafka { row.topic.clone() } else { format!("{} for {}", row.topic, row.reader) };
+        let subject = readers.subject(row);
         lines.extend(row.causes.iter().map(|cause| format!("{subject}: {cause}")));
     }
     lines.extend(record.read_outage_lines());
-    lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
-    let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();
-    lines.extend(signatures.into_iter().map(|signature| format!("signature: {signature}")));
     lines
 }
 

@@ -21,6 +21,7 @@ use trace::{EventKind, Mode, TraceWriter, lines_of};
 
 use crate::error::CliError;
 use crate::output::{Kind, OutputFile};
+use crate::profile::{cluster_system, stored_name};
 use crate::programs::{self, ProgramReport};
 use crate::{Status, cpu, story};
 
@@ -79,7 +80,7 @@ pub struct Report {
     pub traced_violations: usize,
     /// The figures for a comparison with other systems, if the job asked for them.
     pub measures: Option<Measures>,
-    /// The value of `[cluster] system`.
+    /// The result of [`stored_name`].
     pub system: String,
     /// Whether a producer publishes to a queue broker without confirms.
     pub lacks_confirms: bool,
@@ -94,9 +95,9 @@ pub struct Report {
 }
 
 impl Report {
-    /// The kind of broker that the run was on.
-    pub fn system(&self) -> System {
-        System::parse(&self.system).expect("a worker is the same build as its parent")
+    /// The kind of broker that the run was on. `None` if it had no cluster.
+    pub fn system(&self) -> Option<System> {
+        System::parse(&self.system)
     }
 
     pub fn of(plan: &Plan, outcome: &Outcome) -> Report {
@@ -111,7 +112,7 @@ impl Report {
             tables: outcome.tables.clone(),
             traced_violations: violations.count(),
             measures: None,
-            system: plan.system.name().into(),
+            system: stored_name(cluster_system(plan)).into(),
             lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
             programs: None,
             coverage: None,

@@ -18,7 +18,7 @@ pub use real::{Confirm, Control, Fault, FaultKind, Serve};
 pub use search_kind::SearchKind;
 use values::{duration, seed, seeds, shard, time};
 
-use crate::settings_file::SettingsFile;
+use crate::kafka::settings_file::SettingsFile;
 
 /// Simulate Kafka, RabbitMQ or ActiveMQ under seeded faults, and see what happens to your messages.
 #[derive(Parser)]

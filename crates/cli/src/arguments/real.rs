@@ -10,7 +10,8 @@ use serve::control::api::TopicRequest;
 
 use super::Changes;
 use super::values::{seed, validated_time};
-use crate::settings_file::SettingsFile;
+use crate::kafka::settings_file::SettingsFile;
+use crate::profile::Profile;
 
 /// `odradek serve`
 #[derive(Args)]
@@ -102,11 +103,7 @@ pub struct Serve {
 impl Serve {
     /// The number of brokers.
     pub fn brokers(&self) -> u32 {
-        self.brokers.unwrap_or(if self.system == System::ActiveMq {
-            serve::ActiveMqOptions::default().brokers
-        } else {
-            3
-        })
+        self.brokers.unwrap_or_else(Profile::of(self.system).default_brokers)
     }
 
     /// The `NAME=VALUE` settings of `--short-timeouts` and then those of `--set`, which override them.

@@ -94,8 +94,9 @@ pub fn rollout(rollout: &Rollout) -> (&'static str, Vec<(String, &str)>) {
 }
 
 /// "topics" or "queues".
-pub fn destinations(assessment: &Assessment) -> &'static str {
-    if assessment.cluster.system == "kafka" { "topics" } else { "queues" }
+pub fn destinations(assessment: &Assessment) -> String {
+    let system = scenario::System::parse(assessment.cluster.system).expect("an assessment names a known system");
+    format!("{}s", scenario::Terms::of(system).topic)
 }
 
 /// The edits of a change, without those that read alike, as when services share a block.
@@ -113,7 +114,8 @@ pub fn assumed(assessment: &Assessment) -> Option<String> {
         [false, true] => Some("consumers"),
         [false, false] => None,
     };
-    let others = [(Assumed::Brokers, "brokers"), (Assumed::Topics, destinations(assessment))];
+    let destinations = destinations(assessment);
+    let others = [(Assumed::Brokers, "brokers"), (Assumed::Topics, destinations.as_str())];
     let nouns: Vec<&str> = others.iter().filter(|(it, _)| parts.contains(it)).map(|it| it.1).chain(clients).collect();
     (!nouns.is_empty()).then(|| nouns.join(", "))
 }

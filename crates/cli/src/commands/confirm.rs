@@ -1,9 +1,10 @@
 //! `odradek confirm`: repeats a run on a real broker and prints both results side by side.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use confirm::{ActiveMq, Answer, Cluster, Comparison, ConfirmError, Installation, Kafka, RabbitMq, RealPlan};
+use confirm::{Answer, Cluster, Comparison, ConfirmError, Installation, RealPlan};
 use scenario::{Plan, System};
 use serde::Serialize;
 use sim::{Outcome, RunOptions};
@@ -15,12 +16,8 @@ use crate::Status;
 use crate::arguments::Confirm;
 use crate::directory::PLAN;
 use crate::error::CliError;
+use crate::profile::{FoundInstallation, Profile};
 use crate::{input, output, programs};
-
-/// The environment variable with the default for `--rabbitmq`.
-const RABBITMQ_ENV: &str = "ODRADEK_RABBITMQ";
-/// The environment variable with the default for `--activemq`.
-const ACTIVEMQ_ENV: &str = "ODRADEK_ACTIVEMQ";
 
 /// Runs the plan in the simulator and on the real broker, and reports whether the results agree.
 pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
@@ -84,38 +81,23 @@ fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
 }
 
 /// Finds the real broker for the plan, and checks that it can run the plan's cluster.
-fn installation(arguments: &Confirm, plan: &Plan) -> Result<Installation, Box<dyn std::error::Error>> {
-    let (name, system) = (&plan.name, plan.system);
-    let options = [
-        (System::Kafka, &arguments.kafka),
-        (System::RabbitMq, &arguments.rabbitmq),
-        (System::ActiveMq, &arguments.activemq),
-    ];
-    let given = options.into_iter().find_map(|(system, folder)| Some((system, folder.clone()?)));
-    let folder = match given {
-        Some((given, folder)) if given == system => Some(folder),
-        Some((other, _)) if system != System::Kafka => {
-            Err(format!("{name} is for {}: replace --{} with --{} DIR", system.title(), other.name(), system.name()))?
-        }
-        _ => None,
-    };
-    let from_env = |variable| std::env::var_os(variable).filter(|folder| !folder.is_empty()).map(PathBuf::from);
-    let installation = match system {
-        System::Kafka => {
-            let help = || format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR");
-            Installation::Kafka(Kafka::find(&folder.ok_or_else(help)?)?)
-        }
-        System::RabbitMq => {
-            Installation::RabbitMq(RabbitMq::find(folder.or_else(|| from_env(RABBITMQ_ENV)).as_deref())?)
-        }
-        System::ActiveMq => {
-            let help =
-                || format!("{name} is for ActiveMQ: name a folder with its jars with --activemq DIR or {ACTIVEMQ_ENV}");
-            Installation::ActiveMq(ActiveMq::find(&folder.or_else(|| from_env(ACTIVEMQ_ENV)).ok_or_else(help)?)?)
-        }
-    };
+fn installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
+    let installation = (Profile::of(plan.system).find_installation)(arguments, plan)?;
     installation.check(plan)?;
     Ok(installation)
+}
+
+/// The folder that the option for the plan's broker names, or else the environment `variable`.
+///
+/// # Errors
+/// If the option of another broker is given.
+pub fn given_folder(arguments: &Confirm, plan: &Plan, variable: &str) -> Result<Option<PathBuf>, String> {
+    let (name, system) = (&plan.name, plan.system);
+    match System::ALL.iter().find_map(|it| Some((*it, (Profile::of(*it).installation_option)(arguments)?))) {
+        Some((given, folder)) if given == system => Ok(Some(folder)),
+        Some((other, _)) => Err(format!("{name} is for {}: replace --{other} with --{system} DIR", system.title())),
+        None => Ok(std::env::var_os(variable).filter(|folder| !folder.is_empty()).map(PathBuf::from)),
+    }
 }
 
 fn table(plan: &Plan, installation: &Installation, Comparison { rows, .. }: &Comparison) -> String {
@@ -151,12 +133,9 @@ struct Record<'a> {
     schema: u32,
     scenario: &'a str,
     seed: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    kafka: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    rabbitmq: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    activemq: Option<&'a str>,
+    /// The real broker's version, under the name of its system.
+    #[serde(flatten)]
+    version: BTreeMap<&'static str, &'a str>,
     answer: &'static str,
     agrees: bool,
     not_comparable: Vec<Obstacle<'a>>,
@@ -193,15 +172,12 @@ impl<'a> Record<'a> {
             real: &row.theirs,
             agrees: row.agrees,
         });
-        let version_of = |system| (installation.system() == system).then(|| installation.version());
         Record {
             kind: "confirm",
             schema: 1,
             scenario: &plan.name,
             seed: plan.seed,
-            kafka: version_of(System::Kafka),
-            rabbitmq: version_of(System::RabbitMq),
-            activemq: version_of(System::ActiveMq),
+            version: [(installation.system().name(), installation.version())].into(),
             answer: match comparison.answer() {
                 Answer::Agrees => "agrees",
                 Answer::Differs => "differs",
@@ -223,6 +199,8 @@ impl<'a> Record<'a> {
 
 #[cfg(test)]
 mod tests {
+    use confirm::Kafka;
+
     use super::*;
 
     #[test]

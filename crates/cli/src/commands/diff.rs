@@ -11,6 +11,7 @@ use trace::{Event, Header};
 use crate::Status;
 use crate::arguments::Diff;
 use crate::error::CliError;
+use crate::profile::Profile;
 use crate::{input, output};
 
 /// The maximum number of events printed of a causal chain.
@@ -108,11 +109,7 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
     }
     writeln!(out)?;
     let Some(StoryDivergence { subject, left: one, right: two }) = story_divergence(left.events, right.events) else {
-        let roles = match system_of(left.events) {
-            System::Kafka => "leaders, ISRs",
-            System::RabbitMq => "leaders",
-            System::ActiveMq => "primaries",
-        };
+        let roles = Profile::of(system_of(left.events)).story_roles;
         writeln!(out, "the story is the same: faults, {roles} and violations do not differ")?;
         return Ok(());
     };

@@ -19,7 +19,8 @@ pub fn flaws() -> Result<Status, CliError> {
         historical().count()
     )?;
     write_flaws(&mut out, scenario::FLAWS)?;
-    for system in System::ALL.iter().filter(|system| **system != System::Kafka) {
+    // The flaws above are those of the default system, which needs no key.
+    for system in System::ALL.iter().filter(|system| **system != System::default()) {
         writeln!(out, "\nWith system = \"{system}\":\n")?;
         write_flaws(&mut out, system.catalogue().flaws)?;
     }

@@ -4,13 +4,13 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::Path;
 
-use scenario::{ProgramTemplate, Scenario, System};
+use scenario::{ProgramTemplate, Scenario};
 
 use super::program;
 use crate::Status;
 use crate::arguments::New;
 use crate::error::CliError;
-use crate::import;
+use crate::kafka::import;
 
 /// Writes `scenarios/NAME.toml`. Fails if the file exists.
 pub fn new(arguments: &New) -> Result<Status, CliError> {
@@ -22,13 +22,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         )));
     }
     let text = match &arguments.topics {
-        Some(_) if arguments.system != System::Kafka => {
-            let system = arguments.system;
-            return Err(CliError::input(format!(
-                "error: --topics describes a Kafka cluster, and cannot be used with --system {system}"
-            )));
-        }
-        Some(path) => import::topics(&arguments.name, path)?,
+        Some(path) => import::topics(arguments, path)?,
         None => match &arguments.command {
             Some(command) => program_scenario(arguments, command)?,
             None => arguments.system.template(&arguments.name),

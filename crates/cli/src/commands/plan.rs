@@ -8,7 +8,8 @@ use super::shell_quote;
 use crate::Status;
 use crate::arguments::Plan;
 use crate::error::CliError;
-use crate::{input, queue};
+use crate::input;
+use crate::profile::View;
 
 /// Prints the plan's cluster, phases and faults, or its TOML. Prints each variant if they have no plan in common.
 pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
@@ -57,15 +58,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
     writeln!(out)?;
     print_variants(out, scenario)?;
     writeln!(out, "nodes     {}", plan.nodes().join(" "))?;
-    for topic in &plan.topics {
-        let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
-        writeln!(
-            out,
-            "topic     {}: {} partitions, replication {}, min.insync.replicas {min}",
-            topic.name, topic.partitions, topic.replication
-        )?;
-    }
-    queue::print_topology(out, &plan.queueing)?;
+    (View::of(plan).print_topology)(out, plan)?;
     print_programs(out, plan)?;
     if !plan.cluster.flaws.is_empty() {
         writeln!(out, "flaws     {}", plan.cluster.flaws.join(", "))?;

@@ -12,7 +12,7 @@ use crate::Status;
 use crate::arguments::Report as Arguments;
 use crate::directory::{self, DIGEST, PLAN, REPORT, TRACE};
 use crate::error::CliError;
-use crate::report::queue::QueueReport;
+use crate::profile::{View, cluster_system};
 use crate::report::{Report, html, lanes};
 use crate::{input, output, programs};
 
@@ -39,16 +39,16 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let own_nodes = plan.programs.iter().filter_map(|program| plan.group(&program.service)).flatten();
     let own_nodes: Vec<String> = own_nodes.chain(plan.stubs.iter().map(|stub| stub.name.clone())).collect();
     let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
-    let queues = (plan.system != System::Kafka).then(|| QueueReport::new(&plan, &events, violation, lanes.as_mut()));
+    let cluster = (View::of(&plan).new_report)(&plan, &events, violation, lanes.as_mut());
     let page = html(&Report {
         record: &record,
-        system: plan.system,
+        system: cluster_system(&plan),
         intent: &plan.intent,
         story: has_trace.then(|| sim::story(&plan, &events)),
         digest: &digest,
         output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,
-        queues,
+        cluster: &*cluster,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
         plan: &text,
         build: &build,

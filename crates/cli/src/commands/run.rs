@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anstyle::Style;
-use scenario::{Plan, Scenario};
+use scenario::{Plan, Scenario, System};
 use sim::{RunRecord, RunWarning, ViolationRecord};
 
 use super::{continue_option, main_violation, program, run_command, shell_quote, sweep_command};
@@ -14,6 +14,7 @@ use crate::arguments::{Changes, Run, TraceMode, Variants};
 use crate::directory::{self, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
 use crate::output::Screen;
+use crate::profile::{Profile, cluster_system};
 use crate::progress::RunProgress;
 use crate::source::is_standard_input;
 use crate::worker::{Job, Report, Worker, is_measured};
@@ -163,12 +164,12 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         screen.blank();
         let mut rows = table::Rows::default();
         for (case, done) in variants.iter().zip(&done) {
-            rows.add(&done.report.record, case.plan.system, done.report.measures.as_ref());
+            rows.add(&done.report.record, cluster_system(&case.plan), done.report.measures.as_ref());
         }
         if variants[0].is_measured {
             compare_systems(&mut screen, &rows.finish());
-        } else {
-            compare_settings(&mut screen, &rows.finish(), &done, arguments.verbose);
+        } else if let Some(system) = variants.iter().find_map(|case| cluster_system(&case.plan)) {
+            compare_settings(&mut screen, system, &rows.finish(), &done, arguments.verbose);
         }
         for Report { record, warnings, .. } in done.iter().map(|done| &done.report) {
             result::warnings(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), warnings);
@@ -213,12 +214,12 @@ fn compare_systems(screen: &mut Screen, rows: &[table::Row]) {
 }
 
 /// Adds the tables of variants on one system.
-fn compare_settings(screen: &mut Screen, rows: &[table::Row], done: &[FinishedRun], verbose: bool) {
+fn compare_settings(screen: &mut Screen, system: System, rows: &[table::Row], done: &[FinishedRun], verbose: bool) {
     let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.record).collect();
-    screen.table(&table::render_single_seed(rows));
+    screen.table(&table::render_single_seed(system, rows));
     result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
     screen.blank();
-    let routing = rows[0].has_queues.then(|| table::routing_table(&records)).flatten();
+    let routing = Profile::of(system).readers.routing_table(&records);
     let reports: Vec<&Report> = done.iter().map(|done| &done.report).collect();
     for table in routing.into_iter().chain(table::reader_tables(&reports, verbose)) {
         screen.table(&table);

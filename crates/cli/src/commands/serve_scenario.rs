@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use scenario::{Plan, System};
+use scenario::Plan;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use sim::{Outcome, Progress, RunOptions};
@@ -20,6 +20,7 @@ use crate::arguments::{Changes, Serve};
 use crate::directory::{self, DIGEST, Draft, PLAN, VERDICT};
 use crate::error::CliError;
 use crate::output::Screen;
+use crate::profile::Profile;
 use crate::progress::RunProgress;
 use crate::worker::{Report, write_trace};
 use crate::{input, output, programs, result};
@@ -186,13 +187,9 @@ fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, 
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));
     }
     if let Some(trace) = &arguments.trace {
-        let leader_changes = match plan.system {
-            System::Kafka => "--kind LeadershipDecided",
-            System::RabbitMq => "--kind QueueLeaderStarted",
-            System::ActiveMq => "--kind PrimaryChanged",
-        };
-        let why = main_violation(&outcome.record)
-            .map_or(leader_changes.to_owned(), |(number, _)| format!("--why violation:{number}"));
+        let leader_changes = format!("--kind {}", Profile::of(plan.system).leadership_event);
+        let why =
+            main_violation(&outcome.record).map_or(leader_changes, |(number, _)| format!("--why violation:{number}"));
         result::command(
             &mut screen,
             "why",

@@ -4,22 +4,14 @@ use std::io::Write;
 
 use scenario::System;
 use sorted::{Map, Set};
-use state::{ClusterState, ConsumerGroup, ReplicaRole, Router, explain_event_on, format_event, format_event_on};
-use trace::{Event, EventId, EventKind, Header, Name, Partition, broker_name};
+use state::{ClusterState, explain_event_on, format_event, format_event_on};
+use trace::{Event, EventId, EventKind, Header};
 
 use crate::Status;
 use crate::arguments::Show;
 use crate::error::CliError;
-use crate::{input, queue};
-
-/// Whether a node belongs to the runner: `setup` creates the topics, `auditor` reads them at the end, and operators
-/// change them for faults.
-fn is_runner_node(node: &Name) -> bool {
-    // A service may also be called `operator`, but its nodes are numbered.
-    let operator = node.as_str().strip_prefix("operator-");
-    let is_fault = |name: &str| !name.bytes().all(|byte| byte.is_ascii_digit());
-    matches!(node.as_str(), "setup" | "auditor") || operator.is_some_and(is_fault)
-}
+use crate::input;
+use crate::profile::{Profile, View};
 
 /// Prints the view that the options select, or an overview.
 pub fn show(arguments: &Show) -> Result<Status, CliError> {
@@ -38,7 +30,8 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
         if let Some(node) = &arguments.node {
             check_node(node, &events)?;
         }
-        print_state(&mut out, state, at, system, arguments.node.as_deref())?;
+        let view = input::plan_of(&header).map_or(&Profile::of(system).view, |plan| View::of(&plan));
+        print_state(&mut out, state, at, view, arguments.node.as_deref())?;
     } else if has_event_filter {
         list_events(&mut out, arguments, system, &events)?;
     } else {
@@ -56,26 +49,10 @@ fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, 
             header.dropped
         )));
     }
-    let mut state = ClusterState::default();
-    // Only the plan tells which of ActiveMQ's queues a new primary creates at their first use.
-    if let Some(plan) = input::plan_of(header).filter(|plan| plan.system == System::ActiveMq) {
-        state.queueing.router = Router::of(&plan).into();
-    }
+    let mut state =
+        input::plan_of(header).map_or_else(ClusterState::default, |plan| (View::of(&plan).initial_state)(&plan));
     events.iter().take_while(|event| event.at <= at).for_each(|event| state.apply(event));
     Ok(state)
-}
-
-/// Keeps only the state that involves `node`. Without a node, removes only the runner's nodes.
-fn retain_node(state: &mut ClusterState, node: Option<&str>) {
-    let keep = |name: &Name| node.map_or(!is_runner_node(name), |node| name.as_str() == node);
-    state.nodes.retain(|name, _| keep(name));
-    state.clients.retain(|name, _| keep(name));
-    if node.is_some() {
-        state.partitions.values_mut().for_each(|it| it.replicas.retain(|id, _| keep(&broker_name(*id))));
-        state.partitions.retain(|_, it| !it.replicas.is_empty());
-        state.groups.retain(|_, it| keep(&it.coordinator) || it.members.values().any(|member| keep(&member.client)));
-        queue::retain_node(state, keep);
-    }
 }
 
 fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(), CliError> {
@@ -221,97 +198,14 @@ fn print_unreached_mark(out: &mut impl Write, system: System, events: &[Event], 
 /// Prints the state, or the part of it that involves `node`.
 fn print_state(
     out: &mut impl Write,
-    mut state: ClusterState,
+    state: ClusterState,
     at: u64,
-    system: System,
+    view: &View,
     node: Option<&str>,
 ) -> Result<(), CliError> {
     let phase = state.phase.map_or("before the start".to_owned(), |(phase, _)| format!("{phase:?}").to_lowercase());
     writeln!(out, "at {:.6}s ({phase}), after event {}", at as f64 / 1e9, state.last)?;
-    // The standbys are found among all nodes.
-    if system == System::ActiveMq {
-        queue::print_primary(out, &state)?;
-    }
-    retain_node(&mut state, node);
-    let controller = state.controller.map_or("none".to_owned(), |(name, epoch)| format!("{name} (epoch {epoch})"));
-    let leader = state.zookeeper_leader().map_or("none", |name| name.as_str());
-    match system {
-        System::Kafka => {
-            writeln!(out, "controller {controller}; ZooKeeper leader {leader}; {} sessions", state.sessions.len())?
-        }
-        System::RabbitMq => writeln!(out, "metadata leader {}", state.metadata_leader().map_or("none", Name::as_str))?,
-        System::ActiveMq => {}
-    }
-    for (name, node) in state.nodes.iter().filter(|(_, node)| !node.up || node.paused) {
-        writeln!(out, "{name} is {}", if node.up { "paused" } else { "down" })?;
-    }
-    for (name, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
-        writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.began as f64 / 1e9)?;
-    }
-    match system {
-        System::Kafka => print_partitions(out, &state),
-        System::RabbitMq => Ok(queue::print_queues(out, &state)?),
-        System::ActiveMq => Ok(queue::print_destinations(out, &state)?),
-    }
-}
-
-/// Prints Kafka's partitions, groups and clients.
-fn print_partitions(out: &mut impl Write, state: &ClusterState) -> Result<(), CliError> {
-    for (partition, it) in &state.partitions {
-        let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
-        writeln!(
-            out,
-            "\n{partition}  leader {leader}, epoch {}, ISR {} of {}",
-            it.leader_epoch, it.isr, it.assignment
-        )?;
-        for (id, replica) in &it.replicas {
-            let role = match replica.role {
-                ReplicaRole::Offline => "offline".to_owned(),
-                ReplicaRole::Leader => "leads".to_owned(),
-                ReplicaRole::Follower(leader) => format!("follows {leader}"),
-            };
-            writeln!(
-                out,
-                "   broker-{id:<3} {role:<10} epoch {:<3} log {}..{}, high watermark {}, fsynced below {}",
-                replica.leader_epoch,
-                replica.log_start,
-                replica.log_end,
-                replica.high_watermark,
-                replica.recovery_point
-            )?;
-        }
-    }
-    for (name, group) in &state.groups {
-        print_group(out, *name, group)?;
-        if let Some(share) = state.share_groups.get(name) {
-            writeln!(out, "   share group: {} ready, {} unacknowledged", state.share_ready(share), share.unacked())?;
-        }
-    }
-    writeln!(out)?;
-    for (name, client) in &state.clients {
-        writeln!(
-            out,
-            "{name}: sent {}, acknowledged {}, failed {}, unknown {}, polled {}, processed {}",
-            client.sent, client.acked, client.failed, client.unknown, client.polled, client.processed
-        )?;
-    }
-    Ok(())
-}
-
-fn print_group(out: &mut impl Write, name: Name, group: &ConsumerGroup) -> Result<(), CliError> {
-    let ConsumerGroup { coordinator, state, generation, .. } = group;
-    let state = format!("{state:?}");
-    writeln!(out, "\ngroup {name}  coordinated by {coordinator}, generation {generation}, {state}")?;
-    for (id, member) in &group.members {
-        let partitions: Vec<String> = member.assigned.iter().map(Partition::to_string).collect();
-        let owns = if partitions.is_empty() { "nothing".to_owned() } else { partitions.join(" ") };
-        writeln!(out, "   {:<18} owns {owns}   ({id})", member.client.as_str())?;
-    }
-    let committed: Vec<String> = group.committed.iter().map(|(at, it)| format!("{at}:{}", it.offset)).collect();
-    if !committed.is_empty() {
-        writeln!(out, "   committed {}", committed.join(" "))?;
-    }
-    Ok(())
+    Ok((view.print_state)(out, state, node)?)
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use crate::arguments::{Changes, Variants};
 use crate::directory::{self, TRACE};
 use crate::encoding;
 use crate::error::CliError;
-use crate::settings_file::SettingsFile;
+use crate::kafka::settings_file::SettingsFile;
 use crate::source::Source;
 
 /// Reads and decodes a text file.

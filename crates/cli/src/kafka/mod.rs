@@ -1,14 +1,57 @@
-//! Looks up Kafka's protocol error codes for `odradek explain`. Only this module of the crate imports `wire`.
+//! The parts of the commands that only Kafka needs. Only this module of the crate imports `wire`.
 
-use wire::kafka::ErrorCode;
+mod error_codes;
+pub mod import;
+mod plan;
+mod readers;
+pub mod report;
+pub mod serve;
+pub mod settings_file;
+mod state;
 
-/// Returns the number of the error named `word`, in any letter case, and whether it is retriable.
-pub fn explain_error_code(word: &str) -> Option<String> {
-    let error = ErrorCode::ALL.iter().find(|error| error.name().eq_ignore_ascii_case(word))?;
-    let retry = if error.retriable() { "may succeed later, and clients retry it" } else { "is not retried unchanged" };
-    Some(format!(
-        "{}: error code {} of Kafka's protocol\n  A request with this response {retry}.\n",
-        error.name(),
-        *error as i16
-    ))
+use ::state::ClusterState;
+use confirm::{Installation, Kafka};
+use scenario::{Flaw, Plan};
+
+pub use self::error_codes::explain_error_code;
+use crate::arguments::Confirm;
+use crate::profile::{FoundInstallation, Profile, View};
+
+/// The setting whose default depends on whether a Kafka plan has flaws.
+pub const KAFKA_VERSION: &str = "inter.broker.protocol.version";
+
+pub static PROFILE: Profile = Profile {
+    view: View {
+        print_topology: plan::print_topology,
+        initial_state: |_| ClusterState::default(),
+        print_state: state::print,
+        new_report: report::new,
+    },
+    committed_header: "committed",
+    failed_with: "failed with",
+    missing_confirms_note: |_| None,
+    readers: &readers::Groups,
+    story_roles: "leaders, ISRs",
+    notable_events: "fault, election, ISR change or truncation",
+    leadership_event: "LeadershipDecided",
+    default_brokers: || 3,
+    configure_served: serve::configure,
+    installation_option: |arguments| arguments.kafka.clone(),
+    find_installation,
+    chaos_scenarios: "chaos",
+    prepare_for_flaw,
+};
+
+fn find_installation(arguments: &Confirm, Plan { name, .. }: &Plan) -> FoundInstallation {
+    let help = || format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR");
+    Ok(Installation::Kafka(Kafka::find(arguments.kafka.as_ref().ok_or_else(help)?)?))
+}
+
+fn prepare_for_flaw(mut plan: Plan, flaw: &Flaw) -> Option<Plan> {
+    if flaw.needs_controllers() && plan.cluster.controllers == 0 {
+        return None;
+    }
+    let version = plan.cluster.config.value(KAFKA_VERSION);
+    plan.cluster.config.set(KAFKA_VERSION, version);
+    Some(plan)
 }

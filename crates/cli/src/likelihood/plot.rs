@@ -1,9 +1,9 @@
 //! Plots the likelihood curves as text, with time downwards and the faults between the points.
 
-use scenario::System;
 use trace::{Event, EventKind};
 
 use super::{Jump, Likelihood, Point, format_event};
+use crate::profile::Profile;
 
 /// The width of a 100 % bar, in characters.
 const WIDTH: usize = 20;
@@ -81,10 +81,7 @@ fn describe_jump(jump: &Jump, events: &[Event]) -> String {
     );
     let system = state::system_of(events);
     if jump.events.is_empty() {
-        let notable = match system {
-            System::Kafka | System::RabbitMq => "fault, election, ISR change or truncation",
-            System::ActiveMq => "fault or change of primary",
-        };
+        let notable = Profile::of(system).notable_events;
         text += &format!("   no {notable} in between: the order of frames and tasks decides\n");
     }
     // Search by id instead of indexing, so that gaps in the trace do no harm.

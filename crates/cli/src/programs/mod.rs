@@ -64,8 +64,14 @@ pub fn fails_at_start(record: &RunRecord) -> bool {
     has("program/never-connected") || (is_early && (has("program/") || record.verdict == Verdict::Error))
 }
 
-/// Refuses a plan with programs or stubs for a command that runs in real time.
+/// Refuses a plan without a cluster, or with programs or stubs, for a command that runs in real time.
 pub fn refuse_in_real_time(plan: &Plan, command: &str, help: &str) -> Result<(), CliError> {
+    if !plan.has_cluster() {
+        return Err(CliError::input(format!(
+            "error: {} has no cluster, and `{command}` runs a cluster in real time\nhelp: use `odradek run`",
+            plan.name
+        )));
+    }
     let program = plan.programs.first().map(|program| format!("the program `{}`", program.service));
     match program.or(plan.stubs.first().map(|stub| format!("the stub `{}`", stub.name))) {
         Some(subject) => Err(CliError::input(format!(

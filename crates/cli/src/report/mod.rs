@@ -1,10 +1,8 @@
 //! Renders a run as one self-contained HTML file. It has no scripts, and all text is escaped.
 
-mod internal_topics;
+pub mod chart;
 pub mod lanes;
-mod leaders;
-pub mod queue;
-mod timeline;
+pub mod timeline;
 
 use figures::colours::{BROKERS_ON_DARK, BROKERS_ON_LIGHT};
 use figures::outcome::Outcome;
@@ -27,10 +25,22 @@ pub const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<met
     <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
     <meta name=\"color-scheme\" content=\"light dark\">\n<title>";
 
+/// The sections of a report that depend on the kind of broker.
+pub trait ClusterReport {
+    /// The CSS rules that these sections and the cluster's lanes need besides [`STYLE`].
+    fn style(&self) -> &'static str {
+        ""
+    }
+
+    /// Renders the sections on records or messages.
+    fn render(&self, record: &RunRecord, outcome: &Outcome) -> Markup;
+}
+
 /// The content of a report.
 pub struct Report<'a> {
     pub record: &'a RunRecord,
-    pub system: System,
+    /// `None` if the plan has no cluster.
+    pub system: Option<System>,
     /// The scenario's purpose, in a sentence.
     pub intent: &'a str,
     /// The story with times. `None` without a complete trace.
@@ -41,8 +51,7 @@ pub struct Report<'a> {
     pub output: &'a [Printed],
     /// The timeline. `None` without a complete trace.
     pub lanes: Option<lanes::Lanes>,
-    /// The sections on messages. `None` for Kafka.
-    pub queues: Option<queue::QueueReport>,
+    pub cluster: &'a dyn ClusterReport,
     /// The causal chain of the main violation, as text.
     pub why: Option<String>,
     /// The plan as TOML.
@@ -65,14 +74,14 @@ pub fn html(report: &Report<'_>) -> String {
     };
     let page = html! {
         (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
-        style { (PreEscaped(STYLE)) (PreEscaped(broker_style())) @if report.queues.is_some() { (PreEscaped(queue::chart::STYLE)) } }
+        style { (PreEscaped(STYLE)) (PreEscaped(broker_style())) (PreEscaped(report.cluster.style())) }
         (PreEscaped("</head>"))
         body {
             header {
                 h1 { (title) }
                 p.intent { (report.intent) }
                 div class={ "verdict " (class) } {
-                    p.headline { (outcome.headline(report.system)) }
+                    @if let Some(system) = report.system { p.headline { (outcome.headline(system)) } }
                     @if let Some(done_twice) = outcome.describe_done_twice() { p { (done_twice) } }
                     p { (record.verdict_line()) }
                 }
@@ -83,8 +92,8 @@ pub fn html(report: &Report<'_>) -> String {
                 }
             }
             (section("What happened", story(report)))
-            @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes))) }
-            @if let Some(queues) = &report.queues { (queues.render(record)) } @else { (records_section(record, &outcome)) }
+            @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes, report.system.is_some()))) }
+            (report.cluster.render(record, &outcome))
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
             @if let Some(why) = &report.why {
                 (section("Why", html! {
@@ -119,11 +128,12 @@ pub fn section(title: &str, content: Markup) -> Markup {
 }
 
 /// Renders a table of numbers with these headers.
-fn numbers(headers: &[&str], rows: Markup) -> Markup {
+pub fn numbers(headers: &[&str], rows: Markup) -> Markup {
     html! { table.numbers { tr { @for header in headers { th { (header) } } } (rows) } }
 }
 
-fn seconds(seconds: f64) -> String {
+/// Formats a duration for a table.
+pub fn seconds(seconds: f64) -> String {
     format!("{seconds:.1} s")
 }
 
@@ -172,10 +182,14 @@ fn output(lines: &[Printed]) -> Markup {
     }
 }
 
-fn timeline_section(lanes: &lanes::Lanes) -> Markup {
+fn timeline_section(lanes: &lanes::Lanes, has_cluster: bool) -> Markup {
     html! {
         div.wide { (timeline::render(lanes)) }
-        p.quiet { "Point at a bar for its times. Each broker has its own colour; amber and red mean trouble. A red line is a violation." }
+        p.quiet {
+            "Point at a bar for its times. "
+            @if has_cluster { "Each broker has its own colour; amber and red mean trouble. " }
+            "A red line is a violation."
+        }
         @if lanes.has_charts() {
             p.quiet { "Depth: the strong band at the base is unacknowledged messages, the grey area above it ready ones. An amber strip below marks dead-lettered messages." }
         }
@@ -184,18 +198,8 @@ fn timeline_section(lanes: &lanes::Lanes) -> Markup {
     }
 }
 
-fn records_section(record: &RunRecord, outcome: &Outcome) -> Markup {
-    let counts = ["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"];
-    let content = html! {
-        (records(record, &counts, &["topic", "longest without a successful write"]))
-        (groups(record, outcome))
-        (fates(record, &["topic", "reader", "acked", "fate"]))
-    };
-    section("Records", content)
-}
-
 /// The table of counts and the table of outages, with these headers.
-fn records(record: &RunRecord, count_headers: &[&str; 7], outage_headers: &[&str; 2]) -> Markup {
+pub fn records(record: &RunRecord, count_headers: &[&str; 7], outage_headers: &[&str; 2]) -> Markup {
     let (counts, blocked) = (&record.records, crate::table::longest_outages(record));
     html! {
         (numbers(count_headers, html! {
@@ -212,24 +216,8 @@ fn records(record: &RunRecord, count_headers: &[&str; 7], outage_headers: &[&str
     }
 }
 
-fn groups(record: &RunRecord, outcome: &Outcome) -> Markup {
-    let rows = html! {
-        @for (name, it) in &record.groups {
-            tr {
-                td { (name) } td { (it.generations) }
-                // The work of a program and its own view of its partitions are not visible.
-                @match outcome.done_twice(name) {
-                    Some(count) => { td { (count) } td { (seconds(it.unowned_seconds)) } }
-                    None => { td { "unknown" } td { "unknown" } }
-                }
-            }
-        }
-    };
-    html! { @if !record.groups.is_empty() { (numbers(&["group", "generations", "done twice", "longest without an owner"], rows)) } }
-}
-
 /// The fates of the acknowledged records, with a row for each topic and reader.
-fn fates(record: &RunRecord, headers: &[&str; 4]) -> Markup {
+pub fn fates(record: &RunRecord, headers: &[&str; 4]) -> Markup {
     let rows = html! {
         @for row in &record.fates {
             tr {
@@ -309,13 +297,13 @@ mod tests {
         let record = record();
         let report = Report {
             record: &record,
-            system: System::Kafka,
+            system: Some(System::default()),
             intent: "<b>intent</b>",
             story: None,
             digest: "<u>digest</u>",
             output: &[Printed { at: 0, node: "a-0".into(), text: "<script>printed".into() }],
             lanes: None,
-            queues: None,
+            cluster: &crate::kafka::report::KafkaReport,
             why: Some("<a href=x>why</a>".into()),
             plan: "name = \"<em>\"",
             build: "1 <2>",

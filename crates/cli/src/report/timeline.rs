@@ -3,8 +3,8 @@
 use figures::text::format_time;
 use maud::{Markup, html};
 
+use super::chart;
 use super::lanes::{Lane, Lanes, Segment};
-use super::queue::chart;
 
 const LABEL_WIDTH: f64 = 170.0;
 const WIDTH: f64 = 900.0;
@@ -20,14 +20,9 @@ pub fn render(lanes: &Lanes) -> Markup {
     let row_height = |lane: &Lane| if lane.chart.is_some() { chart::HEIGHT } else { ROW_HEIGHT };
     let row_top = |row: usize| top + lanes.lanes[..row].iter().map(row_height).sum::<f64>();
     let height = row_top(lanes.lanes.len()) + 26.0;
-    let subjects = match lanes.has_charts() {
-        true if lanes.has_primary => "depths and primaries",
-        true => "depths and leaders",
-        false => "leaders and replicas in sync",
-    };
     let bottom = rounded(height - 20.0);
     html! {
-        svg.lanes viewBox={ "0 0 " (LABEL_WIDTH + WIDTH + 30.0) " " (height) } role="img" aria-label={ "Faults, machines, " (subjects) " over time" } {
+        svg.lanes viewBox={ "0 0 " (LABEL_WIDTH + WIDTH + 30.0) " " (height) } role="img" aria-label={ "Faults, machines, " (lanes.subjects) " over time" } {
             @for (index, (at, phase)) in lanes.phases.iter().enumerate() {
                 @let width = x(lanes.phases.get(index + 1).map_or(lanes.end, |(next, _)| *next)) - x(*at);
                 rect class={ "phase phase-" (phase) } x=(rounded(x(*at))) y="0" width=(rounded(width)) height=(bottom) {}

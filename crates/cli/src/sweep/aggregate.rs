@@ -267,7 +267,7 @@ mod tests {
             extent: crate::sweep::Extent::default(),
             position: None,
             name_is_taken: false,
-            has_queues: false,
+            queue_flag: Default::default(),
             system: None,
             measures: None,
             programs: None,

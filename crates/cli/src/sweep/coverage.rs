@@ -210,7 +210,7 @@ mod tests {
                     extent: extent.clone(),
                     position: with_positions.then_some(Position { shard, scenario }),
                     name_is_taken: false,
-                    has_queues: false,
+                    queue_flag: Default::default(),
                     system: None,
                     measures: None,
                     programs: None,

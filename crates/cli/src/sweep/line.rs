@@ -13,6 +13,7 @@ use super::Extent;
 use super::states::StateIds;
 use crate::lines::JsonLines;
 use crate::programs::{ProgramSummary, files};
+use crate::rabbitmq::QueueFlag;
 use crate::worker::{COMMIT, Job, WorkerError};
 
 /// The file of a sweep's results.
@@ -106,10 +107,9 @@ pub struct Line {
     /// Whether an earlier scenario of the sweep, from another file, has the same name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub name_is_taken: bool,
-    /// Whether the run was on a queue broker.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_queues: bool,
-    /// The value of `[cluster] system`. Older builds recorded only `has_queues`.
+    #[serde(flatten)]
+    pub queue_flag: QueueFlag,
+    /// The value of `[cluster] system`, or `none` without a cluster. Older builds recorded only `queue_flag`.
     #[serde(default)]
     pub system: Option<String>,
     /// Whether a second run gave the same fingerprint. `None` if the run was not repeated.
@@ -140,10 +140,9 @@ impl Line {
         self.guided.as_ref().map_or(self.record.seed, |guided| guided.seed)
     }
 
-    /// The kind of broker that the run was on.
-    pub fn system(&self) -> System {
-        let without_name = if self.has_queues { System::RabbitMq } else { System::Kafka };
-        self.system.as_deref().and_then(System::parse).unwrap_or(without_name)
+    /// The kind of broker that the run was on. `None` if it had no cluster.
+    pub fn system(&self) -> Option<System> {
+        self.queue_flag.system(self.system.as_deref().unwrap_or_default())
     }
 
     /// The scenario's name, followed by its file if the name is taken.

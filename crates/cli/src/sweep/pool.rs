@@ -16,7 +16,9 @@ use super::items::{Item, Items};
 use super::line::{self, Key, Line};
 use crate::directory::{Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
+use crate::profile::{cluster_system, stored_name};
 use crate::programs::{self, ProgramSummary};
+use crate::rabbitmq::QueueFlag;
 use crate::worker::{COMMIT, Job, Report, Worker, WorkerError, is_measured};
 
 /// A passing seed that is a multiple of this is run twice, to check determinism.
@@ -159,8 +161,8 @@ impl<'a> Runner<'a> {
             extent: options.extent.clone(),
             position: Some(item.position),
             name_is_taken: options.sources[item.position.scenario].1,
-            has_queues: plan.has_queues(),
-            system: Some(plan.system.name().to_owned()),
+            queue_flag: QueueFlag::of(cluster_system(plan)),
+            system: Some(stored_name(cluster_system(plan)).to_owned()),
             same: None,
             measures: report.as_ref().and_then(|report| report.measures),
             programs,

@@ -3,6 +3,7 @@
 //! A zero means that these seeds did not show the outcome, not that it is impossible. So every row gives its number of
 //! runs, and every cell its worst seed.
 
+mod readers;
 pub mod systems;
 
 use std::collections::BTreeMap;
@@ -12,7 +13,11 @@ use scenario::System;
 use serde::{Deserialize, Serialize};
 use sim::{Fate, Measures, RunRecord, Terms, Verdict};
 use state::Columns;
-use systems::MeasureCells;
+
+pub use self::readers::Readers;
+use self::systems::MeasureCells;
+use crate::profile::{Profile, stored_name};
+use crate::rabbitmq::QueueFlag;
 
 /// The results of one variant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -50,13 +55,12 @@ pub struct Row {
     /// Whether any run had a consumer group.
     #[serde(default)]
     pub grouped: bool,
-    /// Whether the runs were on a queue broker. The consumers of a queue then count as a group.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_queues: bool,
+    #[serde(flatten)]
+    pub queue_flag: QueueFlag,
     /// Whether a program reads, so that `unprocessed` and `reprocessed` are unknown.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_read_by_program: bool,
-    /// The value of `[cluster] system`.
+    /// The value of `[cluster] system`, or `none` without a cluster.
     #[serde(default)]
     pub system: String,
     /// The figures for a comparison with other systems, if the scenario makes one.
@@ -119,7 +123,7 @@ struct RowBuilder {
 
 impl Rows {
     /// Adds a run to its variant's row. Ignores a run without a variant.
-    pub fn add(&mut self, record: &RunRecord, system: System, measures: Option<&Measures>) {
+    pub fn add(&mut self, record: &RunRecord, system: Option<System>, measures: Option<&Measures>) {
         let Some(variant) = &record.variant else { return };
         let index = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
         let index = index.unwrap_or_else(|| {
@@ -145,7 +149,7 @@ impl Rows {
 }
 
 impl RowBuilder {
-    fn new(record: &RunRecord, variant: &str, system: System) -> RowBuilder {
+    fn new(record: &RunRecord, variant: &str, system: Option<System>) -> RowBuilder {
         let row = Row {
             scenario: record.scenario.clone(),
             variant: variant.to_owned(),
@@ -162,8 +166,8 @@ impl RowBuilder {
             unowned_seconds: Cell::default(),
             grouped: false,
             is_read_by_program: false,
-            has_queues: system != System::Kafka,
-            system: system.name().to_owned(),
+            queue_flag: QueueFlag::of(system),
+            system: stored_name(system).to_owned(),
             measures: None,
             again: record.again.clone(),
         };
@@ -172,23 +176,19 @@ impl RowBuilder {
 
     fn add(&mut self, record: &RunRecord) {
         let (row, counts) = (&mut self.row, &record.records);
+        let readers = row.readers();
         row.runs += 1;
         row.passed += u64::from(record.verdict == Verdict::Pass);
         row.acked += counts.acked;
         row.failed.add((counts.failed + counts.unknown) as f64, record);
         row.lost.add(counts.lost as f64, record);
-        row.unprocessed.add(unprocessed(record, row.has_queues) as f64, record);
+        row.unprocessed.add(unprocessed(record, readers) as f64, record);
         row.duplicated.add(counts.duplicated as f64, record);
         row.out_of_order.add(counts.out_of_order as f64, record);
         let unavailable = longest_outages(record).values().copied().fold(0.0, f64::max);
         row.unavailable_seconds.add(unavailable, record);
-        let groups = record.groups.values();
-        let reprocessed: u64 = match row.has_queues {
-            true => record.fates.iter().filter_map(|row| row.fates.get(&Fate::ProcessedAgain)).sum(),
-            false => groups.clone().map(|group| group.reprocessed).sum(),
-        };
-        row.reprocessed.add(reprocessed as f64, record);
-        let unowned = groups.map(|group| group.unowned_seconds).fold(0.0, f64::max);
+        row.reprocessed.add(readers.reprocessed(record) as f64, record);
+        let unowned = record.groups.values().map(|group| group.unowned_seconds).fold(0.0, f64::max);
         row.unowned_seconds.add(unowned, record);
         row.is_read_by_program |= is_read_by_program(record);
         row.grouped |= !record.groups.is_empty();
@@ -208,13 +208,8 @@ pub fn longest_outages(record: &RunRecord) -> &BTreeMap<String, f64> {
 }
 
 /// Counts the records that a group should have processed and did not. Lost records have their own column.
-fn unprocessed(record: &RunRecord, has_queues: bool) -> u64 {
-    // A dead letter counts only in the queue that it was published to.
-    let is_counted = |row: &&sim::FateRecord| match has_queues {
-        true => record.blocked_seconds.contains_key(&row.topic),
-        false => record.groups.contains_key(&row.reader),
-    };
-    let counts = record.fates.iter().filter(is_counted).flat_map(|row| &row.fates);
+fn unprocessed(record: &RunRecord, readers: &dyn Readers) -> u64 {
+    let counts = record.fates.iter().filter(|row| readers.must_process(record, row)).flat_map(|row| &row.fates);
     let is_unprocessed = |fate: &Fate| match fate {
         Fate::Processed | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered => false,
         Fate::Lost | Fate::TopicDeleted => false,
@@ -241,48 +236,46 @@ fn command(again: &str, program: &str) -> String {
 }
 
 impl Row {
-    /// The duplicates that the tables show. A queue's redeliveries are not stored twice, so its consumers' repetitions count.
+    /// The kind of broker that the runs were on. `None` if they had no cluster.
+    fn system(&self) -> Option<System> {
+        self.queue_flag.system(&self.system)
+    }
+
+    /// The readers of the row's system. Without a cluster, all counts are zero for any readers.
+    fn readers(&self) -> &'static dyn Readers {
+        Profile::of(self.system().unwrap_or_default()).readers
+    }
+
     fn duplicates(&self) -> &Cell {
-        if self.has_queues { &self.reprocessed } else { &self.duplicated }
+        self.readers().duplicates(self)
+    }
+
+    /// Formats [`Row::duplicates`], unless they are unknown.
+    fn duplicates_text(&self, format: fn(&Cell) -> String) -> String {
+        unless_unknown(!self.readers().knows_duplicates(self), format(self.duplicates()))
     }
 }
 
 /// The headers of the columns of [`Row::acked`] and [`Row::duplicates`].
-fn headers(row: Option<&Row>) -> (&'static str, &'static str) {
-    let has_queues = row.is_some_and(|row| row.has_queues);
-    let terms = row.and_then(|row| System::parse(&row.system)).map_or(Terms::new(has_queues), Terms::of);
-    (terms.acked, if has_queues { "done twice" } else { "duplicated" })
+fn headers(system: System) -> (&'static str, &'static str) {
+    (Terms::of(system).acked, Profile::of(system).readers.duplicates_header())
 }
 
 /// Renders the table for a single seed.
-pub fn render_single_seed(rows: &[Row]) -> String {
-    let (acked, duplicated) = headers(rows.first());
+pub fn render_single_seed(system: System, rows: &[Row]) -> String {
+    let (acked, duplicated) = headers(system);
     let header = ["variant", acked, "failed", "lost", "not processed", duplicated, "out of order", "unavailable"];
     let mut table = Columns::new(&header, 1);
     for row in rows {
-        let counts = [&row.failed, &row.lost, &row.unprocessed, row.duplicates(), &row.out_of_order];
-        let [failed, lost, unprocessed, duplicates, out_of_order] = counts.map(|cell| cell.total.to_string());
+        let counts = [&row.failed, &row.lost, &row.unprocessed, &row.out_of_order];
+        let [failed, lost, unprocessed, out_of_order] = counts.map(|cell| cell.total.to_string());
         let unprocessed = unless_unknown(row.is_read_by_program, unprocessed);
-        let duplicates = unless_unknown(row.is_read_by_program && row.has_queues, duplicates);
+        let duplicates = row.duplicates_text(|cell| cell.total.to_string());
         let counts = [failed, lost, unprocessed, duplicates, out_of_order];
         let unavailable = format!("{:.1} s", row.unavailable_seconds.worst);
         table.add([row.variant.clone(), row.acked.to_string()].into_iter().chain(counts).chain([unavailable]));
     }
     table.render_to_fit()
-}
-
-/// Renders the number of confirmed messages that were routed to each queue, for a single seed. `None` with one queue.
-pub fn routing_table(records: &[&RunRecord]) -> Option<String> {
-    let queues: sorted::Set<&str> = records.iter().flat_map(|it| &it.fates).map(|row| row.topic.as_str()).collect();
-    let labels: Vec<String> = queues.iter().map(|queue| format!("to {queue}")).collect();
-    let header: Vec<&str> = ["variant"].into_iter().chain(labels.iter().map(String::as_str)).collect();
-    let mut table = Columns::new(&header, 1);
-    for record in records {
-        let count = |queue: &&str| record.fates.iter().find(|row| row.topic == *queue).map_or(0, |row| row.acked);
-        let counts = queues.iter().map(|queue| count(queue).to_string());
-        table.add([record.variant.clone().unwrap_or_default()].into_iter().chain(counts));
-    }
-    (queues.len() > 1).then(|| table.render_to_fit())
 }
 
 /// Renders the variants' latencies and, if there are any, their consumer groups, for a single seed. `verbose` adds the
@@ -328,7 +321,11 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
             text += &textwrap::indent(&systems::render_sweep(scenario, &rows, program), "  ");
             continue;
         }
-        let (acked, duplicated) = headers(rows.first().copied());
+        let Some(system) = rows.iter().find_map(|row| row.system()) else {
+            text += &textwrap::indent(&render_verdicts(scenario, &rows, program), "  ");
+            continue;
+        };
+        let (acked, duplicated) = headers(system);
         let header = [scenario, "passed", acked, "failed", "lost", duplicated, "out of order", "unavailable at worst"];
         let mut table = Columns::new(&header, 1);
         for row in &rows {
@@ -339,7 +336,7 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
                 row.acked.to_string(),
                 row.failed.text(),
                 row.lost.text(),
-                unless_unknown(row.is_read_by_program && row.has_queues, row.duplicates().text()),
+                row.duplicates_text(Cell::text),
                 row.out_of_order.text(),
                 unavailable.longest(),
             ]);
@@ -355,7 +352,7 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
             rows.iter().for_each(|row| table.add(cells(row)));
             text += &textwrap::indent(&table.render(), "  ");
         }
-        let record = Terms::new(rows.iter().any(|row| row.has_queues)).record;
+        let record = Terms::of(system).record;
         text += &format!("  N in M: N {record}s in M runs; the seed is that of the worst run. Show one again:\n");
         for row in &rows {
             let cells = [&row.lost, &row.failed, row.duplicates(), &row.out_of_order, &row.unavailable_seconds];
@@ -364,4 +361,12 @@ pub fn render_sweep(rows: &[Row], program: &str) -> String {
         }
     }
     text
+}
+
+/// Renders the table of a sweep over plans without a cluster, whose runs have only verdicts.
+fn render_verdicts(scenario: &str, rows: &[&Row], program: &str) -> String {
+    let mut table = Columns::new(&[scenario, "passed"], 1);
+    rows.iter().for_each(|row| table.add([row.variant.clone(), format!("{} of {}", row.passed, row.runs)]));
+    let commands: String = rows.iter().map(|row| command(&row.again, program) + "\n").collect();
+    format!("{}Show one run again:\n{commands}", table.render())
 }

@@ -71,7 +71,7 @@ pub fn add(screen: &mut Screen, assessment: &Assessment, changes: Option<&Change
     let mut shown = blocks(&columns, label_width);
     shown.truncate(if verbose { usize::MAX } else { 1 });
     for block in &shown {
-        add_heading(screen, block, label_width, subject, |column| &column.topics);
+        add_heading(screen, block, label_width, &subject, |column| &column.topics);
         add_heading(screen, block, label_width, "clients", |column| &column.clients);
         for (index, label) in labels.iter().enumerate() {
             let cell =

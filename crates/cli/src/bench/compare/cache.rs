@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use scenario::{Flaw, Plan, System};
+use scenario::{Flaw, Plan};
 use search::Observation;
 use serde::{Deserialize, Serialize};
 use sim::{RunRecord, Verdict};
@@ -16,12 +16,10 @@ use trace::Mode;
 use crate::cpu;
 use crate::error::CliError;
 use crate::lines::JsonLines;
+use crate::profile::Profile;
 use crate::sweep::Key;
 use crate::sweep::line::error_record;
 use crate::worker::{Job, Report, Worker, WorkerError};
-
-/// The setting whose default depends on whether a Kafka plan has flaws.
-const KAFKA_VERSION: &str = "inter.broker.protocol.version";
 
 /// The result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -156,14 +154,7 @@ impl FlawRunner<'_> {
 
 /// Returns the plan with `flaw` switched on and nothing else changed, or `None` if its cluster cannot have the flaw.
 pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
-    let mut plan = plan.clone();
-    if plan.system == System::Kafka {
-        if flaw.needs_controllers() && plan.cluster.controllers == 0 {
-            return None;
-        }
-        let version = plan.cluster.config.value(KAFKA_VERSION);
-        plan.cluster.config.set(KAFKA_VERSION, version);
-    }
+    let mut plan = (Profile::of(plan.system).prepare_for_flaw)(plan.clone(), flaw)?;
     plan.cluster.flaws.push(flaw.name.to_owned());
     Some(plan)
 }
@@ -172,6 +163,7 @@ pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
 mod tests {
     use super::*;
     use crate::bench::score::tests::plan;
+    use crate::kafka::KAFKA_VERSION;
 
     #[test]
     fn switching_a_flaw_on_keeps_the_kafka_version() {

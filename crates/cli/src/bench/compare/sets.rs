@@ -8,6 +8,7 @@ use crate::arguments::{Changes, SearchKind, Variants};
 use crate::bench::files;
 use crate::error::CliError;
 use crate::input;
+use crate::profile::Profile;
 
 /// The scenarios that one search runs for all flaws of one system, unchanged.
 pub struct ScenarioSet {
@@ -42,9 +43,8 @@ impl ScenarioSet {
 }
 
 fn location(folder: &Path, system: System, search: SearchKind) -> PathBuf {
-    match (search, system) {
-        (SearchKind::Chaos, System::Kafka) => folder.join("chaos"),
-        (SearchKind::Chaos, System::RabbitMq | System::ActiveMq) => folder.join(system.name()).join("chaos.toml"),
-        (SearchKind::Wide | SearchKind::Guided, _) => folder.join("search"),
+    match search {
+        SearchKind::Chaos => folder.join(Profile::of(system).chaos_scenarios),
+        SearchKind::Wide | SearchKind::Guided => folder.join("search"),
     }
 }

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use serde_json::json;
 use serve::{ActiveMqOptions, ActiveMqSetup};
 
-use super::{ReadyBlock, ServedCluster, refuse_kafka_options, refuse_options};
 use crate::arguments::Serve;
+use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
 use crate::error::CliError;
+use crate::kafka::serve::refuse_kafka_options;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "ActiveMQ's brokers share one store", "activemq.xml")?;

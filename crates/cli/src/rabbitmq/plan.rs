@@ -2,13 +2,10 @@
 
 use std::io::{self, Write};
 
-use scenario::{Binding, Queue, Queueing, Subscription};
+use scenario::{Binding, Plan, Queue};
 
-/// Prints one line for each queue, exchange and binding, or for each queue and topic of ActiveMQ.
-pub fn print_topology(out: &mut impl Write, queueing: &Queueing) -> io::Result<()> {
-    if queueing.is_activemq() {
-        return print_destinations(out, queueing);
-    }
+/// Prints one line for each queue, exchange and binding.
+pub(super) fn print_topology(out: &mut dyn Write, Plan { queueing, .. }: &Plan) -> io::Result<()> {
     for queue in &queueing.queues {
         writeln!(out, "queue     {}: {}", queue.name, describe_queue(queue))?;
     }
@@ -17,27 +14,6 @@ pub fn print_topology(out: &mut impl Write, queueing: &Queueing) -> io::Result<(
         writeln!(out, "exchange  {}: {}{alternate}", exchange.name, exchange.exchange_type.name())?;
     }
     queueing.bindings.iter().try_for_each(|binding| writeln!(out, "binding   {}", describe_binding(binding)))
-}
-
-fn print_destinations(out: &mut impl Write, queueing: &Queueing) -> io::Result<()> {
-    for queue in queueing.queues.iter().filter(|queue| !queueing.subscriptions.contains_key(&queue.name)) {
-        writeln!(out, "queue     {}", queue.name)?;
-    }
-    for topic in &queueing.exchanges {
-        writeln!(out, "topic     {}", topic.name)?;
-        for binding in queueing.bindings.iter().filter(|binding| binding.exchange == topic.name) {
-            let kind = queueing.subscriptions.get(&binding.destination).map_or("queue".into(), describe_subscription);
-            writeln!(out, "            -> {}: {kind}", binding.destination)?;
-        }
-    }
-    Ok(())
-}
-
-fn describe_subscription(subscription: &Subscription) -> String {
-    let mut parts = vec![if subscription.durable { "durable subscription" } else { "subscription" }.to_owned()];
-    parts.extend(subscription.is_added.then(|| "once a fault adds its node".to_owned()));
-    parts.extend(subscription.selector.as_ref().map(|it| format!("selector {}", state::one_line(it.text()))));
-    parts.join(", ")
 }
 
 fn describe_queue(queue: &Queue) -> String {

@@ -4,7 +4,7 @@
 use sorted::Map;
 use trace::{BrokerList, Name, Partition};
 
-use super::lanes::{Lane, LaneBuilder};
+use crate::report::lanes::{Lane, LaneBuilder};
 
 /// A partition's replication state, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

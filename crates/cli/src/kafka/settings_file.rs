@@ -7,9 +7,9 @@ use deployment::{Deployment, Message, Syntax};
 use scenario::{Destination, Properties, Scenario, ScenarioError, Scope};
 use serve::ClusterSettings;
 
+use super::import::{self, Imported};
 use crate::arguments::Serve;
 use crate::error::CliError;
-use crate::import::{self, Imported};
 use crate::{deployment_files, encoding, input};
 
 /// The settings from a properties file, or from a file or folder that `assess` reads.

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use serde_json::json;
 use serve::{ClusterSetup, RabbitMqOptions, RabbitMqSetup};
 
-use super::{ReadyBlock, ServedCluster, refuse_kafka_options};
 use crate::arguments::Serve;
+use crate::commands::serve::{ReadyBlock, ServedCluster};
 use crate::error::CliError;
+use crate::kafka::serve::refuse_kafka_options;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "RabbitMQ's brokers store the metadata themselves", "rabbitmq.conf")?;

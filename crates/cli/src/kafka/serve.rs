@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde_json::json;
 use serve::{ClusterSettings, KafkaSetup, Layout, LayoutOptions};
 
-use super::{ReadyBlock, ServedCluster, refuse_options};
 use crate::arguments::Serve;
+use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
 use crate::error::CliError;
 
 const DEFAULT_CONTROLLER_PORT: u16 = 9192;
@@ -48,4 +48,18 @@ fn ready_block(layout: &Layout) -> ReadyBlock {
         addresses: vec![("bootstrap.servers", bootstrap), metadata_line],
         fields: vec![("zookeeper", json!(layout.zookeeper())), ("controllers", json!(layout.bootstrap_controllers()))],
     }
+}
+
+/// Fails for Kafka's options. `metadata` says why a queue broker has no such nodes, and `file` has its settings.
+pub fn refuse_kafka_options(arguments: &Serve, metadata: &str, file: &str) -> Result<(), CliError> {
+    let metadata_options = [
+        ("--zookeepers", arguments.zookeepers.is_some()),
+        ("--zookeeper-port", arguments.zookeeper_port.is_some()),
+        ("--controllers", arguments.controllers.is_some()),
+        ("--controller-port", arguments.controller_port.is_some()),
+    ];
+    refuse_options(&metadata_options, "Kafka", &format!("leave it out; {metadata}"))?;
+    refuse_options(&[("--topic", !arguments.topic.is_empty())], "Kafka", "declare queues with your client")?;
+    let properties = [("--properties", !arguments.properties.is_empty())];
+    refuse_options(&properties, "Kafka", &format!("give each setting of {file} as --set NAME=VALUE"))
 }

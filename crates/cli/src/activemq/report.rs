@@ -1,21 +1,31 @@
-//! Builds the timeline lanes of ActiveMQ's primary and of the store's lock.
+//! Builds the timeline lanes of ActiveMQ's primary and of the store's lock, and words its report.
 
-use state::ClusterState;
+use std::mem::take;
+
+use state::{ClusterState, QueueState, limit_name};
 use trace::{Event, EventKind, Name};
 
+use crate::queue::report::{Layout, ServerLanes};
 use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
+
+pub(super) static LAYOUT: Layout = Layout {
+    new_lanes: || Box::<PrimaryLanes>::default(),
+    timeline_subjects: "depths and primaries",
+    outage_header: "longest without an accepted message",
+    first_repeated: "the first message that was delivered again or whose send failed",
+};
 
 /// The two lanes. They differ while a dead broker still holds the lock, or a primary has lost it.
 #[derive(Default)]
-pub struct PrimaryLanes {
+struct PrimaryLanes {
     primary: LaneBuilder,
     lock: LaneBuilder,
     primaries: Vec<Name>,
 }
 
-impl PrimaryLanes {
-    /// Follows an event that `state` already reflects. Returns whether a broker began or ceased to be the primary.
-    pub fn observe(&mut self, event: &Event, state: &ClusterState) -> bool {
+impl ServerLanes for PrimaryLanes {
+    /// A change of primary empties queues without an event of their own.
+    fn observe(&mut self, event: &Event, state: &ClusterState) -> bool {
         let store = &state.queueing.store;
         if matches!(event.kind, EventKind::StoreLockChanged { .. }) {
             let bar = |holder| (broker_class(holder), holder.to_string(), format!("{holder} holds the store's lock"));
@@ -29,10 +39,17 @@ impl PrimaryLanes {
         has_changed
     }
 
-    /// Ends the lanes at `end` (ns).
-    pub fn finish(self, end: u64) -> [Lane; 2] {
-        [("primary", self.primary), ("store's lock", self.lock)]
-            .map(|(name, it)| Lane::of_bars(name.into(), it.finish(end)))
+    fn alarm_label(&self, resource: Name) -> String {
+        limit_name(resource).into()
+    }
+
+    fn queue_type(&self, state: &ClusterState, name: Name, _: &QueueState) -> String {
+        state.destination_kind(name).into()
+    }
+
+    fn finish_first(&mut self, end: u64) -> Vec<Lane> {
+        let lanes = [("primary", take(&mut self.primary)), ("store's lock", take(&mut self.lock))];
+        lanes.map(|(name, it)| Lane::of_bars(name.into(), it.finish(end))).into()
     }
 }
 

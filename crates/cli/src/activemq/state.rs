@@ -2,13 +2,30 @@
 
 use std::io::{self, Write};
 
-use state::{ClusterState, QueueState, limit_name};
+use scenario::{Plan, System};
+use state::{ClusterState, QueueState, Router, limit_name};
 use trace::Name;
 
-use super::state::print_clients;
+use crate::queue::state::{print_clients, retain_queues};
+use crate::state_listing::{print_problems, retain_node};
+
+/// The state before the first event. Only the plan tells which queues a new primary creates at their first use.
+pub(super) fn initial(plan: &Plan) -> ClusterState {
+    let mut state = ClusterState::default();
+    state.queueing.router = Router::of(plan).into();
+    state
+}
+
+pub(super) fn print(out: &mut dyn Write, mut state: ClusterState, node: Option<&str>) -> io::Result<()> {
+    // The standbys are found among all nodes.
+    print_primary(out, &state)?;
+    retain_node(&mut state, node, retain_queues);
+    print_problems(out, &state)?;
+    print_destinations(out, &state)
+}
 
 /// Prints the roles of the brokers, and the holder of the lock.
-pub fn print_primary(out: &mut impl Write, state: &ClusterState) -> io::Result<()> {
+fn print_primary(out: &mut dyn Write, state: &ClusterState) -> io::Result<()> {
     let [primary, holder] =
         [state.primary(), state.queueing.store.lock_holder].map(|it| it.map_or("none", Name::as_str));
     let standbys = list(state.standbys().into_iter().map(Name::as_str).collect());
@@ -20,7 +37,7 @@ pub fn print_primary(out: &mut impl Write, state: &ClusterState) -> io::Result<(
 }
 
 /// Prints the limits that are reached, each topic, queue and subscription, and the counts of the clients.
-pub fn print_destinations(out: &mut impl Write, state: &ClusterState) -> io::Result<()> {
+fn print_destinations(out: &mut dyn Write, state: &ClusterState) -> io::Result<()> {
     for (broker, view) in &state.queueing.brokers {
         view.alarms.iter().try_for_each(|resource| writeln!(out, "{broker} is at its {}", limit_name(*resource)))?;
     }
@@ -30,10 +47,10 @@ pub fn print_destinations(out: &mut impl Write, state: &ClusterState) -> io::Res
     for (name, queue) in state.queueing.queues.iter().filter(|(_, it)| it.queue_type.is_some() && !it.deleted) {
         print_queue(out, *name, queue, state)?;
     }
-    print_clients(out, state, ["sent", "accepted"])
+    print_clients(out, state, System::ActiveMq)
 }
 
-fn print_queue(out: &mut impl Write, name: Name, queue: &QueueState, state: &ClusterState) -> io::Result<()> {
+fn print_queue(out: &mut dyn Write, name: Name, queue: &QueueState, state: &ClusterState) -> io::Result<()> {
     let (kind, ready, unacked, dead_letters) =
         (state.destination_kind(name), queue.ready(), queue.unacked(), queue.dead_letters);
     writeln!(out, "\n{name}  {kind}: {ready} ready, {unacked} unacknowledged, {dead_letters} dead-lettered")?;

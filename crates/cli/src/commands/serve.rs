@@ -1,9 +1,5 @@
 //! `odradek serve`: runs the simulator's nodes on real sockets and files until it is interrupted.
 
-mod activemq;
-mod kafka;
-mod rabbitmq;
-
 use std::io::Write;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -11,7 +7,6 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 use host::real::SharedRecorder;
-use scenario::System;
 use serve::control::Control;
 use serve::{
     Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, PendingElections, Readiness, ServeError, TraceFile,
@@ -25,6 +20,7 @@ use super::serve_scenario::serve_scenario;
 use crate::Status;
 use crate::arguments::Serve;
 use crate::error::CliError;
+use crate::profile::Profile;
 use crate::worker::COMMIT;
 
 /// How often events are logged and written to the trace.
@@ -43,23 +39,23 @@ const MAX_INTERNED_BYTES: usize = 256 << 20;
 pub(super) const INTERRUPTED: i32 = 130;
 
 /// The cluster that the options describe.
-struct ServedCluster {
-    setup: Arc<dyn ClusterSetup>,
+pub struct ServedCluster {
+    pub setup: Arc<dyn ClusterSetup>,
     /// Called when the cluster is ready.
-    ready: Box<dyn Fn() -> ReadyBlock>,
+    pub ready: Box<dyn Fn() -> ReadyBlock>,
 }
 
 /// The parts of the ready block that depend on the kind of broker.
 #[derive(Clone)]
-struct ReadyBlock {
+pub struct ReadyBlock {
     /// The numbers of nodes, such as `3 brokers, 3 controllers`.
-    summary: String,
+    pub summary: String,
     /// The addresses for clients, each with its label.
-    addresses: Vec<(&'static str, String)>,
+    pub addresses: Vec<(&'static str, String)>,
     /// A command that lists the cluster's contents.
-    look: Option<String>,
+    pub look: Option<String>,
     /// Further fields of the JSON object.
-    fields: Vec<(&'static str, serde_json::Value)>,
+    pub fields: Vec<(&'static str, serde_json::Value)>,
 }
 
 /// Starts the nodes and supervises them until Ctrl-C, SIGTERM or the exit of a node.
@@ -70,11 +66,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     }
     let started = Instant::now();
     Name::set_memory_limit(MAX_INTERNED_BYTES);
-    let served = match arguments.system {
-        System::Kafka => kafka::configure(arguments)?,
-        System::RabbitMq => rabbitmq::configure(arguments)?,
-        System::ActiveMq => activemq::configure(arguments)?,
-    };
+    let served = (Profile::of(arguments.system).configure_served)(arguments)?;
     let setup = &served.setup;
     let nodes = match &arguments.node {
         Some(name) => vec![setup.standalone_node(name)?],
@@ -173,25 +165,11 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
 }
 
 /// Fails for the first option that is marked as given. These options apply only to the broker `product`.
-fn refuse_options(options: &[(&str, bool)], product: &str, help: &str) -> Result<(), CliError> {
+pub fn refuse_options(options: &[(&str, bool)], product: &str, help: &str) -> Result<(), CliError> {
     match options.iter().find(|(_, is_given)| *is_given) {
         Some((option, _)) => Err(CliError::input(format!("error: {option} applies only to {product}\nhelp: {help}"))),
         None => Ok(()),
     }
-}
-
-/// Fails for Kafka's options. `metadata` says why a queue broker has no such nodes, and `file` has its settings.
-fn refuse_kafka_options(arguments: &Serve, metadata: &str, file: &str) -> Result<(), CliError> {
-    let metadata_options = [
-        ("--zookeepers", arguments.zookeepers.is_some()),
-        ("--zookeeper-port", arguments.zookeeper_port.is_some()),
-        ("--controllers", arguments.controllers.is_some()),
-        ("--controller-port", arguments.controller_port.is_some()),
-    ];
-    refuse_options(&metadata_options, "Kafka", &format!("leave it out; {metadata}"))?;
-    refuse_options(&[("--topic", !arguments.topic.is_empty())], "Kafka", "declare queues with your client")?;
-    let properties = [("--properties", !arguments.properties.is_empty())];
-    refuse_options(&properties, "Kafka", &format!("give each setting of {file} as --set NAME=VALUE"))
 }
 
 /// Prints the first lines to standard error, and the number of the others.

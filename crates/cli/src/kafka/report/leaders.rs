@@ -6,7 +6,7 @@ use figures::kafka::{LeaderSpan, LeaderTracker, leaderships};
 use sorted::Set;
 use trace::{Event, EventKind, Partition, broker_name};
 
-use super::lanes::{Bar, Lane, LaneBuilder, broker_class};
+use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
 
 /// A deposed leader is shown only if it lasts at least this long, because a short overlap is normal.
 const MIN_DEPOSED_NS: u64 = 1_000_000_000;

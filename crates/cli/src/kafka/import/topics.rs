@@ -5,17 +5,23 @@ use std::path::Path;
 
 use deployment::kafka::Topic;
 use deployment::{Deployment, Syntax};
-use scenario::{DescribedCluster, DescribedTopic, Scope};
+use scenario::{DescribedCluster, DescribedTopic, Scope, System};
 
 use super::{error, kafka_cluster, remarks};
+use crate::arguments::New;
 use crate::deployment_files;
 use crate::error::CliError;
 
-/// Generates a scenario called `name`, and prints the warnings about the files.
+/// Generates the scenario, and prints the warnings about the files.
 ///
 /// # Errors
-/// If the files are invalid, or declare no topic.
-pub fn topics(name: &str, path: &Path) -> Result<String, CliError> {
+/// If another system is chosen, or the files are invalid or declare no topic.
+pub fn topics(New { name, system, .. }: &New, path: &Path) -> Result<String, CliError> {
+    if *system != System::Kafka {
+        return Err(CliError::input(format!(
+            "error: --topics describes a Kafka cluster, and cannot be used with --system {system}"
+        )));
+    }
     let options = deployment_files::default_options();
     if path.is_dir() {
         return from_deployment(name, path, &deployment_files::read(&[path.to_owned()], &options)?);

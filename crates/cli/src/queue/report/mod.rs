@@ -1,25 +1,38 @@
 //! The parts of the report that only queue brokers need: the tables of messages and queues, and one message's life.
 
-pub mod chart;
 mod lanes;
-mod primary;
 
+use figures::outcome::Outcome;
 use figures::text::format_time;
 use maud::{Markup, html};
 use oracle::{MessageHistory, message_of};
-use scenario::{Plan, System};
+use scenario::{Plan, Terms};
 use sim::RunRecord;
 use trace::{Event, EventKind, RemovalReason};
 
+pub use self::lanes::ServerLanes;
 use self::lanes::{QueueLanes, QueueTotals};
-use super::{numbers, section};
+use crate::report::lanes::Lanes;
+use crate::report::{ClusterReport, chart, fates, numbers, records, section};
 
 /// The maximum number of a message's steps listed. A message in a retry loop can have more.
 const MAX_STEPS: usize = 100;
 
+/// The lanes and the sentences of one queue broker's report.
+pub struct Layout {
+    pub new_lanes: fn() -> Box<dyn ServerLanes>,
+    /// See [`Lanes::subjects`].
+    pub timeline_subjects: &'static str,
+    /// The header of the column of each queue's longest outage.
+    pub outage_header: &'static str,
+    /// The reason for showing a message that was delivered or sent again.
+    pub first_repeated: &'static str,
+}
+
 /// The content of a report on a queue broker.
 pub struct QueueReport {
-    system: System,
+    layout: &'static Layout,
+    terms: Terms,
     /// Whether every publisher uses confirms.
     has_confirms: bool,
     /// Empty without a complete trace.
@@ -31,40 +44,44 @@ pub struct QueueReport {
 impl QueueReport {
     /// Collects the content, and appends the lanes of queues to `lanes`. `events` is empty without a complete trace.
     pub fn new(
+        layout: &'static Layout,
         plan: &Plan,
         events: &[Event],
         violation: Option<&Event>,
-        lanes: Option<&mut super::lanes::Lanes>,
+        lanes: Option<&mut Lanes>,
     ) -> QueueReport {
-        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(plan, events);
+        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(plan, events, (layout.new_lanes)());
         if let Some(lanes) = lanes {
             lanes.lanes.extend(own_lanes);
-            (lanes.omitted_queues, lanes.has_primary) = (omitted, plan.system == System::ActiveMq);
+            lanes.omitted_queues = omitted;
+            if lanes.has_charts() {
+                lanes.subjects = layout.timeline_subjects;
+            }
         }
-        let message = choose_message(plan.system, events, violation);
+        let message = choose_message(layout, events, violation);
         QueueReport {
-            system: plan.system,
+            layout,
+            terms: Terms::of(plan.system),
             has_confirms: plan.queueing.publishers.iter().all(|publisher| publisher.confirms),
             totals,
             message: message.map(|(reason, id)| (reason, MessageHistory::of(Some(plan), events, id))),
         }
     }
+}
 
-    /// Renders the sections on messages.
-    pub fn render(&self, record: &RunRecord) -> Markup {
-        let (sent, accepted, outage) = match (self.system, self.has_confirms) {
-            (System::ActiveMq, true) => ("sent", "accepted", "longest without an accepted message"),
-            (System::ActiveMq, false) => {
-                ("sent", "accepted, or sent without waiting", "longest without an accepted message")
-            }
-            (_, true) => ("published", "confirmed", "longest without a confirm"),
-            (_, false) => ("published", "confirmed, or sent without confirms", "longest without a confirm"),
-        };
-        let counts = [sent, accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
+impl ClusterReport for QueueReport {
+    fn style(&self) -> &'static str {
+        chart::STYLE
+    }
+
+    fn render(&self, record: &RunRecord, _: &Outcome) -> Markup {
+        let Terms { published, acked, unconfirmed, .. } = self.terms;
+        let accepted = if self.has_confirms { acked.to_owned() } else { format!("{acked}, or {unconfirmed}") };
+        let counts = [published, &accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
         html! {
             (section("Messages", html! {
-                (super::records(record, &counts, &["queue", outage]))
-                (super::fates(record, &["queue", "consumers", accepted, "fate"]))
+                (records(record, &counts, &["queue", self.layout.outage_header]))
+                (fates(record, &["queue", "consumers", &accepted, "fate"]))
                 @if !self.totals.is_empty() { (totals(&self.totals)) }
             }))
             @if let Some((reason, history)) = &self.message { (section("One message", life(reason, history))) }
@@ -73,20 +90,16 @@ impl QueueReport {
 }
 
 /// Chooses the violation's message, or else the first one that left its normal way, or else the first one.
-fn choose_message(system: System, events: &[Event], violation: Option<&Event>) -> Option<(&'static str, u64)> {
+fn choose_message(layout: &Layout, events: &[Event], violation: Option<&Event>) -> Option<(&'static str, u64)> {
     let first = |is_wanted: fn(&EventKind) -> bool| events.iter().find(|event| is_wanted(&event.kind));
     let is_dropped =
         |kind: &EventKind| matches!(kind, EventKind::MessageRemoved { reason, .. } if *reason != RemovalReason::Acked);
     let is_repeated =
         |kind: &EventKind| matches!(kind, EventKind::MessageRequeued { .. } | EventKind::PublishFailed { .. });
-    let repeated = match system {
-        System::ActiveMq => "the first message that was delivered again or whose send failed",
-        _ => "the first message that was requeued or whose publish failed",
-    };
     let candidates = [
         ("the message of the main violation", violation),
         ("the first message that was dead-lettered or dropped", first(is_dropped)),
-        (repeated, first(is_repeated)),
+        (layout.first_repeated, first(is_repeated)),
         ("the first message", first(|kind| matches!(kind, EventKind::MessagePublished { .. }))),
     ];
     candidates.into_iter().find_map(|(reason, event)| Some((reason, message_of(events, event?)?)))
@@ -125,6 +138,7 @@ mod tests {
     use trace::{BrokerList, DeadLetter, EventId, Name, Phase, QueueType, StopReason, Text};
 
     use super::*;
+    use crate::rabbitmq::report::LAYOUT;
     use crate::report::lanes::lanes;
 
     /// One event per second. The leader of a queue with markup in its name crashes, and the next one dead-letters a message.
@@ -156,7 +170,8 @@ mod tests {
 
     #[test]
     fn a_crashed_leader_leaves_a_gap_and_a_repeated_change_counts_once() {
-        let QueueLanes { lanes, totals, .. } = QueueLanes::of(&crate::bench::score::tests::plan(), &events());
+        let QueueLanes { lanes, totals, .. } =
+            QueueLanes::of(&crate::bench::score::tests::plan(), &events(), (LAYOUT.new_lanes)());
         let leaders = lanes.iter().find(|lane| lane.name == "<i>q leader").unwrap().segments.iter();
         let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.text.as_str())).collect();
         assert_eq!(leaders, [(2, "broker-1 (term 1)"), (5, "no leader"), (6, "broker-2 (term 2)")]);
@@ -168,7 +183,7 @@ mod tests {
     fn the_chart_the_table_and_the_life_escape_the_name_of_a_queue() {
         let (events, plan) = (events(), crate::bench::score::tests::plan());
         let mut lanes = lanes(&events, &[]);
-        let report = QueueReport::new(&plan, &events, None, Some(&mut lanes));
+        let report = QueueReport::new(&LAYOUT, &plan, &events, None, Some(&mut lanes));
         let (reason, history) = report.message.as_ref().unwrap();
         let parts = [crate::report::timeline::render(&lanes), totals(&report.totals), life(reason, history)];
         assert!(parts.iter().all(|part| part.0.contains("&lt;i&gt;q") && !part.0.contains("<i>")));

@@ -1,0 +1,55 @@
+//! The parts of the commands that only ActiveMQ needs.
+
+mod plan;
+mod report;
+mod serve;
+mod state;
+
+use ::serve::ActiveMqOptions;
+use confirm::{ActiveMq, Installation};
+use scenario::Plan;
+
+use crate::arguments::Confirm;
+use crate::commands::confirm::given_folder;
+use crate::profile::{FoundInstallation, Profile, View};
+use crate::queue::readers::QueueConsumers;
+use crate::queue::report::QueueReport;
+use crate::worker::Report;
+
+/// The environment variable with the default for `--activemq`.
+const FOLDER_ENV: &str = "ODRADEK_ACTIVEMQ";
+
+pub static PROFILE: Profile = Profile {
+    view: View {
+        print_topology: plan::print_topology,
+        initial_state: state::initial,
+        print_state: state::print,
+        new_report: |plan, events, violation, lanes| {
+            Box::new(QueueReport::new(&report::LAYOUT, plan, events, violation, lanes))
+        },
+    },
+    committed_header: "acked",
+    failed_with: "were not accepted:",
+    missing_confirms_note,
+    readers: &QueueConsumers,
+    story_roles: "primaries",
+    notable_events: "fault or change of primary",
+    leadership_event: "PrimaryChanged",
+    default_brokers: || ActiveMqOptions::default().brokers,
+    configure_served: serve::configure,
+    installation_option: |arguments| arguments.activemq.clone(),
+    find_installation,
+    chaos_scenarios: "activemq/chaos.toml",
+    prepare_for_flaw: |plan, _| Some(plan),
+};
+
+fn missing_confirms_note(report: &Report) -> Option<&'static str> {
+    let note = "A JMS client's non-persistent message counts as accepted once it is written to the connection.";
+    report.lacks_confirms.then_some(note)
+}
+
+fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
+    let name = &plan.name;
+    let help = || format!("{name} is for ActiveMQ: name a folder with its jars with --activemq DIR or {FOLDER_ENV}");
+    Ok(Installation::ActiveMq(ActiveMq::find(&given_folder(arguments, plan, FOLDER_ENV)?.ok_or_else(help)?)?))
+}

@@ -1,0 +1,52 @@
+//! The parts of the report that only Kafka needs: the lanes of partitions, and the tables of records and groups.
+
+mod internal_topics;
+mod lanes;
+mod leaders;
+
+use figures::outcome::Outcome;
+use maud::{Markup, html};
+use scenario::Plan;
+use sim::RunRecord;
+use trace::Event;
+
+use crate::report::lanes::Lanes;
+use crate::report::{ClusterReport, fates, numbers, records, seconds, section};
+
+/// The section on records, which needs only the run's record.
+pub struct KafkaReport;
+
+pub(super) fn new(_: &Plan, events: &[Event], _: Option<&Event>, lanes: Option<&mut Lanes>) -> Box<dyn ClusterReport> {
+    if let Some(lanes) = lanes {
+        lanes::add_partitions(lanes, events);
+    }
+    Box::new(KafkaReport)
+}
+
+impl ClusterReport for KafkaReport {
+    fn render(&self, record: &RunRecord, outcome: &Outcome) -> Markup {
+        let counts = ["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"];
+        let content = html! {
+            (records(record, &counts, &["topic", "longest without a successful write"]))
+            (groups(record, outcome))
+            (fates(record, &["topic", "reader", "acked", "fate"]))
+        };
+        section("Records", content)
+    }
+}
+
+fn groups(record: &RunRecord, outcome: &Outcome) -> Markup {
+    let rows = html! {
+        @for (name, it) in &record.groups {
+            tr {
+                td { (name) } td { (it.generations) }
+                // The work of a program and its own view of its partitions are not visible.
+                @match outcome.done_twice(name) {
+                    Some(count) => { td { (count) } td { (seconds(it.unowned_seconds)) } }
+                    None => { td { "unknown" } td { "unknown" } }
+                }
+            }
+        }
+    };
+    html! { @if !record.groups.is_empty() { (numbers(&["group", "generations", "done twice", "longest without an owner"], rows)) } }
+}

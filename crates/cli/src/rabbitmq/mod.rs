@@ -1,0 +1,58 @@
+//! The parts of the commands that only RabbitMQ needs.
+
+mod plan;
+mod queue_flag;
+pub mod report;
+mod serve;
+mod state;
+
+use ::state::ClusterState;
+use confirm::{Installation, RabbitMq};
+use scenario::Plan;
+use sim::{Activity, ServiceRow};
+
+pub use self::queue_flag::QueueFlag;
+use crate::arguments::Confirm;
+use crate::commands::confirm::given_folder;
+use crate::profile::{FoundInstallation, Profile, View};
+use crate::queue::readers::QueueConsumers;
+use crate::queue::report::QueueReport;
+use crate::worker::Report;
+
+/// The environment variable with the default for `--rabbitmq`.
+const FOLDER_ENV: &str = "ODRADEK_RABBITMQ";
+
+pub static PROFILE: Profile = Profile {
+    view: View {
+        print_topology: plan::print_topology,
+        initial_state: |_| ClusterState::default(),
+        print_state: state::print,
+        new_report: |plan, events, violation, lanes| {
+            Box::new(QueueReport::new(&report::LAYOUT, plan, events, violation, lanes))
+        },
+    },
+    committed_header: "acked",
+    failed_with: "got no confirm:",
+    missing_confirms_note,
+    readers: &QueueConsumers,
+    story_roles: "leaders",
+    notable_events: "fault, election, ISR change or truncation",
+    leadership_event: "QueueLeaderStarted",
+    default_brokers: || 3,
+    configure_served: serve::configure,
+    installation_option: |arguments| arguments.rabbitmq.clone(),
+    find_installation,
+    chaos_scenarios: "rabbitmq/chaos.toml",
+    prepare_for_flaw: |plan, _| Some(plan),
+};
+
+fn missing_confirms_note(report: &Report) -> Option<&'static str> {
+    // The scenario does not say whether a program uses confirms.
+    let is_program = |row: &ServiceRow| matches!(row.activity, Activity::ProgramProduces { .. });
+    (report.lacks_confirms || report.services.iter().any(is_program))
+        .then_some("Without confirms, a message counts as confirmed once it is written to the connection.")
+}
+
+fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
+    Ok(Installation::RabbitMq(RabbitMq::find(given_folder(arguments, plan, FOLDER_ENV)?.as_deref())?))
+}
