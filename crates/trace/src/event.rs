@@ -178,17 +178,6 @@ impl<'de> Deserialize<'de> for BrokerList {
     }
 }
 
-/// Returns the node name of the broker with this id, such as `broker-1`.
-pub fn broker_name(id: i32) -> Name {
-    Name::new(&format!("broker-{id}"))
-}
-
-/// Returns the broker id in a node name such as `broker-1`, or `None` for other nodes.
-#[inline]
-pub fn broker_id(node: Name) -> Option<i32> {
-    node.as_str().strip_prefix("broker-")?.parse().ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

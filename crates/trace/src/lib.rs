@@ -7,17 +7,21 @@ mod classify;
 mod compat;
 mod consumption;
 mod event;
+mod fault_target;
 mod file;
 mod fingerprint;
 mod kind;
 mod line;
 mod name;
+mod node;
 mod queue;
 mod range;
 mod recorder;
 
+pub use classify::{Impact, Severity, Subsystem};
 pub use consumption::{Abandonment, GroupType, ShareOutcome};
-pub use event::{BrokerList, Event, EventId, Partition, broker_id, broker_name};
+pub use event::{BrokerList, Event, EventId, Partition};
+pub use fault_target::{Arrow, FaultTarget, NodeList};
 pub use file::{Header, LINE_LIMIT, SCHEMA_VERSION, TraceError, TraceReader, TraceWriter, lines_of};
 pub use fingerprint::Fingerprint;
 pub use kind::{
@@ -25,6 +29,7 @@ pub use kind::{
     Text, TransactionState, ZabRole, ZnodeChange,
 };
 pub use name::Name;
+pub use node::{NodeName, broker_id, broker_name};
 pub use queue::{DeadLetter, Detector, DrainOutcome, PublishFailure, QueueType, RemovalReason, Settlement, message_id};
 pub use range::{EventRange, EventRanges};
 pub use recorder::{Mode, Recorder};

@@ -1,4 +1,4 @@
-//! Defines the value types in the events of queue brokers, and patterns that match those events.
+//! Defines the value types in the events of queue brokers.
 
 use serde::{Deserialize, Serialize};
 
@@ -109,66 +109,4 @@ pub fn message_id(bytes: &[u8]) -> u64 {
         .iter()
         .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3));
     (hash ^ (hash >> 53)) & ((1 << 53) - 1)
-}
-
-/// A pattern that matches the kinds of event of the clients of a queue broker.
-#[macro_export]
-macro_rules! queue_client_events {
-    () => {
-        $crate::EventKind::MessagePublished { .. }
-            | $crate::EventKind::MessageConfirmed { .. }
-            | $crate::EventKind::MessageSentUnconfirmed { .. }
-            | $crate::EventKind::PublishFailed { .. }
-            | $crate::EventKind::PublisherBlocked { .. }
-            | $crate::EventKind::SubscriptionStarted { .. }
-            | $crate::EventKind::SubscriptionEnded { .. }
-            | $crate::EventKind::MessageReceived { .. }
-            | $crate::EventKind::MessageProcessed { .. }
-            | $crate::EventKind::MessageSettled { .. }
-            | $crate::EventKind::MessageAbandoned { .. }
-            | $crate::EventKind::MessageDrained { .. }
-            | $crate::EventKind::QueueDrained { .. }
-    };
-}
-
-/// A pattern that matches the kinds of event of a queue broker.
-#[macro_export]
-macro_rules! queue_broker_events {
-    () => {
-        $crate::EventKind::AmqpException { .. }
-            | $crate::EventKind::QueueDeclared { .. }
-            | $crate::EventKind::QueueDeleted { .. }
-            | $crate::EventKind::ExchangeChanged { .. }
-            | $crate::EventKind::BindingChanged { .. }
-            | $crate::EventKind::QueueLeaderStarted { .. }
-            | $crate::EventKind::QueueLeaderStopped { .. }
-            | $crate::EventKind::QueueRecovered { .. }
-            | $crate::EventKind::ConsumerAdded { .. }
-            | $crate::EventKind::ConsumerRemoved { .. }
-            | $crate::EventKind::MessageEnqueued { .. }
-            | $crate::EventKind::MessageAssigned { .. }
-            | $crate::EventKind::MessageRequeued { .. }
-            | $crate::EventKind::MessageRemoved { .. }
-            | $crate::EventKind::DeadLetterReleased { .. }
-            | $crate::EventKind::MessageRefused { .. }
-            | $crate::EventKind::RaftRoleChanged { .. }
-            | $crate::EventKind::RaftApplied { .. }
-            | $crate::EventKind::PeerStatusChanged { .. }
-            | $crate::EventKind::AlarmChanged { .. }
-            | $crate::EventKind::MinorityPauseChanged { .. }
-            | $crate::EventKind::AmqpError { .. }
-            | $crate::EventKind::StoreLockChanged { .. }
-            | $crate::EventKind::StoreWritten { .. }
-            | $crate::EventKind::PrimaryChanged { .. }
-            | $crate::EventKind::DuplicateSuppressed { .. }
-            | $crate::EventKind::LimitReached { .. }
-    };
-}
-
-/// A pattern that matches every kind of event that only runs on a queue broker have.
-#[macro_export]
-macro_rules! queue_events {
-    () => {
-        $crate::queue_client_events!() | $crate::queue_broker_events!()
-    };
 }
