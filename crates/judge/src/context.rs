@@ -2,7 +2,7 @@
 
 use scenario::OracleId;
 use sorted::{Map, Set};
-use trace::Name;
+use trace::{Name, NodeName};
 
 use crate::{QueueContext, RecoverySpec, ShareGroupSpec};
 
@@ -125,7 +125,7 @@ pub fn program_nodes(plan: &scenario::Plan) -> Set<Name> {
 
 /// Strips the suffix from a node's name of the form `SERVICE-N`.
 pub fn service_of(node: Name) -> &'static str {
-    node.as_str().rsplit_once('-').map_or(node.as_str(), |(service, _)| service)
+    NodeName::of(node).group()
 }
 
 /// The settings of a topic that oracles depend on.

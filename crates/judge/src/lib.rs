@@ -32,7 +32,7 @@ pub use latency::Latency;
 pub use queue::{ActiveMqSettings, ProgramOptions, QueueContext, RecoveryTimeouts, Visibility};
 pub use retry_order::{RetryOrder, Success};
 pub use summary::{ClientRow, PartitionRow, ProgramRow, QueueRow, ReaderRow, RecordCounts, Summary, TopicRow};
-pub use traffic::{Traffic, is_observed};
+pub use traffic::Traffic;
 pub use work::{Hindrance, ProducerActivity, Unfinished, is_due};
 
 /// The property that an oracle checks, in one sentence; `None` if the slug is neither an oracle of Kafka

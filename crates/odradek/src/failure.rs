@@ -6,7 +6,7 @@ use std::path::Path;
 use scenario::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
 use sim::Outcome;
-use trace::{EventKind, Mode, Name};
+use trace::{EventKind, Mode, Name, NodeName};
 
 use crate::cluster::Run;
 use crate::record_history::render_record_history;
@@ -107,7 +107,7 @@ fn shrink_plan(cluster: &Cluster, FailedRun { plan, signature }: &FailedRun, ori
 /// Lists the user's services that never connected, which usually explains any other failure.
 fn describe_unconnected_services(cluster: &Cluster, outcome: &Outcome) -> String {
     let connected = |name: &str| {
-        let is_service_node = |node: Name| node.as_str().rsplit_once('-').is_some_and(|(service, _)| service == name);
+        let is_service_node = |node: Name| NodeName::of(node).group() == name;
         outcome
             .events
             .iter()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use trace::{Event, EventKind};
+use trace::{Event, EventKind, NodeName};
 
 /// The reports of the services in one run.
 #[derive(Default)]
@@ -16,8 +16,7 @@ pub struct Observations {
 impl Observations {
     pub fn observe(&mut self, event: &Event) {
         // The instances of a service, `NAME-0`, `NAME-1`, ..., share their warnings.
-        let node = event.node.as_str();
-        let service = node.rsplit_once('-').map_or(node, |(service, _)| service);
+        let service = NodeName::of(event.node).group();
         let warning = match &event.kind {
             EventKind::Did { what, .. } => {
                 self.labels.insert(what.as_str());

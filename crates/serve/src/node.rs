@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use trace::Name;
+use trace::{Name, NodeName};
 
 use crate::ServeError;
 
@@ -23,8 +23,8 @@ impl Node {
     /// The node's name, such as `broker-1` or `zk-1`.
     pub fn name(self) -> Name {
         match self {
-            Node::Member(id) => Name::new(&format!("zk-{id}")),
-            Node::Controller(id) => Name::new(&format!("controller-{id}")),
+            Node::Member(id) => NodeName::member(NodeName::ZOOKEEPER, id).name(),
+            Node::Controller(id) => NodeName::member(NodeName::CONTROLLER, id).name(),
             Node::Broker(id) => trace::broker_name(id),
             Node::Store => Name::new(crate::activemq::STORE_NODE),
         }

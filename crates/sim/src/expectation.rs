@@ -3,10 +3,10 @@
 use oracle::Finding;
 use scenario::{Condition, Duration, Eventually, Plan, Trigger};
 use sorted::Set;
-use trace::{Event, EventId, EventKind, Phase};
+use trace::{Event, EventId, EventKind, Impact, Phase};
 
 use crate::reason;
-use crate::relevance::{Change, depends_on_traffic};
+use crate::relevance::depends_on_traffic;
 use crate::view::View;
 
 /// Builds the finding for a violated `never` or `eventually` condition.
@@ -98,16 +98,16 @@ impl Expectations {
             || self.notes.iter().flatten().any(|it| it.depends_on_traffic)
     }
 
-    /// Evaluates the conditions that `change` affects, in the state after `cause`. Returns the indexes of the notes to
+    /// Evaluates the conditions that `impact` affects, in the state after `cause`. Returns the indexes of the notes to
     /// show.
     pub fn evaluate(
         &mut self,
         view: &View<'_>,
         cause: EventId,
-        change: Change,
+        impact: Impact,
         findings: &mut Vec<Finding>,
     ) -> Vec<u32> {
-        let open = self.never.iter_mut().filter(|it| !it.missed && change.affects(it.depends_on_traffic));
+        let open = self.never.iter_mut().filter(|it| !it.missed && impact.affects(it.depends_on_traffic));
         for NeverCondition { written, condition, was_known, missed, .. } in open {
             let holds = condition.holds(view);
             *was_known |= holds.is_some();
@@ -125,16 +125,16 @@ impl Expectations {
             }
         }
         if let Some(settle) = self.settle.filter(|settle| view.now >= *settle) {
-            self.eventually.iter_mut().for_each(|awaited| awaited.evaluate(settle, view, change));
+            self.eventually.iter_mut().for_each(|awaited| awaited.evaluate(settle, view, impact));
         }
-        self.take_due_notes(view, change)
+        self.take_due_notes(view, impact)
     }
 
-    fn take_due_notes(&mut self, view: &View<'_>, change: Change) -> Vec<u32> {
+    fn take_due_notes(&mut self, view: &View<'_>, impact: Impact) -> Vec<u32> {
         let Some(chaos) = self.chaos else { return Vec::new() };
         let mut shown = Vec::new();
         for (index, slot) in self.notes.iter_mut().enumerate() {
-            let Some(note) = slot.as_mut().filter(|note| change.affects(note.depends_on_traffic)) else { continue };
+            let Some(note) = slot.as_mut().filter(|note| impact.affects(note.depends_on_traffic)) else { continue };
             if let Trigger::When { condition, after } = &note.trigger {
                 let holds = condition.holds(view) == Some(true);
                 if holds && !note.was_true {
@@ -179,15 +179,15 @@ impl EventuallyCondition {
     }
 
     /// Checks whether the condition has become true or its deadline has passed.
-    fn evaluate(&mut self, settle: u64, view: &View<'_>, change: Change) {
+    fn evaluate(&mut self, settle: u64, view: &View<'_>, impact: Impact) {
         if self.reached || self.missed.is_some() {
             return;
         }
         let that = &self.spec.that;
         if view.now <= settle.saturating_add(self.spec.within.nanos()) {
-            self.reached = change.affects(self.depends_on_traffic) && that.holds(view) == Some(true);
+            self.reached = impact.affects(self.depends_on_traffic) && that.holds(view) == Some(true);
             if let Condition::All(operands) = that
-                && change.affects(self.depends_on_traffic)
+                && impact.affects(self.depends_on_traffic)
             {
                 self.operand_values.insert(operands.iter().map(|it| it.holds(view) == Some(true)).collect());
             }

@@ -10,7 +10,7 @@ use oracle::{Context, EndOfRun, Finding, Tally};
 use scenario::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use state::{ClusterState, DigestBuilder};
 use tokio::sync::SetOnce;
-use trace::{Event, EventId, EventKind, EventRanges, Name};
+use trace::{Event, EventId, EventKind, EventRanges, Impact, Name};
 
 use crate::coverage::{Collector, Coverage};
 use crate::excuses::is_excused;
@@ -21,7 +21,7 @@ use crate::kafka::client_errors::ClientError;
 use crate::measures::Meter;
 use crate::progress::Progress;
 use crate::reason;
-use crate::relevance::{Change, is_routine};
+use crate::relevance::is_routine;
 use crate::run_state::{RunContext, RunState};
 use crate::triggers::{Firing, Triggers};
 use crate::user_services::{Fact, UserServices, fact_of};
@@ -299,7 +299,7 @@ impl Judge {
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
         let Folds { state, oracles, digest, expectations, history, findings, facts, flow_history, .. } = folds;
-        let change = if history.event_counts.observe(event) { Change::Anything } else { Change::of(&event.kind) };
+        let impact = if history.event_counts.observe(event) { Impact::Anything } else { event.kind.impact() };
         facts.extend(fact_of(event));
         self.0.user_services.observe(event);
         if let EventKind::NodePanicked { message } = &event.kind {
@@ -331,10 +331,10 @@ impl Judge {
             reason::explain(findings, first_new, &View { plan: &self.0.plan, state, history, now: event.at });
         }
         digest.observe(event, state);
-        if change != Change::Nothing {
+        if impact != Impact::Nothing {
             let view = View { plan: &self.0.plan, state, history, now: event.at };
-            self.0.triggers.evaluate(&view, Firing { cause: event.id, emitter: Some(event.node) }, change);
-            for note in expectations.evaluate(&view, event.id, change, findings) {
+            self.0.triggers.evaluate(&view, Firing { cause: event.id, emitter: Some(event.node) }, impact);
+            for note in expectations.evaluate(&view, event.id, impact, findings) {
                 self.0.world.emit(event.id, EventKind::NoteShown { note });
             }
         }
@@ -345,8 +345,8 @@ impl Judge {
         let mut folds = self.0.folds.borrow_mut();
         let Folds { state, expectations, history, findings, .. } = &mut *folds;
         let view = View { plan: &self.0.plan, state, history, now: self.0.world.now_ns() };
-        self.0.triggers.evaluate(&view, Firing { cause: state.last, emitter: None }, Change::Anything);
-        for note in expectations.evaluate(&view, state.last, Change::Anything, findings) {
+        self.0.triggers.evaluate(&view, Firing { cause: state.last, emitter: None }, Impact::Anything);
+        for note in expectations.evaluate(&view, state.last, Impact::Anything, findings) {
             self.0.world.emit(state.last, EventKind::NoteShown { note });
         }
     }

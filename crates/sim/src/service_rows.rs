@@ -3,7 +3,7 @@
 use oracle::{Fate, FateRow, Summary, Tally};
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
-use trace::Name;
+use trace::{Name, NodeName};
 
 /// One service's use of one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -77,7 +77,7 @@ pub(crate) fn rows(plan: &Plan, tally: &Tally, summary: &Summary, fates: &[FateR
 
 /// Strips the suffix from an instance name of the form `SERVICE-N`.
 pub(crate) fn service_of(instance: Name) -> &'static str {
-    instance.as_str().rsplit_once('-').map_or(instance.as_str(), |(service, _)| service)
+    NodeName::of(instance).group()
 }
 
 /// Whether the service is in the row's group, and reads its topic. A program may read topics that it does not declare.

@@ -6,9 +6,9 @@ use std::rc::Rc;
 
 use scenario::Condition;
 use tokio::sync::oneshot;
-use trace::{EventId, Name};
+use trace::{EventId, Impact, Name};
 
-use crate::relevance::{Change, depends_on_traffic};
+use crate::relevance::depends_on_traffic;
 use crate::view::View;
 
 /// The event that made a condition true.
@@ -85,10 +85,10 @@ impl Triggers {
         }
     }
 
-    /// Evaluates the armed conditions that `change` affects. `view` is the state after the event of `firing`.
-    pub fn evaluate(&self, view: &View<'_>, firing: Firing, change: Change) {
+    /// Evaluates the armed conditions that `impact` affects. `view` is the state after the event of `firing`.
+    pub fn evaluate(&self, view: &View<'_>, firing: Firing, impact: Impact) {
         let mut armed = self.armed.borrow_mut();
-        for trigger in armed.iter_mut().filter(|it| change.affects(it.depends_on_traffic)) {
+        for trigger in armed.iter_mut().filter(|it| impact.affects(it.depends_on_traffic)) {
             let holds = trigger.condition.holds(view) == Some(true);
             if holds && !trigger.was_true {
                 match trigger.waiter.take().expect("an armed trigger fires once") {

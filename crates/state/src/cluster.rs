@@ -2,9 +2,8 @@
 //! and those of queue brokers in [`crate::queue`].
 
 use sorted::Map;
-use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, StopReason};
+use trace::{Event, EventId, EventKind, EventRange, FaultTarget, Name, Partition, Phase, StopReason};
 
-use crate::event_kinds::kafka_events;
 use crate::kafka::{
     ClientState, ConsumerGroup, MemberState, PartitionState, QuorumMember, SessionState, ShareGroup, Transaction,
     ZxidFilter,
@@ -42,6 +41,13 @@ pub struct FaultState {
     pub began: u64,
     /// Time of healing in nanoseconds, or `None` while the fault is active.
     pub ended: Option<u64>,
+}
+
+impl FaultState {
+    /// The nodes, links or topic that the fault acts on.
+    pub fn parsed_target(&self) -> FaultTarget {
+        FaultTarget::parse(self.kind, self.target)
+    }
 }
 
 /// The state of a cluster and its clients at one point in a trace.
@@ -130,7 +136,7 @@ impl ClusterState {
                 }
             }
             EventKind::Violation { oracle, .. } => self.violations.push((event.id, *oracle)),
-            kafka_events!() => self.apply_kafka(event),
+            trace::kafka_events!() => self.apply_kafka(event),
             trace::queue_events!() => self.apply_queue(event),
             _ => {}
         }

@@ -3,7 +3,6 @@
 use scenario::System;
 use trace::{Event, EventKind, FrameInfo, Protocol, QueueType};
 
-use crate::event_kinds::kafka_events;
 use crate::{activemq, kafka, program, queue};
 
 /// The system whose brokers recorded these events. Without brokers' events, ActiveMQ looks like RabbitMQ; the plan knows better.
@@ -18,7 +17,7 @@ pub fn system_of(events: &[Event]) -> System {
             | EventKind::QueueDeclared { queue_type: QueueType::Shared, .. } => return System::ActiveMq,
             EventKind::QueueDeclared { .. } => return System::RabbitMq,
             trace::queue_events!() => system = System::RabbitMq,
-            kafka_events!() => return System::Kafka,
+            trace::kafka_events!() => return System::Kafka,
             _ => {}
         }
     }
@@ -72,7 +71,7 @@ pub fn describe(kind: &EventKind) -> String {
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
         trace::queue_events!() => queue::describe(kind),
-        kafka_events!() => kafka::describe(kind),
+        trace::kafka_events!() => kafka::describe(kind),
     }
 }
 

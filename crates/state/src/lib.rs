@@ -12,7 +12,6 @@ mod describe;
 mod difference;
 mod digest;
 mod divergence;
-mod event_kinds;
 mod explain;
 mod kafka;
 mod key_frames;

@@ -3,7 +3,6 @@
 use trace::{EventId, Name};
 
 use crate::ClusterState;
-use crate::silence::is_target;
 
 /// A reason why a node, partition or group is unavailable.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -34,7 +33,8 @@ impl ClusterState {
         if let Some(process) = process.filter(|process| process.paused) {
             return Some((process.event, "is paused".into()));
         }
-        let active_faults = self.faults.values().filter(|fault| fault.ended.is_none() && is_target(fault.target, node));
+        let active_faults =
+            self.faults.values().filter(|fault| fault.ended.is_none() && fault.parsed_target().contains(node));
         let fault = active_faults.max_by_key(|fault| fault.event)?;
         Some((fault.event, format!("is hit by {} {}", fault.kind, fault.target)))
     }

@@ -1,7 +1,7 @@
 //! Finds the reason why a node went silent while a peer was waiting for it.
 
 use sorted::Set;
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind, FaultTarget, Name};
 
 use crate::Causes;
 
@@ -62,17 +62,12 @@ impl<'a> Causes<'a> {
     }
 }
 
-/// Whether a fault's target, such as `broker-1 <-> broker-2` or `zk-1, zk-3`, names this node.
-pub(crate) fn is_target(target: Name, node: Name) -> bool {
-    target.as_str().split([' ', ',']).any(|word| word == node.as_str())
-}
-
 /// The last fault with a matching target that began before `effect` and had not ended when `cause` happened.
 pub(crate) fn last_active_fault<'a>(
     events: impl DoubleEndedIterator<Item = &'a Event>,
     cause: &Event,
     effect: &Event,
-    matches_target: impl Fn(Name) -> bool,
+    matches_target: impl Fn(FaultTarget) -> bool,
 ) -> Option<&'a Event> {
     let mut ended: Set<Name> = Set::new();
     for event in events.rev().skip_while(|event| event.id >= effect.id) {
@@ -81,7 +76,9 @@ pub(crate) fn last_active_fault<'a>(
                 ended.insert(*fault);
             }
             // The scan runs backwards, so `ended` has the faults that ended between this event and `cause`.
-            EventKind::FaultBegan { fault, target, .. } if !ended.contains(fault) && matches_target(*target) => {
+            EventKind::FaultBegan { fault, kind, target }
+                if !ended.contains(fault) && matches_target(FaultTarget::parse(*kind, *target)) =>
+            {
                 return Some(event);
             }
             _ => {}

@@ -8,7 +8,7 @@ pub mod shiviz;
 pub mod svg;
 
 use sorted::Map;
-use trace::{Event, Name};
+use trace::{Event, Name, NodeName};
 
 /// Returns the nodes of these events: `world` first, and then in the order of [`sort_key`].
 pub fn nodes(events: &[Event]) -> Vec<Name> {
@@ -19,18 +19,17 @@ pub fn nodes(events: &[Event]) -> Vec<Name> {
 
 /// Sorts nodes into the order of [`nodes`].
 fn sort(nodes: &mut [Name]) {
-    nodes.sort_by_key(|node| (node.as_str() != "world", sort_key(node.as_str())));
+    nodes.sort_by_key(|node| (node.as_str() != "world", sort_key(NodeName::of(*node))));
 }
 
 /// Orders ZooKeeper nodes and controllers before brokers, brokers before clients, and `broker-9` before `broker-10`.
-fn sort_key(name: &str) -> (u8, String, u64) {
-    let (stem, number) = name.rsplit_once('-').unwrap_or((name, ""));
-    let kind = match stem {
-        "zk" | "controller" => 0,
-        "broker" => 1,
+fn sort_key(node: NodeName) -> (u8, &'static str, u32) {
+    let kind = match node.group() {
+        NodeName::ZOOKEEPER | NodeName::CONTROLLER => 0,
+        NodeName::BROKER => 1,
         _ => 2,
     };
-    (kind, stem.to_owned(), number.parse().unwrap_or(0))
+    (kind, node.group(), node.index().unwrap_or(0))
 }
 
 /// Maps each node to its index in the list.

@@ -8,7 +8,7 @@ use scenario::System;
 use serde_json::json;
 use sorted::Map;
 use state::describe_on;
-use trace::{Event, EventId, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, Name, Partition, Subsystem};
 
 use super::queue::{Depths, track_name};
 
@@ -247,17 +247,7 @@ fn track_of(kind: &EventKind) -> Track {
         | K::ConnectFailed { .. }
         | K::FrameHeld(_)
         | K::RequestTimedOut { .. } => Track::Network,
-        K::ZabRoleChanged { .. }
-        | K::ZabProposed { .. }
-        | K::ZabDelivered { .. }
-        | K::ZabSynchronized { .. }
-        | K::ZnodeChanged { .. }
-        | K::SessionOpened { .. }
-        | K::SessionEnded { .. }
-        | K::SessionEstablished { .. }
-        | K::SessionLost { .. }
-        | K::SessionView { .. }
-        | K::WatchFired { .. } => Track::Ensemble,
+        kind if kind.subsystem() == Subsystem::ZooKeeper => Track::Ensemble,
         K::BecameLeader { .. } | K::BecameFollower { .. } => Track::Process,
         kind if kind.is_coordinator_event() => Track::Process,
         kind => kind.partition().map_or(Track::Process, Track::Partition),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sim::ProgramLog;
+use trace::NodeName;
 
 /// The number of subjects that are named for one service and problem.
 const MAX_SUBJECTS: usize = 5;
@@ -16,8 +17,7 @@ impl Warnings {
     pub fn of(log: &ProgramLog) -> Warnings {
         let mut warnings = Warnings::default();
         for warning in &log.warnings {
-            let service = warning.node.rsplit_once('-').filter(|(_, number)| number.parse::<u32>().is_ok());
-            warnings.add(&warning.problem, service.map_or(&warning.node, |(service, _)| service), &warning.subject);
+            warnings.add(&warning.problem, NodeName::of(&warning.node).group(), &warning.subject);
         }
         warnings
     }

@@ -3,7 +3,7 @@
 use figures::colours::broker_index;
 use sim::ViolationRecord;
 use sorted::Map;
-use trace::{Event, EventKind, Name, Phase, broker_id};
+use trace::{Event, EventKind, Name, NodeName, Phase, broker_id};
 
 use super::chart::DepthChart;
 
@@ -162,11 +162,11 @@ pub fn broker_class(broker: Name) -> String {
 }
 
 fn is_metadata_node(node: Name) -> bool {
-    ["zk-", "controller-"].iter().any(|stem| node.as_str().starts_with(stem))
+    [NodeName::ZOOKEEPER, NodeName::CONTROLLER].iter().any(|group| NodeName::of(node).is_named_after(group))
 }
 
 fn is_cluster_node(node: Name) -> bool {
-    is_metadata_node(node) || node.as_str().starts_with("broker-")
+    is_metadata_node(node) || NodeName::of(node).is_named_after(NodeName::BROKER)
 }
 
 fn phase_name(phase: Phase) -> &'static str {

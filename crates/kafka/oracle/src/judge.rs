@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use judge::{
     ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, LivenessExemption, OracleStats, Traffic,
-    is_observed,
 };
 use scenario::{OracleId, Plan};
 use sorted::Set;
@@ -109,7 +108,7 @@ impl KafkaJudge {
         let kind = &range.first().kind;
         if let EventKind::RecordSent { .. } = kind {
             self.dispatch_sent(range, findings);
-        } else if is_observed(kind)
+        } else if kind.is_judged()
             || ((self.world.has_recreated_partitions || self.context.core.is_some()) && is_metadata_frame(kind))
             || (self.context.core.is_some()
                 && matches!(kind, EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. }))

@@ -2,7 +2,7 @@
 
 use judge::{
     ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause, KnownCauses, OracleStats,
-    Target, Traffic, ViolationDraft, Visibility, is_observed,
+    Target, Traffic, ViolationDraft, Visibility,
 };
 use scenario::QueueOracleId;
 use trace::{Event, EventId, EventKind, Name};
@@ -141,7 +141,7 @@ impl QueueJudge {
         let is_needed = match &event.kind {
             EventKind::ProgramWarned { .. } | EventKind::ConnectionClosed { .. } => true,
             EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. } => self.context.core.is_some(),
-            kind => is_observed(kind) && Traffic::of(kind).is_none(),
+            kind => kind.is_judged() && Traffic::of(kind).is_none(),
         };
         if is_needed {
             self.dispatch(event, out);

@@ -310,10 +310,9 @@ impl Ledger {
 
     /// The last fault that gave the broker an empty disk.
     pub fn disk_replacement(&self, broker: Name) -> Option<Occurrence> {
-        let is_target = |target: Name| target.as_str().split(", ").any(|node| node == broker.as_str());
         let faults = self.state.faults.values();
         let replacements = faults.filter(|it| it.kind.as_str() == scenario::FaultType::ReplaceDisk.name());
-        let last = replacements.filter(|it| is_target(it.target)).max_by_key(|it| it.event)?;
+        let last = replacements.filter(|it| it.parsed_target().contains(broker)).max_by_key(|it| it.event)?;
         Some(Occurrence { event: last.event, at: last.began, name: broker })
     }
 }

@@ -16,24 +16,29 @@ impl FaultKind {
         }
     }
 
-    /// Describes an operator's action, such as `orders/0 to broker-4, broker-3`; `None` for other faults. The text
-    /// appears in traces.
+    /// Describes an operator's action, such as `orders/0 to broker-4, broker-3`; `None` for other faults.
     pub fn describe_action(&self) -> Option<String> {
-        Some(match self {
-            FaultKind::CreateTopic { topic } | FaultKind::ElectPreferred { topic } => topic.clone(),
-            FaultKind::DeleteTopic { topic, recreate: None } => topic.clone(),
-            FaultKind::DeleteTopic { topic, recreate: Some(after) } => format!("{topic}, created again after {after}"),
-            FaultKind::AddPartitions { topic, partitions } => format!("{topic}, {partitions} from then on"),
-            FaultKind::SetConfig { topic, config } => {
+        let mut text = self.operated_topic()?.to_owned();
+        if let FaultKind::Reassign { partition, replicas, .. } = self {
+            let brokers: Vec<String> = replicas.iter().map(|id| format!("broker-{id}")).collect();
+            text += &format!("/{partition} to {}", brokers.join(", "));
+        }
+        text.extend(self.action_details().map(|details| format!(", {details}")));
+        Some(text)
+    }
+
+    /// Describes the options of an operator's action. The text appears in traces, and no verdict depends on it.
+    #[doc(hidden)]
+    pub fn action_details(&self) -> Option<String> {
+        match self {
+            FaultKind::DeleteTopic { recreate, .. } => recreate.map(|after| format!("created again after {after}")),
+            FaultKind::AddPartitions { partitions, .. } => Some(format!("{partitions} from then on")),
+            FaultKind::SetConfig { config, .. } => {
                 let given = config.given().map(|(name, value)| format!("{name}={value}"));
-                format!("{topic}, {} from then on", given.collect::<Vec<_>>().join(", "))
+                Some(format!("{} from then on", given.collect::<Vec<_>>().join(", ")))
             }
-            FaultKind::Reassign { topic, partition, replicas, throttle } => {
-                let brokers: Vec<String> = replicas.iter().map(|id| format!("broker-{id}")).collect();
-                let limit = throttle.map_or(String::new(), |throttle| format!(", at most {throttle}"));
-                format!("{topic}/{partition} to {}{limit}", brokers.join(", "))
-            }
-            _ => return None,
-        })
+            FaultKind::Reassign { throttle, .. } => throttle.map(|throttle| format!("at most {throttle}")),
+            _ => None,
+        }
     }
 }

@@ -22,7 +22,7 @@ use host::real::{LinkFault, SharedRecorder};
 use oracle::{Finding, Judge};
 use scenario::{FaultType, Problem, Selector, System};
 use state::{ClusterState, Roles};
-use trace::{Event, EventId, EventKind, Name};
+use trace::{Event, EventId, EventKind, FaultTarget, Name, NodeList};
 
 use self::api::{
     ActiveFault, FaultRequest, HealResponse, State, StateResponse, TopicRequest, TopicResponse, Verdict, Violation,
@@ -233,7 +233,8 @@ impl Control {
         let event = self.record(EventKind::FaultBegan {
             fault: Name::new(&fault),
             kind: Name::new(fault_type.name()),
-            target: Name::new(&names.join(", ")),
+            target: FaultTarget::Nodes(NodeList::new(&nodes.iter().map(|node| node.name()).collect::<Vec<_>>()))
+                .to_name(),
         });
         let link = link.map(|(selector, effect)| LinkFault { fault: event, hit: selector, harm: effect });
         let affects_links = link.is_some();

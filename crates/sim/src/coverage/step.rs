@@ -1,9 +1,8 @@
 //! Abstracts a rare event to its subject, its kind and the few fields that have a small range.
 
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind, Impact, Name, NodeName};
 
 use super::reached::{Subject, bucket, hash, hash_text};
-use crate::relevance::Change;
 
 /// An event without its ids, offsets and times.
 pub struct Step {
@@ -46,7 +45,7 @@ pub fn is_rare(kind: &EventKind) -> bool {
         | K::NoteShown { .. }
         | K::Violation { .. }
         | K::RunEnded => false,
-        _ => Change::of(kind) == Change::Anything,
+        _ => kind.impact() == Impact::Anything,
     }
 }
 
@@ -94,10 +93,10 @@ fn subject_of(event: &Event) -> Subject {
 }
 
 fn subject_of_node(node: Name) -> Subject {
-    match node.as_str().rsplit_once('-') {
-        Some(("broker", _)) => Subject::Broker(node),
-        Some(("controller" | "zk", _)) => Subject::QuorumMember(node),
-        Some(("store", _)) => Subject::Lock,
+    match NodeName::of(node).group() {
+        NodeName::BROKER => Subject::Broker(node),
+        NodeName::CONTROLLER | NodeName::ZOOKEEPER => Subject::QuorumMember(node),
+        NodeName::STORE => Subject::Lock,
         _ => Subject::Client(node),
     }
 }

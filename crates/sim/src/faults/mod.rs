@@ -224,15 +224,15 @@ impl Injector {
             return;
         }
         let names = |nodes: &[String]| nodes.iter().map(|name| Name::new(name)).collect::<Vec<_>>();
-        let target = target::describe(&fault.kind, &first, second.as_deref());
+        let (first, second) = (names(&first), names(&second.unwrap_or_default()));
         let kind = EventKind::FaultBegan {
             fault: Name::new(&fault.id),
             kind: Name::new(fault.kind.name()),
-            target: Name::new(&target),
+            target: target::event_target(&fault.kind, &first, &second).to_name(),
         };
         let begun = self.0.run.world.emit(cause, kind);
         self.0.run.state.programs.has_had_faults.set(true);
-        self.apply(fault_index, fault, begun, &names(&first), &names(&second.unwrap_or_default()));
+        self.apply(fault_index, fault, begun, &first, &second);
     }
 
     /// Heals a fault if it is still active.

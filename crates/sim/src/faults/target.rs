@@ -1,6 +1,7 @@
 //! Resolves and describes the targets of a fault.
 
 use scenario::{Direction, Fault, FaultKind};
+use trace::{Arrow, FaultTarget, Name, NodeList, Partition, broker_name};
 
 use super::Injector;
 
@@ -42,27 +43,59 @@ impl Injector {
     }
 }
 
-/// Formats the targets as `broker-1` or `broker-1 -> broker-2, broker-3`.
-pub(super) fn describe(kind: &FaultKind, first: &[String], second: Option<&[String]>) -> String {
-    let first = first.join(", ");
-    match (kind, second) {
-        (
-            FaultKind::Partition { direction, .. }
-            | FaultKind::Flap { direction, .. }
-            | FaultKind::LossyLink { direction, .. }
-            | FaultKind::SlowLink { direction, .. },
-            Some(second),
-        ) => {
-            let arrow = match direction {
-                Direction::Outbound => "->",
-                Direction::Inbound => "<-",
-                Direction::Both => "<->",
-            };
-            format!("{first} {arrow} {}", second.join(", "))
+/// The target in the `FaultBegan` event of a fault whose selectors resolved to `first` and `second`.
+pub(super) fn event_target(kind: &FaultKind, first: &[Name], second: &[Name]) -> FaultTarget {
+    if let Some(topic) = kind.operated_topic() {
+        return action_target(kind, topic);
+    }
+    let arrow = match kind {
+        _ if second.is_empty() => None,
+        FaultKind::Partition { direction, .. }
+        | FaultKind::Flap { direction, .. }
+        | FaultKind::LossyLink { direction, .. }
+        | FaultKind::SlowLink { direction, .. } => Some(match direction {
+            Direction::Outbound => Arrow::Outbound,
+            Direction::Inbound => Arrow::Inbound,
+            Direction::Both => Arrow::Both,
+        }),
+        FaultKind::ResetConnections { .. } | FaultKind::Hold { .. } => Some(Arrow::Outbound),
+        _ => None,
+    };
+    let from = NodeList::new(first);
+    arrow.map_or(FaultTarget::Nodes(from), |arrow| FaultTarget::Links { from, arrow, to: NodeList::new(second) })
+}
+
+fn action_target(kind: &FaultKind, topic: &str) -> FaultTarget {
+    let details = kind.action_details().as_ref().map(Name::from);
+    match kind {
+        FaultKind::Reassign { partition, replicas, .. } => {
+            let brokers: Vec<Name> = replicas.iter().map(|id| broker_name(*id as i32)).collect();
+            let partition = Partition::new(topic, *partition as i32);
+            FaultTarget::Replicas { partition, brokers: NodeList::new(&brokers), details }
         }
-        (FaultKind::ResetConnections { .. } | FaultKind::Hold { .. }, Some(second)) => {
-            format!("{first} -> {}", second.join(", "))
+        _ => FaultTarget::Topic { name: Name::new(topic), details },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_target_of_each_operator_action_parses_as_it_was_written_and_matches_its_description() {
+        let topic = || "orders".to_owned();
+        for kind in [
+            FaultKind::CreateTopic { topic: topic() },
+            FaultKind::ElectPreferred { topic: topic() },
+            FaultKind::DeleteTopic { topic: topic(), recreate: None },
+            FaultKind::DeleteTopic { topic: topic(), recreate: Some(scenario::Duration::from_millis(5_000)) },
+            FaultKind::AddPartitions { topic: topic(), partitions: 6 },
+            FaultKind::SetConfig { topic: topic(), config: scenario::Config::new(scenario::Scope::Topic) },
+            FaultKind::Reassign { topic: topic(), partition: 1, replicas: vec![4, 3], throttle: None },
+        ] {
+            let target = event_target(&kind, &[], &[]);
+            assert_eq!(FaultTarget::parse(Name::new(kind.name()), target.to_name()), target);
+            assert_eq!(Some(target.to_string()), kind.describe_action());
         }
-        _ => first,
     }
 }

@@ -3,7 +3,7 @@
 use trace::{Event, EventKind, Name, broker_id};
 
 use crate::difference::Changes;
-use crate::silence::{is_target, last_active_fault};
+use crate::silence::last_active_fault;
 use crate::{Causes, ClusterState, Obstacle};
 
 impl ClusterState {
@@ -89,7 +89,7 @@ impl<'a> Causes<'a> {
         let is_acquisition =
             |it: &&Event| it.id < release.id && matches!(it.kind, EventKind::StoreLockChanged { held: true, .. });
         let fault = before.iter().rfind(is_acquisition).and_then(|acquisition| {
-            let on = |node: Name| last_active_fault(before.iter(), acquisition, release, |it| is_target(it, node));
+            let on = |node: Name| last_active_fault(before.iter(), acquisition, release, |it| it.contains(node));
             on(*holder).or_else(|| on(release.node))
         });
         fault.map_or(Vec::new(), |fault| vec![release, fault])

@@ -3,7 +3,7 @@
 use trace::{Event, EventKind};
 
 use crate::Causes;
-use crate::silence::{is_target, last_active_fault};
+use crate::silence::last_active_fault;
 
 impl<'a> Causes<'a> {
     /// If a member was removed from its group after a session or rebalance timeout, returns the last fault that
@@ -18,7 +18,7 @@ impl<'a> Causes<'a> {
             EventKind::MemberJoined { member: it, client, .. } if it == member => Some((other, *client)),
             _ => None,
         })?;
-        last_active_fault(before.iter(), joined, event, |target| is_target(target, client))
+        last_active_fault(before.iter(), joined, event, |target| target.contains(client))
     }
 
     /// If a broker became leader because the KRaft controller fenced another, returns the election, the fencing and the
@@ -39,9 +39,8 @@ impl<'a> Causes<'a> {
             .filter(|other| other.node == decided.node);
         batch.find_map(|fenced| {
             let EventKind::BrokerFenced { broker, .. } = fenced.kind else { return None };
-            let fault = last_active_fault(before.iter(), fenced, fenced, |target| {
-                is_target(target, trace::broker_name(broker))
-            })?;
+            let fault =
+                last_active_fault(before.iter(), fenced, fenced, |target| target.contains(trace::broker_name(broker)))?;
             Some([decided, fenced, fault])
         })
     }

@@ -3,7 +3,6 @@
 use trace::{EventKind, GroupState, Name, Partition, TransactionState};
 
 use crate::describe::truncate_text;
-use crate::event_kinds::non_kafka_events;
 
 /// The Kafka part of [`crate::describe()`].
 ///
@@ -347,7 +346,9 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             if error.as_str().is_empty() { text } else { format!("{text}, which failed with {error}") }
         }
 
-        non_kafka_events!() => unreachable!("not a Kafka event: {kind:?}"),
+        trace::general_events!() | trace::program_events!() | trace::queue_events!() => {
+            unreachable!("not a Kafka event: {kind:?}")
+        }
     }
 }
 

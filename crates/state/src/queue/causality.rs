@@ -3,7 +3,7 @@
 use trace::{Event, EventKind};
 
 use crate::Causes;
-use crate::silence::{is_target, last_active_fault};
+use crate::silence::last_active_fault;
 
 impl<'a> Causes<'a> {
     /// If a failure detector gave up a peer, returns the last active fault on either of the two brokers. The detector
@@ -11,8 +11,6 @@ impl<'a> Causes<'a> {
     pub(crate) fn find_unreachable_fault(&self, event: &Event) -> Option<&'a Event> {
         let EventKind::PeerStatusChanged { peer, reachable: false, .. } = event.kind else { return None };
         let before = &self.events[..self.events.partition_point(|other| other.id < event.id)];
-        last_active_fault(before.iter(), event, event, |target| {
-            is_target(target, peer) || is_target(target, event.node)
-        })
+        last_active_fault(before.iter(), event, event, |target| target.contains(peer) || target.contains(event.node))
     }
 }

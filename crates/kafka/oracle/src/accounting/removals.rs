@@ -5,7 +5,7 @@ use std::ops::Range;
 use judge::{Context, TopicSpec};
 use scenario::FaultType;
 use sorted::Map;
-use trace::{Event, EventId, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, FaultTarget, Name, Partition};
 
 use crate::deletions::Deletions;
 use crate::records::Record;
@@ -88,9 +88,9 @@ impl Removals {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::DeleteTopic) =>
             {
-                // The target has the form `orders` or `orders, created again after 5s`.
-                let topic = target.as_str().split(',').next().unwrap_or_default();
-                self.delete_faults.insert(Name::new(topic), event.id);
+                if let FaultTarget::Topic { name, .. } = FaultTarget::parse(*kind, *target) {
+                    self.delete_faults.insert(name, event.id);
+                }
             }
             EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } | EventKind::TopicIdDeleted { .. } => {
                 self.deletions.observe(event);

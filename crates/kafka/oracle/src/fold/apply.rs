@@ -2,7 +2,7 @@
 
 use judge::Traffic;
 use scenario::FaultType;
-use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
+use trace::{BrokerList, Event, EventId, EventKind, FaultTarget, Name, Partition, Phase, StopReason};
 
 use super::{Decision, Loss, LossCause, Node, Replica, Role, Term, World, appended_batch, group};
 
@@ -44,7 +44,7 @@ impl World {
 
     #[cold]
     fn add_node(&mut self, name: Name) -> &mut Node {
-        let broker = name.as_str().strip_prefix("broker-").and_then(|id| id.parse().ok());
+        let broker = trace::broker_id(name);
         if let Some(id) = broker {
             self.brokers.insert(id, self.nodes.len());
         }
@@ -163,7 +163,7 @@ impl World {
     fn on_fault(&mut self, event: EventId, kind: Name, target: Name) {
         let Some(fault_type) = FaultType::parse(kind.as_str()) else { return };
         self.has_faults = true;
-        for name in target.as_str().split([',', ' ']).filter(|word| !word.is_empty()).map(Name::new) {
+        for name in FaultTarget::parse(kind, target).nodes() {
             match fault_type {
                 FaultType::ReplaceDisk => self.wipe(event, name),
                 FaultType::DiskError | FaultType::LogDirError => self.node_mut(name).had_disk_error = true,

@@ -14,7 +14,7 @@
 use judge::{Fate, FateRow, Findings, ViolationDraft};
 use scenario::{FaultType, OracleId};
 use sorted::Set;
-use trace::{EventId, EventKind, Name, StopReason};
+use trace::{EventId, EventKind, FaultTarget, Name, StopReason};
 
 use crate::judge::{EventContext, FinalContext, Oracle};
 
@@ -29,8 +29,7 @@ impl Oracle for NeverRead {
         if let EventKind::FaultBegan { kind, target, .. } = &ctx.event.kind
             && FaultType::parse(kind.as_str()) == Some(FaultType::RemoveMember)
         {
-            let names = target.as_str().split([',', ' ']).filter(|word| !word.is_empty());
-            self.removed.extend(names.map(Name::new));
+            self.removed.extend(FaultTarget::parse(*kind, *target).nodes());
         }
     }
 

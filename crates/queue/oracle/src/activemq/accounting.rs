@@ -162,7 +162,7 @@ fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -
 fn has_clock_fault(ledger: &Ledger, life: &MessageLife, removal: &MessageStep) -> bool {
     let is_involved = |node: Name| broker_id(node).is_some() || life.steps.iter().any(|step| step.node == node);
     let mut faults = ledger.state.faults.values().filter(|fault| fault.kind.as_str() == FaultType::Clock.name());
-    faults.any(|it| it.event < removal.event && it.target.as_str().split(", ").map(Name::new).any(is_involved))
+    faults.any(|it| it.event < removal.event && it.parsed_target().nodes().any(is_involved))
 }
 
 /// The steps that prove a copy of the message in the queue.

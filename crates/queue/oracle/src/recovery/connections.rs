@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use scenario::FaultType;
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, Name, broker_id};
+use trace::{Event, EventId, EventKind, FaultTarget, Name, broker_id};
 
-use super::faults::parse_nodes;
 use crate::ledger::Ledger;
 
 /// A client's latest connection, as the client sees it.
@@ -75,7 +74,7 @@ impl Connections {
         use FaultType as T;
         if let Some(T::Shutdown | T::RemoveMember | T::RollingRestart) = FaultType::parse(kind.as_str()) {
             let is_up = |node: &Name| ledger.state.nodes.get(node).is_some_and(|it| it.up);
-            self.leaving.extend(parse_nodes(target.as_str()).into_iter().filter(is_up));
+            self.leaving.extend(FaultTarget::parse(kind, target).nodes().filter(is_up));
             self.holders.values_mut().for_each(|it| it.may_be_cancelled |= self.leaving.contains(&it.client));
         }
     }

@@ -183,7 +183,7 @@ async fn handle_connection(
     loop {
         let frame = connection.receiver.next().await?;
         let Some(Call { correlation, sequence, key, caller }) = Call::decode(&frame.bytes) else { return Ok(()) };
-        let index = host.name().as_str().rsplit('-').next().and_then(|index| index.parse().ok()).unwrap_or(0);
+        let index = trace::NodeName::of(host.name()).index().unwrap_or(0) as i32;
         let partition = Partition::new(consumer, index);
         let offset = state.take_number(host) as i64;
         let (producer, leader_epoch) = (caller, 0);

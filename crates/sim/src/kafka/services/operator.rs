@@ -14,7 +14,7 @@ use crate::run_state::AdminTask;
 
 /// The name of the operator node for this fault.
 pub fn operator_name(fault: &Fault) -> Name {
-    Name::new(&format!("operator-{}", fault.id))
+    trace::NodeName::operator(&fault.id).name()
 }
 
 /// Carries out the admin operation of the fault at `fault_index`.

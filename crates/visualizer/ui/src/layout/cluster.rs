@@ -5,10 +5,10 @@ use std::f32::consts::TAU;
 use std::ops::Range;
 
 use state::{ClusterState, ReplicaRole};
-use trace::{Name, Phase, StopReason, broker_id};
+use trace::{Name, NodeName, Phase, StopReason, broker_id};
 
 use super::is_controller;
-use super::map::content::{Effect, Faults, is_runner_node};
+use super::map::content::{Effect, Faults};
 use crate::model::{Fate, Model, NodeRole, ProgramRole};
 
 /// A node's maximum radius, in points.
@@ -220,7 +220,7 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
 
 /// Puts the metadata nodes in a row at the top, the clients in rows at the bottom, and the brokers between them.
 fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
-    let shown = model.outline().nodes.iter().filter(|item| !is_runner_node(item.name));
+    let shown = model.outline().nodes.iter().filter(|item| !NodeName::of(item.name).is_runner());
     let node = |item: &crate::model::NodeItem| RingNode {
         name: item.name,
         role: item.role,

@@ -1,7 +1,7 @@
 //! Lays out the space-time diagram of the frames between nodes.
 
 use scenario::FaultType;
-use trace::{EventKind, Name};
+use trace::{EventKind, FaultTarget, Name};
 
 use super::View;
 use super::timeline::bounds;
@@ -112,16 +112,29 @@ fn bursts(counts: Vec<(u32, u32)>, width: f32) -> Vec<Burst> {
     columns.map(|(column, (sent, lost))| Burst { x: width * column as f32, width, sent, lost }).collect()
 }
 
-/// Finds the periods in which faults cut these nodes off. Only the first side of a fault's target counts.
+/// Finds the periods in which faults cut these nodes off.
 fn cuts(model: &Model, view: &View, lanes: &[Name]) -> Vec<CutOff> {
     let faults = model.outline().faults.iter();
     let link_faults = faults.filter(|fault| FaultType::parse(fault.kind.as_str()).is_some_and(FaultType::cuts_links));
     let mut cuts = Vec::new();
     for fault in link_faults {
         let Some((x, width)) = view.clip(model, fault.index, fault.ended.map(|(index, _)| index)) else { continue };
-        let first = fault.target.as_str().split("->").next().unwrap_or_default();
-        let lane_of = |name: &str| lanes.iter().position(|lane| lane.as_str() == name.trim());
-        cuts.extend(first.split(',').filter_map(lane_of).map(|lane| CutOff { lane, x, width }));
+        let lane_of = |node: Name| lanes.iter().position(|lane| *lane == node);
+        let nodes = marked_nodes(FaultTarget::parse(fault.kind, fault.target));
+        cuts.extend(nodes.into_iter().filter_map(lane_of).map(|lane| CutOff { lane, x, width }));
     }
     cuts
+}
+
+/// The nodes whose lanes show a fault: the first side of `->`. The nodes next to `<->` or `<-` are not marked.
+fn marked_nodes(target: FaultTarget) -> Vec<Name> {
+    let FaultTarget::Links { from, arrow, to } = target else { return target.nodes().collect() };
+    let mut nodes: Vec<Name> = from.iter().collect();
+    if arrow != trace::Arrow::Outbound {
+        nodes.pop();
+    }
+    if arrow == trace::Arrow::Inbound {
+        nodes.extend(to.iter().skip(1));
+    }
+    nodes
 }

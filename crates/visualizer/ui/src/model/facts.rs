@@ -1,6 +1,7 @@
 //! Classifies an event by its kind alone: class, severity and offsets.
 
-use trace::{EventKind, QuorumRole, StopReason, ZabRole};
+pub use trace::Severity;
+use trace::{EventKind, QuorumRole, ShareOutcome, StopReason, Subsystem, ZabRole};
 
 /// A category of event kinds. Density columns count each class separately.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -71,153 +72,50 @@ impl Class {
     }
 }
 
-/// An event's importance for finding the cause of a failure.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Severity {
-    /// Routine internal traffic.
-    Trace,
-    /// Normal work, such as sending and reading records.
-    Normal,
-    /// A change of role or phase.
-    Notice,
-    /// An abnormal but recoverable condition.
-    Warning,
-    /// Something broke or was lost.
-    Error,
-    /// An oracle found a violation.
-    Violation,
+/// Returns the class and severity of an event.
+pub fn classify(kind: &EventKind) -> (Class, Severity) {
+    (class(kind), severity(kind))
 }
 
-impl Severity {
-    /// All severities, lowest first.
-    pub const ALL: [Severity; 6] =
-        [Severity::Trace, Severity::Normal, Severity::Notice, Severity::Warning, Severity::Error, Severity::Violation];
-
-    /// The display name, which `severity:` in a search also matches.
-    pub fn name(self) -> &'static str {
-        match self {
-            Severity::Trace => "trace",
-            Severity::Normal => "normal",
-            Severity::Notice => "notice",
-            Severity::Warning => "warning",
-            Severity::Error => "error",
-            Severity::Violation => "violation",
-        }
+fn class(kind: &EventKind) -> Class {
+    match kind {
+        trace::protocol_step_events!() => Class::Controller,
+        EventKind::RequestTimedOut { .. } => Class::Client,
+        _ => match kind.subsystem() {
+            Subsystem::Fault => Class::Fault,
+            Subsystem::Node => Class::Node,
+            Subsystem::Network => Class::Network,
+            Subsystem::ZooKeeper | Subsystem::Quorum => Class::Ensemble,
+            Subsystem::Controller => Class::Controller,
+            Subsystem::Replica => Class::Replica,
+            Subsystem::Coordinator => Class::Group,
+            Subsystem::Client | Subsystem::Service => Class::Client,
+            Subsystem::Queue => Class::Queue,
+            Subsystem::Raft => Class::Raft,
+            _ => Class::World,
+        },
     }
 }
 
-/// Returns the class and severity of an event. The match has no wildcard arm, so a new kind does not compile until it
-/// is classified here.
-pub fn classify(kind: &EventKind) -> (Class, Severity) {
+/// The usual severity of the event's kind, unless its fields make it more or less important.
+fn severity(kind: &EventKind) -> Severity {
     use EventKind as K;
-    use Severity as S;
     match kind {
-        K::PhaseBegan { .. } | K::RunEnded | K::Mark { .. } | K::NoteShown { .. } => (Class::World, S::Notice),
-        K::Did { .. } => (Class::Client, S::Notice),
-        K::ProgramPrinted { .. } | K::HttpRequested { .. } => (Class::Client, S::Normal),
-        K::ProgramExited { was_requested: true, .. } => (Class::Node, S::Notice),
-        K::ProgramWarned { .. } => (Class::Node, S::Warning),
-        K::ProgramExited { .. } | K::ProgramFailed { .. } => (Class::Node, S::Error),
-        K::Violation { .. } => (Class::World, S::Violation),
-        K::FaultBegan { .. } => (Class::Fault, S::Error),
-        K::FaultEnded { .. } => (Class::Fault, S::Notice),
-        K::FaultWithoutEffect { .. } => (Class::Fault, S::Warning),
-        K::NodeStarted { .. } | K::NodeResumed | K::NodeStopped { reason: StopReason::Exit } => {
-            (Class::Node, S::Notice)
-        }
-        K::NodePaused => (Class::Node, S::Warning),
-        trace::queue_events!() => super::queue::classify(kind),
-        K::NodeStopped { .. } | K::NodePanicked { .. } | K::FatalError { .. } | K::UnsyncedLost { .. } => {
-            (Class::Node, S::Error)
-        }
-        K::FrameSent(_) | K::FrameDelivered(_) => (Class::Network, S::Trace),
-        K::ClientDropped { .. } => (Class::Network, S::Warning),
-        K::ConnectionOpened { .. } | K::ConnectionClosed { .. } => (Class::Network, S::Normal),
-        K::FrameDropped(_) | K::FrameHeld(_) | K::ConnectFailed { .. } => (Class::Network, S::Warning),
-        K::ZabRoleChanged { role: ZabRole::Looking, .. } => (Class::Ensemble, S::Warning),
-        K::ZabRoleChanged { .. } => (Class::Ensemble, S::Notice),
-        K::SessionEnded { expired: true, .. } | K::SessionLost { .. } => (Class::Ensemble, S::Warning),
-        K::SessionOpened { .. } | K::SessionEnded { .. } | K::SessionEstablished { .. } => (Class::Ensemble, S::Normal),
-        K::ZabProposed { .. } | K::ZabDelivered { .. } | K::ZabSynchronized { .. } | K::SessionView { .. } => {
-            (Class::Ensemble, S::Trace)
-        }
-        K::ZnodeChanged { .. } | K::WatchFired { .. } => (Class::Ensemble, S::Normal),
-        K::QuorumRoleChanged { role: QuorumRole::Follower | QuorumRole::Leader, .. } => (Class::Ensemble, S::Notice),
-        K::QuorumRoleChanged { .. } => (Class::Ensemble, S::Warning),
-        K::MetadataAppended { .. }
-        | K::MetadataSnapshotLoaded { .. }
-        | K::MetadataTruncated { .. }
-        | K::MetadataCommitted { .. } => (Class::Ensemble, S::Trace),
-        trace::protocol_step_events!() => (Class::Controller, S::Trace),
-        K::BrokerFenced { .. } => (Class::Controller, S::Warning),
-        K::BrokerUnfenced { .. } | K::TopicDeleted { .. } => (Class::Controller, S::Notice),
-        K::LeadershipDecided { unclean: true, .. } => (Class::Controller, S::Error),
-        K::ControllerElected { .. } | K::LeadershipDecided { .. } => (Class::Controller, S::Notice),
-        K::ControllerResigned { .. } | K::ControlRefused { .. } => (Class::Controller, S::Warning),
-        K::BrokerRegistered { .. }
-        | K::PartitionCreated { .. }
-        | K::ReplicasPlaced { .. }
-        | K::ControlApplied { .. } => (Class::Controller, S::Normal),
-        K::BecameLeader { .. } | K::BecameFollower { .. } | K::IsrChanged { .. } => (Class::Replica, S::Notice),
-        K::Truncated { .. } | K::IsrRefused { .. } | K::ProduceRefused { .. } => (Class::Replica, S::Warning),
-        K::LogCleaned { .. } => (Class::Replica, S::Normal),
-        K::RecordSent { .. } | K::RecordAcked { .. } | K::RecordPolled { .. } | K::RecordProcessed { .. } => {
-            (Class::Client, S::Normal)
-        }
-        K::ProducerInitialized { .. }
-        | K::ProducerFreed { .. }
-        | K::GroupJoined { .. }
-        | K::PartitionsAssigned { .. }
-        | K::CommitAcked { .. } => (Class::Client, S::Normal),
-        K::PartitionsRevoked { lost: false, .. } => (Class::Client, S::Normal),
-        K::PartitionsRevoked { .. } | K::CommitFailed { .. } | K::ProducerFull { .. } => (Class::Client, S::Warning),
-        K::GroupStateChanged { .. } | K::CoordinatorLoaded { .. } | K::CoordinatorUnloaded { .. } => {
-            (Class::Group, S::Notice)
-        }
-        K::OffsetCommitRefused { .. } | K::MemberLeft { .. } | K::OffsetForgotten { .. } => (Class::Group, S::Warning),
-        K::MemberJoined { .. }
-        | K::MemberSynced { .. }
-        | K::MemberAssigned { .. }
-        | K::OffsetCommitChecked { .. }
-        | K::OffsetCommitted { .. }
-        | K::OffsetServed { .. }
-        | K::TransactionStored { .. } => (Class::Group, S::Normal),
-        K::TransactionMarked { .. } => (Class::Replica, S::Normal),
-        K::TransactionBegan { .. } | K::TransactionEnded { committed: true, .. } => (Class::Client, S::Normal),
-        K::TransactionEnded { .. } => (Class::Client, S::Warning),
-        K::PositionReset { from: -1, .. } => (Class::Client, S::Normal),
-        K::PositionReset { .. } | K::RequestTimedOut { .. } | K::RecordUnknown { .. } => (Class::Client, S::Warning),
-        K::RecordFailed { .. } | K::ClientFailed { .. } | K::FetchStopped { .. } => (Class::Client, S::Error),
-        K::TransactionTimedOut { .. } => (Class::Group, S::Warning),
-        K::ShareRecordsSettled { outcome: trace::ShareOutcome::LockExpired, .. } => (Class::Group, S::Warning),
-        K::ShareRecordsSettled { .. } if state::gives_up(kind) => (Class::Group, S::Warning),
-        K::ShareRecordProcessed { succeeded: false, .. } => (Class::Client, S::Warning),
-        K::ShareAcknowledged { error, .. } if !error.as_str().is_empty() => (Class::Client, S::Warning),
-        K::GroupTypeChanged { .. }
-        | K::TargetAssigned { .. }
-        | K::MemberReconciled { .. }
-        | K::SharePartitionLoaded { .. }
-        | K::ShareRecordsAcquired { .. }
-        | K::ShareRecordsSettled { .. }
-        | K::ShareLocksRenewed { .. }
-        | K::ShareStateStored { .. } => (Class::Group, S::Normal),
-        K::ShareRecordReceived { .. } | K::ShareRecordProcessed { .. } | K::ShareAcknowledged { .. } => {
-            (Class::Client, S::Normal)
-        }
-        K::ProcessingFailed { .. } | K::RecordAbandoned { .. } => (Class::Client, S::Warning),
-        K::LogLoaded { .. }
-        | K::EpochsLoaded { .. }
-        | K::LogsClosed
-        | K::ReplicaStopped { .. }
-        | K::Appended { .. }
-        | K::Deduplicated { .. }
-        | K::LogStartMoved { .. }
-        | K::Flushed { .. }
-        | K::HighWatermarkMoved { .. }
-        | K::IsrProposed { .. }
-        | K::ProduceAcked { .. }
-        | K::Served { .. }
-        | K::OffsetListed { .. } => (Class::Replica, S::Trace),
+        trace::queue_events!() => super::queue::severity(kind),
+        K::LeadershipDecided { unclean: true, .. } => Severity::Error,
+        K::ZabRoleChanged { role: ZabRole::Looking, .. }
+        | K::SessionEnded { expired: true, .. }
+        | K::ShareRecordsSettled { outcome: ShareOutcome::LockExpired, .. }
+        | K::ShareRecordProcessed { succeeded: false, .. } => Severity::Warning,
+        K::ShareRecordsSettled { .. } if state::gives_up(kind) => Severity::Warning,
+        K::ShareAcknowledged { error, .. } if !error.as_str().is_empty() => Severity::Warning,
+        K::ProgramExited { was_requested: true, .. }
+        | K::NodeStopped { reason: StopReason::Exit }
+        | K::QuorumRoleChanged { role: QuorumRole::Follower | QuorumRole::Leader, .. } => Severity::Notice,
+        K::PartitionsRevoked { lost: false, .. }
+        | K::TransactionEnded { committed: true, .. }
+        | K::PositionReset { from: -1, .. } => Severity::Normal,
+        _ => kind.usual_severity(),
     }
 }
 

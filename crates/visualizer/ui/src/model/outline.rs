@@ -1,7 +1,7 @@
 //! Collects the lists of the outline panel: violations, faults, nodes, topics and marks.
 
 use scenario::Plan;
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind, Name, NodeName};
 
 use crate::system::Support;
 
@@ -174,11 +174,10 @@ impl Outline {
     }
 
     fn add_node(&mut self, name: Name) {
-        let is_numbered = |stem: &str| name.as_str().strip_prefix(stem).is_some_and(|id| id.parse::<u32>().is_ok());
         let role = match name.as_str() {
             "world" => return,
-            _ if is_numbered("broker-") => NodeRole::Broker,
-            _ if is_numbered("zk-") || is_numbered("controller-") => NodeRole::ZooKeeper,
+            _ if trace::broker_id(name).is_some() => NodeRole::Broker,
+            _ if NodeName::of(name).is_metadata_node() => NodeRole::ZooKeeper,
             _ => NodeRole::Client,
         };
         if !self.nodes.contains(&NodeItem { name, role: NodeRole::Store }) {

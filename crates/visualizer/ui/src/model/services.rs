@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use figures::kafka::Lag;
 use scenario::Plan;
 use state::{ClusterState, OUTAGE_THRESHOLD_NS};
-use trace::{Event, EventKind, Name, Partition, Phase};
+use trace::{Event, EventKind, Name, NodeName, Partition, Phase};
 
 use super::Transactions;
 
@@ -115,9 +115,10 @@ pub struct Outages(Vec<(Partition, u64, u64)>);
 /// The service that a node belongs to: `mail-service` for `mail-service-2`. `None` for cluster nodes and for the
 /// simulator's own clients.
 pub fn service_of(node: Name) -> Option<Name> {
-    let (service, number) = node.as_str().rsplit_once('-')?;
-    let is_cluster_node = matches!(service, "broker" | "zk" | "controller");
-    (number.parse::<u32>().is_ok() && !is_cluster_node).then(|| Name::new(service))
+    let node = NodeName::of(node);
+    let service = node.group();
+    let is_cluster_node = matches!(service, NodeName::BROKER | NodeName::ZOOKEEPER | NodeName::CONTROLLER);
+    (!is_cluster_node && node.index().is_some()).then(|| Name::new(service))
 }
 
 fn noticeable_wait(partition: Partition, from: u64, to: u64) -> Option<Wait> {

@@ -12,7 +12,7 @@
 use judge::{Findings, ViolationDraft};
 use scenario::FaultType;
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, Name, QuorumRole};
+use trace::{Event, EventId, EventKind, FaultTarget, Name, QuorumRole};
 
 use super::log::MetadataLogs;
 use crate::judge::EventContext;
@@ -58,7 +58,7 @@ pub(super) struct Voters {
     /// By epoch and candidate id.
     candidacies: Map<(i32, i32), Candidacy>,
     /// The targets of the active faults that delay timers or frames, by fault id.
-    delaying_faults: Map<Name, Name>,
+    delaying_faults: Map<Name, FaultTarget>,
     last_fault_change_at: u64,
     /// The last epoch whose leader was reported for not resigning.
     reported_epoch: i32,
@@ -85,7 +85,7 @@ impl Voters {
             EventKind::FaultBegan { fault, kind, target } => {
                 self.last_fault_change_at = event.at;
                 if FaultType::parse(kind.as_str()).is_some_and(delays_timers_or_frames) {
-                    self.delaying_faults.insert(*fault, *target);
+                    self.delaying_faults.insert(*fault, FaultTarget::parse(*kind, *target));
                 }
             }
             EventKind::FaultEnded { fault } => {
@@ -248,7 +248,7 @@ impl Voters {
         let is_long_ago = |at: u64| event.at.saturating_sub(at) > limit;
         let is_away = |voter: &&Voter| (!voter.is_running || voter.epoch > epoch) && is_long_ago(voter.changed_at);
         let away = self.voters.values().filter(is_away).count();
-        let is_delayed = |target: &Name| target.as_str().split([',', ' ']).any(|name| name == event.node.as_str());
+        let is_delayed = |target: &FaultTarget| target.contains(event.node);
         if self.size.saturating_sub(away) < self.majority()
             && self.reported_epoch != epoch
             && is_long_ago(self.last_fault_change_at)

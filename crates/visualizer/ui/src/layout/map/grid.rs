@@ -59,7 +59,7 @@ impl Builder<'_> {
         let has_name = text_width("broker-00", BODY) <= text.width();
         let has_two_lines = has_name && rect.height() >= 32.0;
         let first = if has_two_lines { text.band(rect.height() / 2.0 - 15.5, 16.0) } else { text };
-        let id = node.name.as_str().rsplit('-').next().unwrap_or_default();
+        let id = trace::NodeName::of(node.name).suffix().unwrap_or(node.name.as_str());
         let (title, size) = if has_name { (node.name.as_str(), BODY) } else { (id, SMALL) };
         let selected = self.options.selected;
         let role =

@@ -108,7 +108,7 @@ impl Bar {
 pub fn node_labels(node: Name) -> Vec<String> {
     let short = match trace::broker_id(node) {
         Some(id) => Some(id.to_string()),
-        None => node.as_str().rsplit_once('-').map(|(_, number)| format!("\u{2026}-{number}")),
+        None => trace::NodeName::of(node).suffix().map(|number| format!("\u{2026}-{number}")),
     };
     std::iter::once(node.to_string()).chain(short).collect()
 }

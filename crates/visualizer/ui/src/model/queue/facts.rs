@@ -1,65 +1,25 @@
-//! Classifies the events of queue brokers: class, severity, queue and message.
+//! Classifies the events of queue brokers: severity, queue and message.
 
 use oracle::MessageStep;
-use trace::{DrainOutcome, Event, EventKind, Name, QuorumRole, RemovalReason, Settlement};
+use trace::{DrainOutcome, Event, EventKind, Name, QuorumRole, RemovalReason, Settlement, Severity};
 
-use crate::model::{Class, Severity};
-
-/// Returns the class and severity of an event that matches [`trace::queue_events`].
-pub fn classify(kind: &EventKind) -> (Class, Severity) {
-    let class = match kind {
-        EventKind::RaftRoleChanged { .. } | EventKind::RaftApplied { .. } => Class::Raft,
-        EventKind::PeerStatusChanged { .. }
-        | EventKind::AlarmChanged { .. }
-        | EventKind::PrimaryChanged { .. }
-        | EventKind::StoreLockChanged { .. }
-        | EventKind::MinorityPauseChanged { .. } => Class::Node,
-        kind if kind.is_client_event() => Class::Client,
-        _ => Class::Queue,
-    };
-    (class, severity(kind))
-}
-
-fn severity(kind: &EventKind) -> Severity {
+/// The usual severity of the kind of a queue event, unless its fields make it more or less important.
+pub fn severity(kind: &EventKind) -> Severity {
     use EventKind as K;
     match kind {
         K::PublishFailed { will_retry: false, .. }
         | K::QueueDrained { outcome: DrainOutcome::Unavailable, .. }
         | K::MessageRefused { is_dead_letter: true, .. }
         | K::MinorityPauseChanged { paused: true } => Severity::Error,
-        K::RaftRoleChanged { role: QuorumRole::Follower | QuorumRole::Leader, .. } => Severity::Notice,
-        K::MessageRemoved { reason: RemovalReason::Acked, .. } | K::RaftApplied { .. } | K::StoreWritten { .. } => {
-            Severity::Trace
-        }
         K::StoreLockChanged { reason, .. } if reason.as_str() == "lease-expired" => Severity::Warning,
-        K::PublishFailed { .. }
-        | K::PublisherBlocked { blocked: true }
+        K::PublisherBlocked { blocked: true }
         | K::MessageProcessed { succeeded: false, .. }
         | K::MessageSettled { outcome: Settlement::Requeue | Settlement::Reject, .. }
-        | K::AmqpException { .. }
-        | K::AmqpError { .. }
-        | K::LimitReached { .. }
-        | K::DuplicateSuppressed { .. }
-        | K::MessageRequeued { .. }
-        | K::MessageRemoved { .. }
-        | K::MessageRefused { .. }
-        | K::RaftRoleChanged { .. }
-        | K::QueueLeaderStopped { .. }
         | K::PeerStatusChanged { reachable: false, .. }
         | K::AlarmChanged { active: true, .. } => Severity::Warning,
-        K::PublisherBlocked { .. }
-        | K::SubscriptionStarted { .. }
-        | K::SubscriptionEnded { .. }
-        | K::QueueDeclared { .. }
-        | K::QueueDeleted { .. }
-        | K::QueueLeaderStarted { .. }
-        | K::QueueRecovered { .. }
-        | K::PrimaryChanged { .. }
-        | K::StoreLockChanged { .. }
-        | K::PeerStatusChanged { .. }
-        | K::AlarmChanged { .. }
-        | K::MinorityPauseChanged { .. } => Severity::Notice,
-        _ => Severity::Normal,
+        K::RaftRoleChanged { role: QuorumRole::Follower | QuorumRole::Leader, .. } => Severity::Notice,
+        K::MessageRemoved { reason: RemovalReason::Acked, .. } => Severity::Trace,
+        _ => kind.usual_severity(),
     }
 }
 

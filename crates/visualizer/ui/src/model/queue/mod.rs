@@ -16,7 +16,7 @@ use state::{ClusterState, QueueState, Router, queue_change};
 use trace::{Event, EventKind, Name, QuorumRole};
 
 pub use facts::queue_of;
-pub(super) use facts::{classify, message_in};
+pub(super) use facts::{message_in, severity};
 pub(super) use messages::matches_word;
 pub use periods::{Period, Periods};
 use waits::Waits;

@@ -29,8 +29,7 @@ fn active_fault(state: &ClusterState, node: Name) -> Option<Name> {
 
 /// The job of a node of the runner. `None` for the nodes of the cluster and of services.
 pub(crate) fn runner_job(model: &Model, node: Name) -> Option<&'static str> {
-    // A service may also be called `operator`, but its nodes are numbered.
-    let is_operator = node.as_str().strip_prefix("operator-").is_some_and(|fault| fault.parse::<u32>().is_err());
+    let is_operator = trace::NodeName::of(node).is_operator();
     match node.as_str() {
         "setup" => Some(model.texts().setup_job),
         "auditor" => Some("final read"),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::{FaultKind, FaultType, Plan};
 use state::ClusterState;
-use trace::Name;
+use trace::{Arrow, FaultTarget, Name};
 
 use super::Cut;
 use crate::model::Model;
@@ -70,11 +70,15 @@ impl Faults {
     pub(crate) fn of(model: &Model, state: &ClusterState, nodes: &[Name]) -> Faults {
         let mut faults = Faults::default();
         for (id, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
-            let words: Vec<&str> = fault.target.as_str().split([' ', ',']).collect();
-            let arrow = words.iter().position(|word| matches!(*word, "->" | "<-" | "<->"));
-            let (first, second) = words.split_at(arrow.unwrap_or(words.len()));
-            let named = |words: &[&str]| nodes.iter().copied().filter(|it| words.contains(&it.as_str())).collect();
-            let (targets, mut peers): (Vec<Name>, Vec<Name>) = (named(first), named(second));
+            let select = |is_listed: &dyn Fn(Name) -> bool| -> Vec<Name> {
+                nodes.iter().copied().filter(|it| is_listed(*it)).collect()
+            };
+            let (targets, arrow, mut peers) = match fault.parsed_target() {
+                FaultTarget::Links { from, arrow, to } => {
+                    (select(&|it| from.contains(it)), Some(arrow), select(&|it| to.contains(it)))
+                }
+                target => (select(&|it| target.contains(it)), None, Vec::new()),
+            };
             let effect = FaultType::parse(fault.kind.as_str()).and_then(Effect::of);
             if let Some(effect) = effect {
                 if arrow.is_none() {
@@ -82,10 +86,10 @@ impl Faults {
                     let is_peer = |it: &Name| !targets.contains(it) && !spared.iter().any(|name| name == it.as_str());
                     peers = nodes.iter().copied().filter(is_peer).collect();
                 }
-                if second.first() != Some(&"<-") {
+                if arrow != Some(Arrow::Inbound) {
                     faults.add_links(&targets, &peers, effect);
                 }
-                if second.first() != Some(&"->") {
+                if arrow != Some(Arrow::Outbound) {
                     faults.add_links(&peers, &targets, effect);
                 }
             }

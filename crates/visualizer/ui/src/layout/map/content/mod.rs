@@ -16,7 +16,7 @@ use state::ClusterState;
 use trace::Name;
 
 pub(crate) use faults::{Effect, Faults};
-pub(crate) use nodes::{describe_node, is_runner_node};
+pub(crate) use nodes::describe_node;
 pub use types::*;
 
 use crate::model::Model;

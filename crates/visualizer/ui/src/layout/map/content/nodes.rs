@@ -2,7 +2,7 @@
 
 use scenario::FaultType;
 use state::{ClusterState, NodeState};
-use trace::{Name, Phase, StopReason, broker_id};
+use trace::{Name, NodeName, Phase, StopReason, broker_id};
 
 use super::faults::ActiveFault;
 use super::{Effect, Faults, Node, Status, counted};
@@ -23,7 +23,7 @@ impl Roster {
             model.outline().nodes.iter().filter(|it| roles.contains(&it.role)).map(|it| it.name).collect()
         };
         let mut clients = with_role(&[NodeRole::Client]);
-        clients.retain(|name| !is_runner_node(*name));
+        clients.retain(|name| !NodeName::of(*name).is_runner());
         // With a scenario on real sockets, the addresses are those of its own clients.
         if clients.is_empty() {
             clients.extend(traffic.outside.keys());
@@ -51,13 +51,6 @@ impl Roster {
     pub fn all(&self) -> Vec<Name> {
         [&self.metadata[..], &self.producers, &self.brokers, &self.consumers].concat()
     }
-}
-
-/// Whether a node belongs to the runner: `setup` creates the topics, `auditor` reads them at the end, and operators
-/// change them for faults. A service may also be called `operator`, but its nodes are numbered.
-pub(crate) fn is_runner_node(node: Name) -> bool {
-    let fault = node.as_str().strip_prefix("operator-");
-    matches!(node.as_str(), "setup" | "auditor") || fault.is_some_and(|it| it.parse::<u32>().is_err())
 }
 
 /// Describes a node at `time` (ns).
