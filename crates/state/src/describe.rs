@@ -1,35 +1,14 @@
 //! Describes each event in one line of text.
 
 use scenario::System;
-use trace::{Event, EventKind, FrameInfo, Protocol, QueueType};
+use trace::{EventKind, FrameInfo, Protocol};
 
-use crate::{activemq, kafka, program, queue};
-
-/// The system whose brokers recorded these events. Without brokers' events, ActiveMQ looks like RabbitMQ; the plan knows better.
-pub fn system_of(events: &[Event]) -> System {
-    let mut system = System::Kafka;
-    for event in events {
-        match event.kind {
-            EventKind::StoreLockChanged { .. }
-            | EventKind::StoreWritten { .. }
-            | EventKind::PrimaryChanged { .. }
-            | EventKind::DuplicateSuppressed { .. }
-            | EventKind::QueueDeclared { queue_type: QueueType::Shared, .. } => return System::ActiveMq,
-            EventKind::QueueDeclared { .. } => return System::RabbitMq,
-            trace::queue_events!() => system = System::RabbitMq,
-            trace::kafka_events!() => return System::Kafka,
-            _ => {}
-        }
-    }
-    system
-}
+use crate::dialect::Dialect;
+use crate::{kafka, program, queue};
 
 /// Like [`describe`], in the words of this system. RabbitMQ and ActiveMQ share most kinds of event.
 pub fn describe_on(system: System, kind: &EventKind) -> String {
-    match system {
-        System::ActiveMq => activemq::describe(kind).unwrap_or_else(|| describe(kind)),
-        System::Kafka | System::RabbitMq => describe(kind),
-    }
+    (Dialect::of(system).describe)(kind)
 }
 
 /// Describes an event in one line, without its time or node.

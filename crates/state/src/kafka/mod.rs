@@ -21,6 +21,8 @@ mod selectors;
 mod shares;
 mod transactions;
 
+use crate::dialect::Dialect;
+
 pub use batches::Batches;
 pub use clients::{ClientPartition, ClientState};
 pub use digest::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_internal};
@@ -39,3 +41,6 @@ pub(crate) use digest::KafkaChanges;
 pub(crate) use divergence::story_entry;
 pub(crate) use groups::CoordinatorLoad;
 pub(crate) use metadata::ZxidFilter;
+
+pub(crate) static DIALECT: Dialect =
+    Dialect { is_own_event: |kind| matches!(kind, trace::kafka_events!()), describe: crate::describe };

@@ -7,11 +7,19 @@ use super::{BrokerView, QueueState, RaftGroup};
 use crate::ClusterState;
 use crate::difference::Changes;
 
+/// A broker's labels for the fields that queue brokers name differently.
+pub(crate) struct FieldLabels {
+    pub confirmed: &'static str,
+    pub exchanges: &'static str,
+    pub bindings: &'static str,
+    pub alarms: &'static str,
+}
+
 /// Compares queues, routes, Raft groups and the brokers' views, in that order.
 pub(crate) fn compare_state(changes: &mut Changes, before: &ClusterState, after: &ClusterState) {
     crate::activemq::compare_state(changes, before, after);
     let (before, after) = (&before.queueing, &after.queueing);
-    let choose = |activemq, rabbitmq| if after.store.is_in_use() { activemq } else { rabbitmq };
+    let labels = if after.store.is_in_use() { &crate::activemq::FIELD_LABELS } else { &crate::rabbitmq::FIELD_LABELS };
     let (no_queue, no_view) = (QueueState::default(), BrokerView::default());
     changes.for_each_key(&before.queues, &after.queues, |name, out, old, new| {
         compare_queue(
@@ -19,12 +27,12 @@ pub(crate) fn compare_state(changes: &mut Changes, before: &ClusterState, after:
             &format!("queue {name}"),
             old.unwrap_or(&no_queue),
             new.unwrap_or(&no_queue),
-            choose("accepted", "confirmed"),
+            labels.confirmed,
         );
     });
     let (old, new) = (&before.router.topology, &after.router.topology);
-    changes.compare_counts("cluster", choose("topics", "exchanges"), old.exchanges.len(), new.exchanges.len());
-    changes.compare_counts("cluster", choose("subscriptions", "bindings"), old.bindings.len(), new.bindings.len());
+    changes.compare_counts("cluster", labels.exchanges, old.exchanges.len(), new.exchanges.len());
+    changes.compare_counts("cluster", labels.bindings, old.bindings.len(), new.bindings.len());
     changes.for_each_key(&before.raft, &after.raft, |_, out, old, new| {
         let Some(name) = new.or(old).map(|group| group.name) else { return };
         let empty = RaftGroup::new(name);
@@ -40,7 +48,7 @@ pub(crate) fn compare_state(changes: &mut Changes, before: &ClusterState, after:
             out.compare(name, field, peers(old), peers(new));
         }
         let alarms = |view: &BrokerView| Some(view.alarms.iter().map(|it| it.as_str()).collect::<Vec<_>>().join(", "));
-        out.compare(name, choose("limits reached", "alarms"), alarms(old), alarms(new));
+        out.compare(name, labels.alarms, alarms(old), alarms(new));
         let paused = |view: &BrokerView| view.is_paused_as_minority.then_some("yes");
         out.compare(name, "paused as a minority", paused(old), paused(new));
     });

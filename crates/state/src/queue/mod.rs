@@ -24,5 +24,5 @@ pub use router::Router;
 pub use state::{QueueConsumer, QueueCopy, QueueState, queue_change};
 
 pub(crate) use describe::{describe, removal_label, story_entry};
-pub(crate) use difference::compare_state;
+pub(crate) use difference::{FieldLabels, compare_state};
 pub(crate) use digest::QueueChanges;

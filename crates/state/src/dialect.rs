@@ -1,0 +1,32 @@
+//! Recognises the system of a trace, and chooses its wording. Each broker's module defines its own [`Dialect`].
+
+use scenario::System;
+use trace::{Event, EventKind};
+
+use crate::{activemq, kafka, rabbitmq};
+
+/// The events by which a system is recognised, and its words for events.
+pub(crate) struct Dialect {
+    /// Whether no other system records this event.
+    pub is_own_event: fn(&EventKind) -> bool,
+    /// Describes an event in one line, without its time or node.
+    pub describe: fn(&EventKind) -> String,
+}
+
+impl Dialect {
+    pub fn of(system: System) -> &'static Dialect {
+        match system {
+            System::Kafka => &kafka::DIALECT,
+            System::RabbitMq => &rabbitmq::DIALECT,
+            System::ActiveMq => &activemq::DIALECT,
+        }
+    }
+}
+
+/// The system whose brokers recorded these events. Without brokers' events, ActiveMQ looks like RabbitMQ; the plan knows better.
+pub fn system_of(events: &[Event]) -> System {
+    let owner = |event: &Event| System::ALL.iter().copied().find(|it| (Dialect::of(*it).is_own_event)(&event.kind));
+    let has_queue_events = || events.iter().any(|event| matches!(event.kind, trace::queue_events!()));
+    let guess = || if has_queue_events() { System::RabbitMq } else { System::Kafka };
+    events.iter().find_map(owner).unwrap_or_else(guess)
+}
