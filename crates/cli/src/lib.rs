@@ -49,6 +49,7 @@ mod state_listing;
 mod story;
 mod sweep;
 mod table;
+mod trace_spool;
 mod worker;
 mod worker_pool;
 

@@ -7,7 +7,7 @@
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -17,12 +17,13 @@ use sim::{
     Coverage, DetailedOutcome, Extras, Measures, Outcome, Progress, RunError, RunOptions, RunRecord, RunWarning,
     ServiceRow,
 };
-use trace::{EventKind, Mode, TraceWriter, lines_of};
+use trace::Mode;
 
 use crate::error::CliError;
-use crate::output::{Kind, OutputFile};
+use crate::output::folder_of;
 use crate::profile::{cluster_system, stored_name};
 use crate::programs::{self, ProgramReport};
+use crate::trace_spool::{SpoolWriter, discarding_sink};
 use crate::{Status, cpu, story};
 
 /// The commit this program was built from.
@@ -76,7 +77,7 @@ pub struct Report {
     pub digest: String,
     /// The detailed tables.
     pub tables: String,
-    /// The number of violations in the trace. A ring trace may have dropped the earliest.
+    /// The number of violations in the trace file. A ring trace may have dropped the earliest.
     pub traced_violations: usize,
     /// The figures for a comparison with other systems, if the job asked for them.
     pub measures: Option<Measures>,
@@ -101,7 +102,6 @@ impl Report {
     }
 
     pub fn of(plan: &Plan, outcome: &Outcome) -> Report {
-        let violations = outcome.events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
         Report {
             record: outcome.record.clone(),
             warnings: Vec::new(),
@@ -110,7 +110,7 @@ impl Report {
             services: outcome.services.clone(),
             digest: outcome.digest.render(false),
             tables: outcome.tables.clone(),
-            traced_violations: violations.count(),
+            traced_violations: 0,
             measures: None,
             system: stored_name(cluster_system(plan)).into(),
             lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
@@ -187,41 +187,39 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
         again: job.again.clone(),
         progress: progress.clone(),
     };
+    let start_writer = |path| Ok((path, SpoolWriter::start(folder_of(path), &plan).map_err(write_error(path))?));
+    let writer = job.trace_file.as_deref().map(start_writer).transpose()?;
+    let sink = writer.as_ref().map_or_else(discarding_sink, |(_, writer)| writer.sink());
     let (started, start_time) = (Instant::now(), SystemTime::now());
     // A closed pipe means that the parent is gone. The run's programs end with this process.
     let on_progress =
         |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| std::process::exit(Status::Broken as i32));
     let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
-    let run = || sim::run_plan_with_extras(&plan, &options, extras);
-    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, .. } =
-        with_progress(&progress, PROGRESS_INTERVAL, on_progress, run).map_err(|error| match error {
+    let run = || sim::run_plan_streamed(&plan, &options, extras, Some(sink));
+    let result = with_progress(&progress, PROGRESS_INTERVAL, on_progress, run);
+    let wall_seconds = started.elapsed().as_secs_f64();
+    let spool = writer.map(|(path, writer)| (path, writer.finish()));
+    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, .. } = result
+        .map_err(|error| match error {
             RunError::Program(message) => WorkerError::Program(message),
             other => WorkerError::Runner(other.to_string()),
         })?;
-    outcome.record.wall_seconds = started.elapsed().as_secs_f64();
+    outcome.record.wall_seconds = wall_seconds;
     programs::files::record(&mut plan, &log, start_time);
-    if let Some(path) = &job.trace_file {
-        write_trace(path, &plan, &outcome)
-            .map_err(|error| WorkerError::Runner(format!("cannot write {}: {error}", path.display())))?;
+    let mut traced_violations = 0;
+    if let Some((path, spool)) = spool {
+        let spool = spool.map_err(write_error(path))?;
+        spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
+        traced_violations = spool.violations;
     }
     let programs = ProgramReport::of(&plan, &outcome.record, &log);
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
     let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
-    Ok(Report { cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
+    Ok(Report { traced_violations, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
 }
 
-/// Writes the events that the run kept to a trace file.
-pub fn write_trace(path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()> {
-    let header = outcome.trace_header(plan, COMMIT);
-    let compressed = path.extension().is_some_and(|extension| extension == "zst");
-    let mut writer = TraceWriter::new(OutputFile::create(path, Kind::Trace)?, &header, compressed)?;
-    // One thread serializes the events, the other compresses them.
-    thread::scope(|scope| {
-        let (sender, lines) = sync_channel(2);
-        scope.spawn(move || outcome.events.chunks(1 << 14).try_for_each(|chunk| sender.send(lines_of(chunk))));
-        lines.into_iter().try_for_each(|chunk| writer.lines(&chunk))
-    })?;
-    writer.finish()?.commit()
+fn write_error(path: &Path) -> impl Fn(io::Error) -> WorkerError {
+    move |error| WorkerError::Runner(format!("cannot write {}: {error}", path.display()))
 }
 
 /// The reason why a worker returned no report.

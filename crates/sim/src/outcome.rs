@@ -279,16 +279,8 @@ pub struct Outcome {
 impl Outcome {
     /// The header of the run's trace file. `commit` is that of the program that writes it.
     pub fn trace_header(&self, plan: &scenario::Plan, commit: &str) -> trace::Header {
-        trace::Header {
-            format: trace::Header::FORMAT.into(),
-            schema: trace::SCHEMA_VERSION,
-            scenario: plan.name.clone(),
-            seed: plan.seed,
-            plan: plan.to_toml(),
-            version: env!("CARGO_PKG_VERSION").into(),
-            commit: commit.into(),
-            dropped: self.record.events - self.events.len() as u64,
-        }
+        let header = trace::Header::new(&plan.name, plan.seed, plan.to_toml(), commit);
+        trace::Header { dropped: self.record.events - self.events.len() as u64, ..header }
     }
 
     /// The signatures of all violations, sorted and deduplicated. A replay must reproduce them.

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use host::real::RealWorld;
 use host::sim::WorldOptions;
 use scenario::Plan;
-use trace::{Mode, Name};
+use trace::{EventSink, Mode, Name};
 
 use crate::assemble::system_of;
 use crate::conclude::conclude;
@@ -90,7 +90,7 @@ pub fn run_plan_with_warnings(
     if let Some(service) = user_services.services.keys().next().filter(|_| plan.has_queues()) {
         return Err(RunError::NeedsKafka(service.clone()));
     }
-    let mut run_data = simulate(plan, options, user_services, Extras::default())?;
+    let mut run_data = simulate(plan, options, user_services, Extras::default(), None)?;
     let warnings = std::mem::take(&mut run_data.warnings);
     Ok((conclude(plan, options, run_data), warnings))
 }
@@ -117,7 +117,21 @@ pub fn run_plan_detailed(plan: &Plan, options: &RunOptions, is_measured: bool) -
 /// # Errors
 /// As [`run_plan`].
 pub fn run_plan_with_extras(plan: &Plan, options: &RunOptions, extras: Extras) -> Result<DetailedOutcome, RunError> {
-    let mut run_data = simulate(plan, options, &UserServices::default(), extras)?;
+    run_plan_streamed(plan, options, extras, None)
+}
+
+/// Like [`run_plan_with_extras`]. With a `sink`, the kept events are sent there while the run goes on, and
+/// [`Outcome::events`] is empty.
+///
+/// # Errors
+/// As [`run_plan`].
+pub fn run_plan_streamed(
+    plan: &Plan,
+    options: &RunOptions,
+    extras: Extras,
+    sink: Option<EventSink>,
+) -> Result<DetailedOutcome, RunError> {
+    let mut run_data = simulate(plan, options, &UserServices::default(), extras, sink)?;
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, std::mem::take(&mut run_data.program_log));
     let warnings = std::mem::take(&mut run_data.warnings);
@@ -130,6 +144,7 @@ fn simulate(
     options: &RunOptions,
     user_services: &UserServices,
     extras: Extras,
+    sink: Option<EventSink>,
 ) -> Result<RunData, RunError> {
     program::check_plan(plan, user_services)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
@@ -137,7 +152,12 @@ fn simulate(
         plan.programs.is_empty() && !(user_services.services.is_empty() && user_services.checks.is_empty());
     let attempt = |mode| -> Result<Option<RunData>, RunError> {
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
+        // Only a run without a trace is attempted twice, so the sink receives no event twice.
+        let sink = sink.clone();
         let run = move |world: host::sim::World| {
+            if let Some(sink) = sink {
+                world.stream_events(sink);
+            }
             let meter = extras.measures.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
             let run = RunContext::new(world.into(), owned_plan, user_services);
             let run = RunContext { meter, has_coverage: extras.coverage, ..run };
@@ -192,10 +212,28 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
 /// # Errors
 /// [`RunError`] if the runner itself fails, or a fault needs a simulated world; see [`for_real`](crate::for_real).
 pub fn run_plan_on_sockets(plan: &Plan, options: &RunOptions, data: &Path) -> Result<Outcome, RunError> {
+    run_plan_on_sockets_streamed(plan, options, data, None)
+}
+
+/// Like [`run_plan_on_sockets`], with a `sink` as in [`run_plan_streamed`].
+///
+/// # Errors
+/// As [`run_plan_on_sockets`].
+pub fn run_plan_on_sockets_streamed(
+    plan: &Plan,
+    options: &RunOptions,
+    data: &Path,
+    sink: Option<EventSink>,
+) -> Result<Outcome, RunError> {
     if let Some(skipped) = crate::for_real(plan).1.into_iter().next() {
         return Err(RunError::NotReal(skipped));
     }
-    run_in_real_world(plan, options, data, |_| None)
+    run_in_real_world(plan, options, data, |world| {
+        if let Some(sink) = sink {
+            world.stream_events(sink);
+        }
+        None
+    })
 }
 
 /// Like [`run_plan_on_sockets`], but the external programs from `make_external` replace the brokers and the metadata nodes.

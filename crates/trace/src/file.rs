@@ -39,6 +39,20 @@ pub struct Header {
 impl Header {
     /// The value of [`Header::format`].
     pub const FORMAT: &'static str = "odradek-trace";
+
+    /// Creates the header of a trace that this version writes, with no dropped events.
+    pub fn new(scenario: &str, seed: u64, plan: String, commit: &str) -> Header {
+        Header {
+            format: Header::FORMAT.into(),
+            schema: SCHEMA_VERSION,
+            scenario: scenario.into(),
+            seed,
+            plan,
+            version: env!("CARGO_PKG_VERSION").into(),
+            commit: commit.into(),
+            dropped: 0,
+        }
+    }
 }
 
 /// An error from reading a trace file. Every message includes the line number.
@@ -160,6 +174,14 @@ impl<W: Write> TraceWriter<W> {
     /// If writing to the file fails.
     pub fn lines(&mut self, lines: &[u8]) -> io::Result<()> {
         self.out.writer().write_all(lines)
+    }
+
+    /// Copies the events that `reader` has not returned yet, without parsing them.
+    ///
+    /// # Errors
+    /// If reading or writing fails.
+    pub fn copy_lines(&mut self, mut reader: TraceReader<'_>) -> io::Result<()> {
+        io::copy(&mut reader.input, self.out.writer()).map(drop)
     }
 
     /// Flushes buffered events, so that the file can be read while it grows.

@@ -1,12 +1,11 @@
 //! Assigns ids to events, hashes them into the fingerprint, and keeps as many as the trace mode requires.
 
-use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
 
 use serde::{Deserialize, Serialize};
 
 use crate::range::RangeFinder;
-use crate::{Event, EventId, EventKind, EventRanges, Fingerprint, Name};
+use crate::{Event, EventId, EventKind, EventRanges, EventSink, Fingerprint, KeptEvents, Name};
 
 /// The trace mode: how many of a run's events are kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -30,7 +29,7 @@ pub struct Recorder {
     mode: Mode,
     last: u64,
     fingerprint: Fingerprint,
-    kept: VecDeque<Event>,
+    kept: KeptEvents,
     pending: EventRanges,
     finder: RangeFinder,
 }
@@ -41,7 +40,12 @@ impl Recorder {
 
     /// Creates a recorder for a new run. The first event gets id 1.
     pub fn new(mode: Mode) -> Recorder {
-        Recorder { mode, ..Recorder::default() }
+        Recorder { mode, kept: KeptEvents::new(mode), ..Recorder::default() }
+    }
+
+    /// Sends the kept events to `sink`, instead of holding them for [`Recorder::into_kept`].
+    pub fn stream_to(&mut self, sink: EventSink) {
+        self.kept.stream_to(sink);
     }
 
     /// Returns whether events should include the texts of records.
@@ -85,10 +89,7 @@ impl Recorder {
 
     #[inline(never)]
     fn keep(&mut self, event: Event) {
-        if self.mode == Mode::Ring && self.kept.len() == Self::RING {
-            self.kept.pop_front();
-        }
-        self.kept.push_back(event.clone());
+        self.kept.push(&event);
         self.pending.push(|| event);
     }
 
@@ -131,9 +132,9 @@ impl Recorder {
         &mut self.fingerprint
     }
 
-    /// Returns the kept events, oldest first.
+    /// Returns the kept events, oldest first. After [`Recorder::stream_to`], sends the remaining ones and returns none.
     pub fn into_kept(self) -> Vec<Event> {
-        self.kept.into()
+        self.kept.finish()
     }
 }
 

@@ -22,7 +22,8 @@ use crate::error::CliError;
 use crate::output::Screen;
 use crate::profile::Profile;
 use crate::progress::RunProgress;
-use crate::worker::{Report, write_trace};
+use crate::trace_spool::SpoolWriter;
+use crate::worker::Report;
 use crate::{input, output, programs, result};
 
 /// How often the progress display is updated.
@@ -46,20 +47,27 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     clean_up_when_interrupted(&data)?;
     let draft = arguments.out.as_deref().map(Draft::begin).transpose()?;
     let again = run_command(path, &changes, arguments.variant.as_deref(), plan.seed, None);
+    let traces: Vec<PathBuf> = arguments.trace.iter().cloned().chain(draft.as_ref().map(Draft::trace)).collect();
+    // A trace may be a pipe or be in a read-only folder, so the events are collected beside the nodes' files.
+    let spool_error = |error| CliError::file(&data.path, "write the trace", &error);
+    let writer =
+        (!traces.is_empty()).then(|| SpoolWriter::start(&data.path, &plan)).transpose().map_err(spool_error)?;
+    let sink = writer.as_ref().map(SpoolWriter::sink);
     let options = RunOptions {
-        trace: if arguments.trace.is_some() || draft.is_some() { Mode::Full } else { Mode::None },
+        trace: if sink.is_some() { Mode::Full } else { Mode::None },
         variant: arguments.variant.clone(),
         again: format!("odradek {}", again.replacen("run ", "serve --scenario ", 1)),
         progress: Progress::default(),
     };
-    let outcome = run_in_real_time(&plan, &options, || sim::run_plan_on_sockets(&plan, &options, &data.path))?;
-    if let Some(trace) = &arguments.trace {
-        write_trace(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;
+    let run = || sim::run_plan_on_sockets_streamed(&plan, &options, &data.path, sink);
+    let outcome = run_in_real_time(&plan, &options, run)?;
+    if let Some(spool) = writer.map(SpoolWriter::finish).transpose().map_err(spool_error)? {
+        for trace in &traces {
+            spool.copy_to(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;
+        }
     }
     let record = directory::record_line(&outcome.record, None, &[])?;
     if let Some(draft) = draft {
-        let trace = draft.trace();
-        write_trace(&trace, &plan, &outcome).map_err(|error| CliError::file(&trace, "write", &error))?;
         draft.write(PLAN, &plan.to_toml())?;
         draft.write(DIGEST, &outcome.digest.render(false))?;
         draft.write(VERDICT, &record)?;

@@ -3,7 +3,7 @@
 //! One thread runs all nodes, so that they can share state with the world, such as the plan, as they do in simulation.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::future::{Future, poll_fn};
 use std::io;
 use std::net::SocketAddr;
@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 use tokio::task::LocalSet;
-use trace::{Event, EventId, EventKind, Mode, Name, Recorder, StopReason};
+use trace::{Event, EventId, EventKind, EventSink, KeptEvents, Mode, Name, StopReason};
 
 use super::gate::ConnectionGate;
 use super::links::{LinkEffect, LinkFault, LinkSelector};
@@ -83,7 +83,7 @@ struct Inner {
     nodes: RefCell<BTreeMap<Name, Rc<Node>>>,
     addresses: Arc<Addresses>,
     external: RefCell<Option<Rc<dyn ExternalFaults>>>,
-    kept: RefCell<VecDeque<Event>>,
+    kept: RefCell<KeptEvents>,
     count: Cell<u64>,
     /// The message of the first panic in a world task.
     failure: RefCell<Option<String>>,
@@ -155,7 +155,7 @@ impl RealWorld {
             nodes: RefCell::default(),
             addresses: Arc::default(),
             external: RefCell::default(),
-            kept: RefCell::default(),
+            kept: RefCell::new(KeptEvents::new(options.trace)),
             count: Cell::new(0),
             failure: RefCell::default(),
             failed: Notify::new(),
@@ -352,19 +352,17 @@ impl RealWorld {
         self.0.recorder.last()
     }
 
+    /// Sends the kept events to `sink` while the run goes on, so that [`RealWorld::finish`] returns none.
+    pub fn stream_events(&self, sink: EventSink) {
+        self.0.kept.borrow_mut().stream_to(sink);
+    }
+
     /// Moves the events recorded since the last call into `into`, which is cleared first.
     pub fn take_events(&self, into: &mut Vec<Event>) {
         self.0.recorder.take_events(into);
         self.0.count.set(self.0.count.get() + into.len() as u64);
-        if self.0.options.trace == Mode::None {
-            return;
-        }
         let mut kept = self.0.kept.borrow_mut();
-        kept.extend(into.iter().cloned());
-        if self.0.options.trace == Mode::Ring {
-            let surplus = kept.len().saturating_sub(Recorder::RING);
-            kept.drain(..surplus);
-        }
+        into.iter().for_each(|event| kept.push(event));
     }
 
     /// Returns the random stream determined by the seed and the name `stream`. It equals the stream in simulation.
@@ -417,7 +415,7 @@ impl RealWorld {
     /// Returns the kept events. A real run has no fingerprint, so that field is 0.
     pub fn finish(self) -> Finished {
         self.take_events(&mut Vec::new());
-        Finished { events: self.0.kept.take().into(), event_count: self.0.count.get(), fingerprint: 0 }
+        Finished { events: self.0.kept.take().finish(), event_count: self.0.count.get(), fingerprint: 0 }
     }
 }
 

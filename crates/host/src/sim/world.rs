@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, EventRanges, Name, Recorder, StopReason};
+use trace::{Event, EventId, EventKind, EventRanges, EventSink, Name, Recorder, StopReason};
 
 use super::clock::NodeClock;
 use super::executor::{Executor, TaskHandle};
@@ -379,6 +379,11 @@ impl World {
     #[inline]
     pub fn last_event(&self) -> EventId {
         EventId(self.0.recorder.borrow().count())
+    }
+
+    /// Sends the kept events to `sink` while the run goes on, so that [`World::finish`] returns none.
+    pub fn stream_events(&self, sink: EventSink) {
+        self.0.recorder.borrow_mut().stream_to(sink);
     }
 
     /// Moves the events recorded since the last call into `into`, which is cleared first.
