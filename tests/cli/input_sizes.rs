@@ -71,11 +71,11 @@ fn oversized_runs_are_refused_on_every_system() {
     fs::write(folder.0.join("share.toml"), include_str!("../cases/verdicts/share-group-memory.toml")).unwrap();
     fs::write(folder.0.join("topic.toml"), SUBSCRIBERS).unwrap();
     for arguments in [
-        "quorum.toml",
+        "quorum.toml --set producer.p0.rate=50000/s",
         "quorum.toml --set producer.p0.rate=20/s --set producer.p0.value=400kB --set consumer.c0.process=1s",
         "share.toml",
         "topic.toml --set consumer.c.count=10",
-        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=23h",
+        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=72h",
     ] {
         assert_refused(&folder, &format!(r#""$0" run {arguments}"#), "3.8GiB");
     }
@@ -93,7 +93,9 @@ fn large_runs_that_fit_are_not_refused() {
     };
     let quorum = include_str!("../cases/verdicts/rabbitmq-memory.toml");
     assert_eq!(exceeds(SUBSCRIBERS, &[], true), None);
-    assert_eq!(exceeds(quorum, &[], false), None, "most of its memory is the trace");
+    assert_eq!(exceeds(quorum, &[], false), None, "its trace is streamed");
+    assert!(exceeds(quorum, &[], true).is_some(), "its trace would not fit in memory");
+    assert_eq!(exceeds(SUBSCRIBERS, &["producer.p.count=1", "producer.p.rate=20/s", "phases.chaos=23h"], false), None);
     assert_eq!(exceeds(quorum, &["producer.p0.rate=20/s", "producer.p0.value=400kB"], true), None, "it has no backlog");
     assert_eq!(
         exceeds(include_str!("../cases/verdicts/share-group-memory.toml"), &["producer.p0.value=280kB"], true),

@@ -348,3 +348,18 @@ fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_
     }
     assert!(found.is_empty(), "use the modules `input` and `output` instead of {found:?}");
 }
+
+#[test]
+fn a_trace_that_cannot_be_written_fails_the_run_and_keeps_the_earlier_one() {
+    let folder = with_tiny("trace-write-error");
+    assert_status(&folder, "run tiny.toml --out r", 0);
+    let before = contents(&folder.0);
+    // With SIGXFSZ ignored, a write beyond the size limit fails like one to a full disk.
+    let script = r#"trap '' XFSZ; ulimit -f 16; "$0" run tiny.toml --seed 2 --out r"#;
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-c", script, env!("CARGO_BIN_EXE_odradek-under-test")]).current_dir(&folder.0);
+    let output = shell.output().unwrap();
+    assert_eq!(output.status.code(), Some(3), "{}", printed(&output));
+    assert!(printed(&output).contains("trace.jsonl.zst: File too large"), "{}", printed(&output));
+    assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
+}

@@ -15,12 +15,14 @@ const SKIP_VARIABLE: &str = "ODRADEK_SKIP_MEMORY_CHECK";
 type ReadFile<'a> = &'a dyn Fn(&Path) -> Option<String>;
 
 /// Describes the limit that the run would exceed, with a line of help.
-pub fn refusal(plan: &Plan, traced: bool) -> Option<String> {
+pub fn refusal(plan: &Plan) -> Option<String> {
     static RESIDENT_LIMIT: LazyLock<Option<(u64, &str)>> =
         LazyLock::new(|| resident_limit(&|path| String::from_utf8(peek(path, TEXT_LIMIT)?).ok()));
     if std::env::var_os(SKIP_VARIABLE).is_some_and(|value| value == "1") {
         return None;
     }
+    // A worker streams its events, so it holds no trace.
+    let traced = false;
     let address_space = || Some((plan.exceeds_memory(getrlimit(Resource::As).current?, traced)?, "`ulimit -v`"));
     let resident =
         || RESIDENT_LIMIT.and_then(|(limit, source)| Some((plan.exceeds_resident_memory(limit, traced)?, source)));

@@ -177,7 +177,7 @@ fn with_progress<T>(
 fn run_job(job: &Job) -> Result<Report, WorkerError> {
     let cpu_before = cpu::process_seconds();
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
-    if let Some(message) = crate::memory::refusal(&plan, job.trace == Mode::Full) {
+    if let Some(message) = crate::memory::refusal(&plan) {
         return Err(WorkerError::TooLarge(message));
     }
     let progress = Progress::default();

@@ -1,4 +1,5 @@
-//! Estimates the memory of a run from its plan. Simulated disks, the oracles' records and the trace are all in memory.
+//! Estimates the memory of a run from its plan. Simulated disks and the oracles' records are in memory. So is a
+//! trace that a caller of the library keeps, whereas the program streams its traces to disk.
 //!
 //! The figures are fitted to the runs in docs/performance.md. Memory that depends on the course of the run, such as the
 //! backlog of an outage, is left out, so that a run that may fit is not refused.
@@ -85,11 +86,13 @@ fn seconds(duration: Duration) -> f64 {
 
 impl Plan {
     /// Returns an error message if the run's estimated address space exceeds `limit` bytes, as `ulimit -v` counts them.
+    /// `traced` means that the run keeps a full trace in memory.
     pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
         self.describe_excess(Estimate::address_space, limit, traced)
     }
 
-    /// Returns an error message if the run's estimated resident memory exceeds `limit` bytes.
+    /// Returns an error message if the run's estimated resident memory exceeds `limit` bytes. `traced` is as in
+    /// [`Plan::exceeds_memory`].
     pub fn exceeds_resident_memory(&self, limit: u64, traced: bool) -> Option<String> {
         self.describe_excess(Estimate::resident, limit, traced)
     }
@@ -112,14 +115,13 @@ impl Plan {
 /// Warns of a run that needs much memory, whatever the machine has.
 pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     let (estimate, volume) = (Estimate::of(plan), Volume::of(plan));
-    let is_large = estimate.resident(true) > u128::from(limits::MEMORY_WARNING_BYTES);
+    let is_large = estimate.resident(false) > u128::from(limits::MEMORY_WARNING_BYTES);
     let Some(index) = largest_producer(plan).filter(|_| is_large) else { return };
     let message = format!(
-        "producers send {} {} with {} in all: a run needs about {} of memory ({} without a trace)",
+        "producers send {} {} with {} in all: a run needs about {} of memory",
         volume.records,
         if plan.has_queues() { "messages" } else { "records" },
         gibibytes(volume.bytes()),
-        gibibytes(estimate.resident(true)),
         gibibytes(estimate.resident(false)),
     );
     let help = "lower `rate` or `value`, or shorten [phases]; a run that needs more memory than it may use is refused";

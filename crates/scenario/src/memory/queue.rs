@@ -26,6 +26,8 @@ struct Costs {
 
 /// The bytes of consumed bodies beyond which compaction keeps the memory constant.
 const MAX_CONSUMED_BYTES: f64 = 150.0 * MIB;
+/// The same limit for small bodies, as a number of messages.
+const MAX_CONSUMED_MESSAGES: f64 = 50_000.0;
 
 impl Costs {
     fn of(plan: &Plan, queue: &Queue) -> Costs {
@@ -43,7 +45,7 @@ impl Costs {
             QueueType::Shared => Costs {
                 events_per_message: 11.0,
                 events_per_batch: 13.0,
-                bytes_per_message: 1_700.0,
+                bytes_per_message: 1_000.0,
                 per_waiting_byte: 3.0,
                 per_consumed_byte: 1.0,
             },
@@ -56,7 +58,7 @@ impl Costs {
         Costs {
             events_per_message: 14.0 + 7.0 * followers,
             events_per_batch: 10.0 * followers,
-            bytes_per_message: 1_450.0 + 500.0 * followers,
+            bytes_per_message: 1_100.0,
             per_waiting_byte: 5.0 * members,
             per_consumed_byte: per_consumed_byte * members,
         }
@@ -75,7 +77,8 @@ pub(super) fn estimate(plan: &Plan) -> Estimate {
     for (name, load) in loads(plan) {
         let Some(queue) = plan.queueing.queue(name) else { continue };
         let (costs, waiting) = (Costs::of(plan, queue), load.value_bytes * waiting_share(plan, queue, load));
-        let consumed = (load.value_bytes - waiting).min(MAX_CONSUMED_BYTES);
+        let uncompacted = load.value_bytes / load.records.max(1.0) * MAX_CONSUMED_MESSAGES;
+        let consumed = (load.value_bytes - waiting).min(uncompacted).min(MAX_CONSUMED_BYTES);
         let bodies = waiting * costs.per_waiting_byte + consumed * costs.per_consumed_byte;
         estimate.events += load.records * costs.events_per_message + load.batches(plan) * costs.events_per_batch;
         estimate.bytes += load.records * costs.bytes_per_message + bodies;
