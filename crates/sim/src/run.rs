@@ -151,6 +151,10 @@ fn simulate(
     let has_user_code =
         plan.programs.is_empty() && !(user_services.services.is_empty() && user_services.checks.is_empty());
     let attempt = |mode| -> Result<Option<RunData>, RunError> {
+        let world_options = world_options(plan, options);
+        // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
+        let world_options =
+            if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         // Only a run without a trace is attempted twice, so the sink receives no event twice.
         let sink = sink.clone();
@@ -164,10 +168,6 @@ fn simulate(
             Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
-        let world_options = world_options(plan, options);
-        // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
-        let world_options =
-            if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         run_world(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
     let run_data = if !has_user_code && may_batch(plan, options, extras) { attempt(JudgeMode::Batched)? } else { None };
