@@ -37,3 +37,62 @@ impl ClusterReport for EmptyReport {
         html! {}
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::profile::cluster_system;
+    use crate::{programs, report, table};
+
+    fn plan() -> Plan {
+        let mut plan = crate::bench::score::tests::plan();
+        plan.cluster.brokers = 0;
+        plan
+    }
+
+    #[track_caller]
+    fn assert_names_no_cluster(text: &str) {
+        let words = ["broker", "controller", "record", "topic", "acked", "leader"];
+        assert!(words.iter().all(|word| !text.to_lowercase().contains(word)), "{text}");
+    }
+
+    #[test]
+    fn without_a_cluster_the_plan_the_state_and_the_sweep_name_no_broker_or_record() {
+        let (plan, mut printed) = (plan(), Vec::new());
+        (View::of(&plan).print_topology)(&mut printed, &plan).unwrap();
+        (View::of(&plan).print_state)(&mut printed, ClusterState::default(), None).unwrap();
+        assert!(printed.is_empty());
+        let mut rows = table::Rows::default();
+        let record = RunRecord { variant: Some("slow".into()), ..crate::sweep::line::examples::hung() };
+        rows.add(&record, cluster_system(&plan), None);
+        let text = table::render_sweep(&rows.finish(), "odradek");
+        assert!(text.contains("slow") && text.contains("0 of 1"), "{text}");
+        assert_names_no_cluster(&text);
+    }
+
+    #[test]
+    fn without_a_cluster_the_report_names_no_broker_or_record() {
+        let (plan, mut lanes) = (plan(), report::lanes::lanes(&[], &[]));
+        let cluster = (View::of(&plan).new_report)(&plan, &[], None, Some(&mut lanes));
+        let page = report::html(&report::Report {
+            record: &crate::sweep::line::examples::hung(),
+            system: cluster_system(&plan),
+            intent: "",
+            story: None,
+            digest: "",
+            output: &[],
+            lanes: Some(lanes),
+            cluster: &*cluster,
+            why: None,
+            plan: "",
+            build: "",
+        });
+        assert_names_no_cluster(page.split_once("<body>").unwrap().1);
+    }
+
+    #[test]
+    fn a_command_in_real_time_refuses_a_plan_without_a_cluster() {
+        let error = programs::refuse_in_real_time(&plan(), "confirm", "").unwrap_err().to_string();
+        assert!(error.contains("has no cluster"), "{error}");
+    }
+}
