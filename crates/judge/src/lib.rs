@@ -8,8 +8,8 @@ mod cluster;
 mod compat;
 mod context;
 mod fate;
-mod faults;
 mod finding;
+mod health;
 mod kafka;
 mod latency;
 mod queue;
@@ -22,11 +22,11 @@ pub use abandonments::{Abandoned, Abandonments, Resolution, explain_abandonment}
 pub use cluster::{ClusterJudge, ClusterTally};
 pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec, program_nodes, service_of};
 pub use fate::{Fate, FateCause, FateRow};
-pub use faults::{Faults, Target, parse_target};
 pub use finding::{
     EndOfRun, Finding, Findings, FreshRead, KnownCause, KnownCauses, LivenessExemption, OracleReport, OracleStats,
     ScannedBatch, ScannedReplica, ViolationDraft,
 };
+pub use health::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus};
 pub use kafka::{AbortReason, GroupRow, RecoverySpec, ShareGroupSpec, Tombstones};
 pub use latency::Latency;
 pub use queue::{ActiveMqSettings, ProgramOptions, QueueContext, RecoveryTimeouts, Visibility};

@@ -1,8 +1,8 @@
 //! Feeds the events of a run on a queue broker to its oracles.
 
 use judge::{
-    ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause, KnownCauses, OracleStats,
-    Target, Traffic, ViolationDraft, Visibility,
+    ActiveFault, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause, KnownCauses,
+    OracleStats, Traffic, ViolationDraft, Visibility,
 };
 use scenario::QueueOracleId;
 use trace::{Event, EventId, EventKind, Name};
@@ -40,7 +40,7 @@ impl FinalContext<'_> {
         let mut faults = state.faults.values().filter(|fault| fault.ended.is_none());
         self.context.core.as_ref().is_none_or(|core| core.contains(&node))
             || (state.nodes.get(&node).is_some_and(|it| it.up && !it.paused)
-                && !faults.any(|fault| Target::parse(fault.kind, fault.target).involves(node)))
+                && !faults.any(|fault| ActiveFault::new(fault.kind, fault.target).involves(node)))
     }
 
     /// The queue's running consumers that the live core must serve.

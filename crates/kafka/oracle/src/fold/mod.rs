@@ -12,7 +12,7 @@ mod member_epochs;
 mod replica;
 mod transactions;
 
-use judge::Faults;
+use judge::Health;
 use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 pub(crate) use compare::{Difference, MatchedOffsets};
@@ -67,7 +67,8 @@ pub(crate) struct World {
     pub phase: Option<Phase>,
     /// The start of settle, in nanoseconds.
     pub settle_at: Option<u64>,
-    pub faults: Faults,
+    /// Gets only the events of faults, because `nodes` has the processes.
+    pub faults: Health,
     /// Whether a node has taken a role in KRaft's quorum.
     is_kraft: bool,
     /// Whether any fault has begun.

@@ -8,7 +8,7 @@ use trace::Name;
 
 use super::cluster::ServingBrokers;
 use super::connections::{Connection, Connections, Holder};
-use super::health::Health;
+use super::health::TimedHealth;
 use super::timeouts::{COMMAND_TIMEOUT_MARGIN, METADATA_TIMEOUT, RecoveryTimeouts};
 use super::{Step, Wait};
 use crate::ledger::Ledger;
@@ -16,7 +16,7 @@ use crate::ledger::Ledger;
 /// The state at one instant at which some brokers must serve.
 pub(super) struct ClientCheck<'a> {
     pub ledger: &'a Ledger,
-    pub health: &'a Health,
+    pub health: &'a TimedHealth,
     pub connections: &'a Connections,
     pub timeouts: &'a RecoveryTimeouts,
     pub serving: &'a ServingBrokers,

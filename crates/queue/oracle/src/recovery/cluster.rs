@@ -5,7 +5,7 @@ use sorted::Map;
 use state::ClusterState;
 use trace::{Name, QueueType, QuorumRole, broker_name};
 
-use super::health::Health;
+use super::health::TimedHealth;
 use super::timeouts::{LEASE, RecoveryTimeouts, STORE_CONNECT, election};
 use super::{Step, Wait};
 
@@ -26,7 +26,7 @@ pub(super) struct ServingBrokers {
 /// A majority of the brokers that reach each other and no other broker, with the time by which they suspect the others.
 ///
 /// A partial partition has no such majority. In Ra, a member that misses only the leader can depose it again and again.
-fn find_majority(health: &Health, timeouts: &RecoveryTimeouts) -> Option<(ServingBrokers, u64)> {
+fn find_majority(health: &TimedHealth, timeouts: &RecoveryTimeouts) -> Option<(ServingBrokers, u64)> {
     let all = &timeouts.brokers;
     let reached_by = |node: &Name| -> Vec<Name> {
         all.iter().copied().filter(|peer| health.reachable_since(*node, *peer).is_some()).collect()
@@ -56,7 +56,7 @@ fn find_leader(state: &ClusterState, group: u64, brokers: &[Name]) -> Option<Nam
 /// Adds the elections that are due. Returns the majority if its metadata store has a leader, which clients need.
 pub(super) fn check_rabbitmq(
     state: &ClusterState,
-    health: &Health,
+    health: &TimedHealth,
     timeouts: &RecoveryTimeouts,
     waits: &mut Vec<Wait>,
 ) -> Option<ServingBrokers> {
@@ -91,7 +91,7 @@ pub(super) fn check_rabbitmq(
 /// Adds the takeover if one is due. Returns the primary if it holds the lock and reaches the store.
 pub(super) fn check_activemq(
     state: &ClusterState,
-    health: &Health,
+    health: &TimedHealth,
     timeouts: &RecoveryTimeouts,
     waits: &mut Vec<Wait>,
 ) -> Option<ServingBrokers> {

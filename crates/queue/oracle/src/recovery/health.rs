@@ -1,11 +1,11 @@
-//! Tracks which nodes really run and reach each other, from the faults and the processes and not from any broker's view.
+//! Adds to the shared [`Health`] the times from which nodes really reach each other, or are known to be silent.
 //!
 //! Two nodes are reachable, or silent, or neither. A node behind a slow or one-way link is neither, and proves nothing.
 
+use judge::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus};
 use sorted::Map;
 use trace::{Event, EventKind, Name, StopReason, broker_id};
 
-use super::faults::{ActiveFault, Effect};
 use super::timeouts::{NODE_CONNECT, RecoveryTimeouts, SECOND};
 
 /// The longest pause between two retransmissions of TCP.
@@ -15,34 +15,23 @@ const DETECTOR_WINDOW: u64 = 100 * SECOND;
 /// The time after which the failure detector watches a new connection.
 const DETECTOR_START: u64 = 2 * SECOND;
 
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-enum Condition {
-    #[default]
-    Healthy,
-    Impaired,
-    Paused,
-    Stopped(StopReason),
-}
-
 #[derive(Clone, Copy, Default)]
 struct Process {
-    /// The condition without the faults on the node.
-    own: Condition,
-    condition: Condition,
-    /// The start of `condition`. In the future while the effect of a fault lingers.
+    status: NodeStatus,
+    /// The start of `status`. In the future while the effect of a fault lingers.
     since: u64,
     lingers_until: u64,
 }
 
 #[derive(Clone, Copy, Default)]
 struct Link {
-    effect: Effect,
-    /// The start of `effect`. In the future while TCP may still wait for its next retransmission.
+    status: LinkStatus,
+    /// The start of `status`. In the future while TCP may still wait for its next retransmission.
     since: u64,
     /// The first loss of a frame from which the link had not recovered at `since`.
     first_loss: u64,
     lingers_until: u64,
-    /// The value of [`Health::reachable_since`] after the last change.
+    /// The value of [`TimedHealth::reachable_since`] after the last change.
     reachable_since: Option<u64>,
     has_been_interrupted: bool,
     /// The time of the last interruption, if the heartbeats before it were regular.
@@ -51,8 +40,8 @@ struct Link {
 
 /// The real state of the nodes and of the links to the brokers and the store.
 #[derive(Default)]
-pub(super) struct Health {
-    faults: Map<Name, ActiveFault>,
+pub(super) struct TimedHealth {
+    health: Health,
     processes: Map<Name, Process>,
     links: Map<(Name, Name), Link>,
 }
@@ -75,25 +64,43 @@ fn recovery_time(outage: u64, (a, b): (Name, Name), timeouts: &RecoveryTimeouts)
     }
 }
 
-impl Health {
+/// Reads a `FaultBegan`. A link counts as cut only if no frame arrives in either direction, and any fault that does not
+/// show in other events degrades its nodes or links.
+fn active_fault(id: Name, kind: Name, target: Name, timeouts: &RecoveryTimeouts) -> ActiveFault {
+    let fault = ActiveFault::new(kind, target);
+    let effect = match fault.effect {
+        FaultEffect::Reported => FaultEffect::Reported,
+        _ if fault.is_isolation() => match timeouts.exceptions.get(&id) {
+            None => FaultEffect::CutsLinks,
+            Some(true) => FaultEffect::CutsLinksToBrokers,
+            Some(false) => FaultEffect::DegradesLinks,
+        },
+        _ if fault.peers.is_none() => FaultEffect::DegradesNodes,
+        FaultEffect::CutsLinks if !fault.is_one_way => FaultEffect::CutsLinks,
+        _ => FaultEffect::DegradesLinks,
+    };
+    ActiveFault { effect, ..fault }
+}
+
+impl TimedHealth {
     pub fn observe(&mut self, event: &Event, timeouts: &RecoveryTimeouts) {
         let (node, now) = (event.node, event.at);
         match event.kind {
-            EventKind::NodeStarted { .. } => self.on_started(node, now, timeouts),
-            EventKind::NodeStopped { reason } => self.set_own(node, Condition::Stopped(reason)),
-            EventKind::NodePaused => self.set_own(node, Condition::Paused),
-            EventKind::NodeResumed => self.set_own(node, Condition::Healthy),
+            EventKind::NodeStarted { .. } => {
+                self.on_started(node, now, timeouts);
+                self.health.observe(event);
+            }
+            EventKind::NodeStopped { .. } | EventKind::NodePaused | EventKind::NodeResumed => {
+                self.processes.entry(node).or_default();
+                self.health.observe(event);
+            }
             EventKind::FaultBegan { fault, kind, target } => {
-                self.faults.insert(fault, ActiveFault::new(fault, kind, target, timeouts));
+                self.health.begin(fault, active_fault(fault, kind, target, timeouts))
             }
             EventKind::FaultEnded { fault } => self.on_healed(fault, now, timeouts),
             _ => return,
         }
         self.update(now, timeouts);
-    }
-
-    fn set_own(&mut self, node: Name, condition: Condition) {
-        self.processes.entry(node).or_default().own = condition;
     }
 
     fn on_started(&mut self, node: Name, now: u64, timeouts: &RecoveryTimeouts) {
@@ -102,11 +109,11 @@ impl Health {
         }
         let process = self.processes.entry(node).or_insert(Process { since: now, ..Process::default() });
         // A machine without power has lost frames as a cut link does.
-        if std::mem::take(&mut process.own) == Condition::Stopped(StopReason::PowerLoss) {
+        if self.health.node(node) == NodeStatus::Stopped(StopReason::PowerLoss) {
             for (key, link) in self.links.iter_mut().filter(|((a, b), _)| *a == node || *b == node) {
-                let has_recovered = link.effect == Effect::None && link.since <= process.since;
+                let has_recovered = link.status == LinkStatus::Working && link.since <= process.since;
                 link.first_loss = if has_recovered { process.since } else { link.first_loss.min(process.since) };
-                if link.effect == Effect::None {
+                if link.status == LinkStatus::Working {
                     link.since = link.since.max(now + recovery_time(now - link.first_loss, *key, timeouts));
                 }
             }
@@ -114,31 +121,30 @@ impl Health {
     }
 
     fn on_healed(&mut self, id: Name, now: u64, timeouts: &RecoveryTimeouts) {
-        let Some((fault, linger)) = self.faults.remove(&id).zip(timeouts.lingers.get(&id)) else { return };
-        for (_, process) in self.processes.iter_mut().filter(|(node, _)| fault.impairs(**node)) {
+        let Some((fault, linger)) = self.health.end(id).zip(timeouts.lingers.get(&id)) else { return };
+        for (_, process) in self.processes.iter_mut().filter(|(node, _)| fault.degrades(**node)) {
             process.lingers_until = process.lingers_until.max(now + linger);
         }
-        for (_, link) in self.links.iter_mut().filter(|((a, b), _)| fault.effect_on(*a, *b) != Effect::None) {
+        for (_, link) in self.links.iter_mut().filter(|((a, b), _)| fault.link(*a, *b) != LinkStatus::Working) {
             link.lingers_until = link.lingers_until.max(now + linger);
         }
     }
 
     fn update(&mut self, now: u64, timeouts: &RecoveryTimeouts) {
         for (node, process) in self.processes.iter_mut() {
-            let is_impaired = process.own == Condition::Healthy && self.faults.values().any(|it| it.impairs(*node));
-            let condition = if is_impaired { Condition::Impaired } else { process.own };
-            if std::mem::replace(&mut process.condition, condition) != condition {
-                process.since = if condition == Condition::Healthy { now.max(process.lingers_until) } else { now };
+            let status = self.health.node(*node);
+            if std::mem::replace(&mut process.status, status) != status {
+                process.since = if status == NodeStatus::Working { now.max(process.lingers_until) } else { now };
             }
         }
         for (&(a, b), link) in self.links.iter_mut() {
-            let effect = self.faults.values().map(|fault| fault.effect_on(a, b)).max().unwrap_or_default();
-            if link.effect == Effect::None && effect != Effect::None && link.since <= now {
+            let status = self.health.link(a, b);
+            if link.status == LinkStatus::Working && status != LinkStatus::Working && link.since <= now {
                 link.first_loss = now;
             }
-            if std::mem::replace(&mut link.effect, effect) != effect {
+            if std::mem::replace(&mut link.status, status) != status {
                 let recovery = recovery_time(now - link.first_loss, (a, b), timeouts);
-                link.since = if effect == Effect::None { link.lingers_until.max(now + recovery) } else { now };
+                link.since = if status == LinkStatus::Working { link.lingers_until.max(now + recovery) } else { now };
             }
             let reachable_since = reachable_since(link, [a, b].map(|node| self.processes.get(&node)));
             if let (Some(since), None) = (link.reachable_since, reachable_since) {
@@ -151,7 +157,7 @@ impl Health {
 
     /// The time since which the node has run without a fault.
     pub fn healthy_since(&self, node: Name) -> Option<u64> {
-        self.processes.get(&node).filter(|it| it.condition == Condition::Healthy).map(|it| it.since)
+        self.processes.get(&node).filter(|it| it.status == NodeStatus::Working).map(|it| it.since)
     }
 
     /// The time from which both nodes are healthy, and all frames between them arrive.
@@ -162,9 +168,9 @@ impl Health {
     /// The time from which a healthy `observer` gets no frame from `peer`.
     pub fn silent_since(&self, observer: Name, peer: Name) -> Option<u64> {
         let (link, process) = (self.links.get(&link_key(observer, peer))?, self.processes.get(&peer)?);
-        let since = match (link.effect, process.condition) {
-            (Effect::Cut, _) => link.since,
-            (Effect::None, Condition::Paused | Condition::Stopped(_)) => link.since.max(process.since),
+        let since = match (link.status, process.status) {
+            (LinkStatus::Cut, _) => link.since,
+            (LinkStatus::Working, NodeStatus::Paused | NodeStatus::Stopped(_)) => link.since.max(process.since),
             _ => return None,
         };
         Some(since.max(self.healthy_since(observer)?))
@@ -174,8 +180,8 @@ impl Health {
     pub fn disconnected_by(&self, observer: Name, peer: Name, timeout: u64) -> Option<u64> {
         let (since, process) = (self.silent_since(observer, peer)?, self.processes.get(&peer)?);
         // The kernel of a process that ends closes its connections.
-        let is_closed = matches!(process.condition, Condition::Stopped(reason) if reason != StopReason::PowerLoss)
-            && self.links[&link_key(observer, peer)].effect == Effect::None
+        let is_closed = matches!(process.status, NodeStatus::Stopped(reason) if reason != StopReason::PowerLoss)
+            && self.links[&link_key(observer, peer)].status == LinkStatus::Working
             && since == process.since;
         Some(if is_closed { since } else { since + timeout })
     }
@@ -192,13 +198,13 @@ impl Health {
 
     /// Whether the node's kernel still acknowledges the frames of `observer`, although its process is paused.
     pub fn is_frozen_for(&self, observer: Name, peer: Name) -> bool {
-        self.processes.get(&peer).is_some_and(|it| it.condition == Condition::Paused)
-            && self.links.get(&link_key(observer, peer)).is_none_or(|link| link.effect != Effect::Cut)
+        self.processes.get(&peer).is_some_and(|it| it.status == NodeStatus::Paused)
+            && self.links.get(&link_key(observer, peer)).is_none_or(|link| link.status != LinkStatus::Cut)
     }
 }
 
 fn reachable_since(link: &Link, ends: [Option<&Process>; 2]) -> Option<u64> {
-    let healthy_since = |end: Option<&Process>| end.filter(|it| it.condition == Condition::Healthy).map(|it| it.since);
+    let healthy_since = |end: Option<&Process>| end.filter(|it| it.status == NodeStatus::Working).map(|it| it.since);
     let since = healthy_since(ends[0])?.max(healthy_since(ends[1])?);
-    (link.effect == Effect::None).then_some(since.max(link.since))
+    (link.status == LinkStatus::Working).then_some(since.max(link.since))
 }

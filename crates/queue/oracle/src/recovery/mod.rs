@@ -12,7 +12,6 @@
 mod clients;
 mod cluster;
 mod connections;
-mod faults;
 mod health;
 mod timeouts;
 mod timer;
@@ -23,7 +22,7 @@ use trace::{Event, EventId, EventKind, Name, Phase, PublishFailure};
 
 use self::clients::ClientCheck;
 use self::connections::Connections;
-use self::health::Health;
+use self::health::TimedHealth;
 use self::timeouts::SECOND;
 use self::timer::{Progress, Timer};
 use super::StepKind;
@@ -75,7 +74,7 @@ pub(super) struct Recovery {
     timeouts: RecoveryTimeouts,
     /// Whether settle heals every fault. With a live core it heals parts of faults, which no event shows.
     judges_settle: bool,
-    health: Health,
+    health: TimedHealth,
     connections: Connections,
     /// The time of the next check; `None` outside the phases that are judged.
     next_check: Option<u64>,
@@ -157,7 +156,7 @@ impl Recovery {
 
 impl Subject {
     /// The effect of an event on this step's deadline.
-    fn progress(&self, event: &Event, ledger: &Ledger, health: &Health) -> Option<Progress> {
+    fn progress(&self, event: &Event, ledger: &Ledger, health: &TimedHealth) -> Option<Progress> {
         use EventKind as K;
         let is_client = self.client == Some(event.node);
         let step_since = |message: u64, kinds: &[StepKind]| {

@@ -4,7 +4,7 @@ use judge::RecoverySpec;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, QuorumRole, ZabRole};
 
-use super::health::{Condition, Health, latest};
+use super::health::{Condition, TimedHealth, latest};
 use super::{Goal, Kind, Recovery};
 
 /// The largest number of voters among which a connected majority is searched.
@@ -105,7 +105,7 @@ impl Control {
     /// The view of KRaft's active controller, if one works. Adds the recoveries that are pending.
     pub fn check_kraft(
         &self,
-        health: &Health,
+        health: &TimedHealth,
         spec: &RecoverySpec,
         fetch_round: Option<u64>,
         out: &mut Vec<Recovery>,
@@ -150,7 +150,7 @@ impl Control {
     /// The view of the controller of a cluster with ZooKeeper, if one works. Adds the recoveries that are pending.
     pub fn check_zookeeper(
         &self,
-        health: &Health,
+        health: &TimedHealth,
         spec: &RecoverySpec,
         out: &mut Vec<Recovery>,
     ) -> Option<ControlView> {
@@ -195,7 +195,7 @@ fn by_id(spec: &RecoverySpec, standing: impl Fn(Name) -> Option<Standing>) -> Ma
 }
 
 /// The standing of a node whose heartbeats go to one of `peers`, which have worked `since`.
-fn standing(node: Name, peers: &[Name], since: u64, health: &Health, spec: &RecoverySpec) -> Option<Standing> {
+fn standing(node: Name, peers: &[Name], since: u64, health: &TimedHealth, spec: &RecoverySpec) -> Option<Standing> {
     let links = || peers.iter().map(|peer| health.link(node, *peer));
     // A degraded link may deliver a heartbeat long after its sender has died.
     let since = latest(links().map(Condition::certain_since))?.max(since);
@@ -213,7 +213,7 @@ fn standing(node: Name, peers: &[Name], since: u64, health: &Health, spec: &Reco
 }
 
 /// The time since which `leader` and a majority of voters work and are connected to it.
-fn quorum_since(leader: Name, health: &Health, spec: &RecoverySpec) -> Option<u64> {
+fn quorum_since(leader: Name, health: &TimedHealth, spec: &RecoverySpec) -> Option<u64> {
     health.voter(leader).working_since()?;
     let since =
         |voter: &Name| latest([health.voter(*voter), health.link(*voter, leader)].map(Condition::working_since));
@@ -222,13 +222,13 @@ fn quorum_since(leader: Name, health: &Health, spec: &RecoverySpec) -> Option<u6
 }
 
 /// The time of the last change of a voter or of a link between voters; `None` if one is degraded.
-fn voters_certain_since(health: &Health, spec: &RecoverySpec) -> Option<u64> {
+fn voters_certain_since(health: &TimedHealth, spec: &RecoverySpec) -> Option<u64> {
     let links = spec.voters.iter().flat_map(|a| spec.voters.iter().map(|b| health.link(*a, *b)));
     latest(spec.voters.iter().map(|voter| health.voter(*voter)).chain(links).map(Condition::certain_since))
 }
 
 /// The largest majority of working voters that all reach each other.
-fn find_majority(health: &Health, spec: &RecoverySpec) -> Option<Vec<Name>> {
+fn find_majority(health: &TimedHealth, spec: &RecoverySpec) -> Option<Vec<Name>> {
     let is_working = |voter: &Name| health.voter(*voter).working_since().is_some();
     let working: Vec<Name> = spec.voters.iter().copied().filter(is_working).take(MAX_VOTERS).collect();
     // Each set of voters is a bit mask over `working`.
@@ -246,7 +246,7 @@ fn find_majority(health: &Health, spec: &RecoverySpec) -> Option<Vec<Name>> {
 
 /// Whether no other running member reaches the majority. ZooKeeper's election may choose a leader that only some
 /// members reach, again and again.
-fn is_cut_off_from_rest(majority: &[Name], health: &Health, spec: &RecoverySpec) -> bool {
+fn is_cut_off_from_rest(majority: &[Name], health: &TimedHealth, spec: &RecoverySpec) -> bool {
     let is_failed = |condition| matches!(condition, Condition::Failed(_));
     let mut rest = spec.voters.iter().filter(|voter| !majority.contains(voter));
     rest.all(|voter| is_failed(health.voter(*voter)) || majority.iter().all(|it| is_failed(health.link(*voter, *it))))

@@ -26,7 +26,7 @@ use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition, Phase};
 
 use self::control::{Control, ControlView};
-use self::health::Health;
+use self::health::TimedHealth;
 use self::metadata::Metadata;
 use self::reads::Reads;
 use self::timer::{Goal, Overdue, Timer};
@@ -140,7 +140,7 @@ struct View<'a> {
     world: &'a World,
     context: &'a Context,
     spec: &'a RecoverySpec,
-    health: &'a Health,
+    health: &'a TimedHealth,
     control: ControlView,
     metadata: &'a Metadata,
     /// The number of partitions with records, which may take turns in the responses to one fetcher.
@@ -149,7 +149,7 @@ struct View<'a> {
 
 #[derive(Default)]
 pub(super) struct Deadlines {
-    health: Health,
+    health: TimedHealth,
     control: Control,
     metadata: Metadata,
     transactions: Transactions,
