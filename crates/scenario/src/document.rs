@@ -4,6 +4,7 @@ use toml::de::{DeInteger, DeTable, DeValue};
 
 use crate::Problem;
 use crate::report::{Report, Span};
+use crate::write::{inline_table, key, text};
 
 /// A TOML value.
 #[derive(Clone, Debug)]
@@ -132,4 +133,21 @@ fn to_node(source: usize, span: Span, value: &DeValue<'_>, report: &mut Report) 
 
 fn parse_integer(integer: &DeInteger<'_>) -> Option<i64> {
     i64::from_str_radix(integer.as_str(), integer.radix()).ok()
+}
+
+/// A value as TOML.
+pub(crate) fn to_toml(item: &Item) -> String {
+    match &item.node {
+        Node::Text(value) => text(value),
+        Node::Integer(value) => value.to_string(),
+        Node::Decimal(value) => toml::Value::Float(*value).to_string(),
+        Node::Boolean(value) => value.to_string(),
+        Node::Datetime => text("a date"),
+        Node::Array(items) => format!("[{}]", items.iter().map(to_toml).collect::<Vec<_>>().join(", ")),
+        Node::Table(entries) => {
+            let parts: Vec<String> =
+                entries.iter().map(|entry| format!("{} = {}", key(&entry.key), to_toml(&entry.item))).collect();
+            inline_table(&parts)
+        }
+    }
 }

@@ -1,31 +1,9 @@
 //! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and docs/scenario.md.
 
+pub(crate) use plan::{Key, TableForm};
+
 use crate::services::{BACKOFF, DEAD_LETTER, FAILS, FAILS_FOR, RETRIES, RETRY_TOPICS, SERVICE_KEYS};
 use crate::{System, activemq, rabbitmq};
-
-/// A table of a scenario.
-#[derive(Debug)]
-pub struct TableForm {
-    /// The path: `cluster`, or `cluster.broker` for a nested table. Empty for the top level.
-    pub name: &'static str,
-    /// The header as written in TOML, such as `[[topic]]`.
-    pub header: &'static str,
-    /// The description in `odradek explain`.
-    pub meaning: &'static str,
-}
-
-/// A key of a table.
-#[derive(Debug)]
-pub struct Key {
-    /// The table's path.
-    pub table: &'static str,
-    /// The key as written in TOML.
-    pub name: &'static str,
-    /// The description in `odradek explain`, with the default.
-    pub meaning: &'static str,
-    /// A valid value, as TOML.
-    pub example: &'static str,
-}
 
 pub(crate) const fn table(name: &'static str, header: &'static str, meaning: &'static str) -> TableForm {
     TableForm { name, header, meaning }
@@ -197,36 +175,25 @@ pub fn keys_of(table: &str) -> impl Iterator<Item = &'static Key> {
 /// The entries of [`TABLES`] that describe a Kafka cluster and its services. Every system has the others.
 const KAFKA_TABLES: [&str; 7] = ["cluster", "cluster.broker", "topic", "producer", "consumer", "processor", "group"];
 
-impl System {
-    /// The tables of a scenario of this system.
-    pub fn tables(self) -> impl Iterator<Item = &'static TableForm> {
-        self.replacements().0.iter().chain(TABLES.iter().filter(move |table| self.keeps(table.name)))
-    }
+/// The tables of a scenario of this system.
+pub(crate) fn tables_for(system: System) -> impl Iterator<Item = &'static TableForm> {
+    replacements(system).0.iter().chain(TABLES.iter().filter(move |table| keeps(system, table.name)))
+}
 
-    /// The keys of all tables of a scenario of this system.
-    pub fn keys(self) -> impl Iterator<Item = &'static Key> {
-        self.replacements().1.iter().chain(keys().filter(move |key| self.keeps(key.table)))
-    }
+/// The keys of all tables of a scenario of this system.
+pub(crate) fn keys_for(system: System) -> impl Iterator<Item = &'static Key> {
+    replacements(system).1.iter().chain(keys().filter(move |key| keeps(system, key.table)))
+}
 
-    /// The keys of one table, by its path.
-    pub fn keys_of(self, table: &str) -> impl Iterator<Item = &'static Key> {
-        self.keys().filter(move |key| key.table == table)
+/// The tables and keys that the system has instead of [`KAFKA_TABLES`].
+fn replacements(system: System) -> (&'static [TableForm], &'static [Key]) {
+    match system {
+        System::Kafka => (&[], &[]),
+        System::RabbitMq => (rabbitmq::grammar::TABLES, rabbitmq::grammar::KEYS),
+        System::ActiveMq => (activemq::grammar::TABLES, activemq::grammar::KEYS),
     }
+}
 
-    pub(crate) fn has_table(self, path: &str) -> bool {
-        self.tables().any(|table| table.name == path)
-    }
-
-    /// The tables and keys that the system has instead of [`KAFKA_TABLES`].
-    fn replacements(self) -> (&'static [TableForm], &'static [Key]) {
-        match self {
-            System::Kafka => (&[], &[]),
-            System::RabbitMq => (rabbitmq::grammar::TABLES, rabbitmq::grammar::KEYS),
-            System::ActiveMq => (activemq::grammar::TABLES, activemq::grammar::KEYS),
-        }
-    }
-
-    fn keeps(self, table: &str) -> bool {
-        self == System::Kafka || !KAFKA_TABLES.contains(&table)
-    }
+fn keeps(system: System, table: &str) -> bool {
+    system == System::Kafka || !KAFKA_TABLES.contains(&table)
 }

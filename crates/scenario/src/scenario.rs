@@ -1,12 +1,12 @@
 //! Defines a parsed scenario, and resolves it to a plan for a seed.
 
+use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 use crate::diagnostic::ScenarioError;
-use crate::plan::SEED_LIMIT;
 use crate::read::effective::Effective;
 use crate::variants::Layout;
-use crate::{Chaos, Diagnostic, Plan, System, Variant, random};
+use crate::{Diagnostic, Distribution, Options, Plan, Range, Ratio, SEED_LIMIT, System, random};
 
 /// A parsed and validated scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -67,15 +67,42 @@ impl Source {
     }
 }
 
-/// Changes that the command line makes to a scenario before it is checked.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Options {
-    /// `--set PATH=VALUE`, in order.
-    pub set: Vec<String>,
-    /// `--without-flaws`: applies `[control]`, drops `cluster.flaws` and `expect.violation`.
-    pub without_flaws: bool,
-    /// `--variant`: the variant to apply.
-    pub variant: Option<String>,
+/// The `[chaos]` table, which controls the faults and settings that each seed draws.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Chaos {
+    /// The number of fault kinds per seed.
+    pub kinds: Range,
+    /// The time between two faults.
+    pub gap: Distribution,
+    /// The maximum number of nodes that are down at once, by group.
+    pub max_down: BTreeMap<String, u32>,
+    /// The relative frequency of each kind, by name.
+    pub weights: BTreeMap<String, u32>,
+    /// Settings that are drawn: path to range, as written.
+    pub vary: BTreeMap<String, String>,
+    /// The families of settings that are drawn where the scenario gives no value.
+    pub swarm: Vec<String>,
+    /// Whether disk faults may destroy every copy. Then only safety is checked, not liveness.
+    pub unrestricted: bool,
+    /// Whether buggify marks are switched on; see [`crate::BUGGIFY`].
+    pub buggify: bool,
+    /// Whether a power loss may hit all brokers, or the whole ensemble, at once, regardless of `max_down`.
+    pub correlated: bool,
+    /// The share of faults that fire right after a protocol event.
+    pub at_events: Ratio,
+    /// Whether holds are drawn evenly over all APIs that the plan uses: `holds = "all"`.
+    pub holds_all_apis: bool,
+    /// Whether some outages outlast the timeouts and overlap: `outages = "long"`.
+    pub long_outages: bool,
+}
+
+/// A named set of changes to a scenario.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Variant {
+    /// The name for `--variant`.
+    pub name: String,
+    /// The changes: path to value, as TOML.
+    pub set: BTreeMap<String, String>,
 }
 
 impl Scenario {

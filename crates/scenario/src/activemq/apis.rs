@@ -7,13 +7,6 @@ use crate::events::Cause;
 use crate::queue::events::{CONSUMER_RESTART, any_of, message_period};
 use crate::{Plan, Problem, Selector};
 
-/// The performatives of AMQP 1.0 that built-in clients and brokers exchange while a scenario runs, and the store's frames.
-#[rustfmt::skip]
-pub(super) const NAMES: &[&str] = &[
-    "open", "begin", "attach", "flow", "transfer", "disposition",
-    "Acquire", "Read", "Write", "Granted", "Done",
-];
-
 const TO_STORE: [&str; 3] = ["Acquire", "Read", "Write"];
 const FROM_STORE: [&str; 2] = ["Granted", "Done"];
 

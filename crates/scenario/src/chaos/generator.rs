@@ -117,27 +117,3 @@ fn draw_link(
         _ => return None,
     })
 }
-
-impl Stream {
-    /// Draws a broker by name.
-    pub(crate) fn broker(&mut self, plan: &Plan) -> Selector {
-        Selector::Node(format!("broker-{}", self.between(1, u64::from(plan.cluster.brokers))))
-    }
-
-    /// Draws one node of a client. The plan must have a client.
-    pub(crate) fn client(&mut self, plan: &Plan) -> Selector {
-        let clients: Vec<(&str, u32)> = plan.clients().collect();
-        let (name, count) = *self.pick(&clients);
-        Selector::Node(format!("{name}-{}", self.below(u64::from(count.max(1)))))
-    }
-
-    /// Draws the unsynced pages that survive a power loss.
-    pub(crate) fn keep(&mut self) -> Keep {
-        *self.pick(&[Keep::Random, Keep::Random, Keep::None, Keep::All])
-    }
-
-    fn latency(&mut self, low_ms: u64, high_ms: u64) -> Latency {
-        let p50 = self.duration(low_ms, high_ms);
-        Latency { p50, p99: Duration::from_nanos(p50.nanos() * self.between(1, 8)) }
-    }
-}

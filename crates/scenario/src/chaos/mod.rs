@@ -13,7 +13,7 @@ pub(crate) mod holds;
 mod outages;
 mod settings;
 pub(crate) mod swarm;
-mod swarm_template;
+pub(crate) mod swarm_template;
 
 use std::collections::BTreeMap;
 

@@ -4,20 +4,18 @@ use super::swarm::families;
 use crate::System;
 use crate::write::string_array;
 
-impl System {
-    /// Returns two variants to append to a new scenario: its default, and `search`, in which each seed draws faults and
-    /// settings in place of the written faults. With `keeps_cluster`, no setting of the brokers is drawn.
-    pub fn search_variant(self, keeps_cluster: bool) -> String {
-        let drawn = families(self).into_iter().filter(|family| !keeps_cluster || *family == "clients");
-        let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
-        // A queue broker's clients may need two minutes for TCP's next retransmission.
-        let (settle, max_down, allow) = match self {
-            System::Kafka => ("120s", "{ brokers = 1, controllers = 1 }", "[\"duplicate/forgotten\"]"),
-            System::RabbitMq => ("200s", "{ brokers = 1 }", "[]"),
-            System::ActiveMq => ("300s", "{ brokers = 1 }", "[]"),
-        };
-        format!(
-            r#"
+/// The text of [`System::search_variant`].
+pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
+    let drawn = families(system).into_iter().filter(|family| !keeps_cluster || *family == "clients");
+    let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
+    // A queue broker's clients may need two minutes for TCP's next retransmission.
+    let (settle, max_down, allow) = match system {
+        System::Kafka => ("120s", "{ brokers = 1, controllers = 1 }", "[\"duplicate/forgotten\"]"),
+        System::RabbitMq => ("200s", "{ brokers = 1 }", "[]"),
+        System::ActiveMq => ("300s", "{ brokers = 1 }", "[]"),
+    };
+    format!(
+        r#"
 [[variant]]                         # runs unless another variant is named
 name    = "written"
 default = true
@@ -42,6 +40,5 @@ outages   = "long"                  # some outages outlast every timeout
 # Each seed also draws these families of settings, but never one that this file gives.
 swarm     = {swarm}
 "#
-        )
-    }
+    )
 }

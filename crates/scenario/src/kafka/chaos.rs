@@ -11,8 +11,7 @@ use crate::{
     Bandwidth, Chaos, Condition, Config, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, Until, Value,
 };
 
-/// The key in `[chaos] weights` that stands for any fault that changes the members of a consumer group.
-pub(crate) const REBALANCE: &str = "rebalance";
+pub(crate) use plan::kafka::REBALANCE;
 
 // Requests that change state. Holding one lets the cluster change before it arrives.
 const REPLICATION_APIS: &[&str] = &["Fetch", "OffsetForLeaderEpoch"];

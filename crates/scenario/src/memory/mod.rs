@@ -84,32 +84,24 @@ fn seconds(duration: Duration) -> f64 {
     duration.nanos().max(1) as f64 / 1e9
 }
 
-impl Plan {
-    /// Returns an error message if the run's estimated address space exceeds `limit` bytes, as `ulimit -v` counts them.
-    /// `traced` means that the run keeps a full trace in memory.
-    pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
-        self.describe_excess(Estimate::address_space, limit, traced)
-    }
+/// The result of [`Plan::exceeds_memory`].
+pub(crate) fn exceeds_address_space(plan: &Plan, limit: u64, traced: bool) -> Option<String> {
+    describe_excess(plan, Estimate::address_space, limit, traced)
+}
 
-    /// Returns an error message if the run's estimated resident memory exceeds `limit` bytes. `traced` is as in
-    /// [`Plan::exceeds_memory`].
-    pub fn exceeds_resident_memory(&self, limit: u64, traced: bool) -> Option<String> {
-        self.describe_excess(Estimate::resident, limit, traced)
-    }
+/// The result of [`Plan::exceeds_resident_memory`].
+pub(crate) fn exceeds_resident(plan: &Plan, limit: u64, traced: bool) -> Option<String> {
+    describe_excess(plan, Estimate::resident, limit, traced)
+}
 
-    fn describe_excess(&self, measure: fn(&Estimate, bool) -> u128, limit: u64, traced: bool) -> Option<String> {
-        let (estimate, limit) = (Estimate::of(self), u128::from(limit));
-        let (needed, untraced) = (measure(&estimate, traced), measure(&estimate, false));
-        (needed > limit).then(|| {
-            let hint =
-                if untraced <= limit { format!(" ({} without a trace)", gibibytes(untraced)) } else { String::new() };
-            format!(
-                "the run needs about {} of memory{hint}, above the limit of {}",
-                gibibytes(needed),
-                gibibytes(limit)
-            )
-        })
-    }
+fn describe_excess(plan: &Plan, measure: fn(&Estimate, bool) -> u128, limit: u64, traced: bool) -> Option<String> {
+    let (estimate, limit) = (Estimate::of(plan), u128::from(limit));
+    let (needed, untraced) = (measure(&estimate, traced), measure(&estimate, false));
+    (needed > limit).then(|| {
+        let hint =
+            if untraced <= limit { format!(" ({} without a trace)", gibibytes(untraced)) } else { String::new() };
+        format!("the run needs about {} of memory{hint}, above the limit of {}", gibibytes(needed), gibibytes(limit))
+    })
 }
 
 /// Warns of a run that needs much memory, whatever the machine has.

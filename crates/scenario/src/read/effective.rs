@@ -2,10 +2,10 @@
 
 use super::{Reader, apply_flag, apply_overrides, root};
 use crate::document::{self, Item};
-use crate::plan::Origin;
 use crate::report::Report;
 use crate::variants::{self, Layout};
 use crate::{Options, Plan, overrides};
+use plan::Origin;
 
 /// A valid scenario after `[control]`, `[chaos] vary`, the variant and `--set`.
 pub(crate) struct Effective<'a> {

@@ -164,7 +164,7 @@ pub(crate) fn control(reader: &mut Reader, root: &mut Table<'_>) -> BTreeMap<Str
 /// Paths and values, as TOML.
 fn set(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
     let Some(set) = table.table("set", &mut reader.report) else { return BTreeMap::new() };
-    flatten(set.all()).into_iter().map(|(path, _, item)| (path, write::item(item))).collect()
+    flatten(set.all()).into_iter().map(|(path, _, item)| (path, crate::document::to_toml(item))).collect()
 }
 
 pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Vec<Variant> {

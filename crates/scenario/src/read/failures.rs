@@ -3,27 +3,14 @@
 use super::Reader;
 use super::clients::delay;
 use super::faults::one_of;
+pub(crate) use plan::failures::Source;
+
 use crate::model::is_internal;
 use crate::table::{Spanned, Table};
 use crate::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
 
 /// The attempts after the first that Spring Kafka's `DefaultErrorHandler` makes, without a pause.
 const SPRING_RETRIES: u32 = 9;
-
-/// The origin of a consumer's records, which decides the reactions that it has.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Source {
-    Topics,
-    ShareGroup,
-    Queues,
-}
-
-impl Source {
-    /// The key of the retry stages, and the key of a stage's destination.
-    pub(crate) fn stage_keys(self) -> (&'static str, &'static str) {
-        if self == Source::Queues { ("retry_queues", "queue") } else { ("retry_topics", "topic") }
-    }
-}
 
 /// Reads the policy of a Kafka consumer or processor. Returns its reaction, if it fails on any record.
 pub(crate) fn of_kafka(

@@ -17,7 +17,6 @@ use crate::diagnostic::unknown;
 use crate::document::{self, Entry, Item, Node};
 use crate::location::Location;
 use crate::names::Names;
-use crate::plan::{Origin, SEED_LIMIT};
 use crate::report::{Report, Span};
 use crate::scenario::Source;
 use crate::table::{Spanned, Table};
@@ -26,6 +25,7 @@ use crate::{
     Cluster, Config, Consumer, Duration, Options, Plan, Problem, Producer, Program, Queueing, SCHEMA, Scenario,
     ScenarioError, System, Topic, activemq, kafka, overrides, program, rabbitmq,
 };
+use plan::{Origin, SEED_LIMIT};
 
 /// The state that the readers of all sections share.
 pub(crate) struct Reader {

@@ -114,13 +114,13 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
         require_one_of(reader, &table, ["queues", "topics"], "[[consumer]]");
     }
     let queues = table.entry("queues").map(|_| queues(reader, &mut table)).unwrap_or_default();
-    let receiver = Receiver {
-        name: name.clone(),
-        topics: topics(reader, &mut table, &name),
-        durable: table.optional("durable", &mut reader.report).unwrap_or(true),
-        selector: selector(reader, &mut table, &name),
-        redelivery: redelivery_policy(reader, &mut table),
-    };
+    let receiver = Receiver::new(
+        name.clone(),
+        topics(reader, &mut table, &name),
+        table.optional("durable", &mut reader.report).unwrap_or(true),
+        selector(reader, &mut table, &name),
+        redelivery_policy(reader, &mut table),
+    );
     let prefetch = integer(reader, &mut table, "prefetch", (1, u16::MAX.into()));
     let (fails, on_failure) = failures::of_queues(reader, &mut table, &name, &queues);
     let subscriber = Subscriber {

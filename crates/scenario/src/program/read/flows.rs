@@ -46,7 +46,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
         reader.report.error(table.value_span("to"), problem);
     }
     table.finish(&mut reader.report);
-    Some(Flow { from: from?, to: to?, by: by?, times: times? })
+    Some(Flow::new(from?, to?, by?, times?))
 }
 
 fn end(reader: &Reader, text: &str) -> Result<FlowEnd, Problem> {

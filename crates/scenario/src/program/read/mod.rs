@@ -13,7 +13,7 @@ use crate::document::{Entry, Item, Node};
 use crate::read::Reader;
 use crate::read::clients::{check_name, delay};
 use crate::table::{Spanned, Table};
-use crate::write::{item, string_array, text};
+use crate::write::{string_array, text};
 use crate::{Duration, Problem, Program, limits};
 
 /// The keys that only a program has, besides `command`.
@@ -50,16 +50,13 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
         reader.record_location(format!("program.{service}.{key}"), table.value_span(key));
     }
     let command = table.entry("command").and_then(|entry| command(reader, &entry.item));
-    let program = Program {
-        service: service.to_owned(),
-        command: command.unwrap_or_default(),
-        env: texts(reader, table, "env", check_variable),
-        dir: dir(reader, table),
-        facts: texts(reader, table, "facts", check_fact),
-        restart: restart(reader, table),
-        grace: delay(reader, table, "grace").unwrap_or(Program::GRACE),
-        hashes: texts(reader, table, "hashes", |_, _, _| Ok(())),
-    };
+    let mut program = Program::new(service.to_owned(), command.unwrap_or_default());
+    program.env = texts(reader, table, "env", check_variable);
+    program.dir = dir(reader, table);
+    program.facts = texts(reader, table, "facts", check_fact);
+    program.restart = restart(reader, table);
+    program.grace = delay(reader, table, "grace").unwrap_or(Program::GRACE);
+    program.hashes = texts(reader, table, "hashes", |_, _, _| Ok(()));
     if program.facts.len() > limits::FACTS {
         let message = format!("a program can have at most {} `facts`", limits::FACTS);
         reader.report.error(table.key_span("facts"), Problem::new(message));
@@ -132,7 +129,7 @@ fn quoted_text(value: &Item, label: &str) -> Result<String, Problem> {
         Node::Text(text) => Ok(text.clone()),
         Node::Table(_) => Err(Problem::with_help(message, "put a name with dots in quotes, as in \"a.b\" = \"c\"")),
         Node::Array(_) | Node::Datetime => Err(Problem::with_help(message, "write one text in quotes")),
-        _ => Err(Problem::with_help(message, format!("write {}", text(&item(value))))),
+        _ => Err(Problem::with_help(message, format!("write {}", text(&crate::document::to_toml(value))))),
     }
 }
 

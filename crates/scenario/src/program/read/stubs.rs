@@ -33,7 +33,7 @@ fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
     }
     reader.names.facts.extend(routes.iter().map(|route| route.fact.clone()));
     table.finish(&mut reader.report);
-    Stub { name, port, routes }
+    Stub::new(name, port, routes)
 }
 
 fn check_host_name(reader: &Reader, name: &str) -> Result<(), Problem> {
@@ -58,20 +58,19 @@ fn check_host_name(reader: &Reader, name: &str) -> Result<(), Problem> {
 
 /// The route that answers every request at once, with an empty body.
 fn default_route(stub: &str) -> StubRoute {
-    let (path, status, body) = ("*".to_owned(), DEFAULT_STATUS, String::new());
-    StubRoute { method: None, path, status, body, latency: Duration::ZERO, fact: stub.to_owned() }
+    StubRoute::new(None, "*".to_owned(), DEFAULT_STATUS, String::new(), Duration::ZERO, stub.to_owned())
 }
 
 fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
     let default = default_route(stub);
-    let route = StubRoute {
-        method: text(reader, &mut table, "method", check_method).map(|method| method.to_ascii_uppercase()),
-        path: text(reader, &mut table, "path", check_path).unwrap_or(default.path),
-        status: number(reader, &mut table, "status", (200, 599), DEFAULT_STATUS),
-        body: table.optional("body", &mut reader.report).unwrap_or(default.body),
-        latency: delay(reader, &mut table, "latency").unwrap_or(default.latency),
-        fact: text(reader, &mut table, "fact", check_name).unwrap_or(default.fact),
-    };
+    let route = StubRoute::new(
+        text(reader, &mut table, "method", check_method).map(|method| method.to_ascii_uppercase()),
+        text(reader, &mut table, "path", check_path).unwrap_or(default.path),
+        number(reader, &mut table, "status", (200, 599), DEFAULT_STATUS),
+        table.optional("body", &mut reader.report).unwrap_or(default.body),
+        delay(reader, &mut table, "latency").unwrap_or(default.latency),
+        text(reader, &mut table, "fact", check_name).unwrap_or(default.fact),
+    );
     table.finish(&mut reader.report);
     route
 }

@@ -1,0 +1,107 @@
+//! The selectors, functions, marks and faults that a scenario can use with ActiveMQ.
+
+use crate::events::{EMITTER_FORM, events_function};
+use crate::functions::function;
+use crate::selectors::form;
+use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
+
+pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    terms: super::terms::TERMS,
+    settings: &[super::settings::BROKER],
+    selectors: SELECTORS,
+    functions: FUNCTIONS,
+    events: super::events::EVENTS,
+    operator_actions: &[],
+    refused_faults: &[
+        (FaultType::NewAddress, "clients find a broker by its name: write `crash` or `shutdown`"),
+        (
+            FaultType::ReplaceDisk,
+            "the store has the only copy of every message, and a broker has none: write `power-loss` on `store`",
+        ),
+        (FaultType::BitRot, "a damaged journal is not simulated: write `disk-error` or `power-loss` on `store`"),
+        (FaultType::LogDirError, "the store has one data directory: write `disk-error` on `store`"),
+    ],
+    apis: APIS,
+    flaws: flaws::activemq::CATALOGUE,
+    oracles: super::oracles::ORACLES,
+    allowances: crate::allowances::ACTIVEMQ_ALLOWANCES,
+    marks: MARKS,
+    buggify: &[],
+    chaos_weights: &[
+        (FaultType::Crash.name(), 4),
+        (FaultType::Shutdown.name(), 2),
+        (FaultType::PowerLoss.name(), 2),
+        (FaultType::Pause.name(), 3),
+        (FaultType::Partition.name(), 4),
+        (FaultType::Isolate.name(), 3),
+        (FaultType::Flap.name(), 1),
+        (FaultType::Swizzle.name(), 1),
+        (FaultType::SlowLink.name(), 2),
+        (FaultType::LossyLink.name(), 2),
+        (FaultType::ResetConnections.name(), 2),
+        (FaultType::Hold.name(), 1),
+        (FaultType::SlowDisk.name(), 1),
+        (FaultType::StallDisk.name(), 1),
+        (FaultType::FullDisk.name(), 1),
+        (FaultType::DiskError.name(), 1),
+        (FaultType::Clock.name(), 1),
+        (FaultType::KillClient.name(), 2),
+        (FaultType::AddMember.name(), 0),
+        (FaultType::RemoveMember.name(), 0),
+        (FaultType::SlowConsumer.name(), 0),
+    ],
+};
+
+#[rustfmt::skip] // one row per line
+static SELECTORS: &[SelectorForm] = &[
+    form("brokers", "brokers", "All brokers: broker-1, broker-2, ..."),
+    form("store", "store", "The node store-1, which has the journal and the lock that the brokers share."),
+    form("clients", "clients", "All producers and consumers. A client's own name selects its nodes: NAME-0, NAME-1, ..."),
+    form("primary", "primary", "The broker that has the store's lock and serves the clients."),
+    form("standby", "standby", "One random broker that is not the primary; all(standby) selects every one."),
+    form("leader", "leader(QUEUE)", "The broker that serves the queue, which is the primary."),
+    EMITTER_FORM,
+    form("any", "any(SELECTOR)", "One random node of SELECTOR."),
+    form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
+    form("other", "other(SELECTOR)", "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to."),
+    form("minority", "minority(SELECTOR)", "Random nodes of SELECTOR: the largest number that is less than half."),
+    form("majority", "majority(SELECTOR)", "Random nodes of SELECTOR: the smallest number that is more than half."),
+];
+
+#[rustfmt::skip] // one row per line
+static FUNCTIONS: &[Function] = &[
+    function("depth", Argument::Queue, Unit::Count, "depth(mail) == 0", "The messages in the queue, waiting or unacknowledged. A subscription is the queue NODE:TOPIC."),
+    function("ready", Argument::Queue, Unit::Count, "ready(mail) > 100", "The messages that wait in the queue for a consumer."),
+    function("unacked", Argument::Queue, Unit::Count, "unacked(mail) >= 10", "The messages that the queue has given to consumers, and that they have not acknowledged."),
+    function("dead-letters", Argument::Queue, Unit::Count, "dead-letters(mail) > 0", "The messages that have left the queue for ActiveMQ.DLQ."),
+    function("consumers", Argument::Queue, Unit::Count, "consumers(mail) == 2", "The number of consumers that are attached to the queue."),
+    function("blocked", Argument::QueueOrProducer, Unit::Duration, "blocked(mail) > 30s", "How long the oldest unanswered message has waited while the broker accepted none, for a producer or for the producers of a queue."),
+    function("leaderless", Argument::Queue, Unit::Duration, "leaderless(mail) > 10s", "How long no running primary has served the queue."),
+    function("in-sync", Argument::QueueOrCluster, Unit::Truth, "in-sync()", "Whether all brokers are running, and one of them is the primary."),
+    function("acked", Argument::QueueOrProducer, Unit::Count, "acked(mail) >= 100", "Messages that the broker accepted from a producer, or from the producers of a queue."),
+    function("failed", Argument::QueueOrProducer, Unit::Count, "failed(shop) > 0", "Attempts to send that were rejected or got no answer, for a producer or for the producers of a queue."),
+    function("delivered", Argument::QueueOrConsumer, Unit::Count, "delivered(mailer) >= 100", "Deliveries that consumers received, for a queue or a consumer. A message that is delivered twice counts twice."),
+    function("redelivered", Argument::QueueOrConsumer, Unit::Count, "redelivered(mail) == 0", "Deliveries that are marked as redelivered, for a queue or a consumer. A new primary does not mark those of the old one."),
+    events_function("events(enqueue) >= 3"),
+    function("done", Argument::Fault, Unit::Truth, "done(cut)", "1 when the fault has fired and is over: healed, resumed or restarted."),
+    function("reached", Argument::Mark, Unit::Truth, "reached(dead-lettered)", "Whether the run has reached a mark. The mark's name alone is equivalent."),
+];
+
+#[rustfmt::skip] // one row per line
+static MARKS: &[Mark] = &[
+    Mark { slug: "leader-changed", meaning: "Another broker became the primary." },
+    Mark { slug: "redelivered", meaning: "A consumer received a delivery that is marked as redelivered." },
+    Mark { slug: "dead-lettered", meaning: "A message went to ActiveMQ.DLQ." },
+    Mark { slug: "retried", meaning: "A producer sent a message again." },
+    Mark { slug: "send-rejected", meaning: "The broker rejected a producer's message." },
+    Mark { slug: "flow-control", meaning: "The broker reached a limit of its memory, its store or its temp store, and blocked producers." },
+    Mark { slug: "duplicate-suppressed", meaning: "The broker or a JMS client recognised a message as a duplicate, and did not pass it on." },
+    Mark { slug: "lock-lost", meaning: "The store took the lock from a broker that it could not reach for a whole lease." },
+];
+
+/// The performatives of AMQP 1.0 that built-in clients and brokers exchange while a scenario runs, and the store's frames.
+#[rustfmt::skip]
+const APIS: &[&str] = &[
+    "open", "begin", "attach", "flow", "transfer", "disposition",
+    "Acquire", "Read", "Write", "Granted", "Done",
+];

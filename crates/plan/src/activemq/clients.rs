@@ -1,0 +1,98 @@
+//! Defines the options that services have only on ActiveMQ.
+
+use std::collections::BTreeMap;
+
+use super::MessageSelector;
+use crate::{Duration, Queueing};
+
+/// The client library of a producer or consumer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ClientKind {
+    /// A client of AMQP 1.0, without a redelivery limit and without suppression of duplicates.
+    #[default]
+    Amqp,
+    /// A client that behaves like ActiveMQ's Java client with `failover:`.
+    Jms,
+}
+
+impl ClientKind {
+    /// Every kind with its name.
+    pub const NAMES: [(&'static str, ClientKind); 2] = [("amqp", ClientKind::Amqp), ("jms", ClientKind::Jms)];
+
+    /// The value of `client`.
+    pub fn name(self) -> &'static str {
+        Self::NAMES[self as usize].0
+    }
+}
+
+/// The options of a consumer on ActiveMQ, besides those of its [`Subscriber`](crate::Subscriber).
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Receiver {
+    /// The consumer's name.
+    pub name: String,
+    /// The topics to which each node subscribes; empty for a consumer of queues.
+    pub topics: Vec<String>,
+    /// Whether the subscriptions outlive their connections. True for a consumer of queues.
+    pub durable: bool,
+    /// The condition on the messages that the consumer gets.
+    pub selector: Option<MessageSelector>,
+    /// The redelivery policy, which only [`ClientKind::Jms`] applies.
+    pub redelivery: RedeliveryPolicy,
+}
+
+impl Receiver {
+    #[doc(hidden)]
+    pub fn new(
+        name: String,
+        topics: Vec<String>,
+        durable: bool,
+        selector: Option<MessageSelector>,
+        redelivery: RedeliveryPolicy,
+    ) -> Receiver {
+        Receiver { name, topics, durable, selector, redelivery }
+    }
+
+    /// Whether the consumer's selector, if it has one, matches a message with these headers.
+    pub fn selects(&self, headers: &BTreeMap<String, String>) -> bool {
+        self.selector.as_ref().is_none_or(|selector| selector.matches(headers))
+    }
+
+    /// The prefetch without a `prefetch` in the scenario. The Java client's are those of `ActiveMQPrefetchPolicy`.
+    #[doc(hidden)]
+    pub fn default_prefetch(&self, client: ClientKind) -> u16 {
+        match client {
+            ClientKind::Amqp => 10,
+            ClientKind::Jms if self.topics.is_empty() => 1_000,
+            ClientKind::Jms if self.durable => 100,
+            ClientKind::Jms => 32_767,
+        }
+    }
+}
+
+/// The way in which the Java client repeats a delivery on which its service has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RedeliveryPolicy {
+    /// The number of deliveries after the first, before the client gives the message up; `None` for no limit.
+    pub max_redeliveries: Option<u32>,
+    /// The time before each further delivery.
+    pub delay: Duration,
+}
+
+impl Default for RedeliveryPolicy {
+    fn default() -> Self {
+        RedeliveryPolicy { max_redeliveries: Some(6), delay: Duration::from_secs(1) }
+    }
+}
+
+impl Queueing {
+    /// The client library of the producer or consumer with this name.
+    pub fn client_kind(&self, service: &str) -> ClientKind {
+        self.client_kinds.get(service).copied().unwrap_or_default()
+    }
+
+    /// The options on ActiveMQ of the consumer with this name; `None` on another broker.
+    pub fn receiver(&self, consumer: &str) -> Option<&Receiver> {
+        self.receivers.iter().find(|receiver| receiver.name == consumer)
+    }
+}

@@ -1,0 +1,245 @@
+//! Defines the plan: a scenario that is resolved for one seed.
+
+use std::collections::BTreeMap;
+
+use crate::activemq::{STORE, STORE_NODE};
+use crate::diagnostic::{Diagnostic, ScenarioError};
+use crate::link::reader;
+use crate::location::Location;
+use crate::{
+    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Options, Phases, Producer, Queueing,
+    Reseed, System, Topic,
+};
+
+/// Seeds are below 2^53, so that every JSON parser represents them exactly.
+pub const SEED_LIMIT: u64 = 1 << 53;
+
+/// A resolved scenario: what the simulator runs. Same grammar as a scenario, with `seed`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Plan {
+    /// The scenario's name.
+    pub name: String,
+    /// The purpose of the scenario, in one sentence.
+    pub intent: String,
+    /// The seed of all randomness in the simulated world.
+    pub seed: u64,
+    /// The seed for the order in which ready tasks run.
+    pub schedule_seed: u64,
+    /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
+    pub buggify: Vec<String>,
+    /// The kind of broker.
+    pub system: System,
+    /// The machines and their settings.
+    pub cluster: Cluster,
+    /// The declared topics, in file order.
+    pub topics: Vec<Topic>,
+    /// The queues, exchanges and bindings of a queue broker, and the options of its clients.
+    pub queueing: Queueing,
+    /// The services that write.
+    pub producers: Vec<Producer>,
+    /// The `delay` of each producer that has one, by its name.
+    pub producer_delays: BTreeMap<String, crate::Duration>,
+    /// The `bursts` of each producer that has some, by its name; see [`Plan::bursts_of`].
+    pub bursts: BTreeMap<String, Vec<crate::Burst>>,
+    /// The `timestamp_age` of each producer that has one, by its name.
+    pub timestamp_ages: BTreeMap<String, crate::Duration>,
+    /// The services that read, including processors.
+    pub consumers: Vec<Consumer>,
+    /// The `tombstones` of each producer that has some, by its name.
+    pub tombstones: BTreeMap<String, crate::Ratio>,
+    /// The options of each Kafka consumer that has any, by its name; see [`Plan::options_of`].
+    pub consumer_options: BTreeMap<String, crate::ConsumerOptions>,
+    /// The policy of each consumer that fails on records, unless its `Subscriber` says all; see [`Plan::failure_policy`].
+    pub failure_policies: BTreeMap<String, crate::FailurePolicy>,
+    /// The groups that have settings, in file order.
+    pub groups: Vec<crate::Group>,
+    /// The user's programs that run in place of some of the producers and consumers.
+    pub programs: Vec<crate::Program>,
+    /// The HTTP servers that programs can call.
+    pub stubs: Vec<crate::Stub>,
+    /// The entries of `expect.flows`.
+    pub flows: Vec<crate::Flow>,
+    /// The default properties of links.
+    pub network: Network,
+    /// The default properties of disks.
+    pub disk: Disk,
+    /// The duration of each phase.
+    pub phases: Phases,
+    /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
+    pub core: Core,
+    /// The faults, in file order.
+    pub faults: Vec<Fault>,
+    /// The points at which random streams restart from another seed, in time order.
+    pub reseeds: Vec<Reseed>,
+    /// The author's comments for the story.
+    pub notes: Vec<Note>,
+    /// The expectations by which the run passes or fails.
+    pub expect: Expect,
+    /// The changes that `--without-flaws` applies: path to value, as TOML.
+    pub control: BTreeMap<String, String>,
+    #[doc(hidden)]
+    pub origin: Origin,
+}
+
+/// The source locations of a scenario's parts. Ignored by equality.
+#[derive(Clone, Debug, Default)]
+pub struct Origin {
+    /// The file's name.
+    pub file: String,
+    /// The location of each part, by its path, such as `fault.cut`.
+    pub locations: BTreeMap<String, Location>,
+}
+
+impl PartialEq for Origin {
+    fn eq(&self, _: &Origin) -> bool {
+        true
+    }
+}
+
+impl Plan {
+    /// Parses a plan.
+    ///
+    /// # Errors
+    /// If the text is not a valid scenario, or has no `seed`.
+    #[inline]
+    pub fn parse(file: &str, text: &str) -> Result<Plan, ScenarioError> {
+        Plan::parse_with(file, text, &Options::default())
+    }
+
+    /// Parses a plan with overrides from the command line.
+    ///
+    /// # Errors
+    /// As [`Plan::parse`], and if an override is invalid.
+    #[inline]
+    pub fn parse_with(file: &str, text: &str, options: &Options) -> Result<Plan, ScenarioError> {
+        reader().parse_plan(file, text, options)
+    }
+
+    /// Whether a fault creates this topic, which then does not exist at the start.
+    pub fn is_created_by_a_fault(&self, topic: &str) -> bool {
+        self.faults
+            .iter()
+            .any(|fault| matches!(&fault.kind, FaultKind::CreateTopic { topic: created } if created == topic))
+    }
+
+    /// The topic as declared, followed by its state after each `set-config` or `reassign` fault on it.
+    pub fn versions<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = Topic> + 'a {
+        let topic_faults = self.faults.iter().filter(|fault| fault.kind.operated_topic() == Some(&topic.name));
+        let changed = topic_faults.filter_map(|fault| match &fault.kind {
+            FaultKind::SetConfig { config, .. } => Some(Topic { config: config.over(&topic.config), ..topic.clone() }),
+            FaultKind::Reassign { replicas, .. } => Some(Topic { replication: replicas.len() as u32, ..topic.clone() }),
+            _ => None,
+        });
+        std::iter::once(topic.clone()).chain(changed)
+    }
+
+    /// The topic's final number of partitions if every `add-partitions` fault succeeds.
+    pub fn max_partitions(&self, topic: &Topic) -> u32 {
+        let partition_counts = self.faults.iter().filter_map(|fault| match &fault.kind {
+            FaultKind::AddPartitions { topic: target, partitions } if *target == topic.name => Some(*partitions),
+            _ => None,
+        });
+        partition_counts.fold(topic.partitions, u32::max)
+    }
+
+    /// The names of all nodes: brokers, metadata nodes or the store, clients in the scenario's order, then stubs.
+    pub fn nodes(&self) -> Vec<String> {
+        let metadata_nodes = self.group(self.cluster.metadata_nodes().group).filter(|_| !self.cluster.combined);
+        let store = (self.system == System::ActiveMq).then(|| vec![STORE_NODE.into()]);
+        let stubs = self.stubs.iter().map(|stub| stub.name.clone()).collect();
+        [self.group("brokers"), metadata_nodes, store, self.group("clients"), Some(stubs)]
+            .into_iter()
+            .flatten()
+            .flatten()
+            .collect()
+    }
+
+    /// The nodes of `brokers`, `zookeepers`, `controllers`, `store`, `clients`, or the name of a client or a stub; `None` if there is no such group.
+    pub fn group(&self, name: &str) -> Option<Vec<String>> {
+        let numbered_nodes = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
+        match name {
+            "brokers" => Some(numbered_nodes("broker", self.cluster.brokers)),
+            STORE if self.system == System::ActiveMq => Some(vec![STORE_NODE.into()]),
+            "controllers" if self.cluster.controllers == 0 => None,
+            // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
+            "zookeepers" | "controllers" => {
+                let metadata_nodes = self.cluster.metadata_nodes();
+                Some(numbered_nodes(metadata_nodes.stem, metadata_nodes.count))
+            }
+            "clients" => Some(self.clients().flat_map(|(name, count)| client_nodes(name, count)).collect()),
+            _ if self.stub(name).is_some() => Some(vec![name.to_owned()]),
+            _ => self.clients().find(|(client, _)| *client == name).map(|(name, count)| client_nodes(name, count)),
+        }
+    }
+
+    /// The nodes of a client that start with the run, without those that faults add later.
+    pub fn first_nodes(&self, client: &str) -> Vec<String> {
+        let consumers = self.consumers.iter().map(|client| (&client.name, client.count));
+        let nodes = self.group(client).unwrap_or_default();
+        match consumers.into_iter().find(|(name, _)| *name == client) {
+            Some((_, count)) => nodes.into_iter().take(count as usize).collect(),
+            None => nodes,
+        }
+    }
+
+    /// How many nodes faults may add to a consumer.
+    fn added_node_count(&self, consumer: &str) -> u32 {
+        let adds_member = |fault: &&crate::Fault| matches!(&fault.kind, crate::FaultKind::AddMember { consumer: crate::Selector::Group(name) } if name == consumer);
+        self.faults.iter().filter(adds_member).count() as u32
+    }
+
+    /// The name and node count of each client, including nodes that faults add: producers, then consumers and
+    /// processors.
+    pub fn clients(&self) -> impl Iterator<Item = (&str, u32)> {
+        let producers = self.producers.iter().map(|client| (client.name.as_str(), client.count));
+        let consumers = self
+            .consumers
+            .iter()
+            .map(|client| (client.name.as_str(), client.count + self.added_node_count(&client.name)));
+        producers.chain(consumers)
+    }
+
+    /// Whether the run has brokers. Without them it has only programs and stubs, and [`Plan::system`] means nothing.
+    pub fn has_cluster(&self) -> bool {
+        self.cluster.brokers > 0
+    }
+
+    /// Whether the plan is for a queue broker, and not for Kafka.
+    pub fn has_queues(&self) -> bool {
+        self.system != System::Kafka
+    }
+
+    /// The slugs of the oracles that judge the run, in the order of the system's catalogue.
+    pub fn oracles(&self) -> Vec<&'static str> {
+        self.expect.oracles_among(self.system.catalogue().oracles)
+    }
+
+    /// Warnings about legal but probably unintended input, such as a fault that is too short to have an effect.
+    #[inline]
+    pub fn warnings(&self) -> Vec<Diagnostic> {
+        reader().warnings(self)
+    }
+
+    /// Returns an error message if the run's estimated address space exceeds `limit` bytes, as `ulimit -v` counts them.
+    /// `traced` means that the run keeps a full trace in memory.
+    #[inline]
+    pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
+        reader().exceeds_memory(self, limit, traced)
+    }
+
+    /// Returns an error message if the run's estimated resident memory exceeds `limit` bytes. `traced` is as in
+    /// [`Plan::exceeds_memory`].
+    #[inline]
+    pub fn exceeds_resident_memory(&self, limit: u64, traced: bool) -> Option<String> {
+        reader().exceeds_resident_memory(self, limit, traced)
+    }
+
+    /// The plan as TOML, which [`Plan::parse`] reads back as an equal plan.
+    pub fn to_toml(&self) -> String {
+        crate::write::plan(self)
+    }
+}
+
+fn client_nodes(name: &str, count: u32) -> Vec<String> {
+    (0..count).map(|index| format!("{name}-{index}")).collect()
+}

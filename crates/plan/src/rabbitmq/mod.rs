@@ -1,0 +1,42 @@
+//! The parts of a plan that only a RabbitMQ cluster has.
+
+mod catalogue;
+pub mod events;
+pub mod methods;
+pub(crate) mod settings;
+mod terms;
+
+pub(crate) use self::catalogue::CATALOGUE;
+use crate::{Cluster, Duration, Plan, Queueing};
+
+/// The values of `[cluster] version`, the default first.
+pub const VERSIONS: [&str; 2] = ["4.2", "3.10"];
+
+/// The longest `net_ticktime` of the brokers.
+pub fn net_ticktime(plan: &Plan) -> Duration {
+    let seconds = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer("net_ticktime"));
+    Duration::from_secs(seconds.max().unwrap_or(0).unsigned_abs())
+}
+
+/// The longest time from the silence of a Raft leader to the election of the next: one poll of the failure detector, and the
+/// followers' wait for another.
+pub fn election_time(plan: &Plan) -> Duration {
+    let poll = |id| plan.cluster.broker_config(id).duration("raft.adaptive_failure_detector.poll_interval");
+    let poll = (1..=plan.cluster.brokers).map(poll).max().unwrap_or_default();
+    poll.plus(poll).plus(Duration::from_secs(1))
+}
+
+impl Queueing {
+    /// Whether the cluster behaves like RabbitMQ 3.10.
+    pub fn is_rabbitmq_3(&self) -> bool {
+        self.version == VERSIONS[1]
+    }
+}
+
+impl Cluster {
+    /// The settings that the scenario gives broker `id`, with their values as in its configuration file: times in the
+    /// setting's own unit, and sizes in bytes.
+    pub fn broker_settings(&self, id: u32) -> Vec<(String, String)> {
+        self.broker_config(id).given().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
+    }
+}

@@ -1,0 +1,244 @@
+//! Defines the catalogue entry for settings, with type, unit and default. The tables are in `kafka/` and `rabbitmq/`.
+
+use std::fmt;
+
+use crate::{System, Value};
+
+/// The kind of component that a setting configures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    /// `cluster.config`: brokers and ensemble members.
+    Cluster,
+    /// A broker.
+    Broker,
+    /// A member of the ZooKeeper ensemble.
+    ZooKeeper,
+    /// A topic.
+    Topic,
+    /// A producer.
+    Producer,
+    /// A consumer.
+    Consumer,
+    /// A consumer group or a share group.
+    Group,
+}
+
+/// A setting's type and unit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// `true` or `false`.
+    Boolean,
+    /// A whole number of milliseconds; a duration is accepted too.
+    Milliseconds,
+    /// A whole number of bytes; a size is accepted too.
+    Bytes,
+    /// A whole number.
+    Count,
+    /// A number from 0 to 1.
+    Decimal,
+    /// A string.
+    Text,
+    /// One of these strings.
+    Choice(&'static [&'static str]),
+    /// A whole number of seconds; a duration is accepted too.
+    Seconds,
+}
+
+/// A catalogue entry for a setting.
+#[derive(Debug)]
+pub struct Setting {
+    /// The name in Kafka's configuration.
+    pub name: &'static str,
+    /// The component that the setting configures.
+    pub scope: Scope,
+    /// The type and unit.
+    pub kind: Kind,
+    /// Kafka's default.
+    pub default: Fallback,
+    /// The minimum of a numeric setting. Where -1 is allowed, it usually means "no limit".
+    pub least: i64,
+    /// A one-line description.
+    pub meaning: &'static str,
+}
+
+/// A default value.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Fallback {
+    /// `true` or `false`.
+    Boolean(bool),
+    /// A whole number in the setting's unit.
+    Integer(i64),
+    /// A floating-point number.
+    Decimal(f64),
+    /// A string.
+    Text(&'static str),
+    /// Kafka's `null`.
+    Unset,
+}
+
+impl Fallback {
+    /// The default as a value.
+    pub fn value(self) -> Value {
+        match self {
+            Fallback::Boolean(value) => Value::Boolean(value),
+            Fallback::Integer(value) => Value::Integer(value),
+            Fallback::Decimal(value) => Value::Decimal(value),
+            Fallback::Text(value) => Value::Text(value.into()),
+            Fallback::Unset => Value::Unset,
+        }
+    }
+}
+
+impl Setting {
+    /// The maximum of a numeric setting.
+    pub fn max(&self) -> i64 {
+        crate::limits::setting_max(self)
+    }
+
+    /// Whether the simulator implements the setting. The reader rejects those that it does not.
+    pub fn implemented(&self) -> bool {
+        crate::kafka::unsupported::is_supported(self)
+    }
+}
+
+impl Scope {
+    /// Whether a config of this scope may contain settings of `other`.
+    pub fn accepts(self, other: Scope) -> bool {
+        self == other || (self == Scope::Cluster && matches!(other, Scope::Broker | Scope::ZooKeeper))
+    }
+
+    /// The scope's name in messages.
+    pub fn name(self) -> &'static str {
+        match self {
+            Scope::Cluster => "cluster",
+            Scope::Broker => "broker",
+            Scope::ZooKeeper => "ZooKeeper",
+            Scope::Topic => "topic",
+            Scope::Producer => "producer",
+            Scope::Consumer => "consumer",
+            Scope::Group => "group",
+        }
+    }
+}
+
+impl fmt::Display for Kind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Kind::Boolean => f.write_str("true or false"),
+            Kind::Milliseconds => f.write_str("milliseconds, or a duration such as \"10s\""),
+            Kind::Seconds => f.write_str("seconds, or a duration such as \"10s\""),
+            Kind::Bytes => f.write_str("bytes, or a size such as \"1MiB\""),
+            Kind::Count => f.write_str("a whole number"),
+            Kind::Decimal => f.write_str("a number from 0 to 1"),
+            Kind::Text => f.write_str("a text"),
+            Kind::Choice(choices) => write!(f, "one of {}", choices.join(", ")),
+        }
+    }
+}
+
+/// Kafka's setting `name` of `scope`.
+pub fn find(scope: Scope, name: &str) -> Option<&'static Setting> {
+    find_in(System::Kafka, scope, name)
+}
+
+/// The setting `name` of `scope` in one system.
+pub fn find_in(system: System, scope: Scope, name: &str) -> Option<&'static Setting> {
+    // Searched table by table, which is faster than `all()`: conditions look settings up during a run.
+    let mut tables = system.catalogue().settings.iter();
+    tables.find_map(|table| table.iter().find(|setting| scope.accepts(setting.scope) && setting.name == name))
+}
+
+/// The setting `name` of `scope` in any system. No two systems have a setting of the same name.
+pub fn find_in_any(scope: Scope, name: &str) -> Option<&'static Setting> {
+    System::ALL.iter().find_map(|system| find_in(*system, scope, name))
+}
+
+/// Every setting of Kafka: of brokers, ZooKeeper, topics, producers, consumers, groups.
+pub fn all() -> impl Iterator<Item = &'static Setting> {
+    System::Kafka.catalogue().all_settings()
+}
+
+/// Each topic setting, with the broker setting that provides its default.
+pub const BROKER_DEFAULT_OF: &[(&str, &str)] = &[
+    ("min.insync.replicas", "min.insync.replicas"),
+    ("unclean.leader.election.enable", "unclean.leader.election.enable"),
+    ("segment.bytes", "log.segment.bytes"),
+    ("segment.ms", "log.roll.ms"),
+    ("index.interval.bytes", "log.index.interval.bytes"),
+    ("segment.index.bytes", "log.index.size.max.bytes"),
+    ("flush.messages", "log.flush.interval.messages"),
+    ("flush.ms", "log.flush.interval.ms"),
+    ("retention.ms", "log.retention.ms"),
+    ("retention.bytes", "log.retention.bytes"),
+    ("file.delete.delay.ms", "log.segment.delete.delay.ms"),
+    ("cleanup.policy", "log.cleanup.policy"),
+    ("delete.retention.ms", "log.cleaner.delete.retention.ms"),
+    ("min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"),
+    ("min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"),
+    ("max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"),
+    ("max.message.bytes", "message.max.bytes"),
+    ("message.timestamp.type", "log.message.timestamp.type"),
+    ("compression.type", "compression.type"),
+];
+
+pub(crate) const fn count(
+    scope: Scope,
+    name: &'static str,
+    default: i64,
+    least: i64,
+    meaning: &'static str,
+) -> Setting {
+    Setting { name, scope, kind: Kind::Count, default: Fallback::Integer(default), least, meaning }
+}
+
+pub(crate) const fn millis(
+    scope: Scope,
+    name: &'static str,
+    default: i64,
+    least: i64,
+    meaning: &'static str,
+) -> Setting {
+    Setting { name, scope, kind: Kind::Milliseconds, default: Fallback::Integer(default), least, meaning }
+}
+
+pub(crate) const fn seconds(
+    scope: Scope,
+    name: &'static str,
+    default: i64,
+    least: i64,
+    meaning: &'static str,
+) -> Setting {
+    Setting { name, scope, kind: Kind::Seconds, default: Fallback::Integer(default), least, meaning }
+}
+
+pub(crate) const fn bytes(
+    scope: Scope,
+    name: &'static str,
+    default: i64,
+    least: i64,
+    meaning: &'static str,
+) -> Setting {
+    Setting { name, scope, kind: Kind::Bytes, default: Fallback::Integer(default), least, meaning }
+}
+
+pub(crate) const fn switch(scope: Scope, name: &'static str, default: bool, meaning: &'static str) -> Setting {
+    Setting { name, scope, kind: Kind::Boolean, default: Fallback::Boolean(default), least: 0, meaning }
+}
+
+pub(crate) const fn decimal(scope: Scope, name: &'static str, default: f64, meaning: &'static str) -> Setting {
+    Setting { name, scope, kind: Kind::Decimal, default: Fallback::Decimal(default), least: 0, meaning }
+}
+
+pub(crate) const fn text(scope: Scope, name: &'static str, default: Fallback, meaning: &'static str) -> Setting {
+    Setting { name, scope, kind: Kind::Text, default, least: 0, meaning }
+}
+
+pub(crate) const fn choice(
+    scope: Scope,
+    name: &'static str,
+    choices: &'static [&'static str],
+    default: &'static str,
+    meaning: &'static str,
+) -> Setting {
+    Setting { name, scope, kind: Kind::Choice(choices), default: Fallback::Text(default), least: 0, meaning }
+}

@@ -1,0 +1,423 @@
+//! Serializes a plan as TOML, in the grammar of scenarios.
+
+use std::collections::BTreeMap;
+use std::fmt::{Display, Write};
+
+use crate::failures::Source;
+use crate::fault::ParameterValue;
+use crate::{
+    ClientLibrary, Cluster, Commit, CommitOffset, Config, Consumer, Core, Duration, FailurePolicy, Failures, Fault,
+    Latency, Output, Payload, Plan, Producer, Reaction, SCHEMA, Selector, System, Trigger, Value,
+};
+
+pub(crate) fn plan(plan: &Plan) -> String {
+    let mut out = Writer { out: String::new() };
+    out.key("schema", SCHEMA);
+    out.key("name", text(&plan.name));
+    out.key("intent", text(&plan.intent));
+    out.key("seed", plan.seed);
+    out.key("schedule_seed", plan.schedule_seed);
+    if !plan.buggify.is_empty() {
+        out.key("buggify", string_array(&plan.buggify));
+    }
+    out.cluster(plan);
+    match plan.system {
+        System::Kafka => {
+            out.topics(plan);
+            out.clients(plan);
+            out.groups(plan);
+        }
+        System::RabbitMq => crate::queue::write::deployment(&mut out, plan),
+        System::ActiveMq => crate::activemq::write::deployment(&mut out, plan),
+    }
+    plan.stubs.iter().for_each(|stub| out.stub(stub));
+    out.header("[network]");
+    out.key("latency", latency(&plan.network.latency));
+    if let Some(bandwidth) = plan.network.bandwidth {
+        out.key("bandwidth", quoted(bandwidth));
+    }
+    out.key("loss", quoted(plan.network.loss));
+    out.header("[disk]");
+    out.key("sync", latency(&plan.disk.sync));
+    out.header("[phases]");
+    out.key("warmup", quoted(plan.phases.warmup));
+    out.key("chaos", quoted(plan.phases.chaos));
+    match &plan.core {
+        Core::All => out.key("settle", quoted(plan.phases.settle)),
+        Core::Random => out.key("settle", format!("{{ for = {}, core = \"random\" }}", quoted(plan.phases.settle))),
+        Core::Nodes(names) => {
+            out.key("settle", format!("{{ for = {}, core = {} }}", quoted(plan.phases.settle), string_array(names)));
+        }
+    }
+    plan.faults.iter().for_each(|fault| out.fault(fault));
+    for reseed in &plan.reseeds {
+        out.header("[[reseed]]");
+        out.key("at", quoted(reseed.at));
+        out.key("seed", reseed.seed);
+        if !reseed.faults {
+            out.key("faults", false);
+        }
+    }
+    for note in &plan.notes {
+        out.header("[[note]]");
+        out.trigger(&note.trigger);
+        let texts: Vec<String> = note
+            .text
+            .iter()
+            .map(|(language, translation)| format!("{} = {}", key(language), text(translation)))
+            .collect();
+        out.key("text", inline_table(&texts));
+    }
+    out.expect(plan);
+    if !plan.control.is_empty() {
+        out.header("[control]");
+        out.key("set", inline_table(&format_overrides(&plan.control)));
+    }
+    out.out
+}
+
+pub(crate) struct Writer {
+    out: String,
+}
+
+impl Writer {
+    fn line(&mut self, line: impl Display) {
+        writeln!(self.out, "{line}").expect("writing to a String cannot fail");
+    }
+
+    pub(crate) fn key(&mut self, name: &str, value: impl Display) {
+        self.line(format_args!("{name} = {value}"));
+    }
+
+    pub(crate) fn optional(&mut self, name: &str, value: Option<impl Display>) {
+        value.into_iter().for_each(|value| self.key(name, value));
+    }
+
+    pub(crate) fn header(&mut self, header: &str) {
+        self.line(format_args!("\n{header}"));
+    }
+
+    fn config(&mut self, config: &Config) {
+        self.settings("config", config);
+    }
+
+    fn library(&mut self, config: &Config) {
+        if config.library() != ClientLibrary::default() {
+            self.key("client", text(config.library().name()));
+        }
+    }
+
+    pub fn settings(&mut self, key: &str, config: &Config) {
+        if !config.is_empty() {
+            self.key(key, settings(config));
+        }
+    }
+
+    fn cluster(&mut self, plan: &Plan) {
+        let cluster = &plan.cluster;
+        self.header("[cluster]");
+        // Left out for the default, so that builds without the key can read the plan.
+        if plan.system != System::default() {
+            self.key("system", quoted(plan.system));
+        }
+        self.key("brokers", cluster.brokers);
+        let metadata_nodes = cluster.metadata_nodes();
+        match plan.system {
+            System::Kafka if cluster.combined => self.key(metadata_nodes.group, text(Cluster::COMBINED)),
+            System::Kafka => self.key(metadata_nodes.group, metadata_nodes.count),
+            System::RabbitMq => self.key("version", text(&plan.queueing.version)),
+            System::ActiveMq => {}
+        }
+        // Even an empty `flaws` list would change the default Kafka version to 2.6.
+        if !cluster.flaws.is_empty() {
+            self.key("flaws", string_array(&cluster.flaws));
+        }
+        if let Some(restart) = cluster.restart.filter(|restart| *restart != Cluster::RESTART) {
+            self.key("restart", quoted(restart));
+        } else if cluster.restart.is_none() {
+            self.key("restart", quoted("never"));
+        }
+        self.config(&cluster.config);
+        for broker in &cluster.overrides {
+            self.header("[[cluster.broker]]");
+            self.key("id", broker.id);
+            if let Some(rack) = &broker.rack {
+                self.key("rack", text(rack));
+            }
+            self.config(&broker.config);
+        }
+    }
+
+    fn topics(&mut self, plan: &Plan) {
+        for topic in &plan.topics {
+            self.header("[[topic]]");
+            self.key("name", text(&topic.name));
+            self.key("partitions", topic.partitions);
+            self.key("replication", topic.replication);
+            if let Some(assignment) = &topic.assignment {
+                self.key("assignment", format!("{assignment:?}"));
+            }
+            self.config(&topic.config);
+        }
+    }
+
+    fn clients(&mut self, plan: &Plan) {
+        for producer in &plan.producers {
+            self.header("[[producer]]");
+            self.key("name", text(&producer.name));
+            self.key("count", producer.count);
+            match &producer.direct {
+                Some(consumer) => self.key("direct", text(consumer)),
+                None => self.key("topic", text(&producer.topic)),
+            }
+            if let Some(program) = plan.program(&producer.name) {
+                self.program(program);
+                continue;
+            }
+            self.workload(producer);
+            crate::bursts::write(self, plan.bursts_of(&producer.name));
+            self.optional("timestamp_age", plan.timestamp_ages.get(&producer.name).map(quoted));
+            self.optional("delay", plan.producer_delays.get(&producer.name).map(quoted));
+            self.optional("tombstones", plan.tombstones.get(&producer.name).map(quoted));
+            if let Some(transactions) = producer.transactions {
+                self.key("transaction", transactions.records);
+                self.key("aborts", quoted(transactions.aborted));
+            }
+            if producer.resends {
+                self.key("resends", true);
+            }
+            self.library(&producer.config);
+            self.config(&producer.config);
+        }
+        for consumer in plan.consumers.iter().filter(|consumer| consumer.output.is_none()) {
+            self.header("[[consumer]]");
+            self.key("name", text(&consumer.name));
+            self.key("count", consumer.count);
+            let options = plan.options_of(&consumer.name);
+            self.optional(if options.is_share { "share_group" } else { "group" }, consumer.group.as_deref().map(text));
+            self.optional("regex", options.regex.as_deref().map(text));
+            match &consumer.pattern {
+                Some(pattern) => self.key("pattern", text(pattern)),
+                None if consumer.topics.is_empty() || options.regex.is_some() => {}
+                None => self.key("topics", string_array(&consumer.topics)),
+            }
+            if let Some(program) = plan.program(&consumer.name) {
+                self.program(program);
+                continue;
+            }
+            self.key("process", quoted(consumer.process));
+            let commit = Commit::NAMES.iter().find(|(_, commit)| *commit == consumer.commit);
+            self.key("commit", quoted(commit.expect("every mode has a name").0));
+            if options.commit_offset != CommitOffset::default() {
+                self.key("commit_offset", text(options.commit_offset.name()));
+            }
+            self.optional("renew_every", options.renew_every.map(quoted));
+            if let Some(policy) = plan.failure_policies.get(&consumer.name) {
+                self.failure_policy(policy, Source::Topics);
+            }
+            if let Some(restart) = consumer.restart {
+                self.key("restart", quoted(restart));
+            }
+            self.library(&consumer.config);
+            self.config(&consumer.config);
+        }
+        for consumer in &plan.consumers {
+            if let Some(output) = &consumer.output {
+                self.processor(plan, consumer, output);
+            }
+        }
+    }
+
+    fn groups(&mut self, plan: &Plan) {
+        for group in &plan.groups {
+            self.header("[[group]]");
+            self.key("name", text(&group.name));
+            self.config(&group.config);
+        }
+    }
+
+    pub(crate) fn failure_policy(&mut self, policy: &FailurePolicy, source: Source) {
+        match &policy.fails {
+            Failures::Never => {}
+            Failures::Share(share) => self.key("fails", quoted(share)),
+            Failures::Messages(numbers) => self.key("fails", format!("{numbers:?}")),
+        }
+        let duration = |time: Duration| if time == Duration::NEVER { text("ever") } else { quoted(time) };
+        self.optional("fails_for", policy.fails_for.map(duration));
+        self.optional("retries", Some(policy.retries).filter(|retries| *retries > 0));
+        self.optional("backoff", (policy.backoff != Duration::ZERO).then(|| quoted(policy.backoff)));
+        let (stages_key, to_key) = source.stage_keys();
+        let stages = policy.retry_stages.iter();
+        let stages: Vec<String> =
+            stages.map(|it| format!("{{ {to_key} = {}, delay = {} }}", text(&it.to), quoted(it.delay))).collect();
+        self.optional(stages_key, (!stages.is_empty()).then(|| format!("[{}]", stages.join(", "))));
+        self.key("on_failure", text(policy.on_failure.name()));
+        if let Reaction::DeadLetter(to) = &policy.on_failure {
+            self.key("dead_letter", text(to));
+        }
+    }
+
+    /// Writes the rate, the keys and the payload.
+    pub(crate) fn workload(&mut self, producer: &Producer) {
+        self.key("rate", quoted(producer.rate));
+        self.key("keys", producer.keys);
+        self.optional("key", (producer.keys > 0).then(|| text(&producer.key)));
+        match &producer.payload {
+            Payload::Bytes(size) => self.key("value", quoted(size)),
+            Payload::Template(template) => self.key("template", text(template)),
+            Payload::Fields(fields) => {
+                let parts: Vec<String> =
+                    fields.iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
+                self.key("fields", inline_table(&parts));
+            }
+        }
+    }
+
+    fn processor(&mut self, plan: &Plan, processor: &Consumer, output: &Output) {
+        self.header("[[processor]]");
+        self.key("name", text(&processor.name));
+        self.key("count", processor.count);
+        if let Some(group) = &processor.group {
+            self.key("group", text(group));
+        }
+        self.key("from", string_array(&processor.topics));
+        self.key("to", text(&output.to));
+        if let Some(program) = plan.program(&processor.name) {
+            return self.program(program);
+        }
+        self.key("exactly_once", output.exactly_once);
+        self.key("process", quoted(processor.process));
+        if let Some(policy) = plan.failure_policies.get(&processor.name) {
+            self.failure_policy(policy, Source::Topics);
+        }
+        self.key("restart", quoted(processor.restart.unwrap_or(Consumer::RESTART)));
+        self.library(&processor.config);
+        self.settings("consumer", &processor.config);
+        self.settings("producer", &output.config);
+    }
+
+    fn trigger(&mut self, trigger: &Trigger) {
+        match trigger {
+            Trigger::At(at) => self.key("at", quoted(at)),
+            Trigger::When { condition, after } => {
+                self.key("when", quoted(condition));
+                self.key("after", quoted(after));
+            }
+        }
+    }
+
+    fn fault(&mut self, fault: &Fault) {
+        self.header("[[fault]]");
+        self.key("id", text(&fault.id));
+        self.trigger(&fault.trigger);
+        self.key("kind", quoted(fault.kind.name()));
+        for (key, value) in fault.kind.values() {
+            self.key(key, parameter(&value));
+        }
+        if fault.optional {
+            self.key("optional", true);
+        }
+        if let Some(limit) = fault.max_down {
+            self.key("max_down", limit);
+        }
+    }
+
+    fn expect(&mut self, plan: &Plan) {
+        let expect = &plan.expect;
+        self.header("[expect]");
+        self.key("always", string_array(&expect.always));
+        self.key("never", string_array(&expect.never.iter().map(ToString::to_string).collect::<Vec<_>>()));
+        self.key("sometimes", string_array(&expect.sometimes));
+        self.key("allow", string_array(&expect.allow));
+        let eventually: Vec<String> = expect
+            .eventually
+            .iter()
+            .map(|entry| format!("{{ that = {}, within = {} }}", quoted(&entry.that), quoted(entry.within)))
+            .collect();
+        self.key("eventually", format!("[{}]", eventually.join(", ")));
+        self.key("violation", string_array(&expect.violation));
+        self.flows(&plan.flows);
+    }
+}
+
+/// Quotes and escapes a string for TOML.
+pub fn text(value: &str) -> String {
+    if value.chars().all(|character| matches!(character, ' '..='~') && character != '#') {
+        return toml_writer::ToTomlValue::to_toml_value(value);
+    }
+    // A basic string on one line: the program prints some characters as `\uXXXX`, which a literal string would not decode.
+    let escape = |character: char| match character {
+        '"' | '\\' => format!("\\{character}"),
+        '\n' => "\\n".to_owned(),
+        control if control.is_control() => format!("\\u{:04x}", u32::from(control)),
+        other => other.to_string(),
+    };
+    format!("\"{}\"", value.chars().map(escape).collect::<String>())
+}
+
+pub(crate) fn quoted(value: impl Display) -> String {
+    text(&value.to_string())
+}
+
+/// Strings as an array on one line.
+pub fn string_array(values: &[String]) -> String {
+    format!("[{}]", values.iter().map(|value| text(value)).collect::<Vec<_>>().join(", "))
+}
+
+/// A TOML key, quoted unless it is valid as a bare key.
+pub fn key(name: &str) -> String {
+    let bare = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
+    if bare { name.to_string() } else { text(name) }
+}
+
+/// An inline table of these entries, each of the form `key = value`.
+pub fn inline_table(parts: &[String]) -> String {
+    if parts.is_empty() { "{}".to_string() } else { format!("{{ {} }}", parts.join(", ")) }
+}
+
+fn format_overrides(set: &BTreeMap<String, String>) -> Vec<String> {
+    set.iter().map(|(path, literal)| format!("{} = {literal}", text(path))).collect()
+}
+
+fn latency(latency: &Latency) -> String {
+    format!("{{ p50 = {}, p99 = {} }}", quoted(latency.p50), quoted(latency.p99))
+}
+
+/// Settings as an inline table.
+pub(crate) fn settings(config: &Config) -> String {
+    let parts: Vec<String> = config
+        .given()
+        .map(|(name, value)| match value {
+            Value::Text(value) => format!("{name} = {}", text(value)),
+            other => format!("{name} = {other}"),
+        })
+        .collect();
+    inline_table(&parts)
+}
+
+fn parameter(value: &ParameterValue) -> String {
+    match value {
+        ParameterValue::Selector(value) => selector(value),
+        ParameterValue::Duration(value) => quoted(value),
+        ParameterValue::Latency(value) => latency(value),
+        ParameterValue::Direction(value) => quoted(value),
+        ParameterValue::Keep(value) => quoted(value),
+        ParameterValue::Until(value) => quoted(value),
+        ParameterValue::Condition(value) => quoted(value),
+        ParameterValue::Count(value) => value.to_string(),
+        ParameterValue::Counts(values) => format!("{values:?}"),
+        ParameterValue::Boolean(value) => value.to_string(),
+        ParameterValue::Ratio(value) => quoted(value),
+        ParameterValue::Bandwidth(value) => quoted(value),
+        ParameterValue::Text(value) => text(value),
+        ParameterValue::Partition((topic, index)) => text(&format!("{topic}/{index}")),
+        ParameterValue::Settings(config) => settings(config),
+    }
+}
+
+fn selector(selector: &Selector) -> String {
+    match selector {
+        Selector::List(parts) => string_array(&parts.iter().map(ToString::to_string).collect::<Vec<_>>()),
+        one => quoted(one),
+    }
+}
