@@ -6,11 +6,8 @@
 
 use std::fmt;
 
-use crate::{Comparison, Condition, Duration, Function, Operator, Plan, System, Target, Unit};
+use crate::{Comparison, Condition, Duration, Function, Operator, Plan, Target, Unit};
 
-/// Functions that stay 0 while no record is written to their target.
-const RECORD_FUNCTIONS: [&str; 9] =
-    ["hw", "leo", "cleaned", "lag", "blocked", "acked", "failed", "refused", "delivered"];
 /// Functions that have no value while their partition has no leader.
 const LEADER_FUNCTIONS: [&str; 3] = ["hw", "leo", "cleaned"];
 
@@ -99,7 +96,7 @@ impl Bounds<'_> {
     #[doc(hidden)]
     pub fn needs_leader(&self, comparison: &Comparison) -> bool {
         LEADER_FUNCTIONS.contains(&comparison.function.name)
-            && self.unwritten_topics(comparison.function, &comparison.target).is_none()
+            && self.system_bound(comparison.function, &comparison.target).is_none()
     }
 
     fn first_reason(&self, condition: &Condition) -> Bound {
@@ -128,59 +125,15 @@ impl Bounds<'_> {
     }
 
     fn bound(&self, function: &Function, target: &Target) -> Bound {
-        if self.plan.system != System::Kafka
-            && let Some(bound) = crate::queue::bounds::zero_bound(self.plan, function, target)
-        {
-            return bound;
-        }
-        if let Some(topics) = self.unwritten_topics(function, target) {
-            let partition = if let Target::Partition(_, index) = target { format!("/{index}") } else { String::new() };
-            return Bound::Unwritten(topics.iter().map(|topic| format!("{topic}{partition}")).collect());
-        }
-        match (function.name, function.unit, target) {
-            ("isr", _, Target::Partition(topic, _) | Target::EveryPartition(topic)) => {
-                Bound::Replicas(self.max_replicas(topic))
-            }
-            ("sessions", ..) if self.plan.cluster.zookeepers == 0 => Bound::NoZooKeeper,
-            (_, Unit::Duration, _) => Bound::RunDuration(self.plan.phases.end()),
-            (_, Unit::Truth, _) => Bound::Truth,
-            (_, Unit::Count, _) => Bound::None,
-        }
+        self.system_bound(function, target).unwrap_or_else(|| match function.unit {
+            Unit::Duration => Bound::RunDuration(self.plan.phases.end()),
+            Unit::Truth => Bound::Truth,
+            Unit::Count => Bound::None,
+        })
     }
 
-    /// During a reassignment a partition has its old and its new replicas.
-    fn max_replicas(&self, topic: &str) -> u32 {
-        let brokers = self.plan.cluster.brokers;
-        let Some(topic) = self.plan.topics.iter().find(|it| it.name == topic) else { return brokers };
-        let has_admin_action = self.plan.faults.iter().any(|fault| fault.kind.operated_topic() == Some(&topic.name));
-        if has_admin_action { brokers } else { topic.replication }
-    }
-
-    /// The topics that the function measures, if it counts records and none is written to them.
-    fn unwritten_topics<'t>(&'t self, function: &Function, target: &'t Target) -> Option<Vec<&'t str>> {
-        let (topics, partition) = match target {
-            _ if self.plan.system != System::Kafka || !RECORD_FUNCTIONS.contains(&function.name) => return None,
-            Target::Cluster | Target::Events(..) => return None,
-            Target::Error(inner, _) => return self.unwritten_topics(function, inner),
-            Target::Partition(topic, partition) => (vec![topic.as_str()], Some(*partition)),
-            Target::EveryPartition(topic) => (vec![topic.as_str()], None),
-            Target::Name(name) if function.name != "lag" && self.plan.topics.iter().any(|it| it.name == *name) => {
-                (vec![name.as_str()], None)
-            }
-            Target::Name(name) => (self.topics_of_client(name), None),
-        };
-        // Brokers write their internal topics themselves.
-        let is_written = |topic: &&str| topic.starts_with("__") || (self.is_written)(topic, partition);
-        (!topics.is_empty() && !topics.iter().any(is_written)).then_some(topics)
-    }
-
-    /// The topics that a service or group writes or reads. The name of a directly called service counts as a topic.
-    fn topics_of_client(&self, name: &str) -> Vec<&str> {
-        let producers = self.plan.producers.iter().filter(|it| it.name == name);
-        let written = producers.map(|it| it.direct.as_ref().unwrap_or(&it.topic));
-        let consumers = self.plan.consumers.iter().filter(|it| it.name == name || it.group.as_deref() == Some(name));
-        let read = consumers.flat_map(|it| it.topics.iter().chain(self.plan.is_called(&it.name).then_some(&it.name)));
-        written.chain(read).map(String::as_str).collect()
+    fn system_bound(&self, function: &Function, target: &Target) -> Option<Bound> {
+        (self.plan.system.catalogue().bound)(self, function, target)
     }
 }
 
@@ -194,14 +147,7 @@ impl Plan {
     /// As [`Plan::has_writer`], but a program writes only where the scenario says.
     #[doc(hidden)]
     pub fn has_declared_writer(&self, topic: &str) -> bool {
-        if self.system != System::Kafka {
-            return self.reachable_queues().contains(topic);
-        }
-        let mut outputs = self.consumers.iter().filter_map(|it| it.output.as_ref());
-        let mut copies = self.failure_policies.values().flat_map(|policy| policy.destinations());
-        self.producers.iter().any(|it| it.topic == topic)
-            || outputs.any(|it| it.to == topic)
-            || copies.any(|to| to == topic)
+        (self.system.catalogue().has_writer)(self, topic)
     }
 
     /// Whether a producer calls this service directly.

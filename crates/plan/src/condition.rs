@@ -34,17 +34,6 @@ fn foreign_operator(word: &str) -> Option<(&str, &'static str)> {
 }
 
 impl Condition {
-    /// Parses a condition on Kafka, such as
-    /// `isr(orders/1) == 1 or blocked(orders) > 10s`. `done(cut)` is short for `done(cut) == 1`, and a mark such
-    /// as `send-failed` is true once the run has reached it.
-    ///
-    /// # Errors
-    /// If the text is not a valid condition. Names are checked against the scenario elsewhere.
-    #[inline]
-    pub fn parse(text: &str) -> Result<Self, Problem> {
-        Self::parse_for(System::Kafka, text)
-    }
-
     /// Parses a condition with the functions and marks of this system.
     ///
     /// # Errors

@@ -23,6 +23,7 @@ pub mod limits;
 pub mod link;
 pub mod location;
 pub mod model;
+mod nodes;
 mod options;
 mod oracles;
 mod plan;
@@ -44,7 +45,7 @@ pub mod write;
 pub use activemq::{
     ClientKind, DEAD_LETTER_QUEUE, MessageSelector, Receiver, RedeliveryPolicy, STORE_NODE, Source, Subscription,
 };
-pub use allowances::{ALLOWANCES, Allowance, AllowanceRule, Effect, QUEUE_ALLOWANCES, Releases};
+pub use allowances::{Allowance, AllowanceRule, Effect, Releases};
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
 pub use bursts::Burst;
@@ -64,13 +65,15 @@ pub use flaws::{FlawInfo as Flaw, consulted as consulted_flaws};
 pub use functions::{Argument, Function, Unit};
 pub use grammar::{Key, TableForm};
 pub use kafka::{
-    APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, FLAWS, FUNCTIONS, Group, MARKS, SELECTORS, flaw,
+    ALLOWANCES, APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, FLAWS, FUNCTIONS, Group, MARKS, SELECTORS,
+    flaw,
 };
 pub use model::{
     BrokerOverride, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic,
     Transactions, is_idempotent,
 };
+pub use nodes::NodeGroup;
 pub use options::Options;
 pub use oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
 pub use plan::{Origin, Plan, SEED_LIMIT};
@@ -79,6 +82,7 @@ pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, R
 pub use queue::{
     Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,
 };
+pub use rabbitmq::QUEUE_ALLOWANCES;
 pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use secrets::hide_secrets;
 pub use selector::{ClusterView, Draw, Selector};

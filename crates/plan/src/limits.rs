@@ -1,7 +1,7 @@
 //! Defines the limits on input. The table in docs/scenario.md is generated from [`table`].
 
 use crate::settings::{Scope, Setting};
-use crate::{Duration, Size};
+use crate::{Duration, Size, System};
 
 /// The retries in place of a record that fails.
 pub const RETRIES: u32 = 1_000;
@@ -135,9 +135,6 @@ pub(crate) fn setting_max(setting: &Setting) -> i64 {
         "buffer.memory" => u32::MAX.into(),
         "min.insync.replicas" | "transaction.state.log.min.isr" => i32::MAX.into(),
         name if setting.scope == Scope::ZooKeeper || (is_client && !name.ends_with(".ms")) => i32::MAX.into(),
-        name => {
-            let of_queues = || crate::rabbitmq::settings::max(name).or_else(|| crate::activemq::settings::max(name));
-            of_queues().or_else(|| crate::kafka::group_settings::max(name)).unwrap_or(i64::MAX)
-        }
+        name => System::ALL.iter().find_map(|system| (system.catalogue().setting_max)(name)).unwrap_or(i64::MAX),
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::activemq::{STORE, STORE_NODE};
 use crate::diagnostic::{Diagnostic, ScenarioError};
 use crate::link::reader;
 use crate::location::Location;
@@ -142,76 +141,20 @@ impl Plan {
         partition_counts.fold(topic.partitions, u32::max)
     }
 
-    /// The names of all nodes: brokers, metadata nodes or the store, clients in the scenario's order, then stubs.
-    pub fn nodes(&self) -> Vec<String> {
-        let metadata_nodes = self.group(self.cluster.metadata_nodes().group).filter(|_| !self.cluster.combined);
-        let store = (self.system == System::ActiveMq).then(|| vec![STORE_NODE.into()]);
-        let stubs = self.stubs.iter().map(|stub| stub.name.clone()).collect();
-        [self.group("brokers"), metadata_nodes, store, self.group("clients"), Some(stubs)]
-            .into_iter()
-            .flatten()
-            .flatten()
-            .collect()
-    }
-
-    /// The nodes of `brokers`, `zookeepers`, `controllers`, `store`, `clients`, or the name of a client or a stub; `None` if there is no such group.
-    pub fn group(&self, name: &str) -> Option<Vec<String>> {
-        let numbered_nodes = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
-        match name {
-            "brokers" => Some(numbered_nodes("broker", self.cluster.brokers)),
-            STORE if self.system == System::ActiveMq => Some(vec![STORE_NODE.into()]),
-            "controllers" if self.cluster.controllers == 0 => None,
-            // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
-            "zookeepers" | "controllers" => {
-                let metadata_nodes = self.cluster.metadata_nodes();
-                Some(numbered_nodes(metadata_nodes.stem, metadata_nodes.count))
-            }
-            "clients" => Some(self.clients().flat_map(|(name, count)| client_nodes(name, count)).collect()),
-            _ if self.stub(name).is_some() => Some(vec![name.to_owned()]),
-            _ => self.clients().find(|(client, _)| *client == name).map(|(name, count)| client_nodes(name, count)),
-        }
-    }
-
-    /// The nodes of a client that start with the run, without those that faults add later.
-    pub fn first_nodes(&self, client: &str) -> Vec<String> {
-        let consumers = self.consumers.iter().map(|client| (&client.name, client.count));
-        let nodes = self.group(client).unwrap_or_default();
-        match consumers.into_iter().find(|(name, _)| *name == client) {
-            Some((_, count)) => nodes.into_iter().take(count as usize).collect(),
-            None => nodes,
-        }
-    }
-
-    /// How many nodes faults may add to a consumer.
-    fn added_node_count(&self, consumer: &str) -> u32 {
-        let adds_member = |fault: &&crate::Fault| matches!(&fault.kind, crate::FaultKind::AddMember { consumer: crate::Selector::Group(name) } if name == consumer);
-        self.faults.iter().filter(adds_member).count() as u32
-    }
-
-    /// The name and node count of each client, including nodes that faults add: producers, then consumers and
-    /// processors.
-    pub fn clients(&self) -> impl Iterator<Item = (&str, u32)> {
-        let producers = self.producers.iter().map(|client| (client.name.as_str(), client.count));
-        let consumers = self
-            .consumers
-            .iter()
-            .map(|client| (client.name.as_str(), client.count + self.added_node_count(&client.name)));
-        producers.chain(consumers)
-    }
-
     /// Whether the run has brokers. Without them it has only programs and stubs, and [`Plan::system`] means nothing.
     pub fn has_cluster(&self) -> bool {
         self.cluster.brokers > 0
     }
 
-    /// Whether the plan is for a queue broker, and not for Kafka.
+    /// Whether the plan is for a queue broker, and not for Kafka. Code that serves any kind of broker does not ask.
     pub fn has_queues(&self) -> bool {
         self.system != System::Kafka
     }
 
-    /// The slugs of the oracles that judge the run, in the order of the system's catalogue.
+    /// The slugs of the oracles that judge the run, in the order of the system's catalogue. Every oracle judges a
+    /// cluster, so a plan without one has none.
     pub fn oracles(&self) -> Vec<&'static str> {
-        self.expect.oracles_among(self.system.catalogue().oracles)
+        self.expect.oracles_among(if self.has_cluster() { self.system.catalogue().oracles } else { &[] })
     }
 
     /// Warnings about legal but probably unintended input, such as a fault that is too short to have an effect.
@@ -238,8 +181,4 @@ impl Plan {
     pub fn to_toml(&self) -> String {
         crate::write::plan(self)
     }
-}
-
-fn client_nodes(name: &str, count: u32) -> Vec<String> {
-    (0..count).map(|index| format!("{name}-{index}")).collect()
 }

@@ -108,15 +108,6 @@ impl<F: FnMut(usize) -> usize> Draw for F {
 }
 
 impl Selector {
-    /// Parses a selector of Kafka, such as `other(brokers)`. Names are checked against the scenario elsewhere.
-    ///
-    /// # Errors
-    /// If the text is not a valid selector.
-    #[inline]
-    pub fn parse(text: &str) -> Result<Self, Problem> {
-        Self::parse_for(System::Kafka, text)
-    }
-
     /// Parses a selector of this system.
     ///
     /// # Errors
@@ -127,40 +118,16 @@ impl Selector {
     }
 
     fn from_call(dialect: Dialect, call: &Call) -> Result<Self, Problem> {
-        let system = dialect.system;
-        let is_kafka = system == System::Kafka;
+        if let Some(of_system) = (dialect.system.catalogue().parse_selector)(call)? {
+            return Ok(of_system);
+        }
         if !call.has_parentheses {
-            return Ok(match call.name.as_str() {
-                "controller" if is_kafka => Selector::Controller,
-                "zk-leader" if is_kafka => Selector::ZkLeader,
-                "quorum-leader" if is_kafka => Selector::QuorumLeader,
-                "metadata-leader" if system == System::RabbitMq => Selector::MetadataLeader,
-                "primary" if system == System::ActiveMq => Selector::Primary,
-                "standby" if system == System::ActiveMq => Selector::Standby,
-                name if is_node_name(name) => Selector::Node(name.into()),
-                name => Selector::Group(name.into()),
-            });
+            let name = call.name.clone();
+            return Ok(if is_node_name(&name) { Selector::Node(name) } else { Selector::Group(name) });
         }
-        if is_kafka && call.name == "share-coordinator" {
-            let [group, partition] = call.arguments.as_slice() else {
-                let help = "write for example share-coordinator(mail, orders/0)";
-                return Err(Problem::with_help("`share-coordinator` takes a group and a partition", help));
-            };
-            let (topic, partition) = partition.partition()?;
-            return Ok(Selector::ShareCoordinator(group.word()?, topic, partition));
-        }
-        let [argument] = call.arguments.as_slice() else {
-            return Err(Problem::new(format!("`{}` takes one argument", call.name)));
-        };
+        let argument = call.only_argument()?;
         let inner = || Self::from_call(dialect, argument).map(Box::new);
         Ok(match call.name.as_str() {
-            "leader" if !is_kafka => Selector::QueueLeader(argument.word()?),
-            "follower" if system == System::ActiveMq => return Err(unknown(dialect, "follower")),
-            "follower" if !is_kafka => Selector::QueueFollower(argument.word()?),
-            "leader" => argument.partition().map(|(topic, partition)| Selector::Leader(topic, partition))?,
-            "follower" => argument.partition().map(|(topic, partition)| Selector::Follower(topic, partition))?,
-            "group-coordinator" if is_kafka => Selector::GroupCoordinator(argument.word()?),
-            "transaction-coordinator" if is_kafka => Selector::TransactionCoordinator(argument.word()?),
             "any" => Selector::Any(inner()?),
             "all" => Selector::All(inner()?),
             "other" => Selector::Other(inner()?),

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+pub use crate::kafka::shortcuts::{all, find};
 use crate::{System, Value};
 
 /// The kind of component that a setting configures.
@@ -136,11 +137,6 @@ impl fmt::Display for Kind {
     }
 }
 
-/// Kafka's setting `name` of `scope`.
-pub fn find(scope: Scope, name: &str) -> Option<&'static Setting> {
-    find_in(System::Kafka, scope, name)
-}
-
 /// The setting `name` of `scope` in one system.
 pub fn find_in(system: System, scope: Scope, name: &str) -> Option<&'static Setting> {
     // Searched table by table, which is faster than `all()`: conditions look settings up during a run.
@@ -151,11 +147,6 @@ pub fn find_in(system: System, scope: Scope, name: &str) -> Option<&'static Sett
 /// The setting `name` of `scope` in any system. No two systems have a setting of the same name.
 pub fn find_in_any(scope: Scope, name: &str) -> Option<&'static Setting> {
     System::ALL.iter().find_map(|system| find_in(*system, scope, name))
-}
-
-/// Every setting of Kafka: of brokers, ZooKeeper, topics, producers, consumers, groups.
-pub fn all() -> impl Iterator<Item = &'static Setting> {
-    System::Kafka.catalogue().all_settings()
 }
 
 /// Each topic setting, with the broker setting that provides its default.

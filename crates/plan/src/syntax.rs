@@ -64,6 +64,14 @@ impl Call {
         Ok(call)
     }
 
+    /// The argument of a call that takes one.
+    pub(crate) fn only_argument(&self) -> Result<&Call, Problem> {
+        match self.arguments.as_slice() {
+            [argument] => Ok(argument),
+            _ => Err(Problem::new(format!("`{}` takes one argument", self.name))),
+        }
+    }
+
     /// The argument as a plain word.
     pub(crate) fn word(&self) -> Result<String, Problem> {
         match self.has_parentheses {

@@ -1,10 +1,14 @@
 //! The kinds of broker that a scenario can run on, and the catalogue of names that each one accepts.
 
 use std::fmt;
+use std::sync::LazyLock;
 
 use crate::link::reader;
+use crate::syntax::Call;
+use crate::write::Writer;
 use crate::{
-    Allowance, Buggify, EventForm, FaultGroup, FaultType, Flaw, Function, Mark, Oracle, SelectorForm, Setting, Terms,
+    Allowance, AllowanceRule, Bound, Bounds, Buggify, Cluster, EventForm, FaultGroup, FaultType, Flaw, Function, Mark,
+    NodeGroup, Oracle, Plan, Problem, Releases, Selector, SelectorForm, Setting, Target, Terms,
 };
 
 /// A kind of broker: `[cluster] system`.
@@ -20,6 +24,7 @@ pub enum System {
 }
 
 /// The names that a scenario can use with one [`System`]. The reader, `odradek explain` and `[chaos]` take them from here.
+/// The private fields hold all else in which the plans of two systems differ.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Catalogue {
@@ -51,6 +56,36 @@ pub struct Catalogue {
     pub buggify: &'static [Buggify],
     /// The kinds that `[chaos]` can draw, each with its weight in a scenario that gives no `weights`.
     pub chaos_weights: &'static [(&'static str, u32)],
+    /// See [`System::name`].
+    pub(crate) name: &'static str,
+    /// See [`System::title`].
+    pub(crate) title: &'static str,
+    /// See [`System::client_port`].
+    pub(crate) client_port: u16,
+    /// The value of a program's `{url}` for a broker's address; `None` if the protocol has no URLs.
+    pub(crate) url: fn(&str) -> Option<String>,
+    /// See [`Plan::node_groups`].
+    pub(crate) node_groups: &'static [fn(&Cluster) -> NodeGroup],
+    /// See [`System::allowance_rules`].
+    pub(crate) allowance_rules: &'static [AllowanceRule],
+    /// See [`System::signatures`].
+    pub(crate) signatures: &'static LazyLock<Vec<String>>,
+    /// Whether a broker of the plan behaves like one of these releases, which are not [`Releases::All`].
+    pub(crate) has_releases: fn(&Plan, Releases) -> bool,
+    /// Describes releases of this system; `None` for those of another.
+    pub(crate) describe_releases: fn(Releases) -> Option<String>,
+    /// The maximum of a setting of this system, if it is below that of 64 bits.
+    pub(crate) setting_max: fn(&str) -> Option<i64>,
+    /// Parses a selector for a role, such as `leader(...)`; `None` if the system has no such role.
+    pub(crate) parse_selector: fn(&Call) -> Result<Option<Selector>, Problem>,
+    /// The maximum of a function, if more is known of it than its unit.
+    pub(crate) bound: fn(&Bounds<'_>, &Function, &Target) -> Option<Bound>,
+    /// Whether the plan says that a service writes to this topic or queue.
+    pub(crate) has_writer: fn(&Plan, &str) -> bool,
+    /// Writes the system's own keys of `[cluster]`.
+    pub(crate) write_cluster_keys: fn(&mut Writer, &Plan),
+    /// Writes the topics or queues, and the services.
+    pub(crate) write_deployment: fn(&mut Writer, &Plan),
 }
 
 impl System {
@@ -59,20 +94,17 @@ impl System {
 
     /// The value of `[cluster] system`.
     pub const fn name(self) -> &'static str {
-        match self {
-            System::Kafka => "kafka",
-            System::RabbitMq => "rabbitmq",
-            System::ActiveMq => "activemq",
-        }
+        self.catalogue().name
     }
 
     /// The product's name in sentences.
     pub const fn title(self) -> &'static str {
-        match self {
-            System::Kafka => "Kafka",
-            System::RabbitMq => "RabbitMQ",
-            System::ActiveMq => "ActiveMQ",
-        }
+        self.catalogue().title
+    }
+
+    /// The TCP port on which brokers accept clients.
+    pub const fn client_port(self) -> u16 {
+        self.catalogue().client_port
     }
 
     /// The system with this value of `[cluster] system`.
@@ -94,7 +126,8 @@ impl System {
     }
 
     /// The names that a scenario of this system can use.
-    pub fn catalogue(self) -> &'static Catalogue {
+    #[inline]
+    pub const fn catalogue(self) -> &'static Catalogue {
         match self {
             System::Kafka => &crate::kafka::CATALOGUE,
             System::RabbitMq => &crate::rabbitmq::CATALOGUE,

@@ -6,8 +6,8 @@ use std::fmt::{Display, Write};
 use crate::failures::Source;
 use crate::fault::ParameterValue;
 use crate::{
-    ClientLibrary, Cluster, Commit, CommitOffset, Config, Consumer, Core, Duration, FailurePolicy, Failures, Fault,
-    Latency, Output, Payload, Plan, Producer, Reaction, SCHEMA, Selector, System, Trigger, Value,
+    Cluster, Config, Core, Duration, FailurePolicy, Failures, Fault, Latency, Payload, Plan, Producer, Reaction,
+    SCHEMA, Selector, System, Trigger, Value,
 };
 
 pub(crate) fn plan(plan: &Plan) -> String {
@@ -20,16 +20,10 @@ pub(crate) fn plan(plan: &Plan) -> String {
     if !plan.buggify.is_empty() {
         out.key("buggify", string_array(&plan.buggify));
     }
-    out.cluster(plan);
-    match plan.system {
-        System::Kafka => {
-            out.topics(plan);
-            out.clients(plan);
-            out.groups(plan);
-        }
-        System::RabbitMq => crate::queue::write::deployment(&mut out, plan),
-        System::ActiveMq => crate::activemq::write::deployment(&mut out, plan),
+    if plan.has_cluster() {
+        out.cluster(plan);
     }
+    (plan.system.catalogue().write_deployment)(&mut out, plan);
     plan.stubs.iter().for_each(|stub| out.stub(stub));
     out.header("[network]");
     out.key("latency", latency(&plan.network.latency));
@@ -97,17 +91,11 @@ impl Writer {
         self.line(format_args!("\n{header}"));
     }
 
-    fn config(&mut self, config: &Config) {
+    pub(crate) fn config(&mut self, config: &Config) {
         self.settings("config", config);
     }
 
-    fn library(&mut self, config: &Config) {
-        if config.library() != ClientLibrary::default() {
-            self.key("client", text(config.library().name()));
-        }
-    }
-
-    pub fn settings(&mut self, key: &str, config: &Config) {
+    pub(crate) fn settings(&mut self, key: &str, config: &Config) {
         if !config.is_empty() {
             self.key(key, settings(config));
         }
@@ -121,13 +109,7 @@ impl Writer {
             self.key("system", quoted(plan.system));
         }
         self.key("brokers", cluster.brokers);
-        let metadata_nodes = cluster.metadata_nodes();
-        match plan.system {
-            System::Kafka if cluster.combined => self.key(metadata_nodes.group, text(Cluster::COMBINED)),
-            System::Kafka => self.key(metadata_nodes.group, metadata_nodes.count),
-            System::RabbitMq => self.key("version", text(&plan.queueing.version)),
-            System::ActiveMq => {}
-        }
+        (plan.system.catalogue().write_cluster_keys)(self, plan);
         // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {
             self.key("flaws", string_array(&cluster.flaws));
@@ -145,94 +127,6 @@ impl Writer {
                 self.key("rack", text(rack));
             }
             self.config(&broker.config);
-        }
-    }
-
-    fn topics(&mut self, plan: &Plan) {
-        for topic in &plan.topics {
-            self.header("[[topic]]");
-            self.key("name", text(&topic.name));
-            self.key("partitions", topic.partitions);
-            self.key("replication", topic.replication);
-            if let Some(assignment) = &topic.assignment {
-                self.key("assignment", format!("{assignment:?}"));
-            }
-            self.config(&topic.config);
-        }
-    }
-
-    fn clients(&mut self, plan: &Plan) {
-        for producer in &plan.producers {
-            self.header("[[producer]]");
-            self.key("name", text(&producer.name));
-            self.key("count", producer.count);
-            match &producer.direct {
-                Some(consumer) => self.key("direct", text(consumer)),
-                None => self.key("topic", text(&producer.topic)),
-            }
-            if let Some(program) = plan.program(&producer.name) {
-                self.program(program);
-                continue;
-            }
-            self.workload(producer);
-            crate::bursts::write(self, plan.bursts_of(&producer.name));
-            self.optional("timestamp_age", plan.timestamp_ages.get(&producer.name).map(quoted));
-            self.optional("delay", plan.producer_delays.get(&producer.name).map(quoted));
-            self.optional("tombstones", plan.tombstones.get(&producer.name).map(quoted));
-            if let Some(transactions) = producer.transactions {
-                self.key("transaction", transactions.records);
-                self.key("aborts", quoted(transactions.aborted));
-            }
-            if producer.resends {
-                self.key("resends", true);
-            }
-            self.library(&producer.config);
-            self.config(&producer.config);
-        }
-        for consumer in plan.consumers.iter().filter(|consumer| consumer.output.is_none()) {
-            self.header("[[consumer]]");
-            self.key("name", text(&consumer.name));
-            self.key("count", consumer.count);
-            let options = plan.options_of(&consumer.name);
-            self.optional(if options.is_share { "share_group" } else { "group" }, consumer.group.as_deref().map(text));
-            self.optional("regex", options.regex.as_deref().map(text));
-            match &consumer.pattern {
-                Some(pattern) => self.key("pattern", text(pattern)),
-                None if consumer.topics.is_empty() || options.regex.is_some() => {}
-                None => self.key("topics", string_array(&consumer.topics)),
-            }
-            if let Some(program) = plan.program(&consumer.name) {
-                self.program(program);
-                continue;
-            }
-            self.key("process", quoted(consumer.process));
-            let commit = Commit::NAMES.iter().find(|(_, commit)| *commit == consumer.commit);
-            self.key("commit", quoted(commit.expect("every mode has a name").0));
-            if options.commit_offset != CommitOffset::default() {
-                self.key("commit_offset", text(options.commit_offset.name()));
-            }
-            self.optional("renew_every", options.renew_every.map(quoted));
-            if let Some(policy) = plan.failure_policies.get(&consumer.name) {
-                self.failure_policy(policy, Source::Topics);
-            }
-            if let Some(restart) = consumer.restart {
-                self.key("restart", quoted(restart));
-            }
-            self.library(&consumer.config);
-            self.config(&consumer.config);
-        }
-        for consumer in &plan.consumers {
-            if let Some(output) = &consumer.output {
-                self.processor(plan, consumer, output);
-            }
-        }
-    }
-
-    fn groups(&mut self, plan: &Plan) {
-        for group in &plan.groups {
-            self.header("[[group]]");
-            self.key("name", text(&group.name));
-            self.config(&group.config);
         }
     }
 
@@ -271,29 +165,6 @@ impl Writer {
                 self.key("fields", inline_table(&parts));
             }
         }
-    }
-
-    fn processor(&mut self, plan: &Plan, processor: &Consumer, output: &Output) {
-        self.header("[[processor]]");
-        self.key("name", text(&processor.name));
-        self.key("count", processor.count);
-        if let Some(group) = &processor.group {
-            self.key("group", text(group));
-        }
-        self.key("from", string_array(&processor.topics));
-        self.key("to", text(&output.to));
-        if let Some(program) = plan.program(&processor.name) {
-            return self.program(program);
-        }
-        self.key("exactly_once", output.exactly_once);
-        self.key("process", quoted(processor.process));
-        if let Some(policy) = plan.failure_policies.get(&processor.name) {
-            self.failure_policy(policy, Source::Topics);
-        }
-        self.key("restart", quoted(processor.restart.unwrap_or(Consumer::RESTART)));
-        self.library(&processor.config);
-        self.settings("consumer", &processor.config);
-        self.settings("producer", &output.config);
     }
 
     fn trigger(&mut self, trigger: &Trigger) {
@@ -384,7 +255,7 @@ fn latency(latency: &Latency) -> String {
 }
 
 /// Settings as an inline table.
-pub(crate) fn settings(config: &Config) -> String {
+pub fn settings(config: &Config) -> String {
     let parts: Vec<String> = config
         .given()
         .map(|(name, value)| match value {

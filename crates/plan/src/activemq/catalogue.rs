@@ -1,14 +1,18 @@
-//! The selectors, functions, marks and faults that a scenario can use with ActiveMQ.
+//! The functions, marks, faults and other names that a scenario can use with ActiveMQ.
 
-use crate::events::{EMITTER_FORM, events_function};
+use crate::events::events_function;
 use crate::functions::function;
-use crate::selectors::form;
-use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
+use crate::{Argument, Catalogue, FaultType, Function, Mark, NodeGroup, Unit};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    name: "activemq",
+    title: "ActiveMQ",
+    client_port: 5672,
+    url: |address| Some(format!("amqp://{address}")),
+    node_groups: &[NodeGroup::brokers, |_| NodeGroup { name: super::STORE, stem: super::STORE, count: 1, alias: None }],
     terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],
-    selectors: SELECTORS,
+    selectors: super::selectors::SELECTORS,
     functions: FUNCTIONS,
     events: super::events::EVENTS,
     operator_actions: &[],
@@ -24,7 +28,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     apis: APIS,
     flaws: flaws::activemq::CATALOGUE,
     oracles: super::oracles::ORACLES,
-    allowances: crate::allowances::ACTIVEMQ_ALLOWANCES,
+    allowances: super::allowances::ACTIVEMQ_ALLOWANCES,
     marks: MARKS,
     buggify: &[],
     chaos_weights: &[
@@ -50,23 +54,17 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         (FaultType::RemoveMember.name(), 0),
         (FaultType::SlowConsumer.name(), 0),
     ],
+    allowance_rules: super::allowances::RULES,
+    signatures: &crate::queue::signatures::SIGNATURES,
+    has_releases: |_, _| false,
+    describe_releases: |_| None,
+    setting_max: super::settings::max,
+    parse_selector: super::selectors::parse,
+    bound: crate::queue::bounds::zero_bound,
+    has_writer: crate::queue::bounds::has_writer,
+    write_cluster_keys: |_, _| {},
+    write_deployment: super::write::deployment,
 };
-
-#[rustfmt::skip] // one row per line
-static SELECTORS: &[SelectorForm] = &[
-    form("brokers", "brokers", "All brokers: broker-1, broker-2, ..."),
-    form("store", "store", "The node store-1, which has the journal and the lock that the brokers share."),
-    form("clients", "clients", "All producers and consumers. A client's own name selects its nodes: NAME-0, NAME-1, ..."),
-    form("primary", "primary", "The broker that has the store's lock and serves the clients."),
-    form("standby", "standby", "One random broker that is not the primary; all(standby) selects every one."),
-    form("leader", "leader(QUEUE)", "The broker that serves the queue, which is the primary."),
-    EMITTER_FORM,
-    form("any", "any(SELECTOR)", "One random node of SELECTOR."),
-    form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
-    form("other", "other(SELECTOR)", "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to."),
-    form("minority", "minority(SELECTOR)", "Random nodes of SELECTOR: the largest number that is less than half."),
-    form("majority", "majority(SELECTOR)", "Random nodes of SELECTOR: the smallest number that is more than half."),
-];
 
 #[rustfmt::skip] // one row per line
 static FUNCTIONS: &[Function] = &[

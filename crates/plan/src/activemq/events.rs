@@ -15,7 +15,7 @@ pub(super) static EVENTS: &[EventForm] = &[
     shared::ASSIGN,
     shared::SETTLE,
     shared::REMOVE,
-    shared::DEAD_LETTER,
+    shared::dead_letter(|plan| shared::count_dead_letters(plan, |_| true)),
     shared::SUBSCRIBE,
     shared::UNSUBSCRIBE,
     event("store-write", Role::Store, Cause::Traffic, shared::count_published, "The store wrote to the journal, or deleted or shortened one of its files."),

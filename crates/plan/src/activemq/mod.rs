@@ -1,14 +1,16 @@
 //! The parts of a plan that only an ActiveMQ cluster has.
 
+mod allowances;
 mod catalogue;
 mod clients;
 pub mod events;
 mod message_selector;
 mod oracles;
+mod selectors;
 pub mod settings;
 pub mod subscriptions;
 mod terms;
-pub(crate) mod write;
+mod write;
 
 pub(crate) use self::catalogue::CATALOGUE;
 pub use self::clients::{ClientKind, Receiver, RedeliveryPolicy};

@@ -3,17 +3,16 @@
 //! An entry is the beginning of a signature, or the name of a cause. A cause is a state of the cluster whose effects
 //! several oracles report. Crate `oracle` appends its name to the signatures of the violations within its scope.
 
+mod declare;
 mod effects;
-mod signatures;
-mod table;
+pub(crate) mod signatures;
 
 use std::fmt;
 
+pub(crate) use self::declare::declare_allowances;
 pub use self::effects::Effect;
-pub(crate) use self::table::ACTIVEMQ_ALLOWANCES;
-pub use self::table::{ALLOWANCES, QUEUE_ALLOWANCES};
 use crate::diagnostic::nearest;
-use crate::{Cluster, Plan, Problem, System};
+use crate::{Plan, Problem, System};
 
 /// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
 /// violation's signature such as `lost-write/acked-one`.
@@ -83,54 +82,30 @@ pub enum Releases {
 impl Releases {
     /// Whether a broker of the plan behaves like one of these releases.
     pub fn include(self, plan: &Plan) -> bool {
-        let cluster = &plan.cluster;
-        let is_kraft = cluster.controllers > 0;
-        let mut brokers = (1..=cluster.brokers).map(|id| cluster.broker_config(id));
-        match self {
-            Releases::All => true,
-            Releases::ZooKeeper => !is_kraft,
-            Releases::ZooKeeperBefore(major, minor) => {
-                !is_kraft && brokers.any(|it| !Cluster::has_version(&it, major, minor))
-            }
-            Releases::Kraft => is_kraft,
-            Releases::KraftFrom(major, minor) => is_kraft && brokers.any(|it| Cluster::has_version(&it, major, minor)),
-            Releases::RabbitMq3 => plan.queueing.is_rabbitmq_3(),
-            Releases::RabbitMq4 => !plan.queueing.is_rabbitmq_3(),
-        }
+        self == Releases::All || (plan.system.catalogue().has_releases)(plan, self)
     }
 }
 
 impl fmt::Display for Releases {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Releases::All => f.write_str("all"),
-            Releases::ZooKeeper => f.write_str("with ZooKeeper"),
-            Releases::ZooKeeperBefore(major, minor) => write!(f, "with ZooKeeper, before {major}.{minor}"),
-            Releases::Kraft => f.write_str("with controllers"),
-            Releases::KraftFrom(major, minor) => write!(f, "with controllers, from {major}.{minor}"),
-            Releases::RabbitMq3 => f.write_str("3.10"),
-            Releases::RabbitMq4 => f.write_str("from 4.0"),
+        if *self == Releases::All {
+            return f.write_str("all");
         }
+        let description = System::ALL.iter().find_map(|system| (system.catalogue().describe_releases)(*self));
+        f.write_str(&description.expect("some system has these releases"))
     }
 }
 
 impl System {
     /// The rule of each of the system's allowances.
     pub fn allowance_rules(self) -> &'static [AllowanceRule] {
-        match self {
-            System::Kafka => table::KAFKA,
-            System::RabbitMq => table::RABBITMQ,
-            System::ActiveMq => table::ACTIVEMQ,
-        }
+        self.catalogue().allowance_rules
     }
 
     /// Every signature that the system's oracles can report, with and without the names of causes. The queue brokers
     /// share their oracles, and so their signatures.
     pub fn signatures(self) -> &'static [String] {
-        match self {
-            System::Kafka => &signatures::OF_KAFKA,
-            System::RabbitMq | System::ActiveMq => &signatures::OF_QUEUES,
-        }
+        self.catalogue().signatures
     }
 }
 

@@ -4,9 +4,14 @@ use super::{
     BUGGIFY, FLAWS, FUNCTIONS, MARKS, REBALANCE, SELECTORS, apis, broker_settings, client_settings, events,
     group_settings, terms,
 };
-use crate::{Catalogue, FaultType};
+use crate::{Catalogue, Cluster, FaultType, MetadataNodes, NodeGroup};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    name: "kafka",
+    title: "Kafka",
+    client_port: 9092,
+    url: |_| None,
+    node_groups: &[NodeGroup::brokers, metadata_nodes],
     terms: terms::TERMS,
     settings: &[
         broker_settings::BROKER,
@@ -68,4 +73,20 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         (FaultType::AddPartitions.name(), 0),
         (FaultType::SetConfig.name(), 0),
     ],
+    allowance_rules: super::allowances::RULES,
+    signatures: &super::signatures::SIGNATURES,
+    has_releases: super::releases::include,
+    describe_releases: super::releases::describe,
+    setting_max: group_settings::max,
+    parse_selector: super::selectors::parse,
+    bound: super::bounds::bound,
+    has_writer: super::bounds::has_writer,
+    write_cluster_keys: super::write::cluster_keys,
+    write_deployment: super::write::deployment,
 };
+
+fn metadata_nodes(cluster: &Cluster) -> NodeGroup {
+    let MetadataNodes { group, stem, count } = cluster.metadata_nodes();
+    // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
+    NodeGroup { name: group, stem, count, alias: Some("zookeepers") }
+}

@@ -1,6 +1,8 @@
 //! The parts of a plan that only a Kafka cluster has.
 
+mod allowances;
 mod apis;
+mod bounds;
 mod broker_settings;
 mod buggify;
 mod catalogue;
@@ -8,16 +10,21 @@ mod client_settings;
 mod events;
 mod flaws;
 mod functions;
-pub(crate) mod group_settings;
+mod group_settings;
 pub mod groups;
 mod library;
 mod marks;
 mod operator;
 pub mod profile;
+mod releases;
 mod selectors;
+pub(crate) mod shortcuts;
+mod signatures;
 mod terms;
 pub(crate) mod unsupported;
+mod write;
 
+pub use self::allowances::ALLOWANCES;
 pub use self::apis::APIS;
 pub use self::buggify::BUGGIFY;
 pub(crate) use self::catalogue::CATALOGUE;

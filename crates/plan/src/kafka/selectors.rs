@@ -1,8 +1,9 @@
 //! The selectors of a Kafka cluster.
 
-use crate::SelectorForm;
 use crate::events::EMITTER_FORM;
 use crate::selectors::form;
+use crate::syntax::Call;
+use crate::{Problem, Selector, SelectorForm};
 
 /// Kafka's selectors, other than plain node names.
 pub static SELECTORS: &[SelectorForm] = &[
@@ -61,3 +62,26 @@ pub static SELECTORS: &[SelectorForm] = &[
     form("minority", "minority(SELECTOR)", "Random nodes of SELECTOR: the largest number that is less than half."),
     form("majority", "majority(SELECTOR)", "Random nodes of SELECTOR: the smallest number that is more than half."),
 ];
+
+pub(super) fn parse(call: &Call) -> Result<Option<Selector>, Problem> {
+    Ok(Some(match (call.name.as_str(), call.has_parentheses) {
+        ("controller", false) => Selector::Controller,
+        ("zk-leader", false) => Selector::ZkLeader,
+        ("quorum-leader", false) => Selector::QuorumLeader,
+        ("leader", true) => call.only_argument()?.partition().map(|(topic, index)| Selector::Leader(topic, index))?,
+        ("follower", true) => {
+            call.only_argument()?.partition().map(|(topic, index)| Selector::Follower(topic, index))?
+        }
+        ("group-coordinator", true) => Selector::GroupCoordinator(call.only_argument()?.word()?),
+        ("transaction-coordinator", true) => Selector::TransactionCoordinator(call.only_argument()?.word()?),
+        ("share-coordinator", true) => {
+            let [group, partition] = call.arguments.as_slice() else {
+                let help = "write for example share-coordinator(mail, orders/0)";
+                return Err(Problem::with_help("`share-coordinator` takes a group and a partition", help));
+            };
+            let (topic, partition) = partition.partition()?;
+            Selector::ShareCoordinator(group.word()?, topic, partition)
+        }
+        _ => return Ok(None),
+    }))
+}

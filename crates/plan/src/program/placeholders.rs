@@ -1,21 +1,11 @@
 //! Replaces the placeholders in a program's `command` and `env`.
 
-use crate::{Plan, System};
+use crate::Plan;
 
 /// The placeholders without an argument.
 pub const NAMES: [&str; 5] = ["bootstrap", "url", "urls", "node", "instance"];
 /// The beginning of the placeholder for a stub's URL.
 pub const STUB_URL: &str = "url:";
-
-impl System {
-    /// The TCP port on which brokers accept clients.
-    pub const fn client_port(self) -> u16 {
-        match self {
-            System::Kafka => 9092,
-            System::RabbitMq | System::ActiveMq => 5672,
-        }
-    }
-}
 
 impl Plan {
     /// Replaces the placeholders in an argument or an environment variable of a program's node, such as `billing-0`.
@@ -33,11 +23,7 @@ impl Plan {
 
     fn placeholder(&self, name: &str, node: &str) -> Option<String> {
         let addresses = (1..=self.cluster.brokers).map(|id| format!("broker-{id}:{}", self.system.client_port()));
-        let url = |address| match self.system {
-            System::Kafka => None,
-            System::RabbitMq => Some(format!("amqp://guest:guest@{address}/")),
-            System::ActiveMq => Some(format!("amqp://{address}")),
-        };
+        let url = |address: String| (self.system.catalogue().url)(&address);
         match name {
             "bootstrap" => Some(addresses.collect::<Vec<_>>().join(",")),
             "url" => addresses.map(url).next()?,

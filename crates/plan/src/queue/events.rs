@@ -2,7 +2,7 @@
 
 use crate::events::{Cause, EventForm, Role, count_if, event};
 use crate::random::Stream;
-use crate::{Duration, Failures, Plan, Selector};
+use crate::{Duration, Failures, Plan, Queue, Selector};
 
 /// The number of messages among which a fault at a message's event falls.
 const MESSAGES: u64 = 8;
@@ -31,9 +31,8 @@ fn count_consumed(plan: &Plan) -> u64 {
     count_if(!plan.consumers.is_empty(), count_published(plan))
 }
 
-fn count_dead_letters(plan: &Plan) -> u64 {
-    let has_target =
-        |queue: &crate::Queue| plan.queueing.is_activemq() || queue.text(super::DEAD_LETTER_EXCHANGE).is_some();
+/// `has_target` says whether the dead letters of a queue go anywhere.
+pub(crate) fn count_dead_letters(plan: &Plan, has_target: fn(&Queue) -> bool) -> u64 {
     let has_failures = plan.queueing.subscribers.iter().any(|it| it.fails != Failures::Never);
     count_if(has_failures && plan.queueing.queues.iter().any(has_target), 2)
 }
@@ -53,13 +52,6 @@ pub(crate) const SETTLE: EventForm = event(
 );
 pub(crate) const REMOVE: EventForm =
     event("remove", Role::Broker, Cause::Traffic, count_consumed, "A message left its queue, and is no dead letter.");
-pub(crate) const DEAD_LETTER: EventForm = event(
-    "dead-letter",
-    Role::Broker,
-    Cause::Traffic,
-    count_dead_letters,
-    "A message left its queue as a dead letter.",
-);
 pub(crate) const SUBSCRIBE: EventForm = event(
     "subscribe",
     Role::Broker,
@@ -74,6 +66,10 @@ pub(crate) const UNSUBSCRIBE: EventForm = event(
     |plan| count_if(!plan.consumers.is_empty(), 1),
     "A broker removed a consumer from a queue.",
 );
+
+pub(crate) const fn dead_letter(count: fn(&Plan) -> u64) -> EventForm {
+    event("dead-letter", Role::Broker, Cause::Traffic, count, "A message left its queue as a dead letter.")
+}
 
 /// The time between two messages of the plan's fastest producer.
 pub fn message_period(plan: &Plan) -> Duration {

@@ -4,6 +4,7 @@ pub(crate) mod bounds;
 mod clients;
 pub mod events;
 pub mod routing;
+pub(crate) mod signatures;
 mod topology;
 pub(crate) mod write;
 

@@ -1,14 +1,18 @@
-//! The selectors, functions, marks and faults that a scenario can use with RabbitMQ.
+//! The functions, marks, faults and other names that a scenario can use with RabbitMQ.
 
-use crate::events::{EMITTER_FORM, events_function};
+use crate::events::events_function;
 use crate::functions::function;
-use crate::selectors::form;
-use crate::{Argument, Catalogue, FaultType, Function, Mark, SelectorForm, Unit};
+use crate::{Argument, Catalogue, FaultType, Function, Mark, NodeGroup, Unit};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
+    name: "rabbitmq",
+    title: "RabbitMQ",
+    client_port: 5672,
+    url: |address| Some(format!("amqp://guest:guest@{address}/")),
+    node_groups: &[NodeGroup::brokers],
     terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],
-    selectors: SELECTORS,
+    selectors: super::selectors::SELECTORS,
     functions: FUNCTIONS,
     events: super::events::EVENTS,
     operator_actions: &[],
@@ -51,22 +55,17 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         (FaultType::RemoveMember.name(), 0),
         (FaultType::SlowConsumer.name(), 0),
     ],
+    allowance_rules: super::allowances::RULES,
+    signatures: &crate::queue::signatures::SIGNATURES,
+    has_releases: super::releases::include,
+    describe_releases: super::releases::describe,
+    setting_max: super::settings::max,
+    parse_selector: super::selectors::parse,
+    bound: super::bounds::bound,
+    has_writer: crate::queue::bounds::has_writer,
+    write_cluster_keys: super::write::cluster_keys,
+    write_deployment: super::write::deployment,
 };
-
-#[rustfmt::skip] // one row per line
-static SELECTORS: &[SelectorForm] = &[
-    form("brokers", "brokers", "All brokers: broker-1, broker-2, ..."),
-    form("clients", "clients", "All producers and consumers. A client's own name selects its nodes: NAME-0, NAME-1, ..."),
-    form("leader", "leader(QUEUE)", "The broker that leads the queue, or that holds a classic queue."),
-    form("follower", "follower(QUEUE)", "One random follower or mirror of the queue; all(follower(QUEUE)) selects every one."),
-    form("metadata-leader", "metadata-leader", "The leader of the metadata store, which holds the definitions of queues, exchanges and bindings."),
-    EMITTER_FORM,
-    form("any", "any(SELECTOR)", "One random node of SELECTOR."),
-    form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
-    form("other", "other(SELECTOR)", "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to."),
-    form("minority", "minority(SELECTOR)", "Random nodes of SELECTOR: the largest number that is less than half."),
-    form("majority", "majority(SELECTOR)", "Random nodes of SELECTOR: the smallest number that is more than half."),
-];
 
 #[rustfmt::skip] // one row per line
 static FUNCTIONS: &[Function] = &[

@@ -1,7 +1,7 @@
 //! The kinds of protocol event of RabbitMQ, and the faults that cause them.
 
 use crate::events::{Cause, EventForm, Role, count_if, event};
-use crate::queue::events as shared;
+use crate::queue::{DEAD_LETTER_EXCHANGE, events as shared};
 use crate::random::Stream;
 use crate::{Duration, Plan, Queue, QueueType, Selector};
 
@@ -23,7 +23,7 @@ pub(super) static EVENTS: &[EventForm] = &[
     shared::ASSIGN,
     shared::SETTLE,
     shared::REMOVE,
-    shared::DEAD_LETTER,
+    shared::dead_letter(|plan| shared::count_dead_letters(plan, |queue| queue.text(DEAD_LETTER_EXCHANGE).is_some())),
     shared::SUBSCRIBE,
     shared::UNSUBSCRIBE,
     event("apply", Role::Broker, Cause::Traffic, |plan| count_if(has_quorum_queue(plan), shared::count_published(plan)), "A Raft member applied a committed entry."),

@@ -1,11 +1,17 @@
 //! The parts of a plan that only a RabbitMQ cluster has.
 
+mod allowances;
+mod bounds;
 mod catalogue;
 pub mod events;
 pub mod methods;
-pub(crate) mod settings;
+mod releases;
+mod selectors;
+mod settings;
 mod terms;
+mod write;
 
+pub use self::allowances::QUEUE_ALLOWANCES;
 pub(crate) use self::catalogue::CATALOGUE;
 use crate::{Cluster, Duration, Plan, Queueing};
 
