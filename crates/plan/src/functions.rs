@@ -7,7 +7,7 @@ pub struct Function {
     pub name: &'static str,
     /// The kind of argument that the function takes.
     pub argument: Argument,
-    /// Whether a second argument may name one of [`crate::WRITE_ERRORS`].
+    /// Whether a second argument may name one of `scenario::WRITE_ERRORS`.
     pub by_error: bool,
     /// The unit of the result.
     pub unit: Unit,

@@ -1,4 +1,4 @@
-//! Defines the catalogue entry for settings, with type, unit and default. The tables are in `kafka/` and `rabbitmq/`.
+//! Defines the catalogue entry for settings, with type, unit and default. The tables are in each broker's folder.
 
 use std::fmt;
 
