@@ -356,3 +356,27 @@ fn the_default_oracles_are_the_implemented_ones() {
     assert_eq!(selected_oracles("[\"lost-write\", \"log-shape\"]"), ["log-shape", "lost-write"]);
     assert_eq!(selected_oracles("[\"default\", \"-liveness\"]").len(), implemented.len() - 1);
 }
+
+#[test]
+fn a_plan_without_brokers_has_no_node_groups_no_oracles_and_no_cluster_table() {
+    let text = r#"
+        schema = 1
+        name = "alone"
+        intent = "A program runs."
+        cluster = { brokers = 3, controllers = "combined" }
+        topic = [{ name = "orders" }]
+        producer = [{ name = "shop", topic = "orders", command = ["./shop"] }]
+    "#;
+    let mut plan = odradek_scenario::Scenario::parse("alone.toml", text).unwrap().resolve(1, None).unwrap();
+    assert_eq!(plan.node_groups().map(|group| group.name).collect::<Vec<_>>(), ["brokers", "controllers"]);
+    assert_eq!(plan.nodes(), ["broker-1", "broker-2", "broker-3", "shop-0"]);
+
+    plan.cluster.brokers = 0;
+    plan.topics.clear();
+    plan.producers[0].topic.clear();
+    assert_eq!(plan.node_groups().count(), 0);
+    assert_eq!(plan.nodes(), ["shop-0"]);
+    assert!(plan.oracles().is_empty());
+    let written = plan.to_toml();
+    assert!(!written.contains("[cluster]") && !written.contains("topic"), "{written}");
+}
