@@ -1,6 +1,5 @@
 //! Describes what faults do to an ActiveMQ cluster, for `odradek explain`.
 
-use super::CATALOGUE;
 use crate::FaultType;
 
 /// The faults whose general description does not tell their effect on ActiveMQ.
@@ -20,7 +19,7 @@ const EFFECTS: &[(&[FaultType], &str)] = &[
 
 /// The effect of a fault on ActiveMQ, or the reason why it is refused. `None` if its general description holds.
 pub(crate) fn describe(fault_type: FaultType) -> Option<String> {
-    let refusal = CATALOGUE.refused_faults.iter().find(|(refused, _)| *refused == fault_type);
+    let refusal = crate::System::ActiveMq.catalogue().refused_faults.iter().find(|(refused, _)| *refused == fault_type);
     let effect = || EFFECTS.iter().find(|(kinds, _)| kinds.contains(&fault_type)).map(|(_, effect)| (*effect).into());
     refusal.map(|(_, reason)| format!("Not available: {reason}.")).or_else(effect)
 }

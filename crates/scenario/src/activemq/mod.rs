@@ -10,7 +10,9 @@ pub(crate) mod swarm;
 mod template;
 pub(crate) mod warnings;
 
-pub(crate) use plan::activemq::{STORE, VERSION, events, lock_interval, settings, subscriptions};
+pub(crate) use plan::activemq::{
+    DEAD_LETTER_QUEUE, STORE, STORE_NODE, VERSION, events, lock_interval, settings, subscriptions,
+};
 
 pub(crate) use self::template::template;
 use crate::Duration;

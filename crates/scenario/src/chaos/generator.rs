@@ -2,9 +2,7 @@
 
 use super::holds::UsedApi;
 use crate::random::Stream;
-use crate::{
-    Bandwidth, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Plan, Ratio, Selector, Trigger,
-};
+use crate::{Bandwidth, Direction, Duration, Fault, FaultKind, FaultType, Plan, Ratio, Selector, Trigger};
 
 /// Draws the faults of one plan for one kind of broker.
 pub(crate) trait Generator {

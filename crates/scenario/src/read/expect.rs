@@ -11,7 +11,7 @@ use crate::names::check_mark;
 use crate::overrides::flatten;
 use crate::program::read::expect::{check_allowance, not_an_oracle};
 use crate::table::{Spanned, Table};
-use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant, write};
+use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant};
 
 pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> (Expect, Vec<Flow>) {
     let mut expect = Expect {

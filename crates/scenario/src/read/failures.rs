@@ -1,10 +1,10 @@
 //! Reads the keys for records that a consumer cannot process, on any kind of broker.
 
+pub(crate) use plan::failures::Source;
+
 use super::Reader;
 use super::clients::delay;
 use super::faults::one_of;
-pub(crate) use plan::failures::Source;
-
 use crate::model::is_internal;
 use crate::table::{Spanned, Table};
 use crate::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
