@@ -3,12 +3,18 @@
 use std::ops::{Deref, DerefMut};
 
 use judge::{QueueContext, Visibility, service_of};
-use scenario::{Ack, Publisher, Queue, Subscriber};
+use scenario::{Ack, ClientKind, Publisher, Queue, Subscriber, Subscription};
 use trace::Name;
 
-/// The [`QueueContext`] of a run, as the oracles query it.
+use crate::MessageLife;
+use crate::broker::{self, Broker, Properties, Texts};
+
+/// The [`QueueContext`] of a run, with the rules of its broker.
 pub(crate) struct BrokerContext {
     queues: QueueContext,
+    pub broker: &'static dyn Broker,
+    /// A copy of the broker's properties, which the code for each event reads without a dynamic call.
+    pub properties: Properties,
 }
 
 impl Deref for BrokerContext {
@@ -27,7 +33,12 @@ impl DerefMut for BrokerContext {
 
 impl BrokerContext {
     pub fn new(queues: &QueueContext) -> BrokerContext {
-        BrokerContext { queues: queues.clone() }
+        let broker = broker::of(queues);
+        BrokerContext { queues: queues.clone(), broker, properties: broker.properties() }
+    }
+
+    pub fn texts(&self) -> &'static Texts {
+        self.broker.texts()
     }
 
     pub fn queue(&self, name: Name) -> Option<&Queue> {
@@ -50,13 +61,39 @@ impl BrokerContext {
         self.consumers.get(&queue).map_or(&[], Vec::as_slice)
     }
 
-    pub fn is_activemq(&self) -> bool {
-        self.activemq.is_some()
+    /// The subscription that the queue stands for.
+    pub fn topic_subscription(&self, queue: Name) -> Option<&Subscription> {
+        self.router.topology.subscriptions.get(queue.as_str())
     }
 
-    /// Chooses between RabbitMQ's words and ActiveMQ's.
-    pub fn words<'a>(&self, rabbitmq: &'a str, activemq: &'a str) -> &'a str {
-        if self.is_activemq() { activemq } else { rabbitmq }
+    /// Whether the queue is a subscription that ends with its consumer's connection.
+    pub fn is_non_durable_subscription(&self, queue: Name) -> bool {
+        self.topic_subscription(queue).is_some_and(|subscription| !subscription.durable)
+    }
+
+    pub fn is_jms(&self, node: Name) -> bool {
+        self.router.topology.client_kind(service_of(node)) == ClientKind::Jms
+    }
+
+    pub fn is_persistent(&self, life: &MessageLife) -> bool {
+        match life.publisher.and_then(|node| self.programs.get(&node)) {
+            Some(program) => !program.is_transient,
+            None => life.publisher.and_then(|node| self.publisher(node)).is_none_or(|publisher| publisher.persistent),
+        }
+    }
+
+    /// Whether the selector of the consumer's node, if it has one, matches the message. False if that is unknown, because
+    /// the selector or the message is a program's.
+    pub fn selects(&self, node: Name, life: &MessageLife) -> bool {
+        let receiver = self.router.topology.receiver(service_of(node)).filter(|it| it.selector.is_some());
+        if self.programs.get(&node).is_some_and(|it| it.has_selector)
+            || (receiver.is_some() && self.is_from_program(life))
+        {
+            return false;
+        }
+        // A consumer receives its own copies without a selector.
+        let publisher = life.publisher.filter(|from| service_of(*from) != service_of(node));
+        receiver.zip(publisher).is_none_or(|(it, from)| it.selects(&self.router.headers(from, life.sequence)))
     }
 
     pub fn sees_brokers(&self) -> bool {

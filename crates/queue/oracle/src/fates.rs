@@ -9,7 +9,7 @@ use trace::{EventId, Name, PublishFailure, RemovalReason};
 use super::accounting::{Account, Disposition, copies, is_acknowledgement};
 use super::ledger::Ledger;
 use super::rules::is_delay_queue;
-use super::{MessageLife, MessageStep, QueueTally, StepKind, activemq};
+use super::{MessageLife, MessageStep, QueueTally, StepKind};
 
 /// The fate of one confirmed message in one queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,7 +71,7 @@ impl QueueTally {
             let why = judge::explain_abandonment(fate, service_of(last.node), last.to).unwrap_or_default();
             return Some(MessageFate { queue, fate, why, event: (last.event, last.at) });
         }
-        if let Some((fate, why)) = ledger.context.activemq.and_then(|_| activemq::fates::fate(ledger, account)) {
+        if let Some((fate, why)) = ledger.context.broker.fate(ledger, account) {
             return Some(MessageFate { queue, fate, why, event });
         }
         let is_program_ack =

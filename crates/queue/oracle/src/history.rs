@@ -4,7 +4,8 @@ use judge::{ClusterJudge, Context, EndOfRun, Fate, Visibility};
 use scenario::{Plan, QueueOracleId, System};
 use trace::{DeadLetter, Event, EventId, EventKind, Name, PublishFailure, RemovalReason, Settlement};
 
-use super::{MessageFate, MessageLife, MessageStep, QueueJudge, QueueTally, StepKind, activemq};
+use super::broker::Broker;
+use super::{MessageFate, MessageLife, MessageStep, QueueJudge, QueueTally, StepKind};
 
 /// The steps and the outcomes of one message, as text.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -52,12 +53,13 @@ impl MessageHistory {
             && events.iter().rev().any(|event| event.kind == EventKind::RunEnded);
         let system = plan.map_or_else(|| state::system_of(events), |plan| plan.system);
         let tally = replay(system, plan, events, is_whole);
+        let broker = tally.ledger.context.broker;
         let Some(life) = tally.message(id) else {
             return MessageHistory { id, name: id.to_string(), ..MessageHistory::default() };
         };
         let fates = tally.fates_of(id);
         let decisive = fates.iter().filter(|it| is_bad(it.fate)).find_map(|it| find_event(events, it.event.0));
-        let mut steps: Vec<HistoryStep> = life.steps.iter().map(|step| history_step(system, life, step)).collect();
+        let mut steps: Vec<HistoryStep> = life.steps.iter().map(|step| history_step(broker, life, step)).collect();
         // A loss can be decided by an event that names no message, such as a broker's stop.
         if let Some(event) = decisive.filter(|event| steps.iter().all(|step| step.event != event.id)) {
             let text = state::describe_on(system, &event.kind);
@@ -66,7 +68,7 @@ impl MessageHistory {
         }
         let name = life.publisher.map_or(id.to_string(), |node| format!("{node}:{}", life.sequence));
         let outcomes =
-            if fates.is_empty() { vec![without_fate(system, life)] } else { fates.iter().map(outcome).collect() };
+            if fates.is_empty() { vec![without_fate(broker, life)] } else { fates.iter().map(outcome).collect() };
         MessageHistory { id, name, steps, outcomes, decisive: decisive.map(|event| event.id) }
     }
 }
@@ -114,24 +116,22 @@ fn outcome(MessageFate { queue, fate, why, .. }: &MessageFate) -> MessageOutcome
     MessageOutcome { text: format!("in {queue}: {}{why}", fate.label()), is_bad: is_bad(*fate) }
 }
 
-fn without_fate(system: System, life: &MessageLife) -> MessageOutcome {
+fn without_fate(broker: &dyn Broker, life: &MessageLife) -> MessageOutcome {
     let text = match (life.publisher, life.acceptance()) {
-        (Some(_), None) if system == System::ActiveMq => "its producer never learned that it is accepted",
-        (Some(_), None) => "its publisher has no confirm",
+        (Some(_), None) => broker.texts().never_accepted,
         _ => "no fate: that needs the plan, and a trace of the whole run with its clients",
     };
     MessageOutcome { text: text.into(), is_bad: true }
 }
 
-fn history_step(system: System, life: &MessageLife, step: &MessageStep) -> HistoryStep {
+fn history_step(broker: &dyn Broker, life: &MessageLife, step: &MessageStep) -> HistoryStep {
     let is_failure = match step.kind {
         StepKind::Failed(..) | StepKind::Refused(_) | StepKind::Requeued | StepKind::ProcessingFailed => true,
         StepKind::Suppressed | StepKind::Abandoned(..) => true,
         StepKind::Removed(reason, _) => reason != RemovalReason::Acked,
         _ => false,
     };
-    let own_text = if system == System::ActiveMq { activemq::steps::describe(life, step) } else { None };
-    let text = own_text.unwrap_or_else(|| describe(life, step));
+    let text = broker.describe_step(life, step).unwrap_or_else(|| describe(life, step));
     HistoryStep { event: step.event, at: step.at, node: step.node, text, is_failure }
 }
 

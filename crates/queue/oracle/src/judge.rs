@@ -8,6 +8,7 @@ use scenario::QueueOracleId;
 use trace::{Event, EventId, EventKind, Name};
 
 use super::accounting::Account;
+use super::broker::Broker;
 use super::ledger::Ledger;
 use super::recovery::Recovery;
 use super::{MessageLife, QueueTally, checks};
@@ -23,6 +24,10 @@ pub(crate) struct FinalContext<'a> {
 }
 
 impl FinalContext<'_> {
+    pub fn broker(&self) -> &'static dyn Broker {
+        self.ledger.context.broker
+    }
+
     /// Every account with its message.
     pub fn accounts(&self) -> impl Iterator<Item = (&Account, &MessageLife)> + Clone {
         self.tally.accounts.iter().map(|account| (account, &self.ledger.messages[account.message]))

@@ -158,10 +158,10 @@ impl Ledger {
             programs::extend_route(life, &step);
         }
         life.steps.push(step);
-        if self.context.is_activemq() {
-            if step.is_handling() {
-                self.async_sends.on_handled(life);
-            }
+        if self.context.properties.has_async_sends && step.is_handling() {
+            self.async_sends.on_handled(life);
+        }
+        if self.context.properties.has_shared_store {
             self.record_storage(key, step, event);
         }
     }
@@ -195,7 +195,7 @@ impl Ledger {
     }
 
     fn record_other(&mut self, event: &Event) {
-        if self.context.is_activemq() && self.context.visibility == Visibility::All {
+        if self.context.properties.has_async_sends && self.context.visibility == Visibility::All {
             self.async_sends.observe(event);
         }
         let occurrence = |name| Occurrence { event: event.id, at: event.at, name };
@@ -235,7 +235,7 @@ impl Ledger {
                 self.overlapping_write.get_or_insert(occurrence(writer));
             }
             EventKind::QueueRecovered { queue, ref entries }
-                if self.context.is_activemq() && self.context.visibility == Visibility::All =>
+                if self.context.properties.has_shared_store && self.context.visibility == Visibility::All =>
             {
                 self.record_recovery(queue, entries, event);
             }

@@ -5,6 +5,7 @@
 
 mod accounting;
 mod activemq;
+mod broker;
 mod checks;
 mod context;
 mod failures;
@@ -13,10 +14,10 @@ mod history;
 mod judge;
 mod ledger;
 mod life;
-mod local_random;
 mod loss;
 mod order;
 mod programs;
+mod rabbitmq;
 mod recovery;
 mod retry_order;
 mod rules;

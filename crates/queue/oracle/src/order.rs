@@ -29,9 +29,9 @@ pub(crate) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLif
         }
         for &queue in &life.queues {
             let first = life.steps_in(queue).find(|step| step.is_receipt()).filter(|step| step.is_unmarked_receipt());
-            // ActiveMQ does not mark a message that it takes back from a link that detaches.
+            // A broker that marks no redeliveries may have taken the message back from another consumer.
             let was_requeued = |first: &MessageStep| {
-                ledger.context.is_activemq()
+                !ledger.context.properties.marks_redeliveries
                     && life.steps_in(queue).any(|step| step.kind == StepKind::Requeued && step.event < first.event)
             };
             let first = first.filter(|step| !was_requeued(step) && !ledger.context.is_program(step.node));

@@ -7,9 +7,6 @@ use trace::{DeadLetter, Name, RemovalReason, Settlement};
 use super::ledger::Ledger;
 use super::{MessageLife, MessageStep, StepKind};
 
-/// The delivery limit of a quorum queue without `x-delivery-limit`, since RabbitMQ 4.0.
-pub(crate) const DEFAULT_DELIVERY_LIMIT: u64 = 20;
-
 /// Brokers compare whole milliseconds, at both ends of a time to live.
 const TTL_TOLERANCE_NS: u64 = 2_000_000;
 
@@ -44,14 +41,14 @@ impl Rules<'_> {
         own.into_iter().chain(self.limit("x-message-ttl").map(|ms| ms.saturating_mul(1_000_000))).min()
     }
 
-    /// Whether the queue has a delivery limit although the scenario sets none.
-    pub fn has_default_delivery_limit(&self) -> bool {
-        let is_default = |it: &Queue| it.queue_type == QueueType::Quorum && it.integer("x-delivery-limit").is_none();
-        self.spec().is_some_and(is_default) && !self.ledger.context.router.topology.is_rabbitmq_3()
+    /// The delivery limit that the queue has although the scenario sets none.
+    pub fn default_delivery_limit(&self) -> Option<u64> {
+        let context = &self.ledger.context;
+        context.broker.default_delivery_limit(context, self.spec()?)
     }
 
     fn delivery_limit(&self) -> Option<u64> {
-        self.limit("x-delivery-limit").or(self.has_default_delivery_limit().then_some(DEFAULT_DELIVERY_LIMIT))
+        self.limit("x-delivery-limit").or_else(|| self.default_delivery_limit())
     }
 
     /// Whether so many messages can exceed a length limit. Bodies of unknown size can exceed any limit in bytes.

@@ -227,7 +227,7 @@ impl Totals {
 
 /// The name of a failure in results.
 pub(crate) fn failure_label(context: &BrokerContext, reason: PublishFailure) -> String {
-    if context.is_activemq() && reason == PublishFailure::Nacked { "rejected".into() } else { reason.to_string() }
+    if reason == PublishFailure::Nacked { context.texts().nacked.into() } else { reason.to_string() }
 }
 
 /// Whether every attempt ended in a way that leaves the message in no queue. A nacked message may be in one.

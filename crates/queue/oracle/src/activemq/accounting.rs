@@ -3,7 +3,7 @@
 use scenario::FaultType;
 use trace::{DeadLetter, Name, RemovalReason, broker_id};
 
-use super::{dead_letter_queue, loss};
+use super::{dead_letter_queue, loss, settings};
 use crate::accounting::{Account, Disposition, is_acknowledgement, is_left, is_readable};
 use crate::ledger::Ledger;
 use crate::loss::{Loss, removed_without_rule};
@@ -122,8 +122,7 @@ fn permits(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -> bool 
                 || rules.life.steps_in(queue).any(|it| it.kind == StepKind::Suppressed || may_be_suppressed(it))
         }
         RemovalReason::MaxLength => {
-            context.is_non_durable_subscription(queue)
-                && context.activemq.is_some_and(|it| removal.backlog > it.pending_limit)
+            context.is_non_durable_subscription(queue) && removal.backlog > settings(context).pending_limit
         }
         RemovalReason::Expired => rules.permit(reason, removal.at, 0),
         RemovalReason::Acked | RemovalReason::DeliveryLimit | RemovalReason::Purged => false,
@@ -165,6 +164,15 @@ fn has_clock_fault(ledger: &Ledger, life: &MessageLife, removal: &MessageStep) -
     faults.any(|it| it.event < removal.event && it.parsed_target().nodes().any(is_involved))
 }
 
+/// Whether the producer audit must recognise the message when its producer sends it again.
+pub fn is_audited(ledger: &Ledger, life: &MessageLife) -> bool {
+    let context = &ledger.context;
+    settings(context).audited_producers >= ledger.state.queueing.publishers.len() as u64
+        && life.publisher.is_some_and(|node| context.is_jms(node))
+        && !context.is_from_program(life)
+        && context.is_persistent(life)
+}
+
 /// The steps that prove a copy of the message in the queue.
 ///
 /// Clients cannot tell a second copy from a delivery by a new primary. So without the brokers' events, a repeated delivery
@@ -173,7 +181,6 @@ pub fn copies<'a>(ledger: &Ledger, life: &'a MessageLife, queue: Name) -> Vec<&'
     if ledger.context.sees_brokers() {
         return life.steps_in(queue).filter(|step| step.kind == StepKind::Enqueued).collect();
     }
-    let most =
-        if ledger.context.is_audited(life, ledger.state.queueing.publishers.len()) { 1 } else { life.attempts() };
+    let most = if is_audited(ledger, life) { 1 } else { life.attempts() };
     life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).take(most).collect()
 }

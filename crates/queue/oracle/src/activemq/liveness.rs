@@ -1,9 +1,12 @@
 //! The parts of `liveness` that concern the primary and the store.
 
 use scenario::STORE_NODE;
-use trace::{EventId, Name, broker_id};
+use trace::{Name, broker_id};
 
+use super::settings;
 use crate::StepKind;
+use crate::accounting::Disposition;
+use crate::broker::Problem;
 use crate::judge::FinalContext;
 
 /// Proves that no broker of the live core can serve the queue.
@@ -21,8 +24,8 @@ pub fn prove_unrecoverable(ctx: &FinalContext, queue: Name) -> Option<String> {
     is_running.then(|| format!("{queue} needs the store's lock, which {holder} holds outside the live core"))
 }
 
-/// The signature, the description and the evidence, if no primary can work at the end of settle.
-pub fn check_primary(ctx: &FinalContext) -> Option<(&'static str, String, EventId)> {
+/// The problem, if no primary can work at the end of settle.
+pub fn check_primary(ctx: &FinalContext) -> Option<Problem> {
     let state = ctx.ledger.settled();
     let store = &state.queueing.store;
     let is_running = |node: Name| state.nodes.get(&node).is_some_and(|process| process.up && !process.paused);
@@ -38,17 +41,25 @@ pub fn check_primary(ctx: &FinalContext) -> Option<(&'static str, String, EventI
     Some((kind, format!("at the end of settle {}", obstacle.words), obstacle.event))
 }
 
-/// Whether the primary stops producers at the end of settle, because it has reached a limit.
-pub fn has_flow_control(ctx: &FinalContext) -> bool {
+/// The reason why the primary stops producers at the end of settle, if it does.
+pub fn flow_control(ctx: &FinalContext) -> Option<&'static str> {
     let state = ctx.ledger.settled();
-    state.primary().and_then(|primary| state.queueing.brokers.get(&primary)).is_some_and(|it| !it.alarms.is_empty())
+    let primary = state.queueing.brokers.get(&state.primary()?)?;
+    (!primary.alarms.is_empty()).then_some("the primary is at a limit")
+}
+
+/// Whether a whole page of messages that none of the `consumers` selects waits in the queue, and hides later ones.
+pub fn is_page_unselected(ctx: &FinalContext, queue: Name, consumers: &[Name]) -> bool {
+    let context = &ctx.ledger.context;
+    let left = ctx.accounts().filter(|(it, _)| it.queue == queue && matches!(it.disposition, Some(Disposition::Left)));
+    let unselected = left.filter(|(_, life)| !consumers.iter().any(|node| context.selects(*node, life)));
+    unselected.count() as u64 >= settings(context).page_size
 }
 
 /// Explains unanswered messages if the primary was still storing older ones of the producer at the end of settle.
 pub fn describe_send_backlog(ctx: &FinalContext, producer: Name) -> Option<String> {
     const SECOND_NS: u64 = 1_000_000_000;
     let (ledger, end) = (ctx.ledger, ctx.ledger.settled().at);
-    ledger.context.activemq?;
     let last_second = end.saturating_sub(SECOND_NS)..end;
     let sent =
         ledger.messages.values().filter(|life| life.publisher == Some(producer) && ledger.context.is_persistent(life));

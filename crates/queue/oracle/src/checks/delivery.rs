@@ -16,13 +16,12 @@ use judge::Findings;
 use scenario::Queueing;
 use sorted::Set;
 use state::Router;
-use trace::{DeadLetter, Name};
+use trace::Name;
 
 use crate::judge::{FinalContext, Grouped, QueueOracle};
 use crate::ledger::Ledger;
-use crate::rules::dead_letter_route;
 use crate::tally::is_certainly_failed;
-use crate::{MessageLife, MessageStep, StepKind, activemq};
+use crate::{MessageLife, MessageStep, StepKind};
 
 pub(super) struct Delivery;
 
@@ -60,7 +59,7 @@ fn check<'a>(
     let context = &ledger.context;
     let first = life.steps_in(queue).find(|step| is_read(step))?;
     if life.publisher.is_none() || is_certainly_failed(life) {
-        return Some(("unsent", context.words("which no publisher sent to a queue", "which no producer sent"), first));
+        return Some(("unsent", context.texts().unsent, first));
     }
     let is_planned = context.programs.is_empty();
     let is_unselected = |step: &&MessageStep| is_planned && step.is_receipt() && !context.selects(step.node, life);
@@ -69,45 +68,16 @@ fn check<'a>(
     }
     if is_planned
         && !life.queues.contains(&queue)
-        && !can_reach(ledger, reduced, life, queue, !first.is_unmarked_receipt())
+        && !context.broker.can_reach(ledger, reduced, life, queue, !first.is_unmarked_receipt())
     {
-        return Some((
-            "misrouted",
-            context.words("which no binding routes to this queue", "which was not sent there"),
-            first,
-        ));
+        return Some(("misrouted", context.texts().misrouted, first));
     }
     let unmarked = life.steps_in(queue).filter(|step| step.is_unmarked_receipt()).nth(life.attempts());
-    if let Some(step) = unmarked.filter(|_| !context.is_activemq()) {
+    if let Some(step) = unmarked.filter(|_| context.properties.marks_redeliveries) {
         return Some(("unmarked", "again without the flag redelivered, although it was not sent again", step));
     }
     let surplus = life.steps_in(queue).filter(|step| step.is_receipt()).nth(life.count(queue, StepKind::Assigned));
     Some(("unassigned", "more often than the queue gave it out", surplus.filter(|_| ledger.context.sees_brokers())?))
-}
-
-/// Whether the message can get to the queue, with or without the queues that may be absent.
-fn can_reach(ledger: &Ledger, reduced: &Router, life: &MessageLife, queue: Name, may_be_dead_letter: bool) -> bool {
-    if ledger.context.is_activemq() {
-        let was_moved = life.steps.iter().any(|step| matches!(step.kind, StepKind::Removed(_, DeadLetter::AtMostOnce)));
-        return queue == activemq::dead_letter_queue() && (was_moved || !ledger.context.sees_brokers());
-    }
-    let router = &*ledger.state.queueing.router;
-    let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
-    let (mut pending, mut visited) = (vec![(life.exchange, life.routing_key)], Set::new());
-    while let Some((exchange, key)) = pending.pop() {
-        if !visited.insert((exchange, key)) {
-            continue;
-        }
-        let queues = [router, reduced].map(|router| router.route(exchange, key, &headers)).concat();
-        if queues.contains(&queue) {
-            return true;
-        }
-        let routes = queues.iter().filter_map(|queue| dead_letter_route(ledger.context.queue(*queue)?));
-        pending.extend(
-            routes.filter(|_| may_be_dead_letter).map(|(exchange, new_key)| (exchange, new_key.unwrap_or(key))),
-        );
-    }
-    false
 }
 
 /// The topology without the bindings of queues that may be absent during a run.

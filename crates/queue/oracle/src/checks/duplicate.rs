@@ -17,7 +17,7 @@ pub(super) struct Duplicate;
 impl QueueOracle for Duplicate {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         let is_requested = ctx.context.is_requested(QueueOracleId::Duplicate.slug());
-        let (context, producer_nodes) = (&ctx.ledger.context, ctx.ledger.state.queueing.publishers.len());
+        let context = &ctx.ledger.context;
         let mut violations = Grouped::default();
         for (account, life) in ctx.accounts().filter(|(account, _)| !account.is_dead_letter) {
             let copies = copies(ctx.ledger, life, account.queue);
@@ -28,7 +28,7 @@ impl QueueOracle for Duplicate {
             findings.count_check();
             let (kind, why) = match copies.len() > life.attempts() {
                 // The audit is kept with the stored messages, and a subscription that is not durable stores none.
-                _ if context.is_audited(life, producer_nodes)
+                _ if context.broker.is_audited(ctx.ledger, life)
                     && !context.is_non_durable_subscription(account.queue) =>
                 {
                     (
@@ -36,16 +36,8 @@ impl QueueOracle for Duplicate {
                         "the jms client sent it again, and the broker's producer audit did not recognise it",
                     )
                 }
-                true => {
-                    ("not-resent", context.words("its publisher sent it less often", "its producer sent it less often"))
-                }
-                false if is_requested => {
-                    let why = context.words(
-                        "its publisher got no confirm and sent it again, and the broker does not compare ids",
-                        "its producer got no response and sent it again, and the broker does not recognise such a repeat",
-                    );
-                    ("resent", why)
-                }
+                true => ("not-resent", context.texts().not_resent),
+                false if is_requested => ("resent", context.texts().resent),
                 false => continue,
             };
             violations.add(account.queue, kind, &|kind| {

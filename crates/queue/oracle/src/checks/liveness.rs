@@ -14,20 +14,19 @@
 //! Legal: nacks from a full queue, and returns; messages that were pending when their publisher stopped; consumers that
 //! are busy; a queue that provably cannot recover, because too few of its members are in the live core or kept their disks;
 //! a client that is connected to a broker outside the live core; a program without a subscription, while no message waits.
-//! The time that each recovery takes is checked in `queue::recovery`.
+//! The time that each recovery takes is checked in module `recovery`.
 
 use judge::{Findings, LivenessExemption, ProducerActivity, ViolationDraft};
 use sorted::{Map, Set};
 use state::{ClusterState, QueueState};
-use trace::{
-    DeadLetter, Detector, EventId, Name, Partition, Phase, PublishFailure, QueueType, Settlement, broker_name,
-};
+use trace::{DeadLetter, EventId, Name, Partition, Phase, PublishFailure, Settlement};
 
 use crate::accounting::{Disposition, is_readable};
+use crate::broker::Problem;
 use crate::judge::{FinalContext, Grouped, QueueOracle};
 use crate::rules::rejects_when_full;
 use crate::tally::failure_label;
-use crate::{MessageLife, MessageStep, StepKind, activemq};
+use crate::{MessageLife, MessageStep, StepKind};
 
 /// The time for which a message may wait while the queue's consumers are idle and get nothing.
 const MAX_STALL_NS: u64 = 5_000_000_000;
@@ -40,7 +39,7 @@ impl QueueOracle for Liveness {
         let mut unavailable = Set::new();
         for spec in &ctx.ledger.context.router.topology.queues {
             let queue = Name::new(&spec.name);
-            if let Some(proof) = prove_unrecoverable(ctx, queue) {
+            if let Some(proof) = ctx.broker().prove_unrecoverable(ctx, queue) {
                 let partition = Partition { topic: queue, index: 0 };
                 findings.stats.exemptions.push(LivenessExemption { partition, group: None, proof });
                 unavailable.insert(queue);
@@ -74,48 +73,10 @@ impl QueueOracle for Liveness {
 /// Drafts a violation, and names a lasting partition as its cause if there is one.
 fn draft(ctx: &FinalContext, kind: &str, summary: String) -> ViolationDraft {
     let is_of_consumer = matches!(kind, "poison-record" | "crash-loop");
-    let Some((node, peer)) = lasting_partition(ctx).filter(|_| !is_of_consumer) else {
-        return ctx.draft(kind, summary, Default::default());
-    };
-    let summary = format!(
-        "{summary}; {node} and {peer} are still partitioned, since RabbitMQ 3.10 ends a partition only when a node restarts"
-    );
-    ctx.draft("partitioned", summary, Default::default())
-}
-
-/// Two running nodes of RabbitMQ 3.10 that do not count each other as running at the end of settle.
-pub(super) fn lasting_partition(ctx: &FinalContext) -> Option<(Name, Name)> {
-    let brokers = &ctx.ledger.settled().queueing.brokers;
-    let has_removed = |node: Name, peer: Name| {
-        let view = brokers.get(&node).filter(|view| !view.is_paused_as_minority);
-        view.is_some_and(|view| view.unreachable.contains(&(peer, Detector::NetTick)))
-    };
-    let mut pairs = brokers.keys().flat_map(|node| brokers.keys().map(move |peer| (*node, *peer)));
-    let pair = pairs.find(|(node, peer)| has_removed(*node, *peer) && has_removed(*peer, *node));
-    pair.filter(|_| ctx.ledger.context.router.topology.is_rabbitmq_3())
-}
-
-/// The signature, the description and the evidence of a violation.
-type Problem = (&'static str, String, EventId);
-
-fn prove_unrecoverable(ctx: &FinalContext, name: Name) -> Option<String> {
-    if ctx.ledger.context.is_activemq() {
-        return activemq::liveness::prove_unrecoverable(ctx, name);
+    match ctx.broker().lasting_partition(ctx).filter(|_| !is_of_consumer) {
+        Some(partition) => ctx.draft("partitioned", format!("{summary}; {partition}"), Default::default()),
+        None => ctx.draft(kind, summary, Default::default()),
     }
-    let queue = ctx.ledger.settled().queue(name.as_str())?;
-    let count = |has: &dyn Fn(Name) -> bool| queue.members.iter().map(broker_name).filter(|node| has(*node)).count();
-    let is_in_core = |node: Name| ctx.must_work(node);
-    let needed = if queue.queue_type == Some(QueueType::Quorum) { queue.members.len() / 2 + 1 } else { 1 };
-    let (members, in_core) = (queue.members, count(&is_in_core));
-    if in_core < needed {
-        return Some(format!(
-            "{name} is on brokers {members} and needs {needed} of them, but the live core has {in_core}"
-        ));
-    }
-    // A broker with an empty disk may still serve the queue, so the proof applies only if none does.
-    let intact = count(&|node| is_in_core(node) && ctx.ledger.disk_replacement(node).is_none());
-    (intact < needed && !is_led(queue))
-        .then(|| format!("{name} is on brokers {members} and needs {needed} of them, but {intact} kept their disks"))
 }
 
 /// The exemption of a running client whose broker is outside the live core. No queue is exempt because of it.
@@ -126,12 +87,12 @@ fn excuse_client(ctx: &FinalContext, client: Name) -> Option<LivenessExemption> 
     Some(LivenessExemption { partition: Partition { topic: Name::new(""), index: 0 }, group: Some(client), proof })
 }
 
-fn is_led(queue: &QueueState) -> bool {
+pub(crate) fn is_led(queue: &QueueState) -> bool {
     queue.leader.is_some() && queue.leaderless_since.is_none()
 }
 
 fn check_queue(ctx: &FinalContext, name: Name) -> Option<Problem> {
-    if let Some(problem) = ctx.ledger.context.activemq.and_then(|_| activemq::liveness::check_primary(ctx)) {
+    if let Some(problem) = ctx.broker().check_cluster(ctx) {
         return Some(problem);
     }
     if let Some(queue) = ctx.ledger.settled().queue(name.as_str()).filter(|queue| !is_led(queue)) {
@@ -159,8 +120,9 @@ fn check_poison(ctx: &FinalContext, name: Name) -> Option<Problem> {
 fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
     let (consumers, queue) = (ctx.served_consumers(name), state.queueing.queues.get(&name));
-    let is_deleted = queue.is_some_and(|queue| queue.deleted) && !ledger.context.is_activemq();
-    let stalled = find_stalled(ctx, name, &consumers).filter(|_| !ctx.is_page_unselected(name, &consumers));
+    let is_deleted = queue.is_some_and(|queue| queue.deleted) && !ledger.context.properties.creates_queues_on_demand;
+    let stalled =
+        find_stalled(ctx, name, &consumers).filter(|_| !ctx.broker().is_blocked_by_unselected(ctx, name, &consumers));
     for &client in &consumers {
         let subscription = ledger.subscription(name, client, state.last);
         // A program may use Basic.Get, or subscribe only from time to time.
@@ -180,7 +142,7 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
         if ledger.context.sees_brokers() && !is_known {
             let reason = if is_deleted { "the broker has deleted the queue" } else { "the queue has no such consumer" };
             let evidence = queue.filter(|_| is_deleted).map_or(open.began, |queue| queue.event);
-            let belief = ledger.context.words("was never cancelled", "has not noticed the end of its connection,");
+            let belief = ledger.context.texts().forgotten;
             return Some(("consumer-forgotten", format!("{client} {belief} and gets nothing: {reason}"), evidence));
         }
     }
@@ -261,6 +223,7 @@ fn check_dead_letters(ctx: &FinalContext, findings: &mut Findings) {
 fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut Findings) {
     let (ledger, state) = (ctx.ledger, ctx.ledger.settled());
     let settle_began = state.phase.filter(|(phase, _)| *phase == Phase::Settle).map_or(state.at, |(_, at)| at);
+    let (texts, flow_control) = (ledger.context.texts(), ctx.broker().flow_control(ctx));
     let (mut violations, mut last_messages) = (Grouped::default(), Map::new());
     for life in ledger.messages.values().filter(|life| !life.queues.iter().any(|queue| unavailable.contains(queue))) {
         let (first, process) = (life.steps[0], state.nodes.get(&life.steps[0].node));
@@ -281,21 +244,15 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
         let has_outcome = life.acceptance().is_some() || matches!(life.last_failure(), Some((_, false)));
         if !has_outcome && !is_refused_by_rule(ctx, life) {
             let is_blocked = state.queueing.publishers.get(&publisher).is_some_and(|it| it.is_blocked_by_alarm);
-            let (kind, reason) = match is_blocked {
-                _ if activemq::liveness::has_flow_control(ctx) => {
-                    ("flow-control", ": the primary is at a limit, and stops producers")
-                }
-                true => ("blocked-by-alarm", ": an alarm blocks the publisher"),
-                false => (ledger.context.words("unconfirmed", "unanswered"), ""),
+            let (kind, reason) = match (flow_control, is_blocked) {
+                (Some(limit), _) => ("flow-control", Some(format!(": {limit}, and stops producers"))),
+                (None, true) => ("blocked-by-alarm", Some(": an alarm blocks the publisher".into())),
+                (None, false) => (texts.no_outcome, None),
             };
             violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
-                let backlog = activemq::liveness::describe_send_backlog(ctx, publisher).filter(|_| reason.is_empty());
-                let reason = backlog.as_deref().unwrap_or(reason);
-                let summary = format!(
-                    "{} still has no {} at the end of settle{reason}",
-                    life.label(),
-                    ledger.context.words("confirm", "response")
-                );
+                let reason = reason.clone().or_else(|| ctx.broker().describe_send_backlog(ctx, publisher));
+                let (response, reason) = (texts.response, reason.unwrap_or_default());
+                let summary = format!("{} still has no {response} at the end of settle{reason}", life.label());
                 draft(ctx, kind, summary).with_evidence([first.event])
             });
         }
@@ -303,9 +260,9 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
     for life in last_messages.into_values().filter(|life| life.acceptance().is_none() && !is_refused_by_rule(ctx, life))
     {
         let Some((reason, false)) = life.last_failure() else { continue };
-        let (kind, reason) = match activemq::liveness::has_flow_control(ctx) {
-            true => ("flow-control", "the primary is at a limit".into()),
-            false => (ledger.context.words("no-confirms", "not-accepted"), failure_label(&ledger.context, reason)),
+        let (kind, reason) = match flow_control {
+            Some(limit) => ("flow-control", limit.into()),
+            None => (texts.last_failed, failure_label(&ledger.context, reason)),
         };
         violations.add(life.queues.first().copied().unwrap_or(life.exchange), kind, &|kind| {
             let summary = format!("{}, the last that it sent after healing, failed: {reason}", life.label());

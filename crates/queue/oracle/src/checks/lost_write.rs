@@ -22,11 +22,8 @@ impl QueueOracle for LostWrite {
             let Some((disposition, accepted)) = account.disposition.as_ref().zip(life.acceptance()) else { continue };
             let mut report = |kind, why: &str, event| {
                 lost.add(account.queue, kind, &|kind| {
-                    let verb = if accepted.kind == StepKind::Confirmed {
-                        ctx.ledger.context.words("confirmed", "accepted")
-                    } else {
-                        "sent"
-                    };
+                    let verb =
+                        if accepted.kind == StepKind::Confirmed { ctx.broker().terms().acknowledged } else { "sent" };
                     let summary = format!("{} was {verb}, and is lost: {why}", life.label());
                     ctx.draft(kind, summary, event).with_evidence([life.steps[0].event, accepted.event])
                 });

@@ -1,15 +1,12 @@
-//! The oracles of queues, one in each file.
+//! The oracles of queues, one in each file. Those that only one broker has are in that broker's module.
 
 mod delivery;
 mod duplicate;
 mod liveness;
 mod lost_write;
 mod one_holder;
-mod one_primary;
 mod out_of_order;
 mod prefetch;
-mod raft;
-mod raft_rules;
 mod redelivery;
 mod single_active_consumer;
 mod skipped;
@@ -19,18 +16,21 @@ mod unseen;
 use judge::Context;
 use scenario::QueueOracleId as Id;
 
+pub(super) use self::liveness::is_led;
 pub(super) use self::single_active_consumer::is_enabled as has_single_active_consumer;
 use super::BrokerContext;
+use super::activemq::OnePrimary;
 use super::judge::QueueOracle;
+use super::rabbitmq::Raft;
 
 /// Constructs an oracle in its initial state.
 pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
     match id {
-        Id::OnePrimary => Box::<one_primary::OnePrimary>::default(),
+        Id::OnePrimary => Box::<OnePrimary>::default(),
         Id::OneHolder => Box::<one_holder::OneHolder>::default(),
         Id::SingleActiveConsumer => Box::<single_active_consumer::SingleActiveConsumer>::default(),
         Id::Prefetch => Box::new(prefetch::Prefetch),
-        Id::Raft => Box::<raft::Raft>::default(),
+        Id::Raft => Box::<Raft>::default(),
         Id::Liveness => Box::new(liveness::Liveness),
         Id::LostWrite => Box::new(lost_write::LostWrite),
         Id::Delivery => Box::new(delivery::Delivery),
@@ -52,25 +52,18 @@ pub(super) fn applies(id: Id, context: &Context, queues: &BrokerContext) -> bool
     let topology = &queues.router.topology;
     let has_no_plan = topology.queues.is_empty();
     queues.visibility.can_judge(id)
+        && queues.broker.supports(id, context, queues)
         && match id {
-            // A link has credit in place of a prefetch count, and only its client limits that.
-            Id::SingleActiveConsumer | Id::Prefetch | Id::Raft if queues.is_activemq() => false,
-            // Clients cannot tell a second copy from a delivery by a new primary.
-            Id::Duplicate if queues.is_activemq() && !queues.sees_brokers() => context.is_requested(id.slug()),
             Id::SingleActiveConsumer => topology.queues.iter().any(single_active_consumer::is_enabled),
             Id::Prefetch => {
                 has_no_plan || !queues.programs.is_empty() || topology.subscribers.iter().any(prefetch::is_limited)
             }
-            // RabbitMQ 3 keeps its metadata without Raft.
-            Id::Raft => {
-                !topology.is_rabbitmq_3()
-                    || topology.queues.iter().any(|it| it.queue_type == scenario::QueueType::Quorum)
-            }
             Id::Skipped => queues.may_skip,
-            Id::OnePrimary => queues.is_activemq(),
             Id::Redelivery => context.is_requested(id.slug()),
             Id::Unseen | Id::Unprocessed => !queues.consumers.is_empty() || !queues.programs.is_empty(),
             Id::OutOfOrder => !queues.consumers.is_empty(),
-            Id::OneHolder | Id::Liveness | Id::LostWrite | Id::Delivery | Id::Duplicate => true,
+            Id::OnePrimary | Id::Raft | Id::OneHolder | Id::Liveness | Id::LostWrite | Id::Delivery | Id::Duplicate => {
+                true
+            }
         }
 }

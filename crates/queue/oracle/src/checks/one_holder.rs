@@ -27,7 +27,7 @@ type EntryKey = (Name, Option<Name>, u64);
 pub(super) struct OneHolder {
     /// The entries that are in a queue, with the consumer that holds each and the event that assigned it.
     entries: Table<EntryKey, Option<(u64, EventId)>>,
-    /// Empty on RabbitMQ.
+    /// Empty without a shared store.
     removals: StoredRemovals,
 }
 
@@ -45,7 +45,7 @@ impl OneHolder {
 impl QueueOracle for OneHolder {
     fn observe(&mut self, event: &Event, ledger: &Ledger, findings: &mut Findings) {
         let key = |queue, entry, change: u64| (queue, (change == 0).then_some(event.node), entry);
-        if ledger.context.is_activemq() && ledger.context.visibility == Visibility::All {
+        if ledger.context.properties.has_shared_store && ledger.context.visibility == Visibility::All {
             self.removals.observe(event, ledger);
         }
         match event.kind {
@@ -58,7 +58,7 @@ impl QueueOracle for OneHolder {
             EventKind::MessageRemoved { queue, entry, change, .. } => {
                 self.entries.swap_remove(&key(queue, entry, change));
             }
-            EventKind::QueueDeleted { queue, .. } if ledger.context.is_activemq() => {
+            EventKind::QueueDeleted { queue, .. } if ledger.context.properties.deletion_drops_entries => {
                 self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));
             }
             EventKind::QueueRecovered { queue, ref entries } => {

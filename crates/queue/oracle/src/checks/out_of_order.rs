@@ -45,14 +45,7 @@ impl QueueOracle for OutOfOrder {
                 violations.add(delivery.queue, kind, &|kind| {
                     let (late, other) =
                         (ctx.ledger.messages[delivery.message].label(), ctx.ledger.messages[other].sequence);
-                    let why = if kind == "resent" {
-                        ctx.ledger.context.words(
-                            ", because the publisher sent messages again or reconnected",
-                            ", because the producer sent messages again or reconnected",
-                        )
-                    } else {
-                        ""
-                    };
+                    let why = if kind == "resent" { ctx.ledger.context.texts().reordered } else { "" };
                     let summary = format!("{} received {late} after its message {other}{why}", step.node);
                     ctx.draft(kind, summary, (step.event, step.at)).with_evidence([earlier])
                 });

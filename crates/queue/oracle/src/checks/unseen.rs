@@ -30,10 +30,10 @@ fn check_undelivered(ctx: &FinalContext, findings: &mut Findings) -> Set<Name> {
     let queues = context.consumers.keys().filter(|queue| !ctx.tally.excused.contains(queue));
     let with_consumers = |queue: &Name| {
         let consumers = ctx.served_consumers(*queue);
-        (*queue, (ctx.is_page_unselected(*queue, &consumers), consumers))
+        (*queue, (ctx.broker().is_blocked_by_unselected(ctx, *queue, &consumers), consumers))
     };
     let consumed: Map<Name, (bool, Vec<Name>)> = queues.map(with_consumers).collect();
-    let is_partitioned = super::liveness::lasting_partition(ctx).is_some();
+    let is_partitioned = ctx.broker().lasting_partition(ctx).is_some();
     let (mut violations, mut with_backlog) = (Grouped::default(), Set::new());
     for (account, life) in ctx.accounts().filter(|(it, _)| !it.is_dead_letter) {
         let is_selected = |(_, consumers): &&(bool, Vec<Name>)| consumers.iter().any(|it| context.selects(*it, life));
@@ -68,7 +68,7 @@ fn check_undelivered(ctx: &FinalContext, findings: &mut Findings) -> Set<Name> {
 fn check_unfinished(ctx: &FinalContext, mut reported: Set<Name>, findings: &mut Findings) {
     let consumed = &ctx.ledger.context.consumers;
     reported.extend(consumed.keys().copied().filter(|queue| ctx.is_stuck && ctx.find_poison(*queue).is_some()));
-    let is_partitioned = super::liveness::lasting_partition(ctx).is_some();
+    let is_partitioned = ctx.broker().lasting_partition(ctx).is_some();
     let mut violations = Grouped::default();
     for (account, life) in ctx.accounts().filter(|(it, _)| !reported.contains(&it.queue)) {
         let Some(unfinished) = ctx.unfinished(account, life) else { continue };

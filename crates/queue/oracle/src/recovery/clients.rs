@@ -1,16 +1,14 @@
 //! Finds the clients and messages that wait for brokers which could serve them.
 
-use judge::service_of;
+use judge::{RecoveryTimeouts, service_of};
 use scenario::Ack;
 use sorted::Set;
 use state::QueueState;
 use trace::Name;
 
-use super::cluster::ServingBrokers;
 use super::connections::{Connection, Connections, Holder};
 use super::health::TimedHealth;
-use super::timeouts::{COMMAND_TIMEOUT_MARGIN, METADATA_TIMEOUT, RecoveryTimeouts};
-use super::{Step, Wait};
+use super::{ServingBrokers, Step, Wait};
 use crate::ledger::Ledger;
 
 /// The state at one instant at which some brokers must serve.
@@ -74,13 +72,13 @@ impl ClientCheck<'_> {
     fn deletion_timeout(&self, queue: Name) -> u64 {
         let context = &self.ledger.context;
         let has_owner = context.queue(queue).is_some_and(|it| it.owner.is_some());
-        if has_owner && !context.is_activemq() { METADATA_TIMEOUT } else { 0 }
+        if has_owner { context.properties.deletion_timeout } else { 0 }
     }
 
     /// The time for which a channel's first command to a queue may wait for a deposed leader, which never responds.
     fn command_timeout(&self, connection: &Connection, queue: Name) -> u64 {
-        let is_first = !connection.used_queues.contains(&queue) && !self.ledger.context.is_activemq();
-        if is_first { self.timeouts.net_tick + COMMAND_TIMEOUT_MARGIN } else { 0 }
+        let is_first = !connection.used_queues.contains(&queue);
+        if is_first { self.ledger.context.broker.command_timeout(self.timeouts) } else { 0 }
     }
 
     fn check_publisher(&self, client: Name, connection: &Connection, since: u64) -> Option<Wait> {
@@ -120,13 +118,13 @@ impl ClientCheck<'_> {
             if queue.queue_type == Some(trace::QueueType::Quorum)
                 && self.ledger.history(name).is_some_and(|it| it.leaders.len() > 1)
             {
-                wait.limit = wait.limit.max(self.timeouts.net_tick + COMMAND_TIMEOUT_MARGIN);
+                wait.limit = wait.limit.max(context.broker.command_timeout(self.timeouts));
             }
             return (is_served && !context.is_jms(client)).then_some(wait);
         }
         let is_own = |it: &state::QueueConsumer| it.client == client && it.broker == connection.broker;
         let Some((id, _)) = queue.consumers.iter().rfind(|(_, it)| is_own(it)) else {
-            return (!context.is_activemq()).then(|| wait(Step::Cancel, self.serving.disconnected_by));
+            return context.properties.cancels_consumers.then(|| wait(Step::Cancel, self.serving.disconnected_by));
         };
         // With the other modes, a consumer that holds no delivery may still be busy.
         let is_idle = context.ack_mode(client) == Ack::AfterProcessing

@@ -2,12 +2,14 @@
 //!
 //! Two nodes are reachable, or silent, or neither. A node behind a slow or one-way link is neither, and proves nothing.
 
-use judge::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus};
+use judge::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus, RecoveryTimeouts};
 use sorted::Map;
 use trace::{Event, EventKind, Name, StopReason, broker_id};
 
-use super::timeouts::{NODE_CONNECT, RecoveryTimeouts, SECOND};
+use super::SECOND;
 
+/// Erlang's `net_setuptime`, and the pause between two attempts to connect.
+const NODE_CONNECT: u64 = 8 * SECOND;
 /// The longest pause between two retransmissions of TCP.
 const MAX_RTO: u64 = 120 * SECOND;
 /// The time that the heartbeats in the history of Raft's failure detector span.
@@ -40,7 +42,7 @@ struct Link {
 
 /// The real state of the nodes and of the links to the brokers and the store.
 #[derive(Default)]
-pub(super) struct TimedHealth {
+pub(crate) struct TimedHealth {
     health: Health,
     processes: Map<Name, Process>,
     links: Map<(Name, Name), Link>,

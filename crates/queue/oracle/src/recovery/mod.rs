@@ -1,6 +1,6 @@
 //! The part of `liveness` that checks the time of each recovery, while faults last and after they have ended.
 //!
-//! Once a second, `cluster` and `clients` list the steps for which somebody waits although the nodes that are really
+//! Once a second, the broker's rules and `clients` list the steps for which somebody waits although the nodes that are really
 //! healthy could take them. A step that stays in the list beyond its deadline is a violation, `recovery/STEP`. Each
 //! deadline starts when the step before it is done, so a failure is reported once, at its first step.
 //!
@@ -10,10 +10,8 @@
 //! Not checked: RabbitMQ 3.10; programs; the time that a client needs to reconnect; settle with a live core.
 
 mod clients;
-mod cluster;
 mod connections;
 mod health;
-mod timeouts;
 mod timer;
 
 use judge::{RecoveryTimeouts, ViolationDraft};
@@ -22,16 +20,19 @@ use trace::{Event, EventId, EventKind, Name, Phase, PublishFailure};
 
 use self::clients::ClientCheck;
 use self::connections::Connections;
-use self::health::TimedHealth;
-use self::timeouts::SECOND;
+pub(crate) use self::health::TimedHealth;
 use self::timer::{Progress, Timer};
 use super::StepKind;
+use super::broker::Texts;
 use super::ledger::Ledger;
 use super::rules::rejects_when_full;
 
+/// One second, in nanoseconds.
+pub(crate) const SECOND: u64 = 1_000_000_000;
+
 /// A step of a recovery.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Step {
+pub(crate) enum Step {
     /// A Raft group elects a leader.
     Election,
     /// A broker of ActiveMQ becomes the primary.
@@ -57,16 +58,27 @@ struct Subject {
 }
 
 /// A step that is possible from the time `from`, and then takes at most `limit` and the slack. Times are in nanoseconds.
-struct Wait {
+pub(crate) struct Wait {
     subject: Subject,
     from: u64,
     limit: u64,
 }
 
 impl Wait {
-    fn new(step: Step, queue: Option<Name>, client: Option<Name>, from: u64, limit: u64) -> Wait {
+    pub fn new(step: Step, queue: Option<Name>, client: Option<Name>, from: u64, limit: u64) -> Wait {
         Wait { subject: Subject { step, queue, client }, from, limit }
     }
+}
+
+/// The brokers that must serve clients, such as a connected majority, or a primary with its store.
+pub(crate) struct ServingBrokers {
+    pub brokers: Vec<Name>,
+    /// The time from which they are healthy and connected, and all other brokers of RabbitMQ are silent.
+    pub since: u64,
+    /// The time by which they have closed their connections to the other brokers.
+    pub disconnected_by: u64,
+    /// The leader of each queue that they serve.
+    pub leaders: Map<Name, Name>,
 }
 
 /// The deadlines of one run.
@@ -113,10 +125,7 @@ impl Recovery {
     fn check(&mut self, event: &Event, ledger: &Ledger) {
         let now = event.at;
         let (Recovery { health, connections, timeouts, .. }, mut waits) = (&*self, Vec::new());
-        let serving = match ledger.context.is_activemq() {
-            true => cluster::check_activemq(&ledger.state, health, timeouts, &mut waits),
-            false => cluster::check_rabbitmq(&ledger.state, health, timeouts, &mut waits),
-        };
+        let serving = ledger.context.broker.find_serving(&ledger.state, health, timeouts, &mut waits);
         if let Some(serving) = &serving {
             ClientCheck { ledger, health, connections, timeouts, serving }.add_waits(&mut waits);
         }
@@ -225,10 +234,9 @@ impl Subject {
                 ("not-requeued", format!("{queue} leaves messages with a consumer of {client} that is gone"))
             }
             Step::Confirm => {
-                let (signature, response) =
-                    (ledger.context.words("unconfirmed", "unanswered"), ledger.context.words("confirm", "response"));
+                let Texts { no_outcome, response, .. } = *ledger.context.texts();
                 let amount = if is_slow { format!("too few {response}s") } else { format!("no {response}") };
-                (signature, format!("{client} gets {amount}, {healthy}"))
+                (no_outcome, format!("{client} gets {amount}, {healthy}"))
             }
             Step::Subscribe => ("unsubscribed", format!("{client} cannot subscribe to {queue}, {healthy}")),
             Step::Cancel => {

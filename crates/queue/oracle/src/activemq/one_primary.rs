@@ -15,7 +15,7 @@ use crate::judge::QueueOracle;
 use crate::ledger::Ledger;
 
 #[derive(Default)]
-pub(super) struct OnePrimary {
+pub struct OnePrimary {
     /// Each writer with the state of the lock under which it was reported, so that its further writes are not.
     reported: Set<(Name, EventId)>,
 }

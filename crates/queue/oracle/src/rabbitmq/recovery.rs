@@ -1,26 +1,26 @@
-//! Finds the brokers that must serve, and the elections and takeovers that they still owe.
+//! Finds the majority that must serve, and the elections that it still owes. Times are in nanoseconds.
 
-use scenario::STORE_NODE;
+use judge::RecoveryTimeouts;
 use sorted::Map;
 use state::ClusterState;
 use trace::{Name, QueueType, QuorumRole, broker_name};
 
-use super::health::TimedHealth;
-use super::timeouts::{LEASE, RecoveryTimeouts, STORE_CONNECT, election};
-use super::{Step, Wait};
+use crate::recovery::{SECOND, ServingBrokers, Step, TimedHealth, Wait};
 
+/// `quorum_tick_interval`, at which a follower restarts an election that a late message has cancelled.
+const RAFT_TICK: u64 = 5 * SECOND;
+/// The longest sequence of election timeouts: the wait for the leader, a pre-vote of a member with a short log, and a lost request.
+const ELECTION_ROUNDS: u64 = 3;
+/// `khepri_default_timeout`, for which a change waits if a deposed leader of the metadata store has taken it.
+pub const METADATA_TIMEOUT: u64 = 30 * SECOND;
+/// The time beyond the net tick for which a synchronous command waits if a deposed leader of a quorum queue has taken it.
+pub const COMMAND_TIMEOUT_MARGIN: u64 = 5 * SECOND;
 /// The Raft group of the metadata store.
 const METADATA_GROUP: u64 = 0;
 
-/// RabbitMQ's connected majority, or ActiveMQ's primary with its store.
-pub(super) struct ServingBrokers {
-    pub brokers: Vec<Name>,
-    /// The time from which they are healthy and connected, and all other brokers of RabbitMQ are silent.
-    pub since: u64,
-    /// The time by which they have closed their connections to the other brokers.
-    pub disconnected_by: u64,
-    /// The leader of each queue that they serve.
-    pub leaders: Map<Name, Name>,
+/// The time from the suspicion of a leader to the election of the next.
+fn election(timeouts: &RecoveryTimeouts) -> u64 {
+    RAFT_TICK + ELECTION_ROUNDS * (timeouts.poll_interval + SECOND)
 }
 
 /// A majority of the brokers that reach each other and no other broker, with the time by which they suspect the others.
@@ -54,7 +54,7 @@ fn find_leader(state: &ClusterState, group: u64, brokers: &[Name]) -> Option<Nam
 }
 
 /// Adds the elections that are due. Returns the majority if its metadata store has a leader, which clients need.
-pub(super) fn check_rabbitmq(
+pub fn find_serving(
     state: &ClusterState,
     health: &TimedHealth,
     timeouts: &RecoveryTimeouts,
@@ -86,37 +86,4 @@ pub(super) fn check_rabbitmq(
         majority.leaders.extend(leader.map(|leader| (name, leader)));
     }
     Some(majority)
-}
-
-/// Adds the takeover if one is due. Returns the primary if it holds the lock and reaches the store.
-pub(super) fn check_activemq(
-    state: &ClusterState,
-    health: &TimedHealth,
-    timeouts: &RecoveryTimeouts,
-    waits: &mut Vec<Wait>,
-) -> Option<ServingBrokers> {
-    let (store, shared) = (Name::new(STORE_NODE), &state.queueing.store);
-    let reachable_since = |broker: Name| health.reachable_since(store, broker);
-    let is_serving = |holder: &Name| shared.primaries.contains(holder);
-    if let Some((primary, since)) =
-        shared.lock_holder.filter(is_serving).and_then(|it| Some((it, reachable_since(it)?)))
-    {
-        let served = state.queueing.queues.iter().filter(|(_, queue)| !queue.deleted && queue.leader == Some(primary));
-        let leaders = served.map(|(name, _)| (*name, primary)).collect();
-        // The primary may still wait for an attempt to connect that began during a fault.
-        let since = since + STORE_CONNECT;
-        return Some(ServingBrokers { brokers: vec![primary], since, disconnected_by: since, leaders });
-    }
-    let candidate_since = timeouts.brokers.iter().filter_map(|broker| reachable_since(*broker)).min()?;
-    let released_by = match shared.lock_holder {
-        None => 0,
-        // A frozen primary keeps the lock, as the real one does.
-        Some(holder) if health.is_frozen_for(store, holder) => return None,
-        Some(holder) => reachable_since(holder).or_else(|| health.disconnected_by(store, holder, LEASE))?,
-    };
-    // A store that starts again reserves the lock for the holder in its file.
-    let reserved_until = state.nodes.get(&store).filter(|it| it.incarnation > 0).map_or(0, |it| it.started_at + LEASE);
-    let from = candidate_since.max(released_by).max(reserved_until);
-    waits.push(Wait::new(Step::Takeover, None, None, from, timeouts.lock_interval + STORE_CONNECT));
-    None
 }

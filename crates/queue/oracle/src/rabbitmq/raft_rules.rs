@@ -12,10 +12,8 @@
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, QuorumRole};
 
+use crate::broker::Problem;
 use crate::ledger::Ledger;
-
-/// The signature, the description and the evidence of a violation.
-type Problem = (&'static str, String, EventId);
 
 /// The term and the index of a log's last entry. A greater one is more up to date.
 type LogEnd = (u64, u64);

@@ -34,7 +34,7 @@ struct Applied {
 }
 
 #[derive(Default)]
-pub(super) struct Raft {
+pub struct Raft {
     /// By group and term.
     leaders: Table<(u64, u64), (Name, EventId)>,
     /// By group and index.
