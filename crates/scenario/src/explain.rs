@@ -6,8 +6,7 @@ use indexmap::IndexSet;
 
 use crate::glossary::terms;
 use crate::{
-    FAULTS, FaultType, Flow, Key, QUEUE_ARGUMENTS, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS,
-    activemq, fault_form,
+    FAULTS, FaultType, Flow, Key, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, dialect, fault_form,
 };
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
@@ -31,7 +30,7 @@ pub fn explain(word: &str) -> Option<String> {
 
 /// The fatal errors of every system, with their meanings.
 fn exits() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
-    crate::kafka::exits::EXITS.iter().chain(crate::rabbitmq::exits::EXITS)
+    System::ALL.iter().flat_map(|system| dialect::of_system(*system).exits())
 }
 
 /// The meanings of `word` in a scenario of one system.
@@ -41,15 +40,15 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
     }
     if word == system.name() {
         let listing = |name: &&str| Some(format!("{name}:\n{}", explain_catalogue(system, name)?));
-        let faults = (system == System::ActiveMq).then_some(&"faults");
+        let faults = own_fault_rows(system).map(|_| &"faults");
         return SYSTEM_CATALOGUES.iter().chain(faults).filter_map(listing).collect();
     }
-    let (catalogue, mut parts) = (system.catalogue(), Vec::new());
+    let (catalogue, dialect, mut parts) = (system.catalogue(), dialect::of_system(system), Vec::new());
     let has_name =
         |form: &&TableForm| !word.is_empty() && (form.name == word || form.name.ends_with(&format!(".{word}")));
     parts.extend(system.tables().filter(has_name).map(|form| explain_table(system, form)));
     parts.extend(fault_form(word).map(|_| explain_fault(word)));
-    let effect = FaultType::parse(word).filter(|_| system == System::ActiveMq).and_then(activemq::faults::describe);
+    let effect = FaultType::parse(word).and_then(|fault_type| dialect.describe_fault(fault_type));
     parts.extend(effect.map(|effect| format!("{word}: a fault\n  {effect}\n")));
     let stem = word.split('(').next().unwrap_or(word);
     parts.extend(
@@ -116,9 +115,7 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
     parts.extend(
         exit.map(|(name, meaning)| format!("{name}: a reason why a broker or a controller exits\n  {meaning}\n")),
     );
-    if system == System::RabbitMq {
-        parts.extend(QUEUE_ARGUMENTS.iter().filter(|argument| argument.name == word).map(explain_argument));
-    }
+    parts.extend(dialect.queue_arguments().iter().filter(|argument| argument.name == word).map(explain_argument));
     parts
 }
 
@@ -143,7 +140,10 @@ pub fn explain_index() -> String {
         systems().flat_map(System::tables).map(|table| table.name).filter(|name| !name.is_empty()).collect(),
     );
     line("keys", unique(systems().flat_map(System::keys).map(|key| key.name).collect()));
-    line("arguments", QUEUE_ARGUMENTS.iter().map(|argument| argument.name).collect());
+    line(
+        "arguments",
+        systems().flat_map(|it| dialect::of_system(it).queue_arguments()).map(|argument| argument.name).collect(),
+    );
     line("faults", FAULTS.iter().map(|form| form.name).collect());
     let parameters = FAULTS.iter().flat_map(|form| form.parameters).map(|parameter| parameter.name);
     line("parameters of faults", unique(parameters.collect()));
@@ -216,14 +216,12 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
             .filter(|key| matches!(key.table, "producer" | "consumer"))
             .map(|key| (format!("[[{}]] {} = {}", key.table, key.name, key.example), key.meaning.into()))
             .collect(),
-        "arguments" if system == System::RabbitMq => {
-            QUEUE_ARGUMENTS.iter().map(|it| (format!("{} = {}", it.name, it.example), it.meaning.into())).collect()
+        "arguments" => {
+            let arguments = dialect::of_system(system).queue_arguments().iter();
+            arguments.map(|it| (format!("{} = {}", it.name, it.example), it.meaning.into())).collect()
         }
-        "faults" if system == System::ActiveMq => {
-            let row = |it: &FaultType| Some((it.name().into(), activemq::faults::describe(*it)?));
-            FaultType::ALL.iter().filter_map(row).collect()
-        }
-        "faults" => FAULTS.iter().map(|form| (form.name.into(), form.meaning.to_owned())).collect(),
+        "faults" => own_fault_rows(system)
+            .unwrap_or_else(|| FAULTS.iter().map(|form| (form.name.into(), form.meaning.to_owned())).collect()),
         "selectors" => {
             catalogue.selectors.iter().map(|selector| (selector.form.into(), selector.meaning.into())).collect()
         }
@@ -273,12 +271,16 @@ fn explain_catalogue(system: System, name: &str) -> Option<String> {
     (!rows.is_empty()).then(|| format_columns(&rows))
 }
 
+/// The rows of the faults that have a description of their own with this system, if there are any.
+fn own_fault_rows(system: System) -> Option<Vec<(String, String)>> {
+    let row = |it: &FaultType| Some((it.name().into(), dialect::of_system(system).describe_fault(*it)?));
+    let rows: Vec<(String, String)> = FaultType::ALL.iter().filter_map(row).collect();
+    (!rows.is_empty()).then_some(rows)
+}
+
 /// The rows that explain marks as conditions, and the boolean operators.
 fn syntax_rows(system: System) -> [(String, String); 2] {
-    let (mark, example) = match system {
-        System::Kafka => ("send-failed", "isr(orders/0) < 3 and not done(cut)"),
-        System::RabbitMq | System::ActiveMq => ("dead-lettered", "depth(mail) > 0 and not done(cut)"),
-    };
+    let [mark, example] = dialect::of_system(system).condition_examples();
     [
         (mark.into(), "Any mark: true once the run has reached it.".into()),
         (example.into(), "Conditions are joined by `and`, `or`, `not` and parentheses.".into()),

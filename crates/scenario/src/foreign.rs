@@ -2,7 +2,7 @@
 
 use crate::document::Entry;
 use crate::table::child_path;
-use crate::{Catalogue, Problem, System, activemq, rabbitmq};
+use crate::{Catalogue, Problem, System, dialect};
 
 /// The catalogue table in which a name is looked up.
 #[derive(Clone, Copy)]
@@ -30,11 +30,12 @@ impl Section {
     }
 
     /// Replaces the help of a problem about the unknown `name`, if only another system has that name, or if it is one
-    /// from ActiveMQ's own configuration.
+    /// from the broker's own configuration.
     pub(crate) fn explain(self, system: System, name: &str, problem: Problem) -> Problem {
-        let help = match (owner(system, |it| self.has(it.catalogue(), name)), system, self) {
-            (Some(owner), ..) => Some(name_help(system, owner, name)),
-            (None, System::ActiveMq, Section::Settings | Section::Marks) => own_name_help(name),
+        let dialect = dialect::of_system(system);
+        let help = match (owner(system, |it| self.has(it.catalogue(), name)), self) {
+            (Some(owner), _) => Some(dialect.foreign_name_help(owner, name)),
+            (None, Section::Settings | Section::Marks) => dialect.own_name_help(name),
             _ => None,
         };
         Problem { help: help.or(problem.help), ..problem }
@@ -46,33 +47,23 @@ fn owner(system: System, has: impl Fn(System) -> bool) -> Option<System> {
     System::ALL.iter().copied().find(|other| has(*other)).filter(|_| !has(system))
 }
 
-/// Help for a name of the system `owner` in a scenario of `system`.
-fn name_help(system: System, owner: System, name: &str) -> String {
-    match system {
-        System::RabbitMq if owner == System::Kafka => rabbitmq::equivalents::name_help(name),
-        System::Kafka | System::RabbitMq => advise(owner, name, &format!("write system = \"{owner}\" in [cluster]")),
-        System::ActiveMq => advise(owner, name, activemq::equivalents::name_advice(name)),
-    }
-}
-
-fn own_name_help(name: &str) -> Option<String> {
-    activemq::equivalents::own_name_advice(name).map(str::to_owned)
-}
-
-fn advise(owner: System, name: &str, advice: &str) -> String {
+/// Help for a name that only `owner` has.
+pub(crate) fn advise(owner: System, name: &str, advice: &str) -> String {
     format!("`{name}` is for {}: {advice}", owner.title())
+}
+
+/// Help for a name that only `owner` has, and that has no equivalent.
+pub(crate) fn advise_system(owner: System, name: &str) -> String {
+    advise(owner, name, &format!("write system = \"{owner}\" in [cluster]"))
+}
+
+/// Whether a table of the system's scenarios has this key, or a table of this name inside it.
+pub(crate) fn has_key(system: System, table: &str, key: &str) -> bool {
+    system.keys_of(table).any(|it| it.name == key) || system.has_table(&child_path(table, key))
 }
 
 /// Help for a key of `table` that only another system has.
 pub(crate) fn key_help(system: System, table: &str, entry: &Entry) -> Option<String> {
-    let path = child_path(table, &entry.key);
-    let has_key = |it: System| it.keys_of(table).any(|key| key.name == entry.key) || it.has_table(&path);
-    match system {
-        System::Kafka => owner(system, has_key).map(|owner| name_help(system, owner, &entry.key)),
-        System::RabbitMq => rabbitmq::equivalents::key_help(table, entry)
-            .or_else(|| owner(system, has_key).map(|owner| name_help(system, owner, &entry.key))),
-        System::ActiveMq => owner(system, has_key)
-            .map(|owner| advise(owner, &entry.key, activemq::equivalents::key_advice(table, &entry.key)))
-            .or_else(|| own_name_help(&entry.key)),
-    }
+    let owner = owner(system, |it| has_key(it, table, &entry.key));
+    dialect::of_system(system).foreign_key_help(owner, table, entry)
 }

@@ -3,7 +3,7 @@
 pub(crate) use plan::{Key, TableForm};
 
 use crate::services::{BACKOFF, DEAD_LETTER, FAILS, FAILS_FOR, RETRIES, RETRY_TOPICS, SERVICE_KEYS};
-use crate::{System, activemq, rabbitmq};
+use crate::{System, dialect};
 
 pub(crate) const fn table(name: &'static str, header: &'static str, meaning: &'static str) -> TableForm {
     TableForm { name, header, meaning }
@@ -173,27 +173,26 @@ pub fn keys_of(table: &str) -> impl Iterator<Item = &'static Key> {
 }
 
 /// The entries of [`TABLES`] that describe a Kafka cluster and its services. Every system has the others.
-const KAFKA_TABLES: [&str; 7] = ["cluster", "cluster.broker", "topic", "producer", "consumer", "processor", "group"];
+pub(crate) const KAFKA_TABLES: &[&str] =
+    &["cluster", "cluster.broker", "topic", "producer", "consumer", "processor", "group"];
+
+/// The differences between a system's grammar and [`TABLES`] with its keys.
+#[derive(Default)]
+pub(crate) struct GrammarChanges {
+    /// The paths of the tables that the system lacks, or has with other keys.
+    pub(crate) removed: &'static [&'static str],
+    pub(crate) tables: &'static [TableForm],
+    pub(crate) keys: &'static [Key],
+}
 
 /// The tables of a scenario of this system.
 pub(crate) fn tables_for(system: System) -> impl Iterator<Item = &'static TableForm> {
-    replacements(system).0.iter().chain(TABLES.iter().filter(move |table| keeps(system, table.name)))
+    let changes = dialect::of_system(system).grammar();
+    changes.tables.iter().chain(TABLES.iter().filter(move |table| !changes.removed.contains(&table.name)))
 }
 
 /// The keys of all tables of a scenario of this system.
 pub(crate) fn keys_for(system: System) -> impl Iterator<Item = &'static Key> {
-    replacements(system).1.iter().chain(keys().filter(move |key| keeps(system, key.table)))
-}
-
-/// The tables and keys that the system has instead of [`KAFKA_TABLES`].
-fn replacements(system: System) -> (&'static [TableForm], &'static [Key]) {
-    match system {
-        System::Kafka => (&[], &[]),
-        System::RabbitMq => (rabbitmq::grammar::TABLES, rabbitmq::grammar::KEYS),
-        System::ActiveMq => (activemq::grammar::TABLES, activemq::grammar::KEYS),
-    }
-}
-
-fn keeps(system: System, table: &str) -> bool {
-    system == System::Kafka || !KAFKA_TABLES.contains(&table)
+    let changes = dialect::of_system(system).grammar();
+    changes.keys.iter().chain(keys().filter(move |key| !changes.removed.contains(&key.table)))
 }

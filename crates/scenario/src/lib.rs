@@ -9,6 +9,7 @@
 mod activemq;
 mod bursts;
 mod chaos;
+mod dialect;
 mod document;
 mod explain;
 mod foreign;

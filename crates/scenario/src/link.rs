@@ -38,11 +38,7 @@ impl Reader for ScenarioReader {
     }
 
     fn template(&self, system: System, name: &str) -> String {
-        match system {
-            System::Kafka => crate::kafka::template(name),
-            System::RabbitMq => crate::rabbitmq::template(name),
-            System::ActiveMq => crate::activemq::template(name),
-        }
+        crate::dialect::of_system(system).template(name)
     }
 
     fn search_variant(&self, system: System, keeps_cluster: bool) -> String {

@@ -1,29 +1,15 @@
 //! Suggests the right table for a key or setting that was written in the wrong one.
 
 use crate::document::Entry;
-use crate::kafka::java_name;
 use crate::overrides::flatten;
-use crate::settings::{BROKER_DEFAULT_OF, Scope};
-use crate::{QUEUE_ARGUMENTS, System};
+use crate::{Scope, System, dialect};
 
 /// Help for a setting that `scope` lacks: its proper table, or its name in `scope`.
 pub(crate) fn setting_help(system: System, scope: Scope, name: &str) -> Option<String> {
-    if let Some(help) = argument_help(system, name) {
+    if let Some(help) =
+        argument_help(system, name).or_else(|| dialect::of_system(system).renamed_setting_help(scope, name))
+    {
         return Some(help);
-    }
-    if let Some(java) = java_name(scope, name).filter(|_| system == System::Kafka) {
-        return Some(format!("that is librdkafka's name; scenarios use Java's for every library: `{java}`"));
-    }
-    let is_equivalent = |(topic, broker): &&(&'static str, &'static str)| match scope {
-        Scope::Topic => *broker == name,
-        Scope::Cluster | Scope::Broker => *topic == name,
-        _ => false,
-    };
-    if let Some((topic, broker)) = BROKER_DEFAULT_OF.iter().find(is_equivalent).filter(|_| system == System::Kafka) {
-        return Some(match scope {
-            Scope::Topic => format!("that is the broker setting; the topic setting is `{topic}`"),
-            _ => format!("brokers call it `{broker}`; `{topic}` belongs in the `config` of [[topic]]"),
-        });
     }
     let mut tables: Vec<&str> =
         system.catalogue().all_settings().filter(|it| it.name == name).map(|it| header_of(it.scope)).collect();
@@ -66,7 +52,7 @@ pub(crate) fn other_table_help(system: System, name: &str) -> Option<String> {
 }
 
 fn argument_help(system: System, name: &str) -> Option<String> {
-    let is_argument = system == System::RabbitMq && QUEUE_ARGUMENTS.iter().any(|argument| argument.name == name);
+    let is_argument = dialect::of_system(system).queue_arguments().iter().any(|argument| argument.name == name);
     is_argument.then(|| format!("it is an argument: write arguments = {{ {name} = ... }} in [[queue]]"))
 }
 

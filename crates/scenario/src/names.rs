@@ -4,16 +4,17 @@ use std::collections::BTreeSet;
 
 use sorted::{Map, Set};
 
-use crate::activemq::STORE;
 use crate::diagnostic::unknown;
+use crate::dialect::Dialect;
 use crate::foreign::Section;
 use crate::report::{Report, Span};
 use crate::{Argument, Condition, ExchangeType, Function, Problem, Selector, System, Target, WRITE_ERRORS};
 
 /// All names that selectors and conditions may use.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Names {
     pub(crate) system: System,
+    pub(crate) dialect: &'static dyn Dialect,
     pub(crate) brokers: u32,
     pub(crate) zookeepers: u32,
     pub(crate) controllers: u32,
@@ -53,6 +54,27 @@ pub(crate) struct Names {
     pub(crate) stubs: Set<String>,
     /// The facts that programs and stubs report.
     pub(crate) facts: Set<String>,
+}
+
+/// A name in a selector that the scenario does not have.
+pub(crate) struct UnknownNode<'a> {
+    /// The expected kind of name, such as `node`.
+    kind: &'a str,
+    pub(crate) name: &'a str,
+    /// The name in lower case, without its number.
+    pub(crate) stem: &'a str,
+    pub(crate) has_number: bool,
+}
+
+impl UnknownNode<'_> {
+    /// Whether the name is meant for a machine that stores only metadata.
+    pub(crate) fn means_metadata_node(&self) -> bool {
+        matches!(self.stem, "zk" | "zookeeper" | "controller" | "controllers")
+    }
+
+    pub(crate) fn with_help(&self, help: &str) -> Problem {
+        Problem::with_help(format!("unknown {} `{}`", self.kind, self.name), help)
+    }
 }
 
 impl Names {
@@ -95,7 +117,7 @@ impl Names {
     }
 
     fn check_target(&self, function: &Function, target: &Target) -> Result<(), Problem> {
-        self.check_observable(function, target)?;
+        self.dialect.check_observable(self, function, target)?;
         match (function.argument, target) {
             (_, Target::Cluster) => Ok(()),
             (_, Target::Events(kind, _)) => check_event(self.system, kind),
@@ -142,13 +164,7 @@ impl Names {
         let number: u32 = number.parse().unwrap_or(u32::MAX);
         let (first, count) = match stem {
             "broker" => (1, self.brokers),
-            "zk" if self.system == System::Kafka => (1, self.zookeepers),
-            STORE if self.system == System::ActiveMq => (1, 1),
-            "controller" if self.combined => {
-                let help = "write `quorum-leader`, `controllers`, or a broker's name";
-                return Err(Problem::with_help(format!("unknown node `{name}`: brokers are the controllers"), help));
-            }
-            "controller" if self.controllers > 0 => (1, self.controllers),
+            _ if let Some(count) = self.dialect.machine_count(self, name, stem)? => (1, count),
             _ if self.stubs.contains(stem) => {
                 return Err(Problem::with_help(
                     format!("unknown node `{name}`"),
@@ -171,10 +187,7 @@ impl Names {
     }
 
     fn node_group_names(&self) -> Vec<&str> {
-        let controllers = (self.controllers > 0).then_some("controllers");
-        let zookeepers = (self.system == System::Kafka).then_some("zookeepers");
-        let store = (self.system == System::ActiveMq).then_some(STORE);
-        let groups = ["brokers"].into_iter().chain(store).chain(zookeepers).chain(controllers).chain(["clients"]);
+        let groups = self.dialect.machine_groups(self).into_iter().chain(["clients"]);
         groups.chain(self.clients.keys().chain(&self.stubs).map(String::as_str)).collect()
     }
 
@@ -192,20 +205,9 @@ impl Names {
         let lower = name.to_ascii_lowercase();
         let stem = lower.trim_end_matches(|c: char| c.is_ascii_digit());
         let (number, stem) = (lower[stem.len()..].parse::<u32>(), stem.trim_end_matches(['-', '_', '.']));
-        if self.system != System::Kafka && matches!(stem, "zk" | "zookeeper" | "controller" | "controllers") {
-            let help = match self.system {
-                System::ActiveMq => "the brokers share one store: write `store`, `primary` or a broker's name",
-                _ => "the brokers store the metadata themselves: write `metadata-leader` or a broker's name",
-            };
-            return Problem::with_help(format!("unknown {kind} `{name}`"), help);
-        }
-        if self.system == System::ActiveMq && matches!(stem, "master" | "slave" | "backup" | "kahadb" | "nfs") {
-            return Problem::with_help(format!("unknown {kind} `{name}`"), "write `primary`, `standby` or `store`");
-        }
-        if self.controllers == 0 && (stem == "controllers" || (stem == "controller" && number.is_ok())) {
-            let help = "write `zookeepers` for the ensemble or `controller` for the active controller; \
-                        for KRaft, write controllers = 3 instead of zookeepers in [cluster]";
-            return Problem::with_help(format!("`{name}` needs a KRaft cluster, and this one has ZooKeeper"), help);
+        let node = UnknownNode { kind, name, stem, has_number: number.is_ok() };
+        if let Some(problem) = self.dialect.explain_unknown_node(self, &node) {
+            return problem;
         }
         let stem = match stem {
             "broker" | "kafka" | "rabbit" | "rabbitmq" | "activemq" => Some("broker"),

@@ -3,6 +3,7 @@
 use std::ops;
 use std::sync::Arc;
 
+use crate::dialect::Dialect;
 use crate::limits::REPORTED_ERRORS;
 use crate::location::{Location, SourceText, locate};
 use crate::secrets::hide_secrets;
@@ -31,6 +32,8 @@ impl Span {
 pub(crate) struct Report {
     /// The scenario's kind of broker, which decides the names that are known and the help for others.
     pub(crate) system: System,
+    /// The dialect of the scenario, which has the examples for error messages.
+    pub(crate) dialect: &'static dyn Dialect,
     /// The variant that is being read, if errors should name it.
     pub(crate) variant: Option<String>,
     file: String,
@@ -44,6 +47,7 @@ impl Report {
         let flags = flags.iter().map(|flag| format!("--set {}", hide_secrets(flag))).collect();
         Report {
             system: System::default(),
+            dialect: Default::default(),
             variant: None,
             file: file.into(),
             text: SourceText::new(text),

@@ -328,7 +328,7 @@ impl Read for Selector {
                 }
             }
             _ => {
-                let example = if report.system == System::Kafka { "leader(orders/0)" } else { "leader(mail)" };
+                let example = report.dialect.selector_example();
                 report_wrong_type(
                     item,
                     &format!("expected a selector such as \"{example}\", or a list of them"),

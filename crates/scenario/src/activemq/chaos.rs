@@ -1,8 +1,9 @@
 //! Draws the target, intensity and duration of each `[chaos]` fault in an ActiveMQ cluster.
 
 use super::{LEASE, STORE, STORE_NODE};
-use crate::chaos::generator::{Generator, draw_kind, fault_stream, takes_machine_down};
+use crate::chaos::generator::{Generator, draw_kind, fault_stream, other, outer_peers, takes_machine_down};
 use crate::chaos::holds::UsedApi;
+use crate::events::Role;
 use crate::random::Stream;
 use crate::{Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, Until, limits};
 
@@ -81,6 +82,14 @@ impl Generator for FaultGenerator<'_> {
             6 => (self.stream.broker(plan), group(STORE)),
             _ => (Selector::Primary, group(STORE)),
         }
+    }
+
+    fn peers(&self, plan: &Plan, role: Role, stream: &mut Stream) -> Selector {
+        outer_peers(plan, role, stream).unwrap_or_else(|| other(STORE))
+    }
+
+    fn has_disk(&self, role: Role) -> bool {
+        role == Role::Store
     }
 
     fn used_apis(&self, plan: &Plan, _: &mut Stream) -> Vec<UsedApi> {

@@ -2,9 +2,11 @@
 
 pub(crate) mod apis;
 pub(crate) mod chaos;
-pub(crate) mod equivalents;
+pub(crate) mod dialect;
+mod equivalents;
 pub(crate) mod faults;
 pub(crate) mod grammar;
+mod program_template;
 pub(crate) mod read;
 pub(crate) mod swarm;
 mod template;
@@ -14,7 +16,6 @@ pub(crate) use plan::activemq::{
     DEAD_LETTER_QUEUE, STORE, STORE_NODE, VERSION, events, lock_interval, settings, subscriptions,
 };
 
-pub(crate) use self::template::template;
 use crate::Duration;
 
 /// The time for which the store keeps the lock of a broker that it cannot reach.

@@ -1,15 +1,11 @@
 //! Turns one draw of `[chaos]` into faults: a single one, or several that belong together.
 
-use std::collections::BTreeMap;
-
-use super::generator::{Generator, other, takes_machine_down};
-use crate::activemq::{STORE, STORE_NODE};
+use super::Weights;
+use super::generator::{Generator, takes_machine_down};
+use crate::activemq::STORE;
 use crate::events::Role;
 use crate::random::Stream;
-use crate::{
-    Chaos, Duration, Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, System, Trigger, activemq, kafka,
-    rabbitmq,
-};
+use crate::{Chaos, Duration, Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, Trigger, dialect, kafka};
 
 /// Draws the faults of one plan.
 pub(super) struct Drawer<'a> {
@@ -44,12 +40,8 @@ impl Slot<'_> {
 
 impl<'a> Drawer<'a> {
     /// `kinds` are the kinds of fault that the plan's seed has drawn.
-    pub(super) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> Drawer<'a> {
-        let generator: Box<dyn Generator> = match plan.system {
-            System::Kafka => Box::new(kafka::chaos::FaultGenerator::new(chaos, plan, kinds)),
-            System::RabbitMq => Box::new(rabbitmq::chaos::FaultGenerator::new(chaos, plan.seed)),
-            System::ActiveMq => Box::new(activemq::chaos::FaultGenerator::new(chaos, plan.seed)),
-        };
+    pub(super) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &Weights) -> Drawer<'a> {
+        let generator = dialect::of_plan(plan).generator(chaos, plan, kinds);
         Drawer { chaos, generator, draws_state_triggers: chaos.at_events.0 == 0, outage_ends: Duration::ZERO }
     }
 
@@ -102,8 +94,7 @@ impl<'a> Drawer<'a> {
     pub(super) fn aim(&self, plan: &Plan, mut fault: Fault, target: Selector, role: Role) -> Option<Fault> {
         let role = resolve_controller(plan, role);
         let is_client = matches!(role, Role::Client | Role::Program);
-        let has_disk = if plan.system == System::ActiveMq { role == Role::Store } else { !is_client };
-        if fault.kind.fault_type().group() == FaultGroup::Disk && !has_disk {
+        if fault.kind.fault_type().group() == FaultGroup::Disk && !self.generator.has_disk(role) {
             return None;
         }
         match &mut fault.kind {
@@ -129,7 +120,7 @@ impl<'a> Drawer<'a> {
             | FaultKind::LossyLink { from, to, .. }
             | FaultKind::ResetConnections { from, to } => {
                 let mut stream = Stream::new(plan.seed, &format!("chaos/peers/{}", fault.id));
-                (*from, *to) = (target, draw_peers(plan, role, &mut stream));
+                (*from, *to) = (target, self.generator.peers(plan, role, &mut stream));
             }
             _ => return None,
         }
@@ -168,7 +159,6 @@ pub(super) fn role_of(plan: &Plan, node: &Selector) -> Role {
         Selector::ZkLeader | Selector::QuorumLeader => return Role::MetadataNode,
         Selector::Controller => return resolve_controller(plan, Role::Controller),
         Selector::Any(inner) => return role_of(plan, inner),
-        Selector::Node(name) if name == STORE_NODE && plan.system == System::ActiveMq => return Role::Store,
         Selector::Node(name) => name.rsplit_once('-').map_or(name.as_str(), |(stem, _)| stem),
         Selector::Group(name) => name,
         _ => return Role::Broker,
@@ -190,20 +180,4 @@ pub(super) fn share_limit(plan: &Plan, first: Role, second: Role) -> bool {
         (Role::Machine, other) | (other, Role::Machine) => is_machine(other),
         (first, second) => plan.cluster.combined && is_machine(first) && is_machine(second),
     }
-}
-
-/// Draws the other side of a link fault: all or one of the nodes that a node with this role talks to.
-fn draw_peers(plan: &Plan, role: Role, stream: &mut Stream) -> Selector {
-    let metadata_nodes = plan.cluster.metadata_nodes();
-    let group = match (plan.system, role) {
-        (_, Role::Client | Role::Program | Role::Store) => return other("brokers"),
-        (_, Role::Broker) if stream.one_in(5) && plan.clients().next().is_some() => return other("clients"),
-        (System::ActiveMq, _) => return other(STORE),
-        (System::RabbitMq, _) => "brokers",
-        (_, Role::MetadataNode) if metadata_nodes.count == 1 || stream.one_in(3) => "brokers",
-        (_, Role::MetadataNode) => metadata_nodes.group,
-        _ if plan.cluster.brokers == 1 || stream.one_in(2) => return other(metadata_nodes.group),
-        _ => "brokers",
-    };
-    if stream.one_in(3) { Selector::Any(Box::new(other(group))) } else { other(group) }
 }

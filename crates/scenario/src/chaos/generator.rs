@@ -1,6 +1,7 @@
 //! Draws the faults that are the same for every kind of broker, on targets that the broker's generator chooses.
 
 use super::holds::UsedApi;
+use crate::events::Role;
 use crate::random::Stream;
 use crate::{Bandwidth, Direction, Duration, Fault, FaultKind, FaultType, Plan, Ratio, Selector, Trigger};
 
@@ -18,6 +19,12 @@ pub(crate) trait Generator {
     fn machine(&mut self, plan: &Plan) -> Selector;
     /// Draws the two sides of a link.
     fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector);
+    /// Draws the other side of a link fault: all or one of the nodes that a node with this role talks to.
+    fn peers(&self, plan: &Plan, role: Role, stream: &mut Stream) -> Selector;
+    /// Whether a node with this role keeps data on its disk.
+    fn has_disk(&self, role: Role) -> bool {
+        !matches!(role, Role::Client | Role::Program)
+    }
     /// The APIs that the plan's cluster and clients use, for `holds = "all"`.
     fn used_apis(&self, _plan: &Plan, _stream: &mut Stream) -> Vec<UsedApi> {
         Vec::new()
@@ -48,6 +55,20 @@ pub(crate) fn fault_stream(seed: u64, id: &str) -> Stream {
 /// The group without the nodes of the other side.
 pub(crate) fn other(group: &str) -> Selector {
     Selector::Other(Box::new(Selector::Group(group.into())))
+}
+
+/// Draws the peers on a link to or from the brokers. Returns `None` if the link is to be within the cluster.
+pub(crate) fn outer_peers(plan: &Plan, role: Role, stream: &mut Stream) -> Option<Selector> {
+    match role {
+        Role::Client | Role::Program | Role::Store => Some(other("brokers")),
+        Role::Broker if stream.one_in(5) && plan.clients().next().is_some() => Some(other("clients")),
+        _ => None,
+    }
+}
+
+/// Draws all or one of the nodes of [`other`].
+pub(crate) fn all_or_one(group: &str, stream: &mut Stream) -> Selector {
+    if stream.one_in(3) { Selector::Any(Box::new(other(group))) } else { other(group) }
 }
 
 /// Whether `max_down` limits the fault.

@@ -20,18 +20,20 @@ use std::collections::BTreeMap;
 use self::drawer::{Drawer, Slot};
 use crate::kafka::chaos_operators::{declare_scratch_topics, remove_scratch_topics};
 use crate::random::Stream;
-use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, activemq, kafka};
+use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, dialect};
 
 pub use extend::Continuation;
 pub(crate) use settings::{check_range, draw_settings, extremes};
+pub(crate) use swarm_template::SearchVariant;
+
+/// The weight of each kind of fault, by its key in `[chaos] weights`.
+pub(crate) type Weights = BTreeMap<&'static str, u32>;
 
 /// Adds the faults that the plan's seed draws, and the cluster settings that they require.
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     let catalogue = plan.system.catalogue();
     let weights = draw_kinds(chaos, catalogue, plan.seed);
-    if plan.system == System::Kafka {
-        kafka::chaos::adapt_settings(chaos, &weights, plan);
-    }
+    dialect::of_plan(plan).adapt_settings(chaos, &weights, plan);
     let mut drawer = Drawer::new(chaos, plan, &weights);
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());
@@ -86,16 +88,15 @@ pub(crate) fn draw_further(chaos: &Chaos, plan: &mut Plan, id: &str, at: Duratio
     plan.derive_routes();
 }
 
-/// Draws a random live core: a bare majority of the metadata nodes and of the brokers.
+/// Draws the machines of a random live core.
 pub(crate) fn draw_core(plan: &mut Plan) {
-    if plan.core != Core::Random {
-        return;
+    if plan.core == Core::Random {
+        plan.core = Core::Nodes(dialect::of_plan(plan).draw_core(plan, &mut Stream::new(plan.seed, "chaos/core")));
     }
-    let mut stream = Stream::new(plan.seed, "chaos/core");
-    if plan.system == System::ActiveMq {
-        plan.core = Core::Nodes(activemq::chaos::draw_core(plan, &mut stream));
-        return;
-    }
+}
+
+/// Draws a bare majority of the metadata nodes and of the brokers.
+pub(crate) fn draw_majorities(plan: &Plan, stream: &mut Stream) -> Vec<String> {
     let mut names = Vec::new();
     for group in ["brokers", plan.cluster.metadata_nodes().group] {
         let mut candidates = plan.group(group).unwrap_or_default();
@@ -104,7 +105,7 @@ pub(crate) fn draw_core(plan: &mut Plan) {
         }
     }
     names.sort();
-    plan.core = Core::Nodes(names);
+    names
 }
 
 /// Draws the buggify marks. Half of all seeds have none; the others enable each mark with probability 1/4. The draw
@@ -118,7 +119,7 @@ fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
 }
 
 /// The kinds that the scenario permits, with their weights.
-fn scenario_weights(chaos: &Chaos, catalogue: &Catalogue) -> BTreeMap<&'static str, u32> {
+fn scenario_weights(chaos: &Chaos, catalogue: &Catalogue) -> Weights {
     let weight = |kind: &str, default: u32| match chaos.weights.is_empty() {
         true => default,
         false => chaos.weights.get(kind).copied().unwrap_or(0),
@@ -128,7 +129,7 @@ fn scenario_weights(chaos: &Chaos, catalogue: &Catalogue) -> BTreeMap<&'static s
 }
 
 /// Draws the fault kinds of this seed and their weights.
-fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static str, u32> {
+fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> Weights {
     let mut stream = Stream::new(seed, "chaos/kinds");
     let mut candidates = scenario_weights(chaos, catalogue);
     let kind_count = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
@@ -141,7 +142,7 @@ fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'sta
     chosen
 }
 
-fn pick_weighted(weights: &BTreeMap<&'static str, u32>, stream: &mut Stream) -> &'static str {
+fn pick_weighted(weights: &Weights, stream: &mut Stream) -> &'static str {
     let total: u64 = weights.values().map(|weight| u64::from(*weight)).sum();
     let mut remaining = stream.below(total.max(1));
     for (kind, weight) in weights {

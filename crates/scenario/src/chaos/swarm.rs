@@ -6,9 +6,10 @@
 
 use std::fmt::Display;
 
+use crate::dialect::{self, Dialect};
 use crate::random::Stream;
 use crate::read::effective::Effective;
-use crate::{Chaos, Duration, Plan, System, kafka};
+use crate::{Chaos, Duration, Plan};
 
 /// A family keeps its defaults in one of this many seeds, because some bugs appear only with those.
 const DEFAULTS_ONE_IN: u64 = 5;
@@ -104,18 +105,9 @@ impl Draw<'_> {
     }
 }
 
-/// The steps of a system, in the order in which they run.
-fn steps(system: System) -> &'static [Step] {
-    match system {
-        System::Kafka => kafka::swarm::STEPS,
-        System::RabbitMq => crate::rabbitmq::swarm::STEPS,
-        System::ActiveMq => crate::activemq::swarm::STEPS,
-    }
-}
-
 /// The names of a system's families.
-pub(crate) fn families(system: System) -> Vec<&'static str> {
-    let names: indexmap::IndexSet<&str> = steps(system).iter().map(|step| step.family).collect();
+pub(crate) fn families(dialect: &dyn Dialect) -> Vec<&'static str> {
+    let names: indexmap::IndexSet<&str> = dialect.swarm_steps().iter().map(|step| step.family).collect();
     names.into_iter().collect()
 }
 
@@ -123,7 +115,10 @@ pub(crate) fn families(system: System) -> Vec<&'static str> {
 pub(crate) fn draw_swarm(chaos: &Chaos, seed: u64, scenario: Effective<'_>, draft: Plan) -> Plan {
     // The name makes a sweep over several scenarios cover more combinations.
     let prefix = format!("chaos/swarm/{}", draft.name);
-    let steps = steps(draft.system).iter().filter(|step| chaos.swarm.iter().any(|family| family == step.family));
+    let steps = dialect::of_plan(&draft)
+        .swarm_steps()
+        .iter()
+        .filter(|step| chaos.swarm.iter().any(|family| family == step.family));
     let mut state = State { warnings: draft.warnings().len(), scenario, plan: draft, allowed: Vec::new() };
     for step in steps {
         let keeps_defaults = Stream::new(seed, &format!("{prefix}/{}", step.family)).one_in(DEFAULTS_ONE_IN);

@@ -4,16 +4,22 @@ use super::swarm::families;
 use crate::System;
 use crate::write::string_array;
 
+/// The values of the variant `search` that depend on the kind of broker.
+pub(crate) struct SearchVariant {
+    /// The duration of settle. A queue broker's clients may need two minutes for TCP's next retransmission.
+    pub(crate) settle: &'static str,
+    /// The value of `[chaos] max_down`, as TOML.
+    pub(crate) max_down: &'static str,
+    /// The value of `expect.allow`, as TOML.
+    pub(crate) allow: &'static str,
+}
+
 /// The text of [`System::search_variant`].
 pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
-    let drawn = families(system).into_iter().filter(|family| !keeps_cluster || *family == "clients");
+    let dialect = crate::dialect::of_system(system);
+    let drawn = families(dialect).into_iter().filter(|family| !keeps_cluster || *family == "clients");
     let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
-    // A queue broker's clients may need two minutes for TCP's next retransmission.
-    let (settle, max_down, allow) = match system {
-        System::Kafka => ("120s", "{ brokers = 1, controllers = 1 }", "[\"duplicate/forgotten\"]"),
-        System::RabbitMq => ("200s", "{ brokers = 1 }", "[]"),
-        System::ActiveMq => ("300s", "{ brokers = 1 }", "[]"),
-    };
+    let SearchVariant { settle, max_down, allow } = dialect.search_variant();
     format!(
         r#"
 [[variant]]                         # runs unless another variant is named

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::{chaos_operators, profile, used_apis};
-use crate::chaos::generator::{Generator, draw_kind, fault_stream, other, takes_machine_down};
+use crate::chaos::generator::{Generator, all_or_one, draw_kind, fault_stream, other, outer_peers, takes_machine_down};
 use crate::chaos::holds::UsedApi;
+use crate::events::Role;
 use crate::random::Stream;
 use crate::settings::Scope;
 use crate::{
@@ -136,6 +137,19 @@ impl Generator for FaultGenerator<'_> {
                 (self.stream.client(plan), Selector::Majority(Box::new(Selector::Group("brokers".into()))))
             }
             _ => (self.broker(plan), Selector::Any(Box::new(other("brokers")))),
+        }
+    }
+
+    fn peers(&self, plan: &Plan, role: Role, stream: &mut Stream) -> Selector {
+        if let Some(peers) = outer_peers(plan, role, stream) {
+            return peers;
+        }
+        let metadata_nodes = plan.cluster.metadata_nodes();
+        match role {
+            Role::MetadataNode if metadata_nodes.count == 1 || stream.one_in(3) => all_or_one("brokers", stream),
+            Role::MetadataNode => all_or_one(metadata_nodes.group, stream),
+            _ if plan.cluster.brokers == 1 || stream.one_in(2) => other(metadata_nodes.group),
+            _ => all_or_one("brokers", stream),
         }
     }
 

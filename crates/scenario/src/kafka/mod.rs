@@ -3,7 +3,10 @@
 pub(crate) mod chaos;
 pub(crate) mod chaos_operators;
 mod described;
-pub(crate) mod exits;
+pub(crate) mod dialect;
+mod exits;
+mod program_template;
+mod programs;
 mod properties;
 pub(crate) mod read;
 pub(crate) mod swarm;

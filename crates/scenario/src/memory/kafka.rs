@@ -20,7 +20,7 @@ const FIRST_FILE_CAPACITY: f64 = 16.5 * MIB;
 /// The size of the larger partitions relative to the average, since keys are not spread evenly.
 const PARTITION_SKEW: f64 = 1.1;
 
-pub(super) fn estimate(plan: &Plan) -> Estimate {
+pub(crate) fn estimate(plan: &Plan) -> Estimate {
     let events = IDLE_EVENTS * f64::from(plan.cluster.brokers) * seconds(plan.phases.end());
     let mut estimate = Estimate { events, ..Estimate::default() };
     for (name, load) in loads(plan) {

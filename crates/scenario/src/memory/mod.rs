@@ -4,12 +4,12 @@
 //! The figures are fitted to the runs in docs/performance.md. Memory that depends on the course of the run, such as the
 //! backlog of an outage, is left out, so that a run that may fit is not refused.
 
-mod kafka;
-mod queue;
+pub(crate) mod kafka;
+pub(crate) mod queue;
 
 use crate::kafka::volume::{Volume, gibibytes, largest_producer};
 use crate::warnings::Warnings;
-use crate::{Duration, Plan, Problem, Producer, System, limits};
+use crate::{Duration, Plan, Problem, Producer, Terms, dialect, limits};
 
 const MIB: f64 = (1 << 20) as f64;
 /// The resident memory of a process with an idle cluster.
@@ -25,7 +25,7 @@ const BATCHING_RATE: f64 = 550.0;
 
 /// The estimated size of a run.
 #[derive(Default)]
-struct Estimate {
+pub(crate) struct Estimate {
     events: f64,
     /// The resident memory without a trace.
     bytes: f64,
@@ -35,10 +35,7 @@ struct Estimate {
 
 impl Estimate {
     fn of(plan: &Plan) -> Estimate {
-        match plan.system {
-            System::Kafka => kafka::estimate(plan),
-            System::RabbitMq | System::ActiveMq => queue::estimate(plan),
-        }
+        dialect::of_plan(plan).estimate(plan)
     }
 
     fn resident(&self, traced: bool) -> u128 {
@@ -110,9 +107,9 @@ pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     let is_large = estimate.resident(false) > u128::from(limits::MEMORY_WARNING_BYTES);
     let Some(index) = largest_producer(plan).filter(|_| is_large) else { return };
     let message = format!(
-        "producers send {} {} with {} in all: a run needs about {} of memory",
+        "producers send {} {}s with {} in all: a run needs about {} of memory",
         volume.records,
-        if plan.has_queues() { "messages" } else { "records" },
+        Terms::of(plan.system).record,
         gibibytes(volume.bytes()),
         gibibytes(estimate.resident(false)),
     );

@@ -3,15 +3,20 @@
 use std::collections::BTreeMap;
 
 use super::{Estimate, Load, MIB, seconds};
-use crate::{ClientKind, Plan, Producer, Queue, QueueType, System};
+use crate::{ClientKind, Plan, Producer, Queue, QueueType};
 
-/// The heartbeats from one node of RabbitMQ to another in a second.
-const IDLE_EVENTS_PER_PEER: f64 = 22.0;
-/// The events of a message between its publisher and the broker.
-const RABBITMQ_PUBLISH_EVENTS: f64 = 11.0;
-const ACTIVEMQ_PUBLISH_EVENTS: f64 = 4.0;
 /// The number of a producer's keys whose routes stand for all.
 const SAMPLED_KEYS: usize = 64;
+
+/// The costs that depend on the broker, and not on the type of a queue.
+pub(crate) struct BrokerCosts {
+    /// The heartbeats from one broker to another in a second.
+    pub(crate) idle_events_per_peer: f64,
+    /// The events of a message between its publisher and the broker.
+    pub(crate) publish_events: f64,
+    /// Whether the copies of a message in several queues share one body.
+    pub(crate) shares_bodies: bool,
+}
 
 /// The cost of the messages in one queue.
 struct Costs {
@@ -65,16 +70,13 @@ impl Costs {
     }
 }
 
-pub(super) fn estimate(plan: &Plan) -> Estimate {
+pub(crate) fn estimate(plan: &Plan, broker: &BrokerCosts) -> Estimate {
     let brokers = f64::from(plan.cluster.brokers);
-    let (peers, publish_events) = match plan.system {
-        System::ActiveMq => (0.0, ACTIVEMQ_PUBLISH_EVENTS),
-        _ => (brokers * (brokers - 1.0), RABBITMQ_PUBLISH_EVENTS),
-    };
+    let peers = brokers * (brokers - 1.0);
     let published: f64 = plan.producers.iter().map(|producer| sent(plan, producer).records).sum();
-    let events = IDLE_EVENTS_PER_PEER * peers * seconds(plan.phases.end()) + published * publish_events;
+    let events = broker.idle_events_per_peer * peers * seconds(plan.phases.end()) + published * broker.publish_events;
     let mut estimate = Estimate { events, ..Estimate::default() };
-    for (name, load) in loads(plan) {
+    for (name, load) in loads(plan, broker) {
         let Some(queue) = plan.queueing.queue(name) else { continue };
         let (costs, waiting) = (Costs::of(plan, queue), load.value_bytes * waiting_share(plan, queue, load));
         let uncompacted = load.value_bytes / load.records.max(1.0) * MAX_CONSUMED_MESSAGES;
@@ -100,7 +102,7 @@ fn sent(plan: &Plan, producer: &Producer) -> Load {
 }
 
 /// The load of each queue.
-fn loads(plan: &Plan) -> BTreeMap<&str, Load> {
+fn loads<'p>(plan: &'p Plan, broker: &BrokerCosts) -> BTreeMap<&'p str, Load> {
     let mut loads: BTreeMap<&str, Load> = BTreeMap::new();
     for producer in &plan.producers {
         let Some(publisher) = plan.queueing.publisher(&producer.name) else { continue };
@@ -109,8 +111,7 @@ fn loads(plan: &Plan) -> BTreeMap<&str, Load> {
         for k in keys {
             let queues =
                 plan.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
-            // ActiveMQ's subscriptions share one body.
-            let sharers = if plan.system == System::ActiveMq { queues.len() as f64 } else { 1.0 };
+            let sharers = if broker.shares_bodies { queues.len() as f64 } else { 1.0 };
             let copy = Load { value_bytes: load.value_bytes / sharers, ..load };
             queues.into_iter().for_each(|queue| loads.entry(queue).or_default().add(copy, share));
         }

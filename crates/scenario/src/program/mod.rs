@@ -3,7 +3,7 @@
 pub(crate) mod chaos;
 pub(crate) mod faults;
 pub(crate) mod read;
-mod template;
+pub(crate) mod template;
 pub(crate) mod warnings;
 mod words;
 

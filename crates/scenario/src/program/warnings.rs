@@ -3,7 +3,7 @@
 use super::faults::find_named;
 use super::placeholders::{self, NAMES};
 use crate::warnings::Warnings;
-use crate::{Comparison, Fault, FaultKind, FlowEnd, Plan, Problem, Program, System, Target};
+use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Program, Terms, dialect};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for program in &plan.programs {
@@ -30,7 +30,9 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let eventually = plan.expect.eventually.iter().enumerate();
     for (path, condition) in never.chain(eventually.map(|(index, it)| (format!("expect.eventually.{index}"), &it.that)))
     {
-        for problem in condition.comparisons().into_iter().filter_map(|it| uncounted_program(plan, it)) {
+        for problem in
+            condition.comparisons().into_iter().filter_map(|it| dialect::of_plan(plan).uncounted_program(plan, it))
+        {
             warnings.add(std::slice::from_ref(&path), problem);
         }
     }
@@ -43,7 +45,7 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 fn unreplaced_placeholder(plan: &Plan, name: &str) -> Option<Problem> {
     let meant = match name {
-        "url" | "urls" if plan.system == System::Kafka => "bootstrap",
+        "url" | "urls" if plan.expand("{url}", "") == "{url}" => "bootstrap",
         _ if NAMES.contains(&name) || name.len() > "bootstrap_servers".len() => return None,
         _ if name.to_ascii_lowercase().starts_with("bootstrap") || name == "brokers" => "bootstrap",
         // The short names differ by one letter from common variables in scripts, such as `{mode}` and `{uri}`.
@@ -61,7 +63,7 @@ fn no_flows(plan: &Plan, program: &Program) -> Problem {
     let from = consumer.and_then(|it| it.topics.first().cloned()).unwrap_or_else(|| fact("accepted"));
     let output = consumer.and_then(|it| it.output.as_ref()).map(|output| &output.to);
     let to = output.or(producer.map(|it| &it.topic)).cloned().unwrap_or_else(|| fact("handled"));
-    let item = if plan.has_queues() { "message" } else { "record" };
+    let item = Terms::of(plan.system).record;
     Problem::with_help(
         format!(
             "nothing checks the work of `{name}`: without `flows`, a run passes even if it drops a {item} or handles one twice"
@@ -79,24 +81,6 @@ fn unreported_fact(plan: &Plan, end: &FlowEnd) -> Option<Problem> {
         let message = format!("no program reports the fact `{fact}`; only a service in Rust could, with `did`");
         Problem::with_help(message, "give a service `command` and `facts`, or name a topic or queue")
     })
-}
-
-/// The polls and the failed sends of a program on Kafka happen inside its library.
-fn uncounted_program(plan: &Plan, comparison: &Comparison) -> Option<Problem> {
-    let target = if let Target::Error(inner, _) = &comparison.target { inner } else { &comparison.target };
-    let (Target::Name(name) | Target::Partition(name, _) | Target::EveryPartition(name)) = target else { return None };
-    let readers = plan.consumers.iter().filter(|it| it.topics.contains(name)).map(|it| &it.name);
-    let is_written = |topic: &String| topic == name || name == "send-failed";
-    let processors = plan.consumers.iter().filter(|it| it.output.as_ref().is_some_and(|it| is_written(&it.to)));
-    let writers = plan.producers.iter().filter(|it| is_written(&it.topic)).map(|it| &it.name);
-    let services: Vec<&String> = match comparison.function.name {
-        "delivered" => readers.collect(),
-        "failed" | "reached" => writers.chain(processors.map(|it| &it.name)).collect(),
-        _ => return None,
-    };
-    let program = services.into_iter().find(|it| plan.system == System::Kafka && plan.program(it).is_some())?;
-    let message = format!("`{comparison}` counts only built-in services, and not the program `{program}`");
-    Some(Problem::with_help(message, "check the program with `flows`, lag(GROUP) or refused(TOPIC)"))
 }
 
 /// A stub has connections only to programs.

@@ -2,7 +2,7 @@
 
 use crate::diagnostic::unknown;
 use crate::names::Names;
-use crate::{ExchangeType, Problem, System};
+use crate::{ExchangeType, Problem};
 
 impl Names {
     pub(crate) fn check_queue(&self, name: &str) -> Result<(), Problem> {
@@ -23,15 +23,10 @@ impl Names {
         let queues = self.queues.iter().chain(&self.subscriptions).map(String::as_str);
         let problem = unknown(kind, name, queues.chain(others.iter().copied()));
         Err(match name.split_once('/') {
-            Some((queue, _)) if self.system == System::ActiveMq => {
-                Problem::with_help(problem.message, format!("write `{queue}`"))
-            }
             None if self.topics.contains_key(name) => {
                 Problem::with_help(problem.message, format!("that is a topic; its subscriptions are named NODE:{name}"))
             }
-            Some((queue, _)) => {
-                Problem::with_help(problem.message, format!("a queue has no partitions: write `{queue}`"))
-            }
+            Some((queue, _)) => Problem::with_help(problem.message, self.dialect.partition_help(queue)),
             None if self.exchanges.contains_key(name) => Problem::with_help(problem.message, "that is an exchange"),
             None => problem,
         })

@@ -2,6 +2,9 @@
 
 use crate::{Ack, Failures, OnFailure, Plan, Problem, Subscriber};
 
+/// Describes the queues to which nothing is routed.
+pub(crate) const UNREACHED: &str = "which no message of the scenario reaches";
+
 pub(crate) fn ineffective_failures(plan: &Plan, subscriber: &Subscriber) -> Option<Problem> {
     let (name, reaction) = (&subscriber.name, subscriber.on_failure.name());
     let time = u128::from(plan.phases.producers_stop().nanos());

@@ -1,7 +1,8 @@
 //! Draws the target, intensity and duration of each `[chaos]` fault in a RabbitMQ cluster.
 
-use crate::chaos::generator::{Generator, draw_kind, fault_stream, other, takes_machine_down};
+use crate::chaos::generator::{Generator, all_or_one, draw_kind, fault_stream, other, outer_peers, takes_machine_down};
 use crate::chaos::holds::UsedApi;
+use crate::events::Role;
 use crate::random::Stream;
 use crate::{
     Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, Queue, QueueType, Selector, Trigger, Until,
@@ -77,6 +78,10 @@ impl Generator for FaultGenerator<'_> {
             7 if has_clients => (self.stream.client(plan), Selector::Majority(Box::new(brokers()))),
             _ => (self.machine(plan), Selector::Any(Box::new(other("brokers")))),
         }
+    }
+
+    fn peers(&self, plan: &Plan, role: Role, stream: &mut Stream) -> Selector {
+        outer_peers(plan, role, stream).unwrap_or_else(|| all_or_one("brokers", stream))
     }
 
     fn used_apis(&self, plan: &Plan, _: &mut Stream) -> Vec<UsedApi> {

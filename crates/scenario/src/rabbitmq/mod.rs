@@ -3,9 +3,11 @@
 mod apis;
 mod arguments;
 pub(crate) mod chaos;
-pub(crate) mod equivalents;
+pub(crate) mod dialect;
+mod equivalents;
 pub(crate) mod exits;
 pub(crate) mod grammar;
+mod program_template;
 pub(crate) mod read;
 pub(crate) mod swarm;
 mod template;
@@ -14,7 +16,6 @@ pub(crate) mod warnings;
 pub(crate) use plan::rabbitmq::{VERSIONS, election_time, events, methods, net_ticktime};
 
 pub use self::arguments::{QUEUE_ARGUMENTS, QueueArgument};
-pub(crate) use self::template::template;
 use crate::{Duration, Plan};
 
 /// The heartbeat timeout of each service; zero for none.

@@ -9,7 +9,7 @@ use crate::document::{Entry, Item, Node};
 use crate::foreign::Section;
 use crate::report::Report;
 use crate::table::{Read, Table, report_wrong_type};
-use crate::{Chaos, Distribution, Duration, FaultType, Problem, Range, Ratio, System};
+use crate::{Chaos, Distribution, Duration, FaultType, Problem, Range, Ratio};
 
 pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
     let mut table = root.table("chaos", &mut reader.report)?;
@@ -19,12 +19,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     }
     let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
     let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
-    let is_kafka = reader.names.system == System::Kafka;
-    let groups: &[&str] = match reader.names.system {
-        System::Kafka => &["brokers", "zookeepers", "controllers", "clients"],
-        System::RabbitMq => &["brokers", "clients"],
-        System::ActiveMq => &["brokers", "store", "clients"],
-    };
+    let groups = reader.names.dialect.limited_groups();
     let max_down = counts(&mut table, "max_down", groups, &mut reader.report);
     let catalogue = reader.names.system.catalogue();
     let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();
@@ -41,14 +36,15 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         }
     }
     let unrestricted = table.optional::<bool>("unrestricted", &mut reader.report).unwrap_or(false);
-    if unrestricted && !is_kafka {
+    let destroys_data = drawable.iter().filter_map(|name| FaultType::parse(name)).any(FaultType::destroys_data);
+    if unrestricted && !destroys_data {
         let help = "it lets `replace-disk` and `bit-rot` destroy every copy, and those faults are only for Kafka";
         reader
             .report
             .error(table.key_span("unrestricted"), Problem::with_help("`unrestricted` has no effect here", help));
     }
     let buggify = table.optional::<bool>("buggify", &mut reader.report);
-    if buggify == Some(true) && !is_kafka {
+    if buggify == Some(true) && catalogue.buggify.is_empty() {
         let help = "leave it out: only Kafka has buggify marks";
         reader.report.error(table.key_span("buggify"), Problem::with_help("`buggify` has no effect here", help));
     }

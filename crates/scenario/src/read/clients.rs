@@ -1,17 +1,14 @@
-//! Reads the keys that all services have, and Kafka's producers.
+//! Reads the keys that all services have.
 
 use indexmap::IndexMap;
 
 use super::Reader;
-use super::config::{self, config};
 use crate::diagnostic::unknown;
+use crate::dialect::Dialect;
 use crate::document::{Entry, Item};
-use crate::kafka::read::client_config::{apply_version_defaults, producer_conflicts, transaction_conflicts};
-use crate::kafka::read::libraries::{apply_library, library};
 use crate::report::{Report, Span};
-use crate::settings::Scope;
 use crate::table::{Read, Spanned, Table};
-use crate::{Duration, Payload, Problem, Producer, Rate, Ratio, Size, System, Transactions, limits};
+use crate::{Duration, Payload, Problem, Rate, Size, limits};
 
 /// The size of a value if a producer sets no `value`, `template` or `fields`.
 const DEFAULT_VALUE: Size = Size(100);
@@ -56,7 +53,7 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
 
 fn declare_client(reader: &mut Reader, Spanned { value: name, span }: Spanned<String>, count: u32) -> String {
     reader.report.check(span, check_name(&name));
-    reader.report.check(span, check_selectable(reader.names.system, &name));
+    reader.report.check(span, check_selectable(reader.names.dialect, &name));
     let added_nodes = reader.names.added_nodes.get(&name).copied().unwrap_or(0);
     if reader.names.clients.insert(name.clone(), count + added_nodes).is_some() {
         reader.report.error(span, Problem::new(format!("duplicate client `{name}`")));
@@ -67,15 +64,10 @@ fn declare_client(reader: &mut Reader, Spanned { value: name, span }: Spanned<St
 }
 
 /// Checks that a selector with the name of a client or a stub has no other meaning.
-pub(crate) fn check_selectable(system: System, name: &str) -> Result<(), Problem> {
+pub(crate) fn check_selectable(dialect: &dyn Dialect, name: &str) -> Result<(), Problem> {
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
     let numbered = name.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
-    let of_system: &[&str] = match system {
-        System::Kafka => &[],
-        System::RabbitMq => &["metadata-leader"],
-        System::ActiveMq => &["primary", "standby", "store"],
-    };
-    if reserved.iter().chain(of_system).any(|word| *word == name) {
+    if reserved.iter().chain(dialect.reserved_names()).any(|word| *word == name) {
         Err(Problem::new(format!("`{name}` is a reserved word in selectors")))
     } else if numbered {
         let help = "a client's nodes are numbered anyway: NAME-0, NAME-1, ...";
@@ -98,60 +90,6 @@ pub(crate) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static s
     let topics = topics.unwrap_or_default();
     topics.iter().for_each(|name| check_topic(reader, name));
     topics.into_iter().map(|topic| topic.value).collect()
-}
-
-pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Producer> {
-    root.tables("producer", &mut reader.report).into_iter().filter_map(|table| producer(reader, table)).collect()
-}
-
-fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
-    let (name, count) = client(reader, &mut table);
-    reader.record_location(format!("producer.{name}"), config::setting_span(&table, "config", "acks"));
-    let direct = table.optional::<Spanned<String>>("direct", &mut reader.report);
-    // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
-    let target = match &direct {
-        Some(_) => table.optional::<Spanned<String>>("topic", &mut reader.report),
-        None => table.required::<Spanned<String>>("topic", &mut reader.report),
-    };
-    if let Some(target) = &target {
-        check_topic(reader, target);
-    }
-    if let Some(direct) = &direct {
-        reader.names.direct_targets.insert(direct.value.clone(), direct.span);
-    }
-    let workload = workload(reader, &mut table, &name);
-    let delay = delay(reader, &mut table, "delay");
-    reader.producer_delays.extend(delay.map(|delay| (name.clone(), delay)));
-    let tombstones = table.optional::<Ratio>("tombstones", &mut reader.report).filter(|share| share.0 > 0);
-    if tombstones.is_some() && direct.is_some() {
-        let problem = Problem::new("`direct` and `tombstones` are mutually exclusive");
-        reader.report.error(table.key_span("tombstones"), problem);
-    }
-    reader.tombstones.extend(tombstones.map(|share| (name.clone(), share)));
-    timestamp_age(reader, &mut table, &name);
-    let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
-    let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
-    if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
-        let other = if direct.is_some() { "direct" } else { "transaction" };
-        reader.report.error(resends.span, Problem::new(format!("`{other}` and `resends` are mutually exclusive")));
-    }
-    let resends = resends.is_some_and(|it| it.value);
-    let mut config = config(&mut table, "config", Scope::Producer, &mut reader.report);
-    apply_library(library(reader, &mut table), &mut config, transactions.is_some());
-    reader.record_setting_locations(&format!("producer.{name}"), &table, "config", &config);
-    if direct.is_none() {
-        apply_version_defaults(reader, &mut config);
-    }
-    for (setting, problem) in
-        producer_conflicts(&config).into_iter().chain(transaction_conflicts(&config, transactions.is_some()))
-    {
-        reader.report.error(config::setting_span(&table, "config", setting), problem);
-    }
-    table.finish(&mut reader.report);
-    let Workload { rate, keys, key, payload } = workload?;
-    let direct = direct.map(|direct| direct.value);
-    let topic = direct.clone().or(target.map(|target| target.value))?;
-    Some(Producer { name, count, topic, direct, rate, keys, key, payload, transactions, resends, config })
 }
 
 /// The records that a producer sends, on any kind of broker.
@@ -182,58 +120,10 @@ pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str) -
     reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
     let payload = payload(table, &mut reader.report);
     if keys == 0 {
-        reader.report.check(table.value_span("keys"), check_keyless(reader.names.system, table, payload.as_ref()));
+        reader.report.check(table.value_span("keys"), reader.names.dialect.check_keyless(table, payload.as_ref()));
     }
     let key = key.map_or_else(|| "key-{k}".to_string(), |key| key.value);
     Some(Workload { rate: rate?, keys, key, payload: payload? })
-}
-
-/// Checks that nothing else in the table of a producer with `keys = 0` needs a key.
-fn check_keyless(system: System, table: &Table<'_>, payload: Option<&Payload>) -> Result<(), Problem> {
-    if system != System::Kafka {
-        return Err(Problem::new("`keys` must be at least 1"));
-    }
-    let uses = |placeholder: &&str| match payload {
-        Some(Payload::Template(text)) => text.contains(placeholder),
-        Some(Payload::Fields(fields)) => fields.values().any(|text| text.contains(placeholder)),
-        Some(Payload::Bytes(_)) | None => false,
-    };
-    let conflict = ["key", "tombstones", "direct"].into_iter().find(|key| table.has(key));
-    conflict.or_else(|| ["{key}", "{k}"].into_iter().find(uses)).map_or(Ok(()), |other| {
-        let message = format!("`{other}` needs a key, and records have none with keys = 0");
-        Err(Problem::with_help(message, format!("remove `{other}`, or raise `keys`")))
-    })
-}
-
-fn timestamp_age(reader: &mut Reader, table: &mut Table<'_>, name: &str) {
-    let Some(age) = table.optional::<Duration>("timestamp_age", &mut reader.report) else { return };
-    let span = table.value_span("timestamp_age");
-    if table.has("direct") {
-        reader.report.error(span, Problem::new("`direct` and `timestamp_age` are mutually exclusive"));
-    } else if age > limits::TIME_TO_LIVE {
-        reader.report.error(span, Problem::new("`timestamp_age` must be at most 3650d"));
-    }
-    reader.timestamp_ages.insert(name.to_owned(), age);
-}
-
-fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {
-    let records = table.optional::<Spanned<u32>>("transaction", report);
-    let aborted = table.optional::<Spanned<Ratio>>("aborts", report);
-    let Some(records) = records else {
-        if let Some(aborted) = aborted {
-            let problem =
-                Problem::with_help("the producer has no transactions to abort", "write transaction = 10 as well");
-            report.error(aborted.span, problem);
-        }
-        return None;
-    };
-    if records.value == 0 {
-        report.error(records.span, Problem::new("`transaction` must be at least 1 record"));
-    }
-    if is_direct {
-        report.error(records.span, Problem::new("`direct` and `transaction` are mutually exclusive"));
-    }
-    Some(Transactions { records: records.value, aborted: aborted.map_or(Ratio(0), |aborted| aborted.value) })
 }
 
 fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {

@@ -138,10 +138,12 @@ fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> 
         return Core::Random;
     }
     let names = settle.optional::<Vec<String>>("core", &mut reader.report).unwrap_or_default();
-    if reader.names.system == System::ActiveMq {
-        crate::activemq::read::check_core(reader, span, &names);
-        return Core::Nodes(names);
-    }
+    reader.names.dialect.check_core(reader, span, cluster, &names);
+    Core::Nodes(names)
+}
+
+/// Checks that the machines exist, and have a quorum of those that store the metadata.
+pub(crate) fn check_quorum(reader: &mut Reader, span: Span, cluster: &Cluster, names: &[String]) {
     let machines = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
     let metadata_nodes = match cluster.metadata_nodes() {
         // The brokers store the metadata themselves.
@@ -159,7 +161,6 @@ fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> 
         let message = format!("the core has {members} {}, and a quorum is {quorum}", metadata_nodes.group);
         reader.report.error(span, Problem::with_help(message, "the cluster cannot recover without a quorum"));
     }
-    Core::Nodes(names)
 }
 
 /// Limits the length of a phase. Simulated years are probably a typo, and the sum of the phases must not overflow.

@@ -7,7 +7,7 @@ use crate::overrides::flatten;
 use crate::report::{Report, Span};
 use crate::settings::{self, Scope, Setting};
 use crate::table::{Table, report_wrong_type};
-use crate::{Config, Duration, Kind, Problem, Size, System, Value, misplaced};
+use crate::{Config, Duration, Kind, Problem, Size, System, Value, dialect, misplaced};
 
 /// Reads the settings under `key`. Returns an empty config if the key is missing.
 pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, report: &mut Report) -> Config {
@@ -21,11 +21,7 @@ pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, rep
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
     let mut config = Config::new(scope);
     let Some(entries) = item.entries() else {
-        let example = match report.system {
-            System::Kafka => "min.insync.replicas = 2",
-            System::RabbitMq => "heartbeat = 10",
-            System::ActiveMq => "maxPageSize = 400",
-        };
+        let example = dialect::of_system(report.system).setting_example();
         report_wrong_type(item, &format!("settings must be a table such as {{ {example} }}"), report);
         return config;
     };

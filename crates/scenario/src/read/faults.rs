@@ -88,7 +88,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
     if let FaultKind::Hold { api, from, response, .. } = &kind {
-        reader.report.check(api_span, check_hold(reader.names.system, api, from, *response));
+        reader.report.check(api_span, reader.names.dialect.check_hold(api, from, *response));
     }
     let (targets, other_side) = kind.selectors();
     if matches!(trigger, Some(Trigger::At(_)))
@@ -102,28 +102,6 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let is_stub = |name: &str| reader.names.stubs.contains(name);
     reader.report.check(kind_span, crate::program::faults::check(&kind, &reader.programs, &is_stub));
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
-}
-
-/// Checks that a `hold` fault on a queue broker names frames that exist.
-fn check_hold(system: System, api: &str, from: &Selector, response: bool) -> Result<(), Problem> {
-    let mut from_broker = false;
-    from.walk(&mut |part| from_broker |= part.names_brokers());
-    let is_internal = match system {
-        System::RabbitMq => crate::rabbitmq::methods::is_between_brokers(api),
-        System::ActiveMq => crate::activemq::apis::is_of_store(api),
-        System::Kafka => return Ok(()),
-    };
-    match system {
-        _ if is_internal && !from_broker => {
-            Err(Problem::with_help(format!("clients have no part in {api}"), "write brokers in `from`"))
-        }
-        _ if !is_internal && from_broker => Err(Problem::with_help(
-            "`from` of a `hold` must be clients",
-            "write the clients in `from` and the brokers in `to`; response = true selects the frames that brokers send",
-        )),
-        System::RabbitMq => crate::rabbitmq::methods::check_hold(api, response),
-        _ => crate::activemq::apis::check_hold(api, response),
-    }
 }
 
 /// Common synonyms for kinds of fault, with the help for each.
@@ -238,17 +216,10 @@ fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
     Some(name)
 }
 
-/// Reads the name of a consumer, which with Kafka must have a group, as a selector for all its nodes.
+/// Reads the name of a consumer as a selector for all its nodes.
 fn consumer(reader: &mut Reader, item: &Item) -> Option<Selector> {
     let name = String::read(item, &mut reader.report)?;
-    // A program may be in a group that the scenario does not name.
-    let is_reading_program = reader.names.readers.contains(&name) && reader.program(&name).is_some();
-    if reader.names.system != System::Kafka {
-        reader.report.check(item.span, reader.names.check_consumer(&name));
-    } else if !reader.names.members.contains(&name) && !is_reading_program {
-        let known = reader.names.members.iter().map(String::as_str);
-        reader.report.error(item.span, unknown("consumer with a group", &name, known));
-    }
+    reader.report.check(item.span, reader.names.dialect.check_consumer(&reader.names, &name));
     Some(Selector::Group(name))
 }
 

@@ -23,7 +23,7 @@ use crate::table::{Spanned, Table};
 use crate::variants::{self, Layout};
 use crate::{
     Cluster, Config, Consumer, Duration, Options, Plan, Problem, Producer, Program, Queueing, SCHEMA, Scenario,
-    ScenarioError, System, Topic, activemq, kafka, overrides, program, rabbitmq,
+    ScenarioError, Topic, dialect, overrides, program,
 };
 use plan::{Origin, SEED_LIMIT};
 
@@ -277,16 +277,15 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let (seed, schedule_seed) = seeds(reader, &mut table);
     let system = cluster::system(document, &mut reader.report)?;
     (reader.names.system, reader.report.system) = (system, system);
+    let dialect = dialect::of_system(system);
+    (reader.names.dialect, reader.report.dialect) = (dialect, dialect);
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;
     faults::declare_ids(reader, &mut table);
     let stubs = program::read::stubs::stubs(reader, &mut table);
-    let Deployment { cluster, topics, queueing, producers, consumers } = match system {
-        System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
-        System::RabbitMq => rabbitmq::read::deployment(reader, &mut table),
-        System::ActiveMq => activemq::read::deployment(reader, &mut table),
-    };
+    let Deployment { cluster, topics, queueing, producers, consumers } =
+        dialect.deployment(reader, &mut table, seed.is_some());
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
     let (phases, core) = cluster::phases(reader, &mut table, &cluster);

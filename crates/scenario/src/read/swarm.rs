@@ -8,7 +8,7 @@ use crate::table::{Spanned, Table};
 
 /// Reads the names of the families of settings.
 pub(super) fn swarm(reader: &mut Reader, chaos: &mut Table<'_>) -> Vec<String> {
-    let known = families(reader.names.system);
+    let known = families(reader.names.dialect);
     let mut names = Vec::new();
     for Spanned { value: name, span } in
         chaos.optional::<Vec<Spanned<String>>>("swarm", &mut reader.report).unwrap_or_default()

@@ -2,17 +2,14 @@
 
 use super::Warnings;
 use crate::allowances::check_suffix;
-use crate::{Bound, Bounds, Comparison, Plan, Problem, System};
+use crate::{Bound, Bounds, Comparison, Plan, Problem, dialect};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let is_written = |topic: &str, _| plan.has_writer(topic) || plan.is_called(topic);
     let bounds = Bounds { plan, is_written: &is_written };
     // Routes are computed once, since a plan may have many queues and consumers.
-    let reachable = plan.reachable_queues();
-    let has_writer = |topic: &String| match plan.system {
-        System::Kafka => topic.starts_with("__") || plan.has_declared_writer(topic),
-        System::RabbitMq | System::ActiveMq => reachable.contains(topic.as_str()),
-    };
+    let written = dialect::of_plan(plan).written(plan);
+    let has_writer = |topic: &String| written.contains(topic.as_str());
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
         // A subscription whose selector matches none of its topic's messages has a warning of its own.
         let is_filtered = |queue: &String| {
@@ -47,21 +44,12 @@ fn check_allowances(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 fn add_producer_help(plan: &Plan) -> &'static str {
-    match plan.system {
-        System::Kafka => "add a [[producer]] for the topic, or name another one",
-        System::RabbitMq => "add a [[producer]] or a [[binding]] for the queue, or name another one",
-        System::ActiveMq => "add a [[producer]] for the queue or topic, or name another one",
-    }
+    dialect::of_plan(plan).describe_unwritten().1
 }
 
 fn describe_unwritten(plan: &Plan, topics: &[impl AsRef<str>]) -> String {
     let names: Vec<String> = topics.iter().map(|topic| format!("`{}`", topic.as_ref())).collect();
-    match plan.system {
-        System::Kafka => format!("{}, which no producer or processor of the scenario writes", names.join(", ")),
-        System::RabbitMq | System::ActiveMq => {
-            format!("{}, which no message of the scenario reaches", names.join(", "))
-        }
-    }
+    format!("{}, {}", names.join(", "), dialect::of_plan(plan).describe_unwritten().0)
 }
 
 /// The warning about a comparison that has one result in every state.

@@ -6,23 +6,17 @@ mod expectations;
 pub(crate) mod faults;
 
 use crate::location::{Location, locate};
-use crate::{Diagnostic, Plan, Problem, System, activemq, kafka, rabbitmq};
-
-type Check = fn(&Plan, &mut Warnings<'_>);
+use crate::{Diagnostic, Plan, Problem, dialect};
 
 /// Every warning, in the order of the file's sections.
 pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
     let mut found = Warnings { plan, warnings: Vec::new() };
-    let (check_settings, check_faults): (Check, Check) = match plan.system {
-        System::Kafka => (kafka::warnings::check_settings, kafka::warnings::check_faults),
-        System::RabbitMq => (rabbitmq::warnings::check_settings, rabbitmq::warnings::check_faults),
-        System::ActiveMq => (activemq::warnings::check_settings, activemq::warnings::check_faults),
-    };
-    check_settings(plan, &mut found);
+    let dialect = dialect::of_plan(plan);
+    dialect.check_settings(plan, &mut found);
     crate::memory::warn(plan, &mut found);
     crate::program::warnings::check(plan, &mut found);
     expectations::check(plan, &mut found);
-    check_faults(plan, &mut found);
+    dialect.check_faults(plan, &mut found);
     found.warnings
 }
 

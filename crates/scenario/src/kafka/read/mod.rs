@@ -6,18 +6,19 @@ mod consumers;
 mod groups;
 pub(crate) mod libraries;
 mod processors;
+pub(crate) mod producers;
 mod topics;
 mod version;
 
 use crate::Queueing;
-use crate::read::{Deployment, Reader, clients};
+use crate::read::{Deployment, Reader};
 use crate::table::Table;
 
 /// Reads `[cluster]`, the topics and the services, in the order in which they refer to each other.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment {
     let cluster = cluster::cluster(reader, root, is_plan);
     let topics = topics::topics(reader, root, &cluster);
-    let producers = clients::producers(reader, root);
+    let producers = producers::producers(reader, root);
     let mut consumers = consumers::consumers(reader, root);
     consumers.extend(processors::processors(reader, root));
     reader.groups = groups::groups(reader, root, &cluster);

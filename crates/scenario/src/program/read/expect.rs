@@ -3,8 +3,7 @@
 //! Flows and programs are not oracles: each listed flow is checked whatever `always` says, and a program that fails ends the run.
 
 use crate::diagnostic::unknown;
-use crate::names::Names;
-use crate::{Flow, Function, Problem, Program, System, Target};
+use crate::{Flow, Problem, Program};
 
 /// The problem with an entry that names the violations of flows or programs where only an oracle is valid.
 pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
@@ -33,23 +32,5 @@ pub(crate) fn check_allowance(slug: &str, flows: &[Flow]) -> Result<(), Problem>
     match signatures.iter().any(|signature| format!("{signature}/").starts_with(&format!("{slug}/"))) {
         true => Ok(()),
         false => Err(unknown("signature", slug, signatures.iter().map(String::as_str))),
-    }
-}
-
-impl Names {
-    /// Checks that a function does not count something inside a program, which its requests do not show.
-    pub(crate) fn check_observable(&self, function: &Function, target: &Target) -> Result<(), Problem> {
-        let Target::Name(name) = target else { return Ok(()) };
-        if self.system != System::Kafka || !self.programs.contains(name) {
-            return Ok(());
-        }
-        let help = match function.name {
-            "lag" if !self.groups.contains(name) => "give the program its `group`, and write lag(GROUP)",
-            _ if self.topics.contains_key(name) => return Ok(()),
-            "delivered" => "a fetch is not a poll: write lag(GROUP), or a flow to a fact",
-            "failed" => "its library decides when to give up: write refused(TOPIC), or a flow",
-            _ => return Ok(()),
-        };
-        Err(Problem::with_help(format!("`{}` cannot be observed for the program `{name}`", function.name), help))
     }
 }

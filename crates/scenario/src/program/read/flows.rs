@@ -6,7 +6,7 @@ use crate::read::Reader;
 use crate::read::clients::check_name;
 use crate::read::faults::one_of;
 use crate::table::{Spanned, Table};
-use crate::{Flow, FlowEnd, FlowKey, Problem, System, Times, limits};
+use crate::{Flow, FlowEnd, FlowKey, Problem, Times, limits};
 
 const BY_HELP: &str =
     "name the part that an input and its output share: by = \"key\", \"value\" or a JSON field such as \"order.id\"";
@@ -54,11 +54,7 @@ fn end(reader: &Reader, text: &str) -> Result<FlowEnd, Problem> {
         return check_fact(reader, fact).map(|()| FlowEnd::Facts(fact.to_owned()));
     }
     let names = &reader.names;
-    let result = match names.system {
-        System::Kafka if crate::model::is_internal(text) => Err(Problem::new(format!("`{text}` is an internal topic"))),
-        System::Kafka => names.check_topic(text),
-        System::RabbitMq | System::ActiveMq => names.check_queue(text),
-    };
+    let result = names.dialect.check_flow_end(names, text);
     result.map(|()| FlowEnd::Messages(text.to_owned())).map_err(|problem| match names.facts.contains(text) {
         true => Problem::with_help(problem.message, format!("that is a fact: write \"fact({text})\"")),
         false => problem,

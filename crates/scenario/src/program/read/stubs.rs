@@ -42,7 +42,7 @@ fn check_host_name(reader: &Reader, name: &str) -> Result<(), Problem> {
         return Err(Problem::with_help(format!("`{name}` is not a host name"), help));
     }
     check_name(name)?;
-    check_selectable(reader.names.system, name)?;
+    check_selectable(reader.names.dialect, name)?;
     if name == "localhost" || !name.starts_with(|c: char| c.is_ascii_alphabetic()) {
         let help = "choose a name such as \"payments\"; localhost with the stub's `port` leads to the stub too";
         Err(Problem::with_help(format!("a stub cannot be named `{name}`"), help))

@@ -11,7 +11,7 @@ use crate::read::config::config;
 use crate::read::faults::one_of;
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
-use crate::{BrokerOverride, Cluster, Problem, limits};
+use crate::{BrokerOverride, Cluster, Problem, Selector, limits};
 
 /// Whether `[chaos] swarm` draws the number of brokers.
 pub(crate) fn draws_topology(root: &mut Table<'_>) -> bool {
@@ -48,6 +48,20 @@ pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers
     }
     table.finish(&mut reader.report);
     cluster
+}
+
+/// Checks that a `hold` fault has brokers in `from` if, and only if, clients have no part in its API.
+pub(crate) fn check_senders(api: &str, is_internal: bool, from: &Selector) -> Result<(), Problem> {
+    let mut from_broker = false;
+    from.walk(&mut |part| from_broker |= part.names_brokers());
+    match (is_internal, from_broker) {
+        (true, false) => Err(Problem::with_help(format!("clients have no part in {api}"), "write brokers in `from`")),
+        (false, true) => Err(Problem::with_help(
+            "`from` of a `hold` must be clients",
+            "write the clients in `from` and the brokers in `to`; response = true selects the frames that brokers send",
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Checks that a text fits AMQP's short string.

@@ -1,0 +1,66 @@
+//! Declares the part of the reader that depends on the kind of broker.
+
+use crate::names::{Names, UnknownNode};
+use crate::read::{Deployment, Reader};
+use crate::report::Span;
+use crate::table::Table;
+use crate::{Cluster, Function, Payload, Problem, Selector, Target};
+
+/// Reads a cluster and its services, and checks the references to them.
+pub(crate) trait Reading {
+    /// Reads the cluster and the services, in the order in which they refer to each other.
+    fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment;
+
+    /// A selector that error messages give as an example.
+    fn selector_example(&self) -> &'static str;
+
+    /// The selectors that no client or stub may be named after, besides those that are reserved in every scenario.
+    fn reserved_names(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// The selectors for the groups of the cluster's machines.
+    fn machine_groups(&self, names: &Names) -> Vec<&'static str>;
+
+    /// The number of the machines other than brokers that are named `STEM-1`, `STEM-2` and so on. `None` if the cluster
+    /// has no such machines. `name` is the whole name, for the error.
+    fn machine_count(&self, _names: &Names, _name: &str, _stem: &str) -> Result<Option<u32>, Problem> {
+        Ok(None)
+    }
+
+    /// The problem with an unknown node that another kind of cluster would have.
+    fn explain_unknown_node(&self, names: &Names, node: &UnknownNode<'_>) -> Option<Problem>;
+
+    /// The help for `QUEUE/NUMBER` in place of a queue.
+    fn partition_help(&self, queue: &str) -> String {
+        format!("a queue has no partitions: write `{queue}`")
+    }
+
+    /// Checks the table of a producer with `keys = 0`.
+    fn check_keyless(&self, _table: &Table<'_>, _payload: Option<&Payload>) -> Result<(), Problem> {
+        Err(Problem::new("`keys` must be at least 1"))
+    }
+
+    /// Checks that the cluster can recover if settle heals only these machines.
+    fn check_core(&self, reader: &mut Reader, span: Span, cluster: &Cluster, machines: &[String]) {
+        crate::read::cluster::check_quorum(reader, span, cluster, machines);
+    }
+
+    /// Checks that a `hold` fault names frames that exist.
+    fn check_hold(&self, _api: &str, _from: &Selector, _response: bool) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    /// Checks that a fault can add, remove or slow the nodes of this consumer.
+    fn check_consumer(&self, names: &Names, name: &str) -> Result<(), Problem> {
+        names.check_consumer(name)
+    }
+
+    /// Checks that a run can measure this function of a condition.
+    fn check_observable(&self, _names: &Names, _function: &Function, _target: &Target) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    /// Checks an end of a flow that is not a fact.
+    fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem>;
+}

@@ -1,0 +1,74 @@
+//! Writes Kafka's parts of the scenario of `odradek new --command`.
+
+use crate::program::template::{INPUT_RESTARTS, Lines, OUTPUT_WAITS, SERVICE_DIES, TemplateParts};
+use crate::write::{string_array, text};
+use crate::{OFFSETS_TOPIC, ProgramTemplate};
+
+pub(super) static PARTS: TemplateParts = TemplateParts {
+    cluster: "[cluster]\nbrokers     = 3\ncontrollers = \"combined\"",
+    destinations,
+    input_fields,
+    reading_service,
+    variable: "KAFKA_BOOTSTRAP = \"{bootstrap}\"",
+    optional_keys,
+    settle_and_faults,
+    flow_comment: "# Each input needs an output with the same key. If your service changes or drops keys, write\n\
+                   # by = \"id\" to compare that JSON field instead, or by = \"value\" if it copies the values.",
+    flow_key: "key",
+};
+
+fn destinations(template: &ProgramTemplate, out: &mut Lines) {
+    for name in template.destinations() {
+        let replicas = if template.reads.contains(name) { "[1, 3, 2]" } else { "[2, 1, 3]" };
+        out.add(format!("\n[[topic]]\nname        = {}\npartitions  = 2\nreplication = 3", text(name)));
+        out.add(format!("assignment  = [{replicas}, {replicas}]"));
+        out.add("config      = { min.insync.replicas = 2 }");
+    }
+    if !template.reads.is_empty() {
+        out.add("");
+        out.commented("[[topic]]", "on another leader than the output, so that commits pass while that is cut off");
+        out.add(format!("name        = \"{OFFSETS_TOPIC}\"\npartitions  = 1\nreplication = 3"));
+        out.add("assignment  = [[3, 1, 2]]");
+    }
+}
+
+fn input_fields(topic: &str, out: &mut Lines) {
+    out.commented("delay  = \"10s\"", "until your service has joined its group");
+    out.commented("keys   = 1_000_000_000", "so that each record has a key of its own");
+    out.add(format!("key    = {}\nfields = {{ id = \"{{key}}\" }}", text(&format!("{topic}-{{k}}"))));
+}
+
+fn reading_service(template: &ProgramTemplate) -> (&'static str, String) {
+    let Some(output) = template.writes.first() else { return template.as_consumer() };
+    ("[[processor]]", format!("\nfrom    = {}\nto      = {}", string_array(&template.reads), text(output)))
+}
+
+fn optional_keys(template: &ProgramTemplate, out: &mut Lines) {
+    if !template.reads.is_empty() {
+        out.commented(format!("# group = {}", text(&template.name)), "its group.id, for conditions and selectors");
+    }
+}
+
+/// The kill comes last, because the service then waits for its old session to expire.
+fn settle_and_faults(template: &ProgramTemplate, out: &mut Lines) {
+    match template.reads.is_empty() {
+        true => out.add("settle = \"70s\""),
+        false => out.commented("settle = \"70s\"", "a killed member blocks its group for session.timeout.ms: 45s"),
+    }
+    let leader = |topic: &String| format!("leader({topic}/0)");
+    if let Some(input) = template.reads.first() {
+        out.stop(INPUT_RESTARTS, 1, "shutdown", &leader(input), 3);
+    }
+    if let Some(output) = template.output().map(leader) {
+        out.stop("the leader of the output fails", 6, "crash", &output, 12);
+        let link = format!("from = {}\nto   = {}\nfor  = \"10s\"", text(&template.name), text(&output));
+        out.fault(OUTPUT_WAITS, 22, "partition", &link);
+    }
+    // Clients commit every 5 s by default.
+    out.stop(SERVICE_DIES, 29, "kill-client", &template.name, 3);
+    if let Some(output) = template.output().map(leader) {
+        // The kernel would deliver the dead process's last requests after the partition.
+        let link = format!("from = {}\nto   = {}\noptional = true", text(&template.name), text(&output));
+        out.fault("so are the requests that were still on their way", 30, "reset-connections", &link);
+    }
+}

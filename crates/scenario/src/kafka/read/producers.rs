@@ -1,0 +1,109 @@
+//! Reads the `[[producer]]` tables of a Kafka scenario.
+
+use super::client_config::{apply_version_defaults, producer_conflicts, transaction_conflicts};
+use super::libraries::{apply_library, library};
+use crate::read::Reader;
+use crate::read::clients::{Workload, check_topic, client, delay, workload};
+use crate::read::config::{self, config};
+use crate::report::Report;
+use crate::table::{Spanned, Table};
+use crate::{Duration, Payload, Problem, Producer, Ratio, Scope, Transactions, limits};
+
+pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Producer> {
+    root.tables("producer", &mut reader.report).into_iter().filter_map(|table| producer(reader, table)).collect()
+}
+
+fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
+    let (name, count) = client(reader, &mut table);
+    reader.record_location(format!("producer.{name}"), config::setting_span(&table, "config", "acks"));
+    let direct = table.optional::<Spanned<String>>("direct", &mut reader.report);
+    // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
+    let target = match &direct {
+        Some(_) => table.optional::<Spanned<String>>("topic", &mut reader.report),
+        None => table.required::<Spanned<String>>("topic", &mut reader.report),
+    };
+    if let Some(target) = &target {
+        check_topic(reader, target);
+    }
+    if let Some(direct) = &direct {
+        reader.names.direct_targets.insert(direct.value.clone(), direct.span);
+    }
+    let workload = workload(reader, &mut table, &name);
+    let delay = delay(reader, &mut table, "delay");
+    reader.producer_delays.extend(delay.map(|delay| (name.clone(), delay)));
+    let tombstones = table.optional::<Ratio>("tombstones", &mut reader.report).filter(|share| share.0 > 0);
+    if tombstones.is_some() && direct.is_some() {
+        let problem = Problem::new("`direct` and `tombstones` are mutually exclusive");
+        reader.report.error(table.key_span("tombstones"), problem);
+    }
+    reader.tombstones.extend(tombstones.map(|share| (name.clone(), share)));
+    timestamp_age(reader, &mut table, &name);
+    let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
+    let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
+    if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
+        let other = if direct.is_some() { "direct" } else { "transaction" };
+        reader.report.error(resends.span, Problem::new(format!("`{other}` and `resends` are mutually exclusive")));
+    }
+    let resends = resends.is_some_and(|it| it.value);
+    let mut config = config(&mut table, "config", Scope::Producer, &mut reader.report);
+    apply_library(library(reader, &mut table), &mut config, transactions.is_some());
+    reader.record_setting_locations(&format!("producer.{name}"), &table, "config", &config);
+    if direct.is_none() {
+        apply_version_defaults(reader, &mut config);
+    }
+    for (setting, problem) in
+        producer_conflicts(&config).into_iter().chain(transaction_conflicts(&config, transactions.is_some()))
+    {
+        reader.report.error(config::setting_span(&table, "config", setting), problem);
+    }
+    table.finish(&mut reader.report);
+    let Workload { rate, keys, key, payload } = workload?;
+    let direct = direct.map(|direct| direct.value);
+    let topic = direct.clone().or(target.map(|target| target.value))?;
+    Some(Producer { name, count, topic, direct, rate, keys, key, payload, transactions, resends, config })
+}
+
+/// Checks that nothing else in the table of a producer with `keys = 0` needs a key.
+pub(crate) fn check_keyless(table: &Table<'_>, payload: Option<&Payload>) -> Result<(), Problem> {
+    let uses = |placeholder: &&str| match payload {
+        Some(Payload::Template(text)) => text.contains(placeholder),
+        Some(Payload::Fields(fields)) => fields.values().any(|text| text.contains(placeholder)),
+        Some(Payload::Bytes(_)) | None => false,
+    };
+    let conflict = ["key", "tombstones", "direct"].into_iter().find(|key| table.has(key));
+    conflict.or_else(|| ["{key}", "{k}"].into_iter().find(uses)).map_or(Ok(()), |other| {
+        let message = format!("`{other}` needs a key, and records have none with keys = 0");
+        Err(Problem::with_help(message, format!("remove `{other}`, or raise `keys`")))
+    })
+}
+
+fn timestamp_age(reader: &mut Reader, table: &mut Table<'_>, name: &str) {
+    let Some(age) = table.optional::<Duration>("timestamp_age", &mut reader.report) else { return };
+    let span = table.value_span("timestamp_age");
+    if table.has("direct") {
+        reader.report.error(span, Problem::new("`direct` and `timestamp_age` are mutually exclusive"));
+    } else if age > limits::TIME_TO_LIVE {
+        reader.report.error(span, Problem::new("`timestamp_age` must be at most 3650d"));
+    }
+    reader.timestamp_ages.insert(name.to_owned(), age);
+}
+
+fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {
+    let records = table.optional::<Spanned<u32>>("transaction", report);
+    let aborted = table.optional::<Spanned<Ratio>>("aborts", report);
+    let Some(records) = records else {
+        if let Some(aborted) = aborted {
+            let problem =
+                Problem::with_help("the producer has no transactions to abort", "write transaction = 10 as well");
+            report.error(aborted.span, problem);
+        }
+        return None;
+    };
+    if records.value == 0 {
+        report.error(records.span, Problem::new("`transaction` must be at least 1 record"));
+    }
+    if is_direct {
+        report.error(records.span, Problem::new("`direct` and `transaction` are mutually exclusive"));
+    }
+    Some(Transactions { records: records.value, aborted: aborted.map_or(Ratio(0), |aborted| aborted.value) })
+}

@@ -1,0 +1,43 @@
+//! Writes RabbitMQ's parts of the scenario of `odradek new --command`.
+
+use crate::ProgramTemplate;
+use crate::program::template::{INPUT_RESTARTS, Lines, OUTPUT_WAITS, SERVICE_DIES, TemplateParts};
+use crate::queue::program_template::{FLOW_COMMENT, VARIABLE, input_fields};
+use crate::write::text;
+
+pub(super) static PARTS: TemplateParts = TemplateParts {
+    cluster: "[cluster]\nsystem  = \"rabbitmq\"\nbrokers = 3",
+    destinations,
+    input_fields,
+    reading_service: ProgramTemplate::as_consumer,
+    variable: VARIABLE,
+    optional_keys: |_, _| {},
+    settle_and_faults,
+    flow_comment: FLOW_COMMENT,
+    flow_key: "id",
+};
+
+fn destinations(template: &ProgramTemplate, out: &mut Lines) {
+    for name in template.destinations() {
+        out.add(format!("\n[[queue]]\nname   = {}", text(name)));
+        out.commented("type   = \"quorum\"", "\"classic\" if your service declares it without x-queue-type");
+        // The service connects to broker-1, which the faults leave alone.
+        out.add(format!("leader = {}", if template.reads.contains(name) { 2 } else { 3 }));
+    }
+}
+
+fn settle_and_faults(template: &ProgramTemplate, out: &mut Lines) {
+    out.add("settle = \"70s\"");
+    let leader = |queue: &String| format!("leader({queue})");
+    if let Some(output) = template.output().map(leader) {
+        out.fault(OUTPUT_WAITS, 1, "isolate", &format!("node = {}\nfor  = \"10s\"", text(&output)));
+    }
+    // The service returns after the election. A channel's first publish would wait a net tick for the old leader.
+    out.stop(SERVICE_DIES, 3, "kill-client", &template.name, 12);
+    if let Some(input) = template.reads.first() {
+        if template.output().is_none() {
+            out.stop("the service dies again, while it works off the backlog", 16, "kill-client", &template.name, 2);
+        }
+        out.stop(INPUT_RESTARTS, 25, "shutdown", &leader(input), 3);
+    }
+}
