@@ -5,5 +5,6 @@ mod cli;
 mod closed;
 mod faults;
 mod files;
+mod no_cluster;
 mod script;
 mod stubs;

@@ -31,8 +31,11 @@ pub(crate) fn plan(plan: &Plan) -> String {
         out.key("bandwidth", quoted(bandwidth));
     }
     out.key("loss", quoted(plan.network.loss));
-    out.header("[disk]");
-    out.key("sync", latency(&plan.disk.sync));
+    // Only the machines of a cluster have simulated disks.
+    if plan.has_cluster() {
+        out.header("[disk]");
+        out.key("sync", latency(&plan.disk.sync));
+    }
     out.header("[phases]");
     out.key("warmup", quoted(plan.phases.warmup));
     out.key("chaos", quoted(plan.phases.chaos));

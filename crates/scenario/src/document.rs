@@ -34,6 +34,14 @@ pub(crate) struct Entry {
 }
 
 impl Item {
+    /// The elements of the list under `key`; none if there is no such list.
+    pub(crate) fn elements(&self, key: &str) -> &[Item] {
+        match self.get(key).map(|item| &item.node) {
+            Some(Node::Array(items)) => items,
+            _ => &[],
+        }
+    }
+
     /// The entries of a table.
     pub(crate) fn entries(&self) -> Option<&[Entry]> {
         match &self.node {

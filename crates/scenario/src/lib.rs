@@ -20,6 +20,7 @@ mod link;
 mod memory;
 mod misplaced;
 mod names;
+mod no_cluster;
 mod overrides;
 mod pattern;
 mod program;

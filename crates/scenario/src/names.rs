@@ -59,7 +59,7 @@ pub(crate) struct Names {
 /// A name in a selector that the scenario does not have.
 pub(crate) struct UnknownNode<'a> {
     /// The expected kind of name, such as `node`.
-    kind: &'a str,
+    pub(crate) kind: &'a str,
     pub(crate) name: &'a str,
     /// The name in lower case, without its number.
     pub(crate) stem: &'a str,
@@ -81,7 +81,7 @@ impl Names {
     /// Reports every name in a selector that the scenario does not have.
     pub(crate) fn check_selector(&self, selector: &Selector, span: Span, report: &mut Report) {
         selector.walk(&mut |part| {
-            let result = match part {
+            let result = self.dialect.check_selector(part).and_then(|()| match part {
                 Selector::Node(name) => self.check_node(name),
                 Selector::Group(name) => self.check_node_group(name),
                 Selector::Leader(topic, partition) | Selector::Follower(topic, partition) => {
@@ -94,7 +94,7 @@ impl Names {
                 Selector::QueueLeader(queue) | Selector::QueueFollower(queue) => self.check_queue(queue),
                 Selector::MetadataLeader => self.check_metadata_leader(),
                 _ => Ok(()),
-            };
+            });
             report.check(span, result);
         });
     }
@@ -186,7 +186,8 @@ impl Names {
         Err(Problem::with_help(format!("unknown node `{name}`"), range))
     }
 
-    fn node_group_names(&self) -> Vec<&str> {
+    /// The selectors for groups of nodes: machines, clients and stubs.
+    pub(crate) fn node_group_names(&self) -> Vec<&str> {
         let groups = self.dialect.machine_groups(self).into_iter().chain(["clients"]);
         groups.chain(self.clients.keys().chain(&self.stubs).map(String::as_str)).collect()
     }

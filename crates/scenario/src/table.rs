@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::diagnostic::{nearest, suggest};
 use crate::document::{Entry, Item, Node};
-use crate::grammar::{PROGRAM_TABLE, SERVICE_TABLES};
+use crate::grammar::{PROGRAM_TABLE, SERVICE_TABLES, keys_for, tables_for};
 use crate::report::{Report, Span};
 use crate::{
     Bandwidth, Condition, Distribution, Duration, FAULTS, Key, Latency, Problem, Range, Rate, Ratio, Selector, Size,
@@ -147,13 +147,15 @@ impl Table<'_> {
     /// Whether the grammar has `key` in this table. A fault also has the parameters of its kind, and a service the keys
     /// of a program.
     fn is_in_grammar(&self, system: System, key: &str) -> bool {
-        let has_table = |path: &str| system.has_table(path);
+        // The methods of `System` collect their results, which is too slow for every key of a file.
+        let has_table = |path: &str| tables_for(system).any(|table| table.name == path);
+        let has_key = |path: &str| keys_for(system).any(|known| known.table == path && known.name == key);
         let Some(path) = self.path.as_deref().filter(|path| has_table(path)) else { return true };
         let is_parameter = || FAULTS.iter().flat_map(|form| form.parameters).any(|parameter| parameter.name == key);
-        system.keys_of(path).any(|known| known.name == key)
+        has_key(path)
             || has_table(&child_path(path, key))
             || (path == "fault" && is_parameter())
-            || (SERVICE_TABLES.contains(&path) && system.keys_of(PROGRAM_TABLE).any(|known| known.name == key))
+            || (SERVICE_TABLES.contains(&path) && has_key(PROGRAM_TABLE))
     }
 
     /// Help for an unknown key. In order of preference: the table of a misplaced setting, the equivalent of another
@@ -287,9 +289,9 @@ read_text! {
 impl Read for Condition {
     const EXPECTED: &'static str = "a condition";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
-        let system = report.system;
+        let (system, example) = (report.system, report.dialect.condition_example(report.system));
         let problem = || {
-            let help = format!("write for example \"{}\"", system.catalogue().functions[0].example);
+            let help = format!("write for example \"{example}\"");
             Problem::with_help(format!("expected a condition, not {}", item.type_name()), help)
         };
         report.check(item.span, item.text().ok_or_else(problem).and_then(|text| Condition::parse_for(system, text)))

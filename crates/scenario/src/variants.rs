@@ -18,7 +18,7 @@ pub(crate) struct Layout {
 impl Layout {
     pub(crate) fn of(document: &Item) -> Layout {
         let mut layout = Layout::default();
-        for variant in variants(document) {
+        for variant in document.elements("variant") {
             layout.has_tables |= variant.entries().unwrap_or_default().iter().any(is_scenario_table);
             let Some(name) = name_of(variant) else { continue };
             layout.systems.push((name.to_owned(), system_of(document, variant)));
@@ -39,7 +39,7 @@ impl Layout {
 
 /// The `[[variant]]` with this name.
 pub(crate) fn find<'d>(document: &'d Item, name: &str) -> Option<&'d Item> {
-    variants(document).iter().find(|variant| name_of(variant) == Some(name))
+    document.elements("variant").iter().find(|variant| name_of(variant) == Some(name))
 }
 
 /// Removes the tables from all variants, and merges those of `chosen` into the file's.
@@ -90,13 +90,6 @@ fn merge_entry(entries: &mut Vec<Entry>, own: &Entry) {
     match entries.iter_mut().find(|entry| entry.key == own.key) {
         Some(shared) => merge(&mut shared.item, &own.item),
         None => entries.push(own.clone()),
-    }
-}
-
-fn variants(document: &Item) -> &[Item] {
-    match document.get("variant").map(|variants| &variants.node) {
-        Some(Node::Array(variants)) => variants,
-        _ => &[],
     }
 }
 

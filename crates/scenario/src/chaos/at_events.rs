@@ -25,13 +25,14 @@ impl Drawer<'_> {
         let drawn = self.fault(plan, slot.id, kind, Trigger::When { condition, after })?;
         let on_emitter =
             if stream.one_in(5) { None } else { self.aim_at_emitter(plan, &drawn, event.emitter, &provocation) };
-        let fault = on_emitter.or_else(|| crate::program::chaos::aim(self.chaos, plan, drawn))?;
+        let fault = on_emitter.or_else(|| self.generator.aim_at_programs(self.chaos, plan, drawn))?;
         Some(provocation.fault.into_iter().chain([fault]).collect())
     }
 
     /// Draws evenly among the kinds of event that the plan can have in the rest of chaos.
     fn draw_event(&mut self, slot: Slot<'_>, stream: &mut Stream) -> Option<(&'static EventForm, Provocation)> {
-        let mut events: Vec<&EventForm> = slot.plan.system.events().filter(|it| (it.count)(slot.plan) > 0).collect();
+        let can_occur = |event: &&EventForm| self.generator.has_role(event.emitter) && (event.count)(slot.plan) > 0;
+        let mut events: Vec<&EventForm> = slot.plan.system.events().filter(can_occur).collect();
         while !events.is_empty() {
             let event = events.swap_remove(stream.below(events.len() as u64) as usize);
             if let Some(provocation) = self.provoke(slot, event.cause, stream) {

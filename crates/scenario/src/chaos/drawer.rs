@@ -56,7 +56,7 @@ impl<'a> Drawer<'a> {
         self.generator.begin(id);
         let trigger = if self.draws_state_triggers { self.generator.conditional_trigger(plan) } else { None };
         let fault = self.generator.fault(plan, kind, trigger.unwrap_or(Trigger::At(at)))?;
-        crate::program::chaos::aim(self.chaos, plan, fault)
+        self.generator.aim_at_programs(self.chaos, plan, fault)
     }
 
     /// Draws a fault with the target that the system's generator chooses.
@@ -69,7 +69,7 @@ impl<'a> Drawer<'a> {
     pub(super) fn allows(&self, plan: &Plan, kind: FaultType) -> bool {
         let changes_members = matches!(kind, FaultType::AddMember | FaultType::RemoveMember | FaultType::KillClient);
         let is_named = |name: &str| name == kind.name() || (changes_members && name == kafka::chaos::REBALANCE);
-        super::scenario_weights(self.chaos, plan.system.catalogue()).into_keys().any(is_named)
+        super::scenario_weights(self.chaos, plan).into_keys().any(is_named)
     }
 
     /// Draws one of these kinds that the scenario permits.

@@ -3,7 +3,7 @@
 use super::holds::UsedApi;
 use crate::events::Role;
 use crate::random::Stream;
-use crate::{Bandwidth, Direction, Duration, Fault, FaultKind, FaultType, Plan, Ratio, Selector, Trigger};
+use crate::{Bandwidth, Chaos, Direction, Duration, Fault, FaultKind, FaultType, Plan, Ratio, Selector, Trigger};
 
 /// Draws the faults of one plan for one kind of broker.
 pub(crate) trait Generator {
@@ -21,6 +21,14 @@ pub(crate) trait Generator {
     fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector);
     /// Draws the other side of a link fault: all or one of the nodes that a node with this role talks to.
     fn peers(&self, plan: &Plan, role: Role, stream: &mut Stream) -> Selector;
+    /// Whether a run can have nodes with this role.
+    fn has_role(&self, _role: Role) -> bool {
+        true
+    }
+    /// Gives some drawn faults a program or a stub as their target. Returns `None` for a fault that cannot act on its target.
+    fn aim_at_programs(&self, chaos: &Chaos, plan: &Plan, fault: Fault) -> Option<Fault> {
+        crate::program::chaos::aim(chaos, plan, fault)
+    }
     /// Whether a node with this role keeps data on its disk.
     fn has_disk(&self, role: Role) -> bool {
         !matches!(role, Role::Client | Role::Program)

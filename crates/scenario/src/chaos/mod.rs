@@ -31,16 +31,16 @@ pub(crate) type Weights = BTreeMap<&'static str, u32>;
 
 /// Adds the faults that the plan's seed draws, and the cluster settings that they require.
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
-    let catalogue = plan.system.catalogue();
-    let weights = draw_kinds(chaos, catalogue, plan.seed);
+    let weights = draw_kinds(chaos, plan);
     dialect::of_plan(plan).adapt_settings(chaos, &weights, plan);
     let mut drawer = Drawer::new(chaos, plan, &weights);
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());
         plan.expect.eventually.clear();
     }
-    if chaos.buggify {
-        plan.buggify = draw_marks(catalogue, plan.seed, &plan.name);
+    // Buggify marks are paths in brokers and in their built-in clients.
+    if chaos.buggify && plan.has_cluster() {
+        plan.buggify = draw_marks(plan.system.catalogue(), plan.seed, &plan.name);
     }
     let mut times = Stream::new(plan.seed, "chaos/times");
     // The density of faults varies per seed.
@@ -69,12 +69,11 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
 /// stays as it was. The plan's seed and `id` decide the draw, so `id` must be new to the plan. `outage_ends` is the end of
 /// the last long outage, which a series of draws shares.
 pub(crate) fn draw_further(chaos: &Chaos, plan: &mut Plan, id: &str, at: Duration, outage_ends: &mut Duration) {
-    let catalogue = plan.system.catalogue();
-    let of_seed = draw_kinds(chaos, catalogue, plan.seed);
+    let of_seed = draw_kinds(chaos, plan);
     // These kinds keep a good copy only with the settings and restrictions that the seed's own kinds have brought.
     let needs_seed =
         |kind: &str| FaultType::parse(kind).is_some_and(|it| it == FaultType::PowerLoss || it.destroys_data());
-    let mut weights = scenario_weights(chaos, catalogue);
+    let mut weights = scenario_weights(chaos, plan);
     weights.retain(|kind, _| of_seed.contains_key(kind) || !needs_seed(kind));
     remove_scratch_topics(plan);
     let slot = Slot { plan, id, at };
@@ -119,19 +118,20 @@ fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
 }
 
 /// The kinds that the scenario permits, with their weights.
-fn scenario_weights(chaos: &Chaos, catalogue: &Catalogue) -> Weights {
+fn scenario_weights(chaos: &Chaos, plan: &Plan) -> Weights {
     let weight = |kind: &str, default: u32| match chaos.weights.is_empty() {
         true => default,
         false => chaos.weights.get(kind).copied().unwrap_or(0),
     };
-    let weights = catalogue.chaos_weights.iter().map(|(kind, default)| (*kind, weight(kind, *default)));
+    let weights =
+        dialect::of_plan(plan).weights(plan.system).iter().map(|(kind, default)| (*kind, weight(kind, *default)));
     weights.filter(|(_, weight)| *weight > 0).collect()
 }
 
 /// Draws the fault kinds of this seed and their weights.
-fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> Weights {
-    let mut stream = Stream::new(seed, "chaos/kinds");
-    let mut candidates = scenario_weights(chaos, catalogue);
+fn draw_kinds(chaos: &Chaos, plan: &Plan) -> Weights {
+    let mut stream = Stream::new(plan.seed, "chaos/kinds");
+    let mut candidates = scenario_weights(chaos, plan);
     let kind_count = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
     let mut chosen = BTreeMap::new();
     while chosen.len() < kind_count && !candidates.is_empty() {

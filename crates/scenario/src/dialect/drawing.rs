@@ -4,10 +4,15 @@ use crate::chaos::Weights;
 use crate::chaos::generator::Generator;
 use crate::chaos::swarm::Step;
 use crate::random::Stream;
-use crate::{Chaos, Plan};
+use crate::{Chaos, Plan, System};
 
 /// Draws a seed's settings and faults.
 pub(crate) trait Drawing {
+    /// The kinds that can be drawn, each with its weight in a scenario that gives no `weights`.
+    fn weights(&self, system: System) -> &'static [(&'static str, u32)] {
+        system.catalogue().chaos_weights
+    }
+
     /// The keys of `[chaos] max_down`.
     fn limited_groups(&self) -> &'static [&'static str];
 

@@ -1,18 +1,29 @@
 //! Declares the part of the reader that depends on the kind of broker.
 
+use crate::document::Item;
 use crate::names::{Names, UnknownNode};
 use crate::read::{Deployment, Reader};
-use crate::report::Span;
+use crate::report::{Report, Span};
 use crate::table::Table;
-use crate::{Cluster, Function, Payload, Problem, Selector, Target};
+use crate::{Cluster, Function, Payload, Problem, Selector, System, Target};
 
 /// Reads a cluster and its services, and checks the references to them.
 pub(crate) trait Reading {
+    /// Checks the document before its sections are read. Returns `None` if they cannot be read.
+    fn check_document(&self, _document: &Item, _report: &mut Report) -> Option<()> {
+        Some(())
+    }
+
     /// Reads the cluster and the services, in the order in which they refer to each other.
     fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment;
 
     /// A selector that error messages give as an example.
     fn selector_example(&self) -> &'static str;
+
+    /// A condition that error messages give as an example.
+    fn condition_example(&self, system: System) -> &'static str {
+        system.catalogue().functions[0].example
+    }
 
     /// The selectors that no client or stub may be named after, besides those that are reserved in every scenario.
     fn reserved_names(&self) -> &'static [&'static str] {
@@ -30,6 +41,11 @@ pub(crate) trait Reading {
 
     /// The problem with an unknown node that another kind of cluster would have.
     fn explain_unknown_node(&self, names: &Names, node: &UnknownNode<'_>) -> Option<Problem>;
+
+    /// Checks that a run can have the nodes of a selector. The selectors inside it are checked separately.
+    fn check_selector(&self, _part: &Selector) -> Result<(), Problem> {
+        Ok(())
+    }
 
     /// The help for `QUEUE/NUMBER` in place of a queue.
     fn partition_help(&self, queue: &str) -> String {

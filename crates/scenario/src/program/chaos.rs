@@ -5,7 +5,7 @@ use crate::{Chaos, Duration, Fault, FaultKind, Plan, Selector, Trigger};
 
 /// The largest jump of a program's clock. Runtimes wait for deadlines of the wall clock, so a correct program may stand
 /// still for as long as the clock has jumped back.
-const MAX_JUMP: Duration = Duration::from_secs(5);
+pub(crate) const MAX_JUMP: Duration = Duration::from_secs(5);
 
 /// Gives one drawn fault in three a program or a stub as its target, if its kind can act on one. Returns `None` for a
 /// fault that cannot act on its target. A plan without programs keeps all faults as they are.

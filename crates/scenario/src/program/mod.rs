@@ -7,7 +7,7 @@ pub(crate) mod template;
 pub(crate) mod warnings;
 mod words;
 
-use plan::program::placeholders;
+pub(crate) use plan::program::placeholders;
 
 pub use self::template::ProgramTemplate;
 pub use self::words::split_command;

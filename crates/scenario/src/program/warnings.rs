@@ -51,8 +51,10 @@ fn unreplaced_placeholder(plan: &Plan, name: &str) -> Option<Problem> {
         // The short names differ by one letter from common variables in scripts, such as `{mode}` and `{uri}`.
         _ => NAMES.into_iter().find(|known| known.len() > 4 && strsim::damerau_levenshtein(known, name) <= 2)?,
     };
-    let message = format!("`{{{name}}}` is not a placeholder with {}, and stays as it is", plan.system.title());
-    Some(Problem::with_help(message, format!("did you mean `{{{meant}}}`?")))
+    let with_system = if plan.has_cluster() { format!(" with {}", plan.system.title()) } else { String::new() };
+    let message = format!("`{{{name}}}` is not a placeholder{with_system}, and stays as it is");
+    let help = (plan.has_cluster() || meant != "bootstrap").then(|| format!("did you mean `{{{meant}}}`?"));
+    Some(Problem { message, help })
 }
 
 fn no_flows(plan: &Plan, program: &Program) -> Problem {
@@ -62,8 +64,11 @@ fn no_flows(plan: &Plan, program: &Program) -> Problem {
     let fact = |default| format!("fact({})", program.facts.keys().next().map_or(default, String::as_str));
     let from = consumer.and_then(|it| it.topics.first().cloned()).unwrap_or_else(|| fact("accepted"));
     let output = consumer.and_then(|it| it.output.as_ref()).map(|output| &output.to);
-    let to = output.or(producer.map(|it| &it.topic)).cloned().unwrap_or_else(|| fact("handled"));
-    let item = Terms::of(plan.system).record;
+    let (to, item) = match plan.has_cluster() {
+        true => (output.or(producer.map(|it| &it.topic)).cloned(), Terms::of(plan.system).record),
+        false => (plan.stubs.iter().flat_map(|it| &it.routes).next().map(|it| format!("fact({})", it.fact)), "task"),
+    };
+    let to = to.unwrap_or_else(|| fact("handled"));
     Problem::with_help(
         format!(
             "nothing checks the work of `{name}`: without `flows`, a run passes even if it drops a {item} or handles one twice"

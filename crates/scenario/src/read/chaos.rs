@@ -22,7 +22,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     let groups = reader.names.dialect.limited_groups();
     let max_down = counts(&mut table, "max_down", groups, &mut reader.report);
     let catalogue = reader.names.system.catalogue();
-    let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();
+    let drawable: Vec<&str> = reader.names.dialect.weights(reader.names.system).iter().map(|(name, _)| *name).collect();
     // A weight can also name a mix of kinds, such as `rebalance`.
     let mut known_kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
     known_kinds.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));

@@ -265,7 +265,7 @@ fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Optio
     let has = |key: &str| table.all().iter().any(|entry| entry.key == key);
     match (has("at"), has("when")) {
         (false, false) => {
-            let example = reader.names.system.catalogue().functions[0].example;
+            let example = reader.names.dialect.condition_example(reader.names.system);
             let help = format!("at = \"5s\" (from the start of chaos), or when = \"{example}\"");
             reader.report.error(table.span, Problem::with_help("`at` or `when` is missing", help));
         }

@@ -277,8 +277,9 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let (seed, schedule_seed) = seeds(reader, &mut table);
     let system = cluster::system(document, &mut reader.report)?;
     (reader.names.system, reader.report.system) = (system, system);
-    let dialect = dialect::of_system(system);
+    let dialect = dialect::of_document(document, system);
     (reader.names.dialect, reader.report.dialect) = (dialect, dialect);
+    dialect.check_document(document, &mut reader.report)?;
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;

@@ -11,6 +11,7 @@ mod grammar;
 mod groups;
 mod input;
 mod libraries;
+mod no_cluster;
 mod programs;
 mod properties;
 mod rabbitmq;

@@ -26,9 +26,9 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     let is_drawn = has_family(root.entry("chaos").map(|entry| &entry.item), TOPOLOGY);
     let Some(mut table) = root.table("cluster", &mut reader.report) else {
         if root.entry("cluster").is_none() {
-            let problem =
-                Problem::new("`[cluster]` is missing: it sets the number of brokers, and of zookeepers or controllers");
-            reader.report.error(root.span, problem);
+            let message = "`[cluster]` is missing: it sets the number of brokers, and of zookeepers or controllers";
+            let help = "it can be left out only if the scenario has services, and each has a `command`";
+            reader.report.error(root.span, Problem::with_help(message, help));
         }
         return cluster;
     };

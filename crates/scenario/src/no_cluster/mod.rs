@@ -1,0 +1,57 @@
+//! The dialect of a scenario without `[cluster]`, which has only programs and stubs.
+//!
+//! Its plan has no brokers, the default system, and services without topics. The reader parses names as for the default
+//! system, and this module then refuses all that is not known to work without a cluster.
+
+mod chaos;
+mod keys;
+mod read;
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+use crate::dialect::Warning;
+use crate::document::Item;
+use crate::grammar::SERVICE_TABLES;
+use crate::memory::Estimate;
+use crate::warnings::Warnings;
+use crate::warnings::faults::excessive_drift;
+use crate::{Plan, Problem};
+
+pub(crate) struct NoCluster;
+
+/// Whether the document has programs and no `[cluster]`.
+pub(crate) fn describes(document: &Item) -> bool {
+    let mut services = SERVICE_TABLES.iter().flat_map(|table| document.elements(table));
+    document.get("cluster").is_none() && services.any(|service| service.get("command").is_some())
+}
+
+/// The problem with a part of the scenario that is about brokers. `alternative` is possible without them.
+fn needs_cluster(subject: impl Display, alternative: &str) -> Problem {
+    Problem::with_help(format!("{subject} needs a [cluster]"), format!("add a [cluster], or {alternative}"))
+}
+
+impl Warning for NoCluster {
+    fn check_settings(&self, _: &Plan, _: &mut Warnings<'_>) {}
+
+    fn check_faults(&self, plan: &Plan, warnings: &mut Warnings<'_>) {
+        for fault in plan.faults.iter().filter(|fault| !fault.optional) {
+            if let Some(problem) = excessive_drift(plan, fault) {
+                warnings.add(&[format!("fault.{}", fault.id)], problem);
+            }
+        }
+    }
+
+    fn written<'p>(&self, _: &'p Plan) -> BTreeSet<&'p str> {
+        BTreeSet::new()
+    }
+
+    fn describe_unwritten(&self) -> (&'static str, &'static str) {
+        ("which the scenario does not have", "add a [cluster]")
+    }
+
+    /// The load of programs is unknown, as it is with a cluster.
+    fn estimate(&self, _: &Plan) -> Estimate {
+        Estimate::default()
+    }
+}
