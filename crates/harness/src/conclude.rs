@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use scenario::Plan;
 use sorted::Map;
-use state::MAX_LISTED;
-use trace::Partition;
 
+use crate::component::{Components, Reporter};
 use crate::faults::Effect;
 use crate::judge::JudgeResults;
 use crate::options::RunOptions;
@@ -15,14 +14,14 @@ use crate::outcome::{
     ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
 use crate::phases::RunData;
-use crate::tables::{has_program, tables_on};
-use crate::{fates, flows, queue, service_rows, vacuity, verdict};
+use crate::{fates, flows, service_rows, tables, vacuity, verdict};
 
 /// The value of [`RunRecord::schema`].
 const RECORD_SCHEMA: u32 = 1;
 
 /// Decides the verdict and assembles the outcome.
-pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
+pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_data: RunData) -> Outcome {
+    let (cluster, reporter) = (components.cluster(), components.reporter());
     let mut summary = run_data.results.tally.summary();
     let violations = violations(plan, &run_data);
     // A run that a program ended early has had no final read, without which each record would count as lost.
@@ -30,8 +29,8 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
     if is_aborted {
         (summary.total.lost, summary.total.unreadable) = (0, 0);
     }
-    let vacuities = if is_aborted { Vec::new() } else { vacuity::find(plan, &run_data, &summary) };
-    let (verdict, reason) = verdict::decide(plan, &run_data, &violations, &vacuities, &summary);
+    let vacuities = if is_aborted { Vec::new() } else { vacuity::find(plan, cluster, &run_data, &summary) };
+    let (verdict, reason) = verdict::decide(plan, components, &run_data, &violations, &vacuities, &summary);
     let idle_oracles =
         run_data.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
     let vacuous = vacuities.into_iter().filter_map(|it| it.entry).chain(idle_oracles).collect();
@@ -52,12 +51,12 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
         oracles: run_data.results.reports.iter().map(oracle_record).collect(),
         unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
         blocked_seconds: by_topic(&summary, |row| row.longest_ns),
-        read_blocked_seconds: run_data.results.read_blocked_seconds.clone(),
+        read_blocked_seconds: run_data.results.folds.read_blocked_seconds.clone(),
         fates: fates::records(&run_data.results.fates),
         errors: errors(&summary),
         groups: summary.groups.iter().map(group_record).collect(),
         send_to_poll_ms: percentiles(&summary),
-        hops: plan.producers.iter().map(|producer| hops(plan, producer)).max().unwrap_or(0),
+        hops: plan.producers.iter().filter_map(|producer| Some(cluster?.hops(plan, producer))).max().unwrap_or(0),
         marks: run_data.results.marks.iter().map(|(mark, count)| ((*mark).to_owned(), *count)).collect(),
         faults: vacuity::effects(plan, &run_data).filter(|(_, effect)| *effect == Effect::Hit).count() as u64,
         events: run_data.event_count,
@@ -68,7 +67,7 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
     let closing_lines = if is_aborted {
         vec![record.reason.clone()]
     } else {
-        closing_lines(plan, &record, &summary, &run_data.results)
+        closing_lines(plan, reporter, &record, &summary, &run_data.results)
     };
     let not_applicable = not_applicable(&run_data.results).map(|line| format!("\n{line}\n")).unwrap_or_default();
     let mut digest = run_data.results.digest.finish(closing_lines, &run_data.results.state);
@@ -79,9 +78,11 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
         let tables = "The run ended before the final read, so it has no counts.\n".into();
         return Outcome { tables, services: Vec::new(), record, digest, events: run_data.events };
     }
-    let services = service_rows::rows(plan, &run_data.results.tally, &summary, &run_data.results.fates);
+    let services = cluster.map_or_else(Vec::new, |cluster| {
+        service_rows::rows(plan, cluster, &run_data.results.tally, &summary, &run_data.results.fates)
+    });
     Outcome {
-        tables: tables_on(plan.system, &record, &summary) + &not_applicable,
+        tables: tables::render(reporter, &record, &summary) + &not_applicable,
         services,
         record,
         digest,
@@ -124,19 +125,6 @@ fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
     run_data.results.findings.iter().map(record).collect()
 }
 
-/// See [`RunRecord::hops`].
-fn hops(plan: &Plan, producer: &scenario::Producer) -> u32 {
-    if plan.has_queues() {
-        return queue::results::hops(plan, producer);
-    }
-    let topic = plan.topics.iter().find(|topic| topic.name == producer.topic);
-    match topic {
-        _ if producer.direct.is_some() => 1,
-        Some(topic) if topic.replication > 1 => 3,
-        _ => 2,
-    }
-}
-
 fn by_topic(summary: &Summary, time: impl Fn(&TopicRow) -> u64) -> BTreeMap<String, f64> {
     summary.topics.iter().map(|row| (row.topic.to_string(), seconds(time(row)))).collect()
 }
@@ -177,7 +165,7 @@ fn percentiles(summary: &Summary) -> Percentiles {
 }
 
 /// Rounds a duration to a coarse bucket, so that the digest does not change with the schedule.
-pub(crate) fn bucket(ns: u64) -> &'static str {
+pub fn bucket(ns: u64) -> &'static str {
     const SECOND: u64 = 1_000_000_000;
     match ns {
         0 => "0",
@@ -189,23 +177,15 @@ pub(crate) fn bucket(ns: u64) -> &'static str {
     }
 }
 
-/// Lists the longest outage of each partition, or counts partitions per bucket if there are too many.
-fn outages(blocked: Vec<(Partition, &str)>) -> String {
-    let list = |items: Vec<String>| items.join(", ");
-    if blocked.is_empty() {
-        return "never".to_owned();
-    }
-    if blocked.len() <= MAX_LISTED {
-        return list(blocked.iter().map(|(partition, duration)| format!("{partition} {duration}")).collect());
-    }
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    blocked.iter().for_each(|(_, duration)| *counts.entry(duration).or_default() += 1);
-    list(counts.into_iter().map(|(duration, count)| format!("{count} partitions {duration}")).collect())
-}
-
 /// The digest's last lines. Safety counts are exact, and durations are bucketed.
-fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, results: &JudgeResults) -> Vec<String> {
-    let mut lines = if plan.has_queues() { queue::results::closing_lines(summary) } else { topic_lines(plan, summary) };
+fn closing_lines(
+    plan: &Plan,
+    reporter: &dyn Reporter,
+    record: &RunRecord,
+    summary: &Summary,
+    results: &JudgeResults,
+) -> Vec<String> {
+    let mut lines = reporter.closing_lines(plan, summary);
     lines.extend(fates::digest(&results.fates));
     lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
     lines.push(coverage_line(record));
@@ -214,43 +194,6 @@ fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, results: &J
         Verdict::Pass => "PASS".into(),
         Verdict::Fail | Verdict::Error => record.reason.clone(),
     });
-    lines
-}
-
-/// The closing lines about topics and consumer groups.
-fn topic_lines(plan: &Plan, summary: &Summary) -> Vec<String> {
-    let mut lines = Vec::new();
-    for row in &summary.topics {
-        let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
-        let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
-        let counts = &row.records;
-        if plan.is_called(row.topic.as_str()) {
-            let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
-            let (failed, unknown) = (none_or_some(counts.failed), none_or_some(counts.unknown));
-            lines.push(format!(
-                "calls of {}: {failed} failed, {unknown} without an answer        blocked  {blocked}",
-                row.topic
-            ));
-            continue;
-        }
-        // The number of records behind a stuck offset depends on the schedule.
-        let is_stuck = counts.lost > 0 && counts.unreadable > 0;
-        let lost = if is_stuck { "some (unreadable)".to_owned() } else { counts.lost.to_string() };
-        lines.push(format!(
-            "{:<8} lost {lost}, duplicated {}, out of order {}        blocked  {blocked}",
-            row.topic.as_str(),
-            counts.duplicated,
-            counts.out_of_order
-        ));
-    }
-    for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
-        let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
-        let unowned = bucket(row.unowned_longest_ns);
-        lines.push(format!(
-            "group {:<8} done twice: {repeated}        a partition without owner: {unowned}",
-            row.group.as_str()
-        ));
-    }
     lines
 }
 
@@ -267,6 +210,9 @@ fn coverage_line(record: &RunRecord) -> String {
         record.vacuous.iter().filter_map(|entry| entry.split_once(':')).map(|(subject, _)| subject).peekable();
     if others.peek().is_some() {
         format!("vacuous  {}", others.chain(vacuous).collect::<Vec<_>>().join(", "))
+    } else if oracles == 0 {
+        // Only a run without a cluster can prove something without an oracle.
+        "proved   its conditions, none vacuous".to_owned()
     } else if vacuous.is_empty() {
         format!("proved   {oracles} oracles, none vacuous")
     } else {

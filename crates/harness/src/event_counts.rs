@@ -1,7 +1,9 @@
 //! Counts the protocol events that the conditions of a plan name in `events(KIND)`.
 
 use scenario::{Comparison, Condition, Duration, FaultKind, FaultType, Plan, Trigger, Until};
-use trace::{Event, EventId, EventKind, Name, Phase};
+use trace::{Event, EventId, EventKind, Phase};
+
+use crate::component::Fold;
 
 /// One counter for each kind and start that a condition names. Without such a condition no event is examined.
 #[derive(Default)]
@@ -11,8 +13,6 @@ pub struct EventCounts {
     is_counting: bool,
     /// The time at which chaos began, in nanoseconds.
     chaos_began: Option<u64>,
-    has_queues: bool,
-    metadata_nodes: Vec<Name>,
     /// The `FaultBegan` events of the holds that have not caught their frame yet.
     waiting_holds: Vec<EventId>,
 }
@@ -36,15 +36,7 @@ impl EventCounts {
         let expected = plan.expect.never.iter().chain(plan.expect.eventually.iter().map(|it| &it.that));
         let expected = expected.flat_map(Condition::comparisons).filter_map(|it| counter(it, i64::MAX));
         let counters: Vec<Counter> = awaited.chain(expected).collect();
-        let metadata_nodes = plan.group(plan.cluster.metadata_nodes().group).unwrap_or_default();
-        EventCounts {
-            is_counting: !counters.is_empty(),
-            counters,
-            chaos_began: None,
-            has_queues: plan.has_queues(),
-            metadata_nodes: metadata_nodes.iter().map(|node| Name::new(node)).collect(),
-            waiting_holds: Vec::new(),
-        }
+        EventCounts { is_counting: !counters.is_empty(), counters, chaos_began: None, waiting_holds: Vec::new() }
     }
 
     /// Whether every event must be passed to [`EventCounts::observe`], including the routine ones.
@@ -54,15 +46,15 @@ impl EventCounts {
 
     /// Counts an event, and returns whether a counter has changed.
     #[inline]
-    pub fn observe(&mut self, event: &Event) -> bool {
-        self.is_counting && self.count(event)
+    pub fn observe(&mut self, event: &Event, folds: &[Box<dyn Fold>]) -> bool {
+        self.is_counting && self.count(event, folds)
     }
 
-    fn count(&mut self, event: &Event) -> bool {
+    fn count(&mut self, event: &Event, folds: &[Box<dyn Fold>]) -> bool {
         if let EventKind::PhaseBegan { phase: Phase::Chaos } = event.kind {
             self.chaos_began = Some(event.at);
         }
-        let Some((began, kind)) = self.chaos_began.zip(self.kind_of(event)) else { return false };
+        let Some((began, kind)) = self.chaos_began.zip(self.kind_of(event, folds)) else { return false };
         let mut has_changed = false;
         for counter in self.counters.iter_mut().filter(|it| it.kind == kind && event.at - began >= it.since.nanos()) {
             counter.count += 1;
@@ -74,7 +66,7 @@ impl EventCounts {
         has_changed
     }
 
-    fn kind_of(&mut self, event: &Event) -> Option<&'static str> {
+    fn kind_of(&mut self, event: &Event, folds: &[Box<dyn Fold>]) -> Option<&'static str> {
         match event.kind {
             EventKind::FaultBegan { kind, .. } if kind.as_str() == FaultType::Hold.name() => {
                 self.waiting_holds.push(event.id);
@@ -89,8 +81,7 @@ impl EventCounts {
             EventKind::Did { .. } => Some("fact"),
             EventKind::HttpRequested { .. } => Some("http-request"),
             EventKind::ProgramPrinted { .. } => Some("output"),
-            _ if self.has_queues => crate::queue::event_kinds::kind_of(&event.kind),
-            _ => crate::kafka::event_kinds::kind_of(&event.kind, || self.metadata_nodes.contains(&event.node)),
+            _ => folds.iter().find_map(|fold| fold.kind_of(event)),
         }
     }
 

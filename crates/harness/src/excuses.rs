@@ -3,12 +3,15 @@
 use oracle::LivenessExemption;
 use scenario::{Comparison, Condition, Consumer, Plan, Producer, TRANSACTIONS_TOPIC, Target};
 
+use crate::component::Cluster;
+
 /// Whether the exemptions explain why `missed` did not become true.
-pub(crate) fn is_excused(missed: &Condition, exemptions: &[&LivenessExemption], plan: &Plan) -> bool {
-    let depends = |it: &Comparison| exemptions.iter().any(|exemption| Impact::of(exemption, plan).includes(it));
+pub fn is_excused(missed: &Condition, exemptions: &[&LivenessExemption], plan: &Plan, cluster: &dyn Cluster) -> bool {
+    let depends =
+        |it: &Comparison| exemptions.iter().any(|exemption| Impact::of(exemption, plan, cluster).includes(it));
     match missed {
-        Condition::All(operands) => operands.iter().all(|it| is_excused(it, exemptions, plan)),
-        Condition::Any(operands) => operands.iter().any(|it| is_excused(it, exemptions, plan)),
+        Condition::All(operands) => operands.iter().all(|it| is_excused(it, exemptions, plan, cluster)),
+        Condition::Any(operands) => operands.iter().any(|it| is_excused(it, exemptions, plan, cluster)),
         Condition::Compare(_) | Condition::Not(_) => missed.comparisons().into_iter().any(depends),
     }
 }
@@ -24,19 +27,15 @@ struct Service<'a> {
 }
 
 impl<'a> Service<'a> {
-    fn of_producer(producer: &'a Producer, plan: &'a Plan) -> Service<'a> {
-        let writes = match plan.has_queues() {
-            true => plan.queues_of(producer).into_iter().collect(),
-            false => vec![producer.topic.as_str()],
-        };
+    fn of_producer(producer: &'a Producer, plan: &'a Plan, cluster: &dyn Cluster) -> Service<'a> {
+        let writes = cluster.destinations(plan, producer);
         let needs_transactions = producer.transactions.is_some();
         Service { name: &producer.name, group: None, reads: Vec::new(), writes, needs_transactions }
     }
 
-    fn of_consumer(consumer: &'a Consumer, plan: &'a Plan) -> Service<'a> {
+    fn of_consumer(consumer: &'a Consumer, plan: &'a Plan, cluster: &dyn Cluster) -> Service<'a> {
         let copies = plan.failure_policies.get(&consumer.name).into_iter().flat_map(|policy| policy.destinations());
-        let reads_committed =
-            !plan.has_queues() && consumer.config.text("isolation.level").as_deref() == Some("read_committed");
+        let reads_committed = cluster.reads_committed(consumer);
         Service {
             name: &consumer.name,
             group: consumer.group.as_deref(),
@@ -78,9 +77,9 @@ struct Impact<'a> {
 }
 
 impl<'a> Impact<'a> {
-    fn of(exemption: &'a LivenessExemption, plan: &'a Plan) -> Impact<'a> {
-        let producers = plan.producers.iter().map(|it| Service::of_producer(it, plan));
-        let services = producers.chain(plan.consumers.iter().map(|it| Service::of_consumer(it, plan)));
+    fn of(exemption: &'a LivenessExemption, plan: &'a Plan, cluster: &dyn Cluster) -> Impact<'a> {
+        let producers = plan.producers.iter().map(|it| Service::of_producer(it, plan, cluster));
+        let services = producers.chain(plan.consumers.iter().map(|it| Service::of_consumer(it, plan, cluster)));
         let (blocked, mut others): (Vec<_>, Vec<_>) = services.partition(|it| it.is_blocked_by(exemption, plan));
         let mut impact = Impact { exemption, blocked, downstream: Vec::new() };
         while let Some(index) = others.iter().position(|it| it.reads.iter().any(|topic| impact.has_less_traffic(topic)))
@@ -119,57 +118,5 @@ impl<'a> Impact<'a> {
             "delivered" | "redelivered" | "dead-letters" => has_blocked_reader || self.has_less_traffic(name),
             _ => false,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use scenario::Scenario;
-    use trace::{Name, Partition};
-
-    use super::*;
-
-    const PIPELINE: &str = r#"
-        schema = 1
-        name = "pipeline"
-        intent = "A processor between two topics, and an unrelated topic."
-        cluster = { brokers = 1, zookeepers = 1 }
-        topic = [{ name = "orders", partitions = 2 }, { name = "invoices" }, { name = "logs" }]
-        producer = [{ name = "shop", topic = "orders", rate = "1/s" }, { name = "agent", topic = "logs", rate = "1/s" }]
-        processor = [{ name = "biller", group = "billing", from = ["orders"], to = "invoices" }]
-        consumer = [{ name = "archive", topics = ["orders"] }, { name = "books", topics = ["invoices"] }]
-    "#;
-
-    #[track_caller]
-    fn assert_excuses(topic: &str, group: Option<&str>, excused: &[&str], required: &[&str]) {
-        let plan = Scenario::parse("pipeline.toml", PIPELINE).expect("a scenario").resolve(1, None).expect("a plan");
-        let exemption = LivenessExemption {
-            partition: Partition::new(topic, 0),
-            group: group.map(Name::new),
-            proof: String::new(),
-        };
-        for text in excused.iter().chain(required) {
-            let missed = Condition::parse(text).expect("the condition parses");
-            assert_eq!(is_excused(&missed, &[&exemption], &plan), excused.contains(text), "{text}");
-        }
-    }
-
-    #[test]
-    fn partition_that_cannot_recover_excuses_its_users_and_the_traffic_downstream() {
-        let excused = ["isr(orders/0) == 3", "lag(billing) == 0", "acked(shop) > 9", "delivered(books) > 9"];
-        let required = ["isr(orders/1) == 3", "lag(books) == 0", "acked(logs) > 9", "members(billing) == 1"];
-        assert_excuses("orders", None, &excused, &required);
-    }
-
-    #[test]
-    fn partition_of_the_offsets_topic_excuses_only_groups() {
-        assert_excuses("__consumer_offsets", None, &["members(billing) == 1"], &["lag(archive) == 0"]);
-    }
-
-    #[test]
-    fn partition_unreadable_for_one_reader_excuses_only_that_reader() {
-        let required = ["lag(archive) == 0", "members(billing) == 2", "isr(orders/0) == 3"];
-        assert_excuses("orders", Some("billing"), &["lag(billing) == 0", "lag(biller) == 0"], &required);
-        assert_excuses("orders", Some("archive-0"), &["lag(archive) == 0"], &["lag(billing) == 0"]);
     }
 }

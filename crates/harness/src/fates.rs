@@ -3,9 +3,9 @@
 use std::fmt::Write as _;
 
 use oracle::{Fate, FateRow};
+use scenario::Terms;
 use sorted::Map;
 
-use crate::Terms;
 use crate::outcome::{FateRecord, RunRecord};
 
 /// Leaves out the rows of a consumer's own retry topics or queues. The fate of an original covers its copies there.

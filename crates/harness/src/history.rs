@@ -1,63 +1,50 @@
 //! Keeps the history that conditions need and `ClusterState` does not hold.
 
+use scenario::Plan;
 use sorted::Map;
 use state::ClusterState;
-use trace::{Event, EventId, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, Name};
 
+use crate::component::{Components, Fold};
 use crate::event_counts::EventCounts;
-use crate::kafka::client_errors::ClientErrors;
-use crate::kafka::marks::Marks;
-use crate::kafka::open_transactions::OpenTransactions;
-use crate::kafka::skipped_offsets::SkippedOffsets;
 use crate::load::LoadHistory;
-use crate::queue::client_errors::QueueClientErrors;
-use crate::queue::reached_limits::ReachedLimits;
-use crate::takeovers::Takeovers;
+use crate::marks::Marks;
 
-/// Marks, skipped offsets and errors, accumulated since the start of the run.
-#[derive(Default)]
+/// Marks, counts and the components' own folds, accumulated since the start of the run.
 pub struct ConditionHistory {
     pub marks: Marks,
     pub load: LoadHistory,
-    pub takeovers: Takeovers,
     pub event_counts: EventCounts,
-    pub skipped_offsets: SkippedOffsets,
-    pub open_transactions: OpenTransactions,
-    pub client_errors: ClientErrors,
-    pub queue_client_errors: QueueClientErrors,
-    pub reached_limits: ReachedLimits,
-    /// Records that a client gave up on, by client, partition and error.
-    failed: Map<(Name, Partition, Name), u64>,
-    /// Writes that brokers rejected, by partition and error.
-    refused: Map<(Partition, Name), u64>,
+    pub folds: Vec<Box<dyn Fold>>,
     /// The `FatalError` of each node that has not started since.
     fatal_errors: Map<Name, EventId>,
 }
 
 impl ConditionHistory {
-    pub fn new(plan: &scenario::Plan) -> ConditionHistory {
-        ConditionHistory { event_counts: EventCounts::new(plan), ..ConditionHistory::default() }
+    pub fn new(plan: &Plan, components: &Components) -> ConditionHistory {
+        ConditionHistory {
+            marks: Marks::default(),
+            load: LoadHistory::default(),
+            event_counts: EventCounts::new(plan),
+            folds: components.iter().filter_map(|component| component.fold(plan)).collect(),
+            fatal_errors: Map::new(),
+        }
+    }
+
+    /// Counts an event for `events(KIND)`, and returns whether a counter has changed.
+    #[inline]
+    pub fn count(&mut self, event: &Event) -> bool {
+        self.event_counts.observe(event, &self.folds)
     }
 
     /// Applies an event. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
-        self.marks.observe(event, before);
+        self.marks.observe(event);
         self.load.observe(event, before);
-        self.takeovers.observe(event, before);
-        self.skipped_offsets.observe(event);
-        self.open_transactions.observe(event);
-        self.client_errors.observe(event, before);
+        for fold in &mut self.folds {
+            fold.observe(event, before, &mut self.marks);
+        }
         match &event.kind {
-            EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {
-                *self.failed.entry((event.node, *partition, *error)).or_default() += 1;
-            }
-            EventKind::ProduceRefused { partition, error } => {
-                *self.refused.entry((*partition, *error)).or_default() += 1;
-            }
-            trace::queue_events!() => {
-                self.queue_client_errors.observe(event, before);
-                self.reached_limits.observe(&event.kind);
-            }
             EventKind::FatalError { .. } => drop(self.fatal_errors.insert(event.node, event.id)),
             EventKind::NodeStarted { .. } => drop(self.fatal_errors.remove(&event.node)),
             _ => {}
@@ -67,17 +54,5 @@ impl ConditionHistory {
     /// The `FatalError` with which the node's latest process ended, if it did.
     pub fn fatal_error(&self, node: Name) -> Option<EventId> {
         self.fatal_errors.get(&node).copied()
-    }
-
-    /// Counts the records that clients gave up on, for the clients, partitions and errors that satisfy `is_match`.
-    pub fn failed(&self, is_match: impl Fn(&Name, &Partition, &Name) -> bool) -> u64 {
-        let counts = self.failed.iter().filter(|((client, partition, error), _)| is_match(client, partition, error));
-        counts.map(|(_, count)| count).sum()
-    }
-
-    /// Counts the writes that brokers refused, for the partitions and errors that satisfy `is_match`.
-    pub fn refused(&self, is_match: impl Fn(&Partition, &Name) -> bool) -> u64 {
-        let counts = self.refused.iter().filter(|((partition, error), _)| is_match(partition, error));
-        counts.map(|(_, count)| count).sum()
     }
 }

@@ -8,16 +8,16 @@ use std::rc::Rc;
 use host::World;
 use oracle::{Context, EndOfRun, Finding, Tally};
 use scenario::{Condition, FaultKind, Plan, Trigger, Unit, Until};
-use state::{ClusterState, DigestBuilder};
+use state::{ClusterState, DigestBuilder, Router};
 use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Impact, Name};
 
+use crate::component::{Components, FoldResults};
 use crate::coverage::{Collector, Coverage};
 use crate::excuses::is_excused;
 use crate::expectation::Expectations;
 use crate::flows::{self, FlowResult};
 use crate::history::ConditionHistory;
-use crate::kafka::client_errors::ClientError;
 use crate::measures::Meter;
 use crate::progress::Progress;
 use crate::reason;
@@ -50,6 +50,7 @@ pub struct Judge(Rc<Inner>);
 struct Inner {
     world: World,
     plan: Rc<Plan>,
+    components: Components,
     user_services: Rc<UserServices>,
     meter: Option<Rc<RefCell<Meter>>>,
     /// `None` unless the run collects its coverage.
@@ -84,64 +85,66 @@ struct Folds {
 /// The judge's results at the end of a run.
 pub struct JudgeResults {
     /// The final cluster state.
-    pub state: ClusterState,
+    pub(crate) state: ClusterState,
     /// One report per oracle.
-    pub reports: Vec<oracle::OracleReport>,
+    pub(crate) reports: Vec<oracle::OracleReport>,
     /// The oracles that do not apply to the run's programs, and have no report.
-    pub not_applicable: Vec<&'static str>,
+    pub(crate) not_applicable: Vec<&'static str>,
     /// The fates of acknowledged records, by topic and reader.
     pub fates: Vec<oracle::FateRow>,
     /// Exemptions from the liveness check, with their proofs.
-    pub exemptions: Vec<oracle::LivenessExemption>,
+    pub(crate) exemptions: Vec<oracle::LivenessExemption>,
     /// Record counts and latencies.
     pub tally: Tally,
     /// The digest without its closing lines, which need the verdict.
-    pub digest: DigestBuilder,
+    pub(crate) digest: DigestBuilder,
     /// Violations of oracles and of the scenario's own conditions.
-    pub findings: Vec<Finding>,
+    pub(crate) findings: Vec<Finding>,
     /// The result of each flow. Its findings are in `findings`.
-    pub flows: Vec<FlowResult>,
+    pub(crate) flows: Vec<FlowResult>,
     /// The `never` conditions that had no value at any time.
-    pub never_known: Vec<Condition>,
-    /// Errors from which clients did not recover.
-    pub client_errors: Vec<ClientError>,
-    /// Errors of a queue broker after which a service made no progress, one sentence each.
-    pub refusals: Vec<String>,
-    /// The verdict's suffix about the limits and timeouts that a queue broker applied.
-    pub reached_limits: String,
-    /// See [`crate::RunRecord::read_blocked_seconds`].
-    pub read_blocked_seconds: std::collections::BTreeMap<String, f64>,
+    pub(crate) never_known: Vec<Condition>,
+    /// The results of the components' folds.
+    pub folds: FoldResults,
+    /// The number of facts that services and stubs reported.
+    pub(crate) fact_count: usize,
+    /// Whether the caller has checks of those facts.
+    pub(crate) has_user_checks: bool,
     /// The producers' load before the first fault, and their use of confirms.
-    pub load: crate::load::LoadHistory,
+    pub(crate) load: crate::load::LoadHistory,
     /// The number of times each mark was reached.
-    pub marks: sorted::Map<&'static str, u64>,
+    pub(crate) marks: sorted::Map<&'static str, u64>,
     /// `None` unless the run collects its coverage.
     pub coverage: Option<Coverage>,
 }
 
 impl Judge {
     /// Creates the judge, which publishes the simulated time that it has reached to `progress`.
-    pub fn new(run: &RunContext, mut context: Context, title: String, progress: Progress, mode: JudgeMode) -> Judge {
-        let RunContext { world, plan, user_services, meter, .. } = run.clone();
-        let slugs = plan.oracles();
+    pub(crate) fn new(run: &RunContext, mut context: Context, progress: Progress, mode: JudgeMode) -> Judge {
+        let RunContext { world, plan, components, user_services, meter, .. } = run.clone();
         user_services.relax_context(&mut context, &plan);
-        let coverage = RefCell::new(run.has_coverage.then(|| Collector::new(&context)));
-        let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
+        let coverage = RefCell::new(run.has_coverage.then(|| Collector::new(&components, &context)));
+        // All oracles judge a cluster. Without one, only flows and conditions are checked.
+        let oracles = match components.cluster() {
+            Some(_) => oracle::Judge::new(context, &plan.oracles()).for_release_of(&plan).with_timing_of(&plan),
+            None => oracle::Judge::new::<&str>(context, &[]),
+        };
         let folds = Folds {
-            state: crate::initial_state(&plan),
-            oracles: oracle::Judge::new(context, &slugs).for_release_of(&plan).with_timing_of(&plan),
-            digest: DigestBuilder::new(title, notes).with_core(&plan.core),
+            state: initial_state(&plan),
+            oracles,
+            digest: new_digest(&plan, &components),
             expectations: Expectations::new(&plan),
-            history: ConditionHistory::new(&plan),
+            history: ConditionHistory::new(&plan, &components),
             findings: Vec::new(),
             facts: Vec::new(),
-            flow_history: (!plan.flows.is_empty()).then(|| flows::History::new(&plan)),
+            flow_history: (!plan.flows.is_empty()).then(flows::History::default),
             flows: Vec::new(),
             emitted: 0,
         };
         Judge(Rc::new(Inner {
             world,
             plan,
+            components,
             user_services,
             meter,
             coverage,
@@ -156,7 +159,7 @@ impl Judge {
     }
 
     /// The conditions that faults wait for.
-    pub fn triggers(&self) -> &Triggers {
+    pub(crate) fn triggers(&self) -> &Triggers {
         &self.0.triggers
     }
 
@@ -173,7 +176,7 @@ impl Judge {
     }
 
     /// Starts judging: on new events, and periodically if a condition needs it.
-    pub fn start(&self) {
+    pub(crate) fn start(&self) {
         let judge = self.clone();
         self.0.world.follow(move || judge.on_new_events());
         if self.needs_ticks() {
@@ -288,18 +291,18 @@ impl Judge {
     }
 
     /// Waits until a finding is made in batched mode, too late to be recorded at its instant.
-    pub async fn wait_for_rerun(&self) {
+    pub(crate) async fn wait_for_rerun(&self) {
         self.0.rerun.wait().await;
     }
 
     /// Whether the run must be repeated with [`JudgeMode::Immediate`].
-    pub fn needs_rerun(&self) -> bool {
+    pub(crate) fn needs_rerun(&self) -> bool {
         self.0.rerun.initialized()
     }
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
         let Folds { state, oracles, digest, expectations, history, findings, facts, flow_history, .. } = folds;
-        let impact = if history.event_counts.observe(event) { Impact::Anything } else { event.kind.impact() };
+        let impact = if history.count(event) { Impact::Anything } else { event.kind.impact() };
         facts.extend(fact_of(event));
         self.0.user_services.observe(event);
         if let EventKind::NodePanicked { message } = &event.kind {
@@ -320,7 +323,7 @@ impl Judge {
         expectations.observe(event);
         history.observe(event, state);
         if let Some(flow_history) = flow_history {
-            flow_history.observe(event, state);
+            flow_history.observe(event);
         }
         state.apply(event);
         let first_new = findings.len();
@@ -368,7 +371,7 @@ impl Judge {
     }
 
     /// Records a violation that ends the run, in place of [`Judge::finish`]. It explains all others, so it comes first.
-    pub fn finish_early(&self, finding: Finding) {
+    pub(crate) fn finish_early(&self, finding: Finding) {
         self.0.folds.borrow_mut().findings.push(finding);
         self.emit_violations();
         self.0.folds.borrow_mut().findings.rotate_right(1);
@@ -376,24 +379,33 @@ impl Judge {
     }
 
     /// Runs the final checks. `end` holds the results of the final read and the disk scan.
-    pub fn finish(&self, end: &EndOfRun, run_state: &RunState) {
+    pub(crate) fn finish(&self, end: &EndOfRun, run_state: &RunState) {
         self.catch_up();
         let mut folds = self.0.folds.borrow_mut();
         let Folds { state, history, oracles, expectations, findings, facts, flow_history, flows, .. } = &mut *folds;
         let first_new = findings.len();
         // User checks and flows come first, because they describe a failure in the service's own terms.
         findings.extend(self.0.user_services.run_checks(facts, (state.last, state.at)));
-        if let Some(history) = flow_history {
-            let (plan, router) = (&*self.0.plan, &state.queueing.router);
-            let (contents, failing) = (&run_state.contents, &run_state.failing_records);
-            *flows = flows::check(&flows::Sources { plan, history, contents, failing, facts, router });
+        let cluster = self.0.components.cluster();
+        if let Some(flow_history) = flow_history {
+            *flows = flows::check(&flows::Sources {
+                plan: &self.0.plan,
+                history: flow_history,
+                folds: &history.folds,
+                contents: &run_state.contents,
+                failing: &run_state.failing_records,
+                facts,
+                router: &state.queueing.router,
+                services_keep_running: cluster.is_some_and(|cluster| !cluster.stops_services_for_final_read()),
+            });
             flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         }
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
         reason::explain(findings, first_new, &view);
         let exemptions: Vec<_> = oracles.exemptions().collect();
-        let is_excused = |missed: &Condition| is_excused(missed, &exemptions, &self.0.plan);
+        let is_excused =
+            |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, &self.0.plan, cluster));
         findings.extend(expectations.finish(state.last, state.at, is_excused));
         drop(folds);
         self.emit_violations();
@@ -401,15 +413,16 @@ impl Judge {
     }
 
     /// Returns the results. Call after [`Judge::finish`].
-    pub fn into_results(self) -> JudgeResults {
+    pub(crate) fn into_results(self) -> JudgeResults {
         let mut folds = self.0.folds.borrow_mut();
-        let clients = self.0.plan.group("clients").unwrap_or_default();
+        let view = View { plan: &self.0.plan, state: &folds.state, history: &folds.history, now: folds.state.at };
+        let mut of_components = FoldResults::default();
+        view.folds().for_each(|fold| fold.finish(&view, &mut of_components));
         JudgeResults {
             never_known: folds.expectations.never_known(),
-            client_errors: folds.history.client_errors.unresolved(&folds.state),
-            refusals: folds.history.queue_client_errors.unresolved(&clients, &folds.state),
-            reached_limits: folds.history.reached_limits.describe(),
-            read_blocked_seconds: folds.history.open_transactions.outages(&self.0.plan, folds.state.at),
+            folds: of_components,
+            fact_count: folds.facts.len(),
+            has_user_checks: !self.0.user_services.checks.is_empty(),
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report().into_iter().chain(flows::report(&folds.flows)).collect(),
             flows: std::mem::take(&mut folds.flows),
@@ -424,6 +437,19 @@ impl Judge {
             coverage: self.0.coverage.take().map(Collector::finish),
         }
     }
+}
+
+/// The cluster's state before the first event of a run of `plan`.
+pub fn initial_state(plan: &Plan) -> ClusterState {
+    let mut state = ClusterState::default();
+    state.queueing.router = Router::of(plan).into();
+    state
+}
+
+/// The digest before the first event of a run of `plan`.
+pub fn new_digest(plan: &Plan, components: &Components) -> DigestBuilder {
+    let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
+    DigestBuilder::new(components.reporter().title(plan), notes).with_core(&plan.core)
 }
 
 /// Whether time alone may change a condition's truth.

@@ -20,8 +20,8 @@ pub struct RunOptions {
 /// Selects the results that a run collects only on request. Collecting them does not change the run.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Extras {
-    /// Whether to collect [`crate::Measures`].
+    /// Whether to collect [`Measures`](crate::measures::Measures).
     pub measures: bool,
-    /// Whether to collect [`crate::Coverage`].
+    /// Whether to collect [`Coverage`](crate::coverage::Coverage).
     pub coverage: bool,
 }

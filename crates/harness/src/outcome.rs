@@ -269,7 +269,7 @@ pub struct Outcome {
     /// The summary of the run's notable events.
     pub digest: Digest,
     /// Record counts per service and topic.
-    pub services: Vec<crate::ServiceRow>,
+    pub services: Vec<crate::service_rows::ServiceRow>,
     /// The detailed tables, as text.
     pub tables: String,
     /// The events that the trace mode kept.

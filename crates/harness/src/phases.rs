@@ -1,11 +1,10 @@
 //! Takes a run through its phases: warm-up, chaos, settle and verify.
 
-use std::rc::Rc;
-
 use host::World;
-use oracle::{EndOfRun, FreshRead, Visibility};
+use oracle::{Context, EndOfRun, FreshRead};
 use trace::{Event, EventId, EventKind, Name, Phase};
 
+use crate::component::{Cluster, ExternalNodeFn, StartOrder};
 use crate::faults::{Effect, Injector};
 use crate::judge::{Judge, JudgeMode, JudgeResults};
 use crate::measures::Measures;
@@ -13,81 +12,78 @@ use crate::program::{self, Failure, ProgramLog};
 use crate::progress::Progress;
 use crate::run_state::RunContext;
 use crate::supervisor;
-use crate::system::{ExternalNodeFn, System};
-use crate::warnings::{self, RunWarning};
+use crate::warnings::{self, Warning};
 
 /// The data collected from a run, before its verdict is decided.
-pub(crate) struct RunData {
+pub struct RunData {
+    /// The results of the oracles, the conditions and the flows.
     pub results: JudgeResults,
     /// `None` unless the run is measured.
     pub measures: Option<Measures>,
     /// The flaws whose switch the run has read.
     pub consulted_flaws: Vec<&'static str>,
-    pub effects: Vec<Effect>,
-    pub setup_error: Option<String>,
+    pub(crate) effects: Vec<Effect>,
+    pub(crate) setup_error: Option<String>,
     /// The services that are user code.
     pub user_services: Vec<String>,
+    /// The output, warnings and files of the programs.
     pub program_log: ProgramLog,
     /// The reason why a program ended the run early.
-    pub program_failure: Option<Failure>,
-    pub events: Vec<Event>,
-    pub event_count: u64,
+    pub(crate) program_failure: Option<Failure>,
+    pub(crate) events: Vec<Event>,
+    pub(crate) event_count: u64,
     /// `None` on real sockets.
     pub fingerprint: Option<u64>,
-    pub simulated_ns: u64,
-    pub warnings: Vec<RunWarning>,
+    pub(crate) simulated_ns: u64,
+    /// The facts that limit the meaning of the verdict.
+    pub warnings: Vec<Warning>,
 }
 
-/// Runs all phases. With `external`, external programs replace the cluster's nodes. Returns `None` if the judge needs a rerun.
-pub(crate) async fn run_phases(
-    system: Rc<dyn System>,
-    run: RunContext,
-    external: Option<ExternalNodeFn>,
-    progress: Progress,
-    mode: JudgeMode,
-) -> Option<RunData> {
-    let mut context = system.oracle_context(&run.plan);
-    if let Some(queues) = context.queues.as_mut().filter(|_| external.is_some()) {
-        queues.visibility = Visibility::Clients;
+impl RunData {
+    /// The reason why a program could not be started, with a line of `help:`.
+    pub fn start_failure(&self) -> Option<&str> {
+        match &self.program_failure {
+            Some(Failure::Start(message)) => Some(message),
+            _ => None,
+        }
     }
-    // External brokers report no events, and their machine's speed is unknown.
-    context.recovery.take_if(|_| external.is_some());
-    if let Some(recovery) = context.recovery.as_mut().filter(|_| !run.user_services.services.is_empty()) {
-        recovery.ignore_client_settings();
-    }
-    let judge = Judge::new(&run, context, system.title(&run.plan), progress, mode);
+}
+
+/// Runs all phases. Returns `None` if the judge needs a rerun.
+pub async fn run_phases(run: RunContext, progress: Progress, mode: JudgeMode) -> Option<RunData> {
+    let mut context = Context::default();
+    run.components.iter().for_each(|component| component.extend_context(&run, &mut context));
+    let judge = Judge::new(&run, context, progress, mode);
     judge.start();
     let run_data = tokio::select! {
         biased;
         () = judge.wait_for_rerun() => return None,
-        run_data = drive(system, run, external, judge.clone()) => run_data,
+        run_data = drive(run, judge.clone()) => run_data,
     };
     (!judge.needs_rerun()).then_some(run_data)
 }
 
-async fn drive(system: Rc<dyn System>, run: RunContext, external: Option<ExternalNodeFn>, judge: Judge) -> RunData {
-    match external {
-        Some(external) => add_external_nodes(&*system, &run, &external),
-        None => system.add_nodes(&run),
+async fn drive(run: RunContext, judge: Judge) -> RunData {
+    for component in run.components.iter() {
+        match component.as_cluster().zip(run.external.as_ref()) {
+            Some((cluster, external)) => add_external_nodes(cluster, &run, external),
+            None => component.add_nodes(&run),
+        }
     }
-    system.add_services(&run);
-    program::add_nodes(&run, system.client_endpoint());
     supervisor::start(&run);
-    let injector = Injector::new(&run, system.clone(), judge.clone());
+    let injector = Injector::new(&run, judge.clone());
     let reads = tokio::select! {
         biased;
         () = run.state.programs.wait_for_failure() => Vec::new(),
-        reads = run_until_read(&*system, &run, &judge, &injector) => reads,
+        reads = run_until_read(&run, &judge, &injector) => reads,
     };
-    finish(&*system, run, judge, injector, reads)
+    finish(run, judge, injector, reads)
 }
 
 /// Runs the phases up to the end of the final read.
-async fn run_until_read(system: &dyn System, run: &RunContext, judge: &Judge, injector: &Injector) -> Vec<FreshRead> {
-    let RunContext { world, plan, .. } = run;
-    let warmup = begin(world, Phase::Warmup);
-    program::start_stubs(run, warmup);
-    system.boot(run, judge, warmup).await;
+async fn run_until_read(run: &RunContext, judge: &Judge, injector: &Injector) -> Vec<FreshRead> {
+    let RunContext { world, plan, components, .. } = run;
+    start_components(run, judge, begin(world, Phase::Warmup)).await;
 
     world.sleep_until(plan.phases.chaos_starts().nanos()).await;
     injector.start(begin(world, Phase::Chaos));
@@ -112,7 +108,27 @@ async fn run_until_read(system: &dyn System, run: &RunContext, judge: &Judge, in
     world.sleep_until(plan.phases.end().nanos()).await;
     let verify = begin(world, Phase::Verify);
     program::stop_all(run, verify).await;
-    if run.state.programs.has_failed() { Vec::new() } else { system.final_read(run, judge, verify).await }
+    let mut reads = Vec::new();
+    if !run.state.programs.has_failed() {
+        for component in components.iter() {
+            reads.append(&mut component.final_read(run, judge, verify).await);
+        }
+    }
+    reads
+}
+
+async fn start_components(run: &RunContext, judge: &Judge, warmup: EventId) {
+    let components = run.components.in_start_order();
+    if components.iter().all(|component| component.start_order() != StartOrder::Setup) {
+        // Services have no topics or queues to wait for.
+        run.state.topics_ready.set(Some(warmup));
+    }
+    for component in &components {
+        component.start(run, judge, warmup).await;
+    }
+    for component in &components {
+        component.after_start(run, judge, warmup).await;
+    }
 }
 
 fn begin(world: &World, phase: Phase) -> EventId {
@@ -120,8 +136,8 @@ fn begin(world: &World, phase: Phase) -> EventId {
 }
 
 /// Registers the cluster's nodes as external programs, without starting them.
-fn add_external_nodes(system: &dyn System, run: &RunContext, external: &ExternalNodeFn) {
-    for group in system.node_groups(&run.plan) {
+fn add_external_nodes(cluster: &dyn Cluster, run: &RunContext, external: &ExternalNodeFn) {
+    for group in cluster.node_groups(&run.plan) {
         for name in run.plan.group(group).unwrap_or_default().iter().map(|name| Name::new(name)) {
             // A node with two roles is in two groups.
             if !run.world.nodes().contains(&name) {
@@ -146,25 +162,26 @@ fn stop_producers(run: &RunContext) {
 }
 
 /// Runs the final checks and stops the world.
-fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> RunData {
+fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> RunData {
     let last_event = run.world.emit(EventId::ROOT, EventKind::RunEnded);
     judge.catch_up();
     run.meter.iter().for_each(|meter| meter.borrow_mut().observe_reads(&reads));
-    let disks = system.scan_disks(&run);
+    let cluster = run.components.cluster();
+    let disks = cluster.map(|cluster| cluster.scan_disks(&run)).unwrap_or_default();
     let simulated_ns = run.world.now_ns();
     let (program_failure, violation) = program::failure(&run);
-    // Without the queues no service has started, and every final check would only repeat the setup error.
-    let lacks_queues = run.plan.has_queues() && run.state.setup_error.borrow().is_some();
+    let is_judged =
+        run.state.setup_error.borrow().is_none() || cluster.is_some_and(Cluster::is_judged_after_failed_setup);
     if let Some(violation) = violation {
         judge.finish_early(violation);
-    } else if program_failure.is_none() && !lacks_queues {
+    } else if program_failure.is_none() && is_judged {
         judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event }, &run.state);
     }
     let effects = injector.effects();
     let results = judge.into_results();
-    let finished = run.world.finish();
+    let finished = run.world.clone().finish();
     let run_data = RunData {
-        measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, &results.fates)),
+        measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, cluster, &results.fates)),
         consulted_flaws: scenario::consulted_flaws(),
         effects,
         setup_error: run.state.setup_error.take(),
@@ -178,5 +195,5 @@ fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector
         simulated_ns,
         warnings: Vec::new(),
     };
-    RunData { warnings: warnings::find(&run.plan, &run_data, &run.state), ..run_data }
+    RunData { warnings: warnings::find(&run, &run_data), ..run_data }
 }

@@ -13,6 +13,7 @@ use sorted::{Map, Set};
 use tokio::sync::Notify;
 use trace::{EventId, Name};
 
+use crate::component::{Components, ExternalNodeFn, Listener};
 use crate::measures::Meter;
 use crate::program::{self, Programs};
 use crate::send_schedule::BurstProgress;
@@ -24,11 +25,22 @@ const PORT_STEP: u16 = 100;
 
 /// Handles to the parts of one run. Clones share them.
 #[derive(Clone)]
-pub(crate) struct RunContext {
+pub struct RunContext {
+    /// The nodes, the network and the clock.
     pub world: World,
+    /// The plan that is run.
     pub plan: Rc<Plan>,
+    /// The parts of the run.
+    pub components: Components,
+    /// The listeners of all components.
+    pub listeners: Rc<[Listener]>,
+    /// The state that survives process restarts.
     pub state: SharedState,
+    /// The channels that deliver SIGTERM.
     pub shutdowns: Rc<ShutdownRequests>,
+    /// The external programs that replace the cluster's nodes, if any do.
+    pub external: Option<ExternalNodeFn>,
+    /// The caller's own services and checks.
     pub user_services: Rc<UserServices>,
     /// `None` unless the run is measured.
     pub meter: Option<Rc<RefCell<Meter>>>,
@@ -37,11 +49,15 @@ pub(crate) struct RunContext {
 }
 
 impl RunContext {
-    pub fn new(world: World, plan: Plan, user_services: UserServices) -> RunContext {
+    /// Creates the context of a run that is neither measured nor collects its coverage.
+    pub fn new(world: World, plan: Plan, components: Components, user_services: UserServices) -> RunContext {
         let state = RunState { bursts: BurstProgress::new(&world, &plan), ..RunState::default() };
         RunContext {
             world,
+            listeners: components.iter().flat_map(|component| component.listeners(&plan)).collect(),
             plan: Rc::new(plan),
+            components,
+            external: None,
             state: Rc::new(state),
             shutdowns: Rc::default(),
             user_services: Rc::new(user_services),
@@ -51,16 +67,26 @@ impl RunContext {
     }
 
     /// Sends SIGTERM to a node's process. Returns false if the process does not handle it, and must be killed instead.
-    pub fn request_shutdown(&self, node: Name, cause: EventId) -> bool {
+    pub(crate) fn request_shutdown(&self, node: Name, cause: EventId) -> bool {
         program::terminate(self, node, cause) || self.shutdowns.request(node, cause)
     }
 
+    /// Waits until the processes of these nodes have ended, but no longer than the timeout.
+    pub async fn wait_until_down(&self, nodes: &[Name], timeout_ns: u64) {
+        const POLL_INTERVAL_NS: u64 = 50_000_000;
+        let deadline = self.world.now_ns() + timeout_ns;
+        while self.world.now_ns() < deadline && nodes.iter().any(|node| self.world.is_up(*node)) {
+            self.world.sleep(POLL_INTERVAL_NS).await;
+        }
+    }
+
     /// Registers `node` with the user's code for `service`, and returns false if there is none. The code starts when the topics
-    /// exist, as built-in services do.
-    pub fn add_user_service(&self, service: &str, node: &str) -> bool {
+    /// exist, as built-in services do. `bootstrap` returns the addresses that its clients connect to.
+    #[cfg_attr(not(madsim), expect(unused_variables))]
+    pub fn add_user_service(&self, service: &str, node: Name, bootstrap: fn(&Plan) -> Vec<Address>) -> bool {
         let Some(entry) = self.user_services.entry_point(service) else { return false };
         #[cfg(madsim)]
-        crate::user_process::enter(self);
+        crate::user_process::enter(self, bootstrap(&self.plan));
         let (state, shutdowns) = (self.state.clone(), self.shutdowns.clone());
         self.world.add_node(node, move |host| {
             // A process that does not wait for SIGTERM yet is killed by it.
@@ -77,6 +103,7 @@ impl RunContext {
     }
 }
 
+/// A handle to the [`RunState`].
 pub type SharedState = Rc<RunState>;
 
 /// State that the services and the harness share, and that survives process restarts.
@@ -95,27 +122,25 @@ pub struct RunState {
     /// The records that each node has sent in bursts.
     pub bursts: BurstProgress,
     /// The processing time per record of the consumers that a `slow-consumer` fault acts on.
-    pub processing_times: RefCell<Map<Name, Duration>>,
+    pub(crate) processing_times: RefCell<Map<Name, Duration>>,
     /// The nodes whose process exited on a fatal error, for the supervisor to restart.
-    pub failed_nodes: RefCell<Vec<Name>>,
+    pub(crate) failed_nodes: RefCell<Vec<Name>>,
     /// Notified when a node is added to `failed_nodes`.
-    pub node_failed: Notify,
+    pub(crate) node_failed: Notify,
     /// The number of times each broker has changed its address.
-    pub address_changes: RefCell<Map<Name, u16>>,
+    pub(crate) address_changes: RefCell<Map<Name, u16>>,
     /// The operators' tasks, by the fault's index in the plan.
     pub admin_tasks: RefCell<Map<usize, Rc<AdminTask>>>,
     /// The topics that faults have created, or the queues that their owners have declared.
     pub created_topics: RefCell<Set<String>>,
-    /// The records that programs have sent to Kafka.
-    pub origins: Rc<RefCell<crate::kafka::observer::Origins>>,
     /// The records on which consumers have failed, and their copies.
-    pub failing_records: crate::failing::FailingRecords,
+    pub(crate) failing_records: crate::failing::FailingRecords,
     /// The number of requests that got an error status, by stub, fact and status.
-    pub refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
+    pub(crate) refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
     /// The keys and values that flows compare.
     pub contents: crate::flows::Contents,
     /// The state of the programs and their output.
-    pub programs: Programs,
+    pub(crate) programs: Programs,
 }
 
 impl RunState {
@@ -126,7 +151,7 @@ impl RunState {
     }
 
     /// Whether this is the current or an earlier address of a broker whose first port was `port`.
-    pub fn has_had_address(&self, address: Address, port: u16) -> bool {
+    pub(crate) fn has_had_address(&self, address: Address, port: u16) -> bool {
         (port..=self.address_at(address.host, port).port).step_by(PORT_STEP.into()).any(|port| port == address.port)
     }
 
@@ -143,16 +168,18 @@ impl RunState {
     }
 
     /// The counter that holds the node's next record number.
+    #[inline]
     pub fn next_number(&self, host: &Host) -> Rc<Cell<u64>> {
         self.next_numbers.borrow_mut().entry(host.name()).or_default().clone()
     }
 
     /// The largest number of records that one node has created.
-    pub fn most_records_of_a_node(&self) -> u64 {
+    pub(crate) fn most_records_of_a_node(&self) -> u64 {
         self.next_numbers.borrow().values().map(|next| next.get()).max().unwrap_or(0)
     }
 
     /// Returns the node's next record number and increments it.
+    #[inline]
     pub fn take_number(&self, host: &Host) -> u64 {
         let next = self.next_number(host);
         next.replace(next.get() + 1)
@@ -167,6 +194,7 @@ impl RunState {
     }
 
     /// The current processing time per record: `configured`, unless a fault overrides it.
+    #[inline]
     pub fn time_per_record(&self, host: &Host, configured: Duration) -> Duration {
         self.processing_times.borrow().get(&host.name()).copied().unwrap_or(configured)
     }

@@ -18,12 +18,12 @@ pub struct BurstProgress {
 }
 
 impl BurstProgress {
-    pub fn new(world: &World, plan: &Plan) -> BurstProgress {
+    pub(crate) fn new(world: &World, plan: &Plan) -> BurstProgress {
         BurstProgress { world: (!plan.bursts.is_empty()).then(|| world.clone()), sent: RefCell::default() }
     }
 
     /// The number of records that a node has sent in bursts.
-    pub fn sent_by(&self, node: Name) -> u64 {
+    pub(crate) fn sent_by(&self, node: Name) -> u64 {
         self.sent.borrow().get(&node).map_or(0, |sent| sent.get())
     }
 }
@@ -79,12 +79,15 @@ impl SendSchedule {
     }
 
     /// Leaves out the records of the rate that were due before `now`.
+    #[inline]
     pub fn skip_overdue(&mut self, now: Time) {
         if self.due < now {
             self.due = now + self.interval;
         }
     }
 
+    /// Makes no further record due.
+    #[inline]
     pub fn stop(&mut self) {
         self.due = Time::NEVER;
         self.bursts.clear();

@@ -5,6 +5,8 @@ use scenario::Plan;
 use serde::{Deserialize, Serialize};
 use trace::{Name, NodeName};
 
+use crate::component::Cluster;
+
 /// One service's use of one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ServiceRow {
@@ -63,25 +65,32 @@ impl Activity {
 }
 
 /// The rows of producers, then those of consumers.
-pub(crate) fn rows(plan: &Plan, tally: &Tally, summary: &Summary, fates: &[FateRow]) -> Vec<ServiceRow> {
+pub(crate) fn rows(
+    plan: &Plan,
+    cluster: &dyn Cluster,
+    tally: &Tally,
+    summary: &Summary,
+    fates: &[FateRow],
+) -> Vec<ServiceRow> {
     let mut pairs: Vec<(&str, Name)> = summary.clients.iter().map(|it| (service_of(it.client), it.topic)).collect();
     pairs.sort_unstable();
     pairs.dedup();
     let producers = pairs.into_iter().map(|(service, topic)| producer(plan, service, topic, summary));
     let consumers = fates.iter().filter_map(|row| {
-        let is_consumed = !plan.has_queues() || crate::queue::results::has_consumer(plan, row);
-        program_consumer(row, plan).or_else(|| is_consumed.then(|| consumer(row, plan, tally)))
+        program_consumer(row, plan)
+            .or_else(|| cluster.is_consumed(plan, row).then(|| consumer(row, plan, cluster, tally)))
     });
     producers.chain(consumers).collect()
 }
 
 /// Strips the suffix from an instance name of the form `SERVICE-N`.
-pub(crate) fn service_of(instance: Name) -> &'static str {
+#[inline]
+pub fn service_of(instance: Name) -> &'static str {
     NodeName::of(instance).group()
 }
 
 /// Whether the service is in the row's group, and reads its topic. A program may read topics that it does not declare.
-pub(crate) fn is_reading_member(plan: &Plan, service: &scenario::Consumer, row: &FateRow) -> bool {
+pub fn is_reading_member(plan: &Plan, service: &scenario::Consumer, row: &FateRow) -> bool {
     let reads = || plan.program(&service.name).is_some() || crate::failing::sources(plan, service).contains(&row.topic);
     row.is_group && service.group.as_deref() == Some(row.reader.as_str()) && reads()
 }
@@ -127,11 +136,8 @@ fn producer(plan: &Plan, service: &str, topic: Name, summary: &Summary) -> Servi
     }
 }
 
-fn consumer(row: &FateRow, plan: &Plan, tally: &Tally) -> ServiceRow {
-    let is_member = |it: &&scenario::Consumer| match plan.has_queues() {
-        true => it.topics.iter().any(|queue| queue == row.topic.as_str()),
-        false => is_reading_member(plan, it, row),
-    };
+fn consumer(row: &FateRow, plan: &Plan, cluster: &dyn Cluster, tally: &Tally) -> ServiceRow {
+    let is_member = |it: &&scenario::Consumer| cluster.is_subscriber(plan, it, row);
     let members: Vec<&str> = plan.consumers.iter().filter(is_member).map(|it| it.name.as_str()).collect();
     let is_instance = |client: Name| client == row.reader || members.contains(&service_of(client));
     let is_only_instance = !row.is_group && plan.clients().any(|it| it == (service_of(row.reader), 1));

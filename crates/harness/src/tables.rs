@@ -4,33 +4,32 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use oracle::{Latency, RecordCounts, Summary};
-use scenario::System;
+use scenario::Terms;
 use state::Columns;
 use trace::Name;
 
+use crate::component::{Reporter, Wording};
+use crate::fates;
 use crate::outcome::{ErrorRecord, RunRecord, ViolationRecord};
-use crate::{Terms, fates, queue};
 
-/// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
-pub fn tables(record: &RunRecord, summary: &Summary) -> String {
-    tables_on(if summary.queues.is_empty() { System::Kafka } else { System::RabbitMq }, record, summary)
-}
-
-/// Like [`tables`], in the words of this system.
-pub(crate) fn tables_on(system: System, record: &RunRecord, summary: &Summary) -> String {
-    let terms = Terms::of(system);
-    let mut text =
-        [counts(summary, terms) + &queue::results::table(&summary.queues, terms), latencies(summary, terms)].join("\n");
-    text += &consumers(summary, terms);
-    text.extend(record.read_outage_lines().map(|line| format!("\n{line}\n")));
-    text += &error_lines(&record.errors, system);
-    text += &groups(summary);
-    text += &fates::table(record, terms);
-    text += &oracles(record);
+/// Renders the reporter's tables, and those of the oracles, the exemptions and the violations.
+pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) -> String {
+    let mut text = reporter.tables(record, summary) + &oracles(record);
     for exemption in &record.excused {
         writeln!(text, "\nexcused: {exemption}").expect("writing to a String cannot fail");
     }
     text + &violation_lines(&record.violations)
+}
+
+/// Renders the tables that every cluster has: counts, latencies, consumers, errors, groups and fates. The cluster's
+/// `own_table` follows the counts.
+pub fn of_cluster(record: &RunRecord, summary: &Summary, terms: Terms, wording: &Wording, own_table: &str) -> String {
+    let mut text = [counts(summary, terms) + own_table, latencies(summary, terms)].join("\n");
+    text += &consumers(summary, terms);
+    text.extend(record.read_outage_lines().map(|line| format!("\n{line}\n")));
+    text += &error_lines(&record.errors, wording);
+    text += &groups(summary);
+    text + &fates::table(record, terms)
 }
 
 fn counts(summary: &Summary, terms: Terms) -> String {
@@ -85,7 +84,7 @@ fn consumers(summary: &Summary, terms: Terms) -> String {
 }
 
 /// Whether a program is in the group. Its processing and its own view of its partitions are unknown.
-pub(crate) fn has_program(summary: &Summary, group: Name) -> bool {
+pub fn has_program(summary: &Summary, group: Name) -> bool {
     summary.programs.iter().any(|program| program.groups.contains(&group))
 }
 
@@ -107,7 +106,7 @@ fn oracles(record: &RunRecord) -> String {
     for it in &record.oracles {
         table.add([it.oracle.clone(), it.facts.to_string(), it.violations.to_string()]);
     }
-    format!("\n{}", table.render())
+    if record.oracles.is_empty() && record.vacuous.is_empty() { String::new() } else { format!("\n{}", table.render()) }
 }
 
 fn max_and_sum(max_ns: u64, sum_ns: u64) -> String {
@@ -153,12 +152,8 @@ fn violation_lines(violations: &[ViolationRecord]) -> String {
 }
 
 /// Lists the write errors, which explain latencies and failures.
-fn error_lines(errors: &BTreeMap<String, ErrorRecord>, system: System) -> String {
-    let labels = match system {
-        System::ActiveMq => ["messages that were not accepted", "rejected sends that were repeated"],
-        System::RabbitMq => ["messages without a confirm", "refused publishes that were repeated"],
-        System::Kafka => ["records failed or in doubt", "batches refused by brokers"],
-    };
+fn error_lines(errors: &BTreeMap<String, ErrorRecord>, wording: &Wording) -> String {
+    let labels = [wording.failed_writes, wording.refused_writes];
     let format_counts = |errors: &BTreeMap<String, u64>| {
         errors.iter().map(|(error, count)| format!("{count} {error}")).collect::<Vec<_>>().join(", ")
     };
@@ -180,7 +175,7 @@ fn error_lines(errors: &BTreeMap<String, ErrorRecord>, system: System) -> String
 #[cfg(test)]
 mod tests {
     use super::violation_lines;
-    use crate::ViolationRecord;
+    use crate::outcome::ViolationRecord;
 
     fn violation(summary: String) -> ViolationRecord {
         let (oracle, signature, at) = ("liveness".to_owned(), "liveness/leaderless".to_owned(), "80.000s".to_owned());

@@ -3,7 +3,7 @@
 //! Such a producer counts a record as done once it is written to a connection, so `blocked` stays 0 while the topic or
 //! queue behind that connection is unavailable.
 
-use scenario::{Function, Metrics, Plan, Producer, System, Target};
+use scenario::{Function, Metrics, Plan, Producer, Target};
 
 use crate::phases::RunData;
 use crate::service_rows::service_of;
@@ -15,16 +15,6 @@ pub struct UnacknowledgedWrites<'a> {
 }
 
 impl UnacknowledgedWrites<'_> {
-    /// The reason why such a condition proves nothing, and the remedy.
-    pub fn reason(&self) -> String {
-        let setting = match self.plan.system {
-            System::Kafka => "acks=0",
-            System::RabbitMq => "no confirms",
-            System::ActiveMq => "asynchronous sends",
-        };
-        format!("a producer with {setting} does not notice an outage; let it wait for responses, or use `leaderless`")
-    }
-
     fn is_unacknowledged(&self, Producer { name, config, .. }: &Producer) -> bool {
         if self.plan.program(name).is_some() || self.run_data.user_services.contains(name) {
             return self.run_data.results.load.unconfirmed_publishers.iter().any(|node| service_of(*node) == name);

@@ -19,8 +19,8 @@ thread_local! {
 }
 
 /// Makes `run` the run of this thread's user services.
-pub(crate) fn enter(run: &RunContext) {
-    BOOTSTRAP.set(crate::kafka::bootstrap(&run.plan));
+pub(crate) fn enter(run: &RunContext, bootstrap: Vec<Address>) {
+    BOOTSTRAP.set(bootstrap);
     STATE.set(Rc::downgrade(&run.state));
     SHUTDOWNS.set(Rc::downgrade(&run.shutdowns));
 }

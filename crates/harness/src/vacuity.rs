@@ -1,10 +1,10 @@
 //! Finds checks that could not have failed. Any of them fails the run.
 
 use oracle::Summary;
-use scenario::{Bound, Bounds, Condition, Fault, FaultKind, Plan};
+use scenario::{Bound, Bounds, Condition, Fault, FaultKind, Plan, Terms};
 use trace::Name;
 
-use crate::Terms;
+use crate::component::Cluster;
 use crate::faults::Effect;
 use crate::phases::RunData;
 use crate::program::evidence;
@@ -26,9 +26,9 @@ impl Vacuity {
 }
 
 /// Returns all vacuities, the most basic first.
-pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
+pub(crate) fn find(plan: &Plan, cluster: Option<&dyn Cluster>, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
     let mut found = faults(plan, run_data);
-    if summary.total.acked == 0 && !plan.producers.is_empty() {
+    if cluster.is_some() && summary.total.acked == 0 && !plan.producers.is_empty() {
         let Terms { record, acknowledged, .. } = Terms::of(plan.system);
         found.push(Vacuity {
             reason: format!("no {record} was {acknowledged}"),
@@ -39,13 +39,13 @@ pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Va
     if plan.expect.violation.is_empty() {
         found.extend(transactions(plan, run_data, summary));
         found.extend(services(run_data));
-        let idle = evidence::idle_programs(plan, summary).into_iter();
+        let idle = evidence::idle_programs(plan, cluster, summary).into_iter();
         found.extend(idle.map(|(service, reason)| Vacuity::of(&format!("service {service}"), &reason)));
     }
     found.extend(flows(run_data));
-    found.extend(oracles(plan, run_data));
+    found.extend(if cluster.is_some() { oracles(plan, run_data) } else { without_oracles(plan, run_data) });
     found.extend(conditions(plan, run_data));
-    found.extend(unnoticed_outages(plan, run_data));
+    found.extend(cluster.into_iter().flat_map(|cluster| unnoticed_outages(plan, cluster, run_data)));
     found
 }
 
@@ -99,7 +99,7 @@ fn services(run_data: &RunData) -> Vec<Vacuity> {
     let has_worked = |node: &Name| run_data.results.state.clients.get(node).is_some_and(|it| it.acked + it.polled > 0);
     // The instances of a service replace each other, so one that works is enough.
     let service = |node: &Name| crate::service_rows::service_of(*node);
-    let failed: sorted::Set<&str> = run_data.results.client_errors.iter().map(|error| service(&error.node)).collect();
+    let failed: sorted::Set<&str> = run_data.results.folds.failed_clients.iter().map(service).collect();
     let is_idle =
         |name: &&str| !run_data.results.state.clients.keys().any(|node| service(node) == *name && has_worked(node));
     let idle = failed.into_iter().filter(is_idle);
@@ -123,16 +123,30 @@ fn oracles(plan: &Plan, run_data: &RunData) -> Option<Vacuity> {
     nonvacuous.next().is_none().then(|| Vacuity::of("oracles", "none of those in `always` had anything to judge"))
 }
 
+/// Reports that a run without a cluster, which has no oracles, had no check or nothing to apply its checks to.
+fn without_oracles(plan: &Plan, RunData { results, program_log, .. }: &RunData) -> Option<Vacuity> {
+    let has_conditions = !(plan.expect.never.is_empty() && plan.expect.eventually.is_empty());
+    if plan.flows.is_empty() && !has_conditions && !results.has_user_checks {
+        return Some(Vacuity::of("checks", "the scenario has none; add `flows`, `never` or `eventually` to [expect]"));
+    }
+    let is_idle = results.fact_count == 0 && program_log.lines.is_empty();
+    is_idle.then(|| Vacuity::of("programs", "none called a route of a stub or printed a line"))
+}
+
 /// Finds the conditions that were met because `blocked` misses the outages of producers without acknowledgements.
-fn unnoticed_outages(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
+fn unnoticed_outages(plan: &Plan, cluster: &dyn Cluster, run_data: &RunData) -> Vec<Vacuity> {
     let writes = UnacknowledgedWrites { plan, run_data };
     let never = plan.expect.never.iter().filter(|it| it.holds(&writes) == Some(false));
     let eventually = plan.expect.eventually.iter().map(|it| &it.that).filter(|it| it.holds(&writes) == Some(true));
     let conditions = never.map(|it| ("never", it)).chain(eventually.map(|it| ("eventually", it)));
     // Such a producer is still blocked while it has no connection.
     let is_violated = |signature: String| run_data.results.findings.iter().any(|it| it.signature == signature);
+    let reason = format!(
+        "a producer with {} does not notice an outage; let it wait for responses, or use `leaderless`",
+        cluster.wording().unacknowledged
+    );
     let met = conditions.filter(|(key, condition)| !is_violated(format!("{key}/{condition}")));
-    met.map(|(key, condition)| Vacuity::of(&format!("{key} {condition}"), &writes.reason())).collect()
+    met.map(|(key, condition)| Vacuity::of(&format!("{key} {condition}"), &reason)).collect()
 }
 
 /// Finds `never` and `eventually` conditions that could not have failed.

@@ -4,26 +4,25 @@ use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
 
+use harness::component::{Cluster, ExternalNodeFn};
+use harness::coverage::Coverage;
+use harness::judge::JudgeMode;
+use harness::latency;
+use harness::measures::{Measures, Meter};
+use harness::options::{Extras, RunOptions};
+use harness::outcome::Outcome;
+use harness::phases::{RunData, run_phases};
+use harness::program::{self, ProgramLog};
+use harness::run_state::RunContext;
+use harness::user_services::UserServices;
 use host::real::RealWorld;
 use host::sim::WorldOptions;
 use scenario::Plan;
 use trace::{EventSink, Mode, Name};
 
-use crate::assemble::system_of;
-use crate::conclude::conclude;
-use crate::coverage::Coverage;
-use crate::faults::latency;
-use crate::judge::JudgeMode;
-use crate::measures::{Measures, Meter};
-use crate::options::{Extras, RunOptions};
-use crate::outcome::Outcome;
-use crate::phases::{RunData, run_phases};
-use crate::program::{self, Failure, ProgramLog};
+use crate::assemble::components;
 use crate::real::Skipped;
-use crate::run_state::RunContext;
-use crate::system::ExternalNodeFn;
-use crate::user_services::UserServices;
-use crate::warnings::RunWarning;
+use crate::warning::RunWarning;
 
 /// A failure of the runner itself, which leaves no verdict about the cluster.
 #[derive(Debug, thiserror::Error)]
@@ -87,11 +86,12 @@ pub fn run_plan_with_warnings(
     options: &RunOptions,
     user_services: &UserServices,
 ) -> Result<(Outcome, Vec<RunWarning>), RunError> {
-    if let Some(service) = user_services.services.keys().next().filter(|_| plan.has_queues()) {
+    let runs_user_services = || components(plan).cluster().is_some_and(Cluster::runs_user_services);
+    if let Some(service) = user_services.services.keys().next().filter(|_| !runs_user_services()) {
         return Err(RunError::NeedsKafka(service.clone()));
     }
     let mut run_data = simulate(plan, options, user_services, Extras::default(), None)?;
-    let warnings = std::mem::take(&mut run_data.warnings);
+    let warnings = run_data.warnings.drain(..).map(RunWarning::of).collect();
     Ok((conclude(plan, options, run_data), warnings))
 }
 
@@ -134,7 +134,7 @@ pub fn run_plan_streamed(
     let mut run_data = simulate(plan, options, &UserServices::default(), extras, sink)?;
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, std::mem::take(&mut run_data.program_log));
-    let warnings = std::mem::take(&mut run_data.warnings);
+    let warnings = run_data.warnings.drain(..).map(RunWarning::of).collect();
     let outcome = conclude(plan, options, run_data);
     Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings })
 }
@@ -146,7 +146,7 @@ fn simulate(
     extras: Extras,
     sink: Option<EventSink>,
 ) -> Result<RunData, RunError> {
-    program::check_plan(plan, user_services)?;
+    program::check_plan(plan, user_services).map_err(RunError::Program)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
     let has_user_code =
         plan.programs.is_empty() && !(user_services.services.is_empty() && user_services.checks.is_empty());
@@ -163,9 +163,10 @@ fn simulate(
                 world.stream_events(sink);
             }
             let meter = extras.measures.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
-            let run = RunContext::new(world.into(), owned_plan, user_services);
+            let components = components(&owned_plan);
+            let run = RunContext::new(world.into(), owned_plan, components, user_services);
             let run = RunContext { meter, has_coverage: extras.coverage, ..run };
-            Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
+            Box::pin(run_phases(run, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
         run_world(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))
@@ -175,10 +176,14 @@ fn simulate(
         Some(run_data) => run_data,
         None => attempt(JudgeMode::Immediate)?.expect("an immediate judge never needs a rerun"),
     };
-    match run_data.program_failure {
-        Some(Failure::Start(message)) => Err(RunError::Program(message)),
-        _ => Ok(run_data),
+    match run_data.start_failure() {
+        Some(message) => Err(RunError::Program(message.to_owned())),
+        None => Ok(run_data),
     }
+}
+
+fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
+    harness::conclude::conclude(plan, &components(plan), options, run_data)
 }
 
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a
@@ -201,7 +206,7 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
         loss_ppm: plan.network.loss.0,
         disk_sync: latency(&plan.disk.sync),
         buggify: plan.buggify.iter().map(|mark| Name::new(mark)).collect(),
-        ..system_of(plan).world_defaults()
+        ..components(plan).cluster().map(Cluster::world_defaults).unwrap_or_default()
     }
 }
 
@@ -259,16 +264,18 @@ fn run_in_real_world(
     data: &Path,
     make_external: impl FnOnce(&RealWorld) -> Option<ExternalNodeFn> + Send + 'static,
 ) -> Result<Outcome, RunError> {
-    program::check_real_plan(plan)?;
+    program::check_real_plan(plan).map_err(RunError::Program)?;
     let world_options = host::real::WorldOptions { seed: plan.seed, trace: options.trace, data: data.to_owned() };
     let (owned_plan, progress) = (plan.clone(), options.progress.clone());
     let run = move |world: RealWorld| {
         let external = make_external(&world);
-        let run = RunContext::new(world.into(), owned_plan, UserServices::default());
-        Box::pin(run_phases(system_of(&run.plan), run, external, progress, JudgeMode::Immediate)) as _
+        let components = components(&owned_plan);
+        let run = RunContext::new(world.into(), owned_plan, components, UserServices::default());
+        Box::pin(run_phases(RunContext { external, ..run }, progress, JudgeMode::Immediate)) as _
     };
     let run_data: Option<RunData> =
         host::real::run(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))?;
-    let run_data = run_data.expect("an immediate judge never needs a rerun");
-    Ok(conclude(plan, options, RunData { fingerprint: None, ..run_data }))
+    let mut run_data = run_data.expect("an immediate judge never needs a rerun");
+    run_data.fingerprint = None;
+    Ok(conclude(plan, options, run_data))
 }

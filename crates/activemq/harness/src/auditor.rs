@@ -6,16 +6,16 @@ use std::convert::Infallible;
 
 use amqp_client::v10::{Role, attach_request};
 use amqp_client::{Config, Connection, Error, ErrorKind, Event, Receiver, Source, Target};
+use harness::judge::Judge;
+use harness::run_state::RunContext;
 use host::{BoxFuture, Host};
+use queue_harness::audit::{Audit, CALL_TIMEOUT, IDLE_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
+use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 use scenario::Plan;
 use trace::{EventId, Name};
 
 use super::link::{address, process_id};
 use super::message::{self, queue_address};
-use crate::judge::Judge;
-use crate::queue::audit::{Audit, CALL_TIMEOUT, IDLE_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
-use crate::queue::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
-use crate::run_state::RunContext;
 
 type Queue = (Name, Cell<Status>);
 

@@ -7,7 +7,11 @@ use std::time::Duration;
 use activemq_broker::Flaw;
 use amqp_client::v10::{Attach, Role, SenderSettleMode, attach_request};
 use amqp_client::{Connection, Delivery, Error, ErrorKind, Event, Target};
+use harness::run_state::RunState;
 use host::{BoxFuture, Host, Time};
+use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
+use queue_harness::join::join_all;
+use queue_harness::services::{REOPEN_DELAY, wait_for_setup};
 use scenario::{Ack, ClientKind, Plan, Receiver};
 use trace::{EventId, EventKind, Name};
 
@@ -17,10 +21,6 @@ use super::delivery::{AmqpDelivery, JmsDelivery, Subscription};
 use super::link::{Link, process_id};
 use super::message::{self, OpenWireId};
 use super::nodes::flaws;
-use crate::queue::consumer::{CLOSE_TIMEOUT, Consumer};
-use crate::queue::join::join_all;
-use crate::queue::services::{REOPEN_DELAY, wait_for_setup};
-use crate::run_state::RunState;
 
 /// Runs node `instance` of a consumer. On `stop` it finishes its work, detaches its links and closes its connection.
 pub async fn consume(

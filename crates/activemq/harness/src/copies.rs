@@ -6,10 +6,10 @@ use std::rc::Rc;
 use amqp_client::v10::{Header, MessageId, Properties};
 use amqp_client::{Body, Connection, Error, Message, Outcome, Sections, Target};
 use host::BoxFuture;
+use queue_harness::copies::{CopyResult, CopySender, Original};
 use trace::{EventId, Name, PublishFailure};
 
 use super::message::{OpenWireId, queue_address};
-use crate::queue::copies::{CopyResult, CopySender, Original};
 
 struct Copier {
     connection: Connection,

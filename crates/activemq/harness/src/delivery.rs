@@ -9,12 +9,12 @@ use activemq_broker::EXPIRED_CONDITION;
 use amqp_client::v10::{self, ErrorCondition};
 use amqp_client::{Connection, Receiver};
 use host::{Host, Time};
+use queue_harness::worker::{Delivery, Rollback};
 use scenario::RedeliveryPolicy;
 use trace::{EventId, Settlement};
 
 use super::consumer_audit::ConsumerAudit;
 use super::message::OpenWireId;
-use crate::queue::worker::{Delivery, Rollback};
 
 /// A consumer's link, which its deliveries share.
 pub struct Subscription {

@@ -1,4 +1,6 @@
-//! Runs a plan on ActiveMQ brokers and their store. No other module of this crate imports an ActiveMQ crate.
+//! The components of a run on ActiveMQ: its brokers and their store, and the built-in services with their AMQP 1.0 client.
+//!
+//! This crate is internal; `odradek-sim` is its stable interface.
 
 mod auditor;
 mod consumer;
@@ -6,40 +8,74 @@ mod consumer_audit;
 mod copies;
 mod delivery;
 mod link;
+mod marks;
 mod message;
 mod nodes;
-pub(crate) mod observer;
+mod observer;
 mod producer;
 mod reconnect;
 mod setup;
 
+use std::rc::Rc;
+
+use harness::component::{Component, Fold, Wording};
+use harness::judge::Judge;
+use harness::run_state::RunContext;
 use host::BoxFuture;
 use host::sim::WorldOptions;
-use oracle::{Context, FreshRead, ScannedReplica, Visibility};
-use scenario::Plan;
+use queue_harness::fold::QueueFold;
+use queue_harness::title::title;
+use queue_harness::{Broker, PRODUCER_WAITS, Profile};
+use scenario::{ClientKind, Plan, Publisher, System};
 use state::ClusterState;
 use trace::{EventId, Name};
 
-use crate::judge::Judge;
-use crate::program::Endpoint;
-use crate::queue;
-use crate::run_state::RunContext;
-use crate::system::System;
+pub use self::marks::ActiveMqMarks;
+
+/// The components of a plan on ActiveMQ, except its programs and stubs.
+pub fn components(plan: &Plan) -> Vec<Rc<dyn Component>> {
+    queue_harness::components(plan, &ActiveMq)
+}
 
 /// The size of a socket's buffers, in bytes. ActiveMQ and its Java client request 64 KiB, which Linux doubles. The rest makes up for
 /// the larger frames of AMQP, so that a dead connection takes as many messages of 200 bytes as with OpenWire.
 const SOCKET_BUFFER: usize = 160 << 10;
 
-/// ActiveMQ brokers over one store.
-pub(crate) struct ActiveMq;
+const PROFILE: Profile = Profile {
+    system: System::ActiveMq,
+    wording: Wording {
+        subscription: "queue",
+        unacknowledged: "asynchronous sends",
+        producer_waits: PRODUCER_WAITS,
+        failed_writes: "messages that were not accepted",
+        refused_writes: "rejected sends that were repeated",
+    },
+    sends: "sends",
+    not_accepted: "were rejected or got no response",
+    node_groups: &["store", "brokers"],
+    port: activemq_broker::AMQP_PORT,
+    framing: activemq_broker::amqp_framing,
+    new_decoder: observer::new_decoder,
+    run_role: nodes::run_role,
+};
 
-impl System for ActiveMq {
-    fn title(&self, plan: &Plan) -> String {
-        queue::title::title(plan, "ActiveMQ")
+/// ActiveMQ brokers over one store.
+struct ActiveMq;
+
+impl Broker for ActiveMq {
+    fn profile(&self) -> &'static Profile {
+        &PROFILE
     }
 
-    fn oracle_context(&self, plan: &Plan) -> Context {
-        Context::for_queues(plan, Visibility::All)
+    fn title(&self, plan: &Plan) -> String {
+        let topics = plan.queueing.exchanges.iter().map(|topic| format!("topic {}", topic.name));
+        title(plan, "ActiveMQ", topics.collect(), "more")
+    }
+
+    fn describe_accepted(&self, plan: &Plan, count: u64) -> String {
+        // The Java client does not wait for a response to a message that is not persistent.
+        let is_silent = |it: &Publisher| !it.persistent && plan.queueing.client_kind(&it.name) == ClientKind::Jms;
+        format!("{count} {} messages", if plan.queueing.publishers.iter().any(is_silent) { "sent" } else { "accepted" })
     }
 
     /// A cut must not break a connection before the idle timeouts or the store's lease do.
@@ -47,28 +83,20 @@ impl System for ActiveMq {
         WorldOptions { socket_buffer: SOCKET_BUFFER, ..WorldOptions::default().with_linux_tcp_timeouts() }
     }
 
-    fn node_groups(&self, _: &Plan) -> Vec<&'static str> {
-        vec!["store", "brokers"]
+    fn fold(&self, plan: &Plan) -> Box<dyn Fold> {
+        Box::new(QueueFold::new(plan, ActiveMqMarks::default()))
     }
 
     fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
     }
 
-    fn client_endpoint(&self) -> Endpoint {
-        Endpoint { port: activemq_broker::AMQP_PORT, framing: activemq_broker::amqp_framing() }
+    fn start<'a>(&self, run: &'a RunContext, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(nodes::start_primary(run, cause))
     }
 
-    fn add_services(&self, run: &RunContext) {
-        queue::nodes::add_services(run, nodes::run_role);
-    }
-
-    fn boot<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
-        Box::pin(nodes::boot(run, judge, cause))
-    }
-
-    fn start_operator(&self, _: &RunContext, _: usize, _: EventId) {
-        unreachable!("ActiveMQ's catalogue has no operator actions");
+    fn after_start<'a>(&self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(nodes::start_standbys(run, judge, cause))
     }
 
     /// A standby has nothing to catch up on, so the nodes recover only while there is no primary.
@@ -76,32 +104,7 @@ impl System for ActiveMq {
         state.primary().is_none()
     }
 
-    fn log_dir_prefixes(&self, _: &Plan, _: u32) -> Vec<String> {
-        unreachable!("a scenario for ActiveMQ cannot have `log-dir-error`");
-    }
-
-    fn data_file(&self, _: &RunContext, _: Name, _: &str, _: u32) -> Option<(String, u64)> {
-        unreachable!("a scenario for ActiveMQ cannot have `bit-rot`");
-    }
-
-    /// The auditor reports in events, so there are no reads of partitions to return.
-    fn final_read<'a>(
-        &'a self,
-        run: &'a RunContext,
-        judge: &'a Judge,
-        cause: EventId,
-    ) -> BoxFuture<'a, Vec<FreshRead>> {
-        Box::pin(async move {
-            if run.state.topics_ready.get().is_some() {
-                queue::services::stop_services(run, cause).await;
-                auditor::wait_until_consumers_are_gone(run, judge).await;
-                queue::audit::run_auditor(run, cause).await;
-            }
-            Vec::new()
-        })
-    }
-
-    fn scan_disks(&self, _: &RunContext) -> Vec<ScannedReplica> {
-        Vec::new()
+    fn prepare_final_read<'a>(&self, run: &'a RunContext, judge: &'a Judge) -> BoxFuture<'a, ()> {
+        Box::pin(auditor::wait_until_consumers_are_gone(run, judge))
     }
 }

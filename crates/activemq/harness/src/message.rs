@@ -5,8 +5,7 @@ use amqp_client::v10::{
     Described, Descriptor, Header, MessageId, OwnedKey, Properties, TerminusDurability, TerminusExpiryPolicy, Value,
 };
 use amqp_client::{Body, Message, Sections, Source};
-
-use crate::queue::message::{MessageInfo, MessageSource, number_in};
+use queue_harness::message::{MessageInfo, MessageSource, number_in};
 
 /// The descriptor of `apache.org:selector-filter:string`.
 const SELECTOR_FILTER: u64 = 0x468c_0000_0004;

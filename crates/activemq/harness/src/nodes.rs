@@ -4,7 +4,10 @@ use std::rc::Rc;
 
 use activemq_broker::{Config, ConfigError, Flaws};
 use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig};
+use harness::judge::Judge;
+use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
+use queue_harness::nodes::{Role, supervise};
 use scenario::Plan;
 use trace::{BrokerList, EventId, Name, broker_name};
 
@@ -12,9 +15,6 @@ use super::auditor::audit;
 use super::consumer::consume;
 use super::producer::produce;
 use super::setup::create_destinations;
-use crate::judge::Judge;
-use crate::queue::nodes::{Role, start_services, supervise};
-use crate::run_state::{RunContext, SharedState};
 
 /// The time that the store has to open its port, and the interval at which the start of the primary is checked, in nanoseconds.
 const BOOT_STEP_NS: u64 = 50_000_000;
@@ -61,19 +61,24 @@ pub fn run_role(host: Host, plan: Rc<Plan>, state: SharedState, role: Role) -> L
     })
 }
 
-/// Starts all nodes but the auditor. The other brokers start once broker-1 has served the setup node, so that broker-1 is the first
-/// primary under every schedule. All nodes run at the end of the warm-up.
-pub async fn boot(run: &RunContext, judge: &Judge, cause: EventId) {
+/// Sleeps for one step, but not beyond the warm-up, at whose end all nodes run.
+async fn pause(RunContext { world, plan, .. }: &RunContext) {
+    world.sleep_until(plan.phases.chaos_starts().nanos().min(world.now_ns() + BOOT_STEP_NS)).await;
+}
+
+/// Starts the store and broker-1.
+pub async fn start_primary(run: &RunContext, cause: EventId) {
+    run.world.start(STORE_NODE, cause);
+    pause(run).await;
+    run.world.start(broker_name(1), cause);
+}
+
+/// Starts the other brokers once broker-1 has served the setup node, so that broker-1 is the first primary under every schedule.
+pub async fn start_standbys(run: &RunContext, judge: &Judge, cause: EventId) {
     let RunContext { world, plan, state, .. } = run;
-    let deadline = plan.phases.chaos_starts().nanos();
-    let pause = || world.sleep_until(deadline.min(world.now_ns() + BOOT_STEP_NS));
     let brokers = (1..=plan.cluster.brokers as i32).map(broker_name);
-    world.start(STORE_NODE, cause);
-    pause().await;
-    world.start(broker_name(1), cause);
-    start_services(run, cause);
-    while state.topics_ready.get().is_none() && world.now_ns() < deadline {
-        pause().await;
+    while state.topics_ready.get().is_none() && world.now_ns() < plan.phases.chaos_starts().nanos() {
+        pause(run).await;
     }
     for standby in brokers.clone().skip(1) {
         world.start(standby, cause);

@@ -1,12 +1,12 @@
 //! The conventions by which the observer of a program's AMQP 1.0 frames names ActiveMQ's queues and topics.
 
 use amqp_client::Message;
+use queue_harness::message::MessageInfo;
+use queue_harness::observer::v10::{Connection, Dialect};
+use queue_harness::observer::{Decoder, Peers};
 use trace::Name;
 
 use super::message;
-use crate::queue::message::MessageInfo;
-use crate::queue::observer::v10::{Connection, Dialect};
-use crate::queue::observer::{Decoder, Peers};
 
 /// Creates the decoder of a connection. The brokers serve only AMQP 1.0.
 pub(crate) fn new_decoder(peers: Peers, _header: &[u8]) -> Box<dyn Decoder> {

@@ -2,16 +2,16 @@
 
 use amqp_client::v10::SendError;
 use amqp_client::{Connection, Error, Outcome, Sender, Settled, Target};
+use harness::run_state::RunState;
 use host::{Host, Time};
+use queue_harness::outbox::{Attempt, Completion};
+use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
+use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
 use scenario::{ClientKind, Plan};
 use trace::{EventId, PublishFailure};
 
 use super::link::{Link, process_id};
 use super::message::{self, OpenWireId, queue_address, topic_address};
-use crate::queue::outbox::{Attempt, Completion};
-use crate::queue::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
-use crate::queue::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
-use crate::run_state::RunState;
 
 /// Runs node `instance` of a producer until it is killed.
 pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&scenario::Producer, u32), state: &RunState) {

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use queue_harness::services::RECONNECT_DELAY;
 use scenario::ClientKind;
-
-use crate::queue::services::RECONNECT_DELAY;
 
 /// `initialReconnectDelay` of the `failover:` transport.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(10);

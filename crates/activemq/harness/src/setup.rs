@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use amqp_client::{Config, Connection, Error, Target};
+use harness::run_state::RunState;
 use host::Host;
+use queue_harness::services::CONNECT_TIMEOUT;
 use scenario::Plan;
 use trace::EventId;
 
 use super::link::{address, process_id};
 use super::message::{queue_address, topic_address};
-use crate::queue::services::CONNECT_TIMEOUT;
-use crate::run_state::RunState;
 
 /// The delay before the brokers are tried again.
 const RETRY_BACKOFF: Duration = Duration::from_millis(100);

@@ -1,16 +1,36 @@
-//! Derives the events of a client from the frames that a program exchanges with a broker.
+//! The ports at which programs reach a component, and the observers of their frames.
+
+use std::rc::Rc;
 
 use bytes::Bytes;
-use host::Host;
-use scenario::System;
+use host::{Framing, Host};
 use trace::{EventId, Name};
 
 use crate::run_state::RunContext;
-use crate::{activemq, kafka, queue, rabbitmq};
 
-/// Reads the frames of one process of a program, on all its connections to brokers. Connections are identified by
+/// A port on which some nodes accept the connections of programs.
+pub struct Listener {
+    /// The nodes, whose names are host names for programs. Never empty.
+    pub nodes: Vec<Name>,
+    /// The port before any `new-address` fault.
+    pub port: u16,
+    /// The protocol of the connections.
+    pub framing: Framing,
+    /// Whether `localhost` is a load balancer in front of the nodes. Otherwise it leads to the first node, unless another
+    /// listener has the same port.
+    pub is_balanced: bool,
+    /// `None` if the nodes themselves record all that a program does with them.
+    pub observer: Option<NewObserver>,
+    /// For a listener that every program must use, the placeholder of its address, such as `{url}`.
+    pub required_address: Option<&'static str>,
+}
+
+/// Creates the observer for a process of a program.
+pub type NewObserver = Rc<dyn Fn(&RunContext, &Host) -> Box<dyn Observer>>;
+
+/// Reads the frames of one process of a program, on all its connections to one listener. Connections are identified by
 /// `host::Connection::id`. Each method records the events that a built-in client would, and returns the latest or `cause`.
-pub(crate) trait Observer {
+pub trait Observer {
     /// Notes a new connection.
     fn on_opened(&mut self, connection: u32, broker: Name, cause: EventId) -> EventId;
 
@@ -22,13 +42,4 @@ pub(crate) trait Observer {
 
     /// Notes that either side has ended a connection.
     fn on_closed(&mut self, connection: u32, cause: EventId) -> EventId;
-}
-
-/// Creates the observer for a process of a program.
-pub(crate) fn observer(run: &RunContext, host: &Host) -> Box<dyn Observer> {
-    match run.plan.system {
-        System::Kafka => kafka::observer::observer(run, host),
-        System::RabbitMq => queue::observer::observer(run, host, rabbitmq::observer::new_decoder),
-        System::ActiveMq => queue::observer::observer(run, host, activemq::observer::new_decoder),
-    }
 }

@@ -4,13 +4,9 @@
 //! behaviour have the same states. Events of single frames, batches and records are not read.
 
 mod faults;
-mod kafka;
 mod nodes;
-mod queue;
 mod reached;
 mod step;
-#[cfg(test)]
-mod tests;
 
 use oracle::Context;
 use serde::{Deserialize, Serialize};
@@ -18,11 +14,11 @@ use sorted::Map;
 use trace::{Event, EventKind, Phase};
 
 use self::faults::ActiveFaults;
-use self::kafka::KafkaStates;
-use self::nodes::Processes;
-use self::queue::QueueStates;
-use self::reached::{Reached, Subject, hash_text};
+pub use self::nodes::{Members, Process, Processes};
+use self::reached::hash_text;
+pub use self::reached::{Reached, Subject, bucket, hash};
 use self::step::Step;
+use crate::component::Components;
 
 /// The abstract states and transitions of one run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -42,6 +38,12 @@ pub struct ReachedState {
     pub at_ms: u64,
 }
 
+/// The part of a component's state that its abstract states depend on.
+pub trait AbstractStates {
+    /// Applies a rare event, and records the states that it changes. `is_process_event` is true if it changed `processes`.
+    fn observe(&mut self, event: &Event, is_process_event: bool, processes: &Processes, reached: &mut Reached);
+}
+
 /// Folds a run's events into its [`Coverage`]. The fold reads no other state, so the judge's mode has no effect on it.
 pub struct Collector {
     reached: Reached,
@@ -49,22 +51,20 @@ pub struct Collector {
     last_steps: Map<Subject, u64>,
     processes: Processes,
     faults: ActiveFaults,
-    kafka: KafkaStates,
-    queues: QueueStates,
+    components: Vec<Box<dyn AbstractStates>>,
     /// Whether the final read has begun, which is the harness's work.
     has_ended: bool,
 }
 
 impl Collector {
     /// Creates a collector for a run with the topics and nodes of `context`.
-    pub fn new(context: &Context) -> Collector {
+    pub fn new(components: &Components, context: &Context) -> Collector {
         Collector {
             reached: Reached::default(),
             last_steps: Map::new(),
             processes: Processes::default(),
             faults: ActiveFaults::default(),
-            kafka: KafkaStates::new(context),
-            queues: QueueStates::default(),
+            components: components.iter().filter_map(|component| component.abstract_states(context)).collect(),
             has_ended: false,
         }
     }
@@ -92,8 +92,9 @@ impl Collector {
             _ => {
                 self.observe_step(event);
                 let is_process_event = self.processes.observe(event);
-                self.kafka.observe(event, is_process_event, &self.processes, &mut self.reached);
-                self.queues.observe(event, is_process_event, &self.processes, &mut self.reached);
+                for states in &mut self.components {
+                    states.observe(event, is_process_event, &self.processes, &mut self.reached);
+                }
             }
         }
     }

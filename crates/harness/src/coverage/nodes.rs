@@ -8,8 +8,11 @@ use super::reached::bucket;
 /// The state of a node's process.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Process {
+    /// The process has stopped, or has never started.
     Down,
+    /// The process is frozen.
     Paused,
+    /// The process runs.
     Running,
 }
 
@@ -19,7 +22,7 @@ pub struct Processes(Map<Name, Process>);
 
 impl Processes {
     /// Applies an event, and returns whether it started, stopped, paused or resumed a process.
-    pub fn observe(&mut self, event: &Event) -> bool {
+    pub(crate) fn observe(&mut self, event: &Event) -> bool {
         let process = match event.kind {
             EventKind::NodeStarted { .. } | EventKind::NodeResumed => Process::Running,
             EventKind::NodePaused => Process::Paused,
@@ -30,6 +33,7 @@ impl Processes {
         true
     }
 
+    /// The state of the node's process.
     pub fn get(&self, node: Name) -> Process {
         self.0.get(&node).copied().unwrap_or(Process::Down)
     }
@@ -45,6 +49,7 @@ impl Processes {
 pub struct Members(Map<Name, (QuorumRole, u64)>);
 
 impl Members {
+    /// Sets a member's role and epoch.
     pub fn set(&mut self, node: Name, role: QuorumRole, epoch: u64) {
         self.0.insert(node, (role, epoch));
     }
@@ -54,6 +59,7 @@ impl Members {
         self.0.get_mut(&node).into_iter().for_each(|(role, _)| *role = QuorumRole::Unattached);
     }
 
+    /// Whether the node has ever had a role.
     pub fn contains(&self, node: Name) -> bool {
         self.0.contains_key(&node)
     }

@@ -12,17 +12,23 @@ pub enum Subject {
     Partition(Partition),
     /// One broker's replica of a partition.
     Replica(Name, Partition),
+    /// A broker's process.
     Broker(Name),
+    /// A client's process.
     Client(Name),
     /// KRaft's quorum or the ZooKeeper ensemble as a whole.
     Quorum,
     /// One member of the quorum or the ensemble.
     QuorumMember(Name),
+    /// A consumer group.
     Group(Name),
+    /// A `transactional.id`.
     Transaction(Name),
     /// A share group's partition.
     SharePartition(Name, Partition),
+    /// A queue with its leaders and consumers.
     Queue(Name),
+    /// A Raft group as a whole.
     RaftGroup(u64),
     /// One node's member of a Raft group.
     RaftMember(Name, u64),
@@ -31,6 +37,7 @@ pub enum Subject {
 }
 
 impl Subject {
+    /// The value of `ReachedState::area`.
     pub fn area(self) -> &'static str {
         match self {
             Subject::Partition(_) => "partition",
@@ -60,11 +67,11 @@ pub struct Reached {
 }
 
 impl Reached {
-    pub fn advance_to(&mut self, now_ns: u64) {
+    pub(crate) fn advance_to(&mut self, now_ns: u64) {
         self.now_ns = now_ns;
     }
 
-    pub fn begin_chaos(&mut self) {
+    pub(crate) fn begin_chaos(&mut self) {
         self.chaos_began_ns = Some(self.now_ns);
     }
 
@@ -87,7 +94,7 @@ impl Reached {
         }
     }
 
-    pub fn finish(self) -> Coverage {
+    pub(crate) fn finish(self) -> Coverage {
         Coverage { states: self.states }
     }
 }
@@ -103,7 +110,7 @@ pub fn hash(parts: &[u64]) -> u64 {
 }
 
 /// Hashes a text with FNV-1a. Digits are left out, because they are ids, offsets or times.
-pub fn hash_text(text: &str) -> u64 {
+pub(crate) fn hash_text(text: &str) -> u64 {
     let letters = text.bytes().filter(|byte| !byte.is_ascii_digit());
     letters.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
 }

@@ -20,6 +20,7 @@ pub struct RecordId {
 
 impl RecordId {
     /// The id of a node's record with this number.
+    #[inline]
     pub fn of(producer: Name, number: u64) -> RecordId {
         RecordId { hash: trace::message_id(format!("{producer}:{number}").as_bytes()), number: Some(number) }
     }
@@ -34,14 +35,19 @@ pub enum Reaction {
     Defer(Name),
     /// The record is copied to this dead-letter topic or queue.
     DeadLetter(Name),
+    /// The consumer goes on with the next record.
     Skip,
+    /// The process exits.
     Crash,
+    /// The message goes back to its queue.
     Requeue,
+    /// The message is rejected, and its queue decides its fate.
     Reject,
 }
 
 impl Reaction {
     /// The action, and the destination of the copy, if the consumer gives the record up and goes on.
+    #[inline]
     pub fn abandonment(self) -> Option<(Abandonment, Option<Name>)> {
         match self {
             Reaction::Defer(to) => Some((Abandonment::Deferred, Some(to))),

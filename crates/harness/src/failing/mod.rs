@@ -27,12 +27,12 @@ pub struct FailingRecords {
 
 impl FailingRecords {
     /// The hash of the record of which this one is a copy, or else its own.
-    pub fn original_hash(&self, hash: u64) -> u64 {
+    pub(crate) fn original_hash(&self, hash: u64) -> u64 {
         self.copies.borrow().get(&hash).map_or(hash, |(original, _)| original.hash)
     }
 
     /// The numbers of the records on which a consumer has failed; `None` for a record without a number.
-    pub fn failed_numbers(&self, consumer: &str) -> BTreeSet<Option<u64>> {
+    pub(crate) fn failed_numbers(&self, consumer: &str) -> BTreeSet<Option<u64>> {
         self.failed_numbers.borrow().get(&Name::new(consumer)).cloned().unwrap_or_default()
     }
 }
@@ -42,12 +42,14 @@ pub struct FailureHandler<'a> {
     host: Host,
     consumer: Name,
     seed: u64,
+    /// The consumer's policy.
     pub policy: FailurePolicy,
     records: &'a FailingRecords,
     entropy: RefCell<Entropy>,
 }
 
 impl<'a> FailureHandler<'a> {
+    /// Creates the handler for a process of `consumer`.
     pub fn new(host: &Host, plan: &Plan, consumer: &str, state: &'a RunState) -> FailureHandler<'a> {
         FailureHandler {
             host: host.clone(),
@@ -60,11 +62,13 @@ impl<'a> FailureHandler<'a> {
     }
 
     /// Whether the consumer fails on any record.
+    #[inline]
     pub fn is_active(&self) -> bool {
         self.policy.fails != Failures::Never
     }
 
     /// Whether the consumer may copy records to another topic or queue.
+    #[inline]
     pub fn makes_copies(&self) -> bool {
         self.policy.destinations().next().is_some()
     }
@@ -84,16 +88,19 @@ impl<'a> FailureHandler<'a> {
     }
 
     /// The step after failed attempt number `attempt`, from 1. See [`FailureHandler::stage`] for `stage`.
+    #[inline]
     pub fn reaction(&self, attempt: u32, stage: usize) -> Reaction {
         decision::reaction(&self.policy, attempt, stage)
     }
 
     /// 0 for one of the consumer's own topics or queues, 1 for its first retry topic or queue, and so on.
+    #[inline]
     pub fn stage(&self, source: Name) -> usize {
         self.policy.retry_stages.iter().position(|stage| stage.to == source.as_str()).map_or(0, |index| index + 1)
     }
 
     /// The time that a record of this topic or queue must still wait for its next attempt.
+    #[inline]
     pub fn remaining_delay(&self, source: Name, record: RecordId) -> Duration {
         let stage = self.policy.retry_stages.iter().find(|stage| stage.to == source.as_str());
         let Some(stage) = stage else { return Duration::ZERO };
@@ -102,6 +109,7 @@ impl<'a> FailureHandler<'a> {
     }
 
     /// Notes that this node's record `number` is a copy of `record`.
+    #[inline]
     pub fn on_copied(&self, record: RecordId, number: u64) {
         let entry = (self.original(record), self.host.wall());
         self.records.copies.borrow_mut().insert(RecordId::of(self.host.name(), number).hash, entry);

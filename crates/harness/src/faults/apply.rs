@@ -134,7 +134,7 @@ impl Injector {
         let task = Rc::new(AdminTask::default());
         task.cause.set(begun);
         self.0.run.state.admin_tasks.borrow_mut().insert(fault_index, task.clone());
-        self.0.system.start_operator(&self.0.run, fault_index, begun);
+        self.cluster().start_operator(&self.0.run, fault_index, begun);
         HealAction::Operator(task)
     }
 
@@ -158,7 +158,7 @@ impl Injector {
                 FaultKind::FullDisk { .. } => DiskFault::Full,
                 FaultKind::DiskError { .. } => DiskFault::Error { prefix: String::new() },
                 FaultKind::BitRot { topic, partition, count, .. } => {
-                    let Some(path) = self.0.system.data_file(&self.0.run, *node, topic, *partition) else { continue };
+                    let Some(path) = self.cluster().data_file(&self.0.run, *node, topic, *partition) else { continue };
                     DiskFault::BitRot { path: path.0, position: 0, length: path.1, flips: *count }
                 }
                 _ => unreachable!("{} is not a disk fault", kind.name()),
@@ -170,7 +170,7 @@ impl Injector {
 
     /// Fails the disk of one log directory on these brokers.
     fn apply_to_log_dirs(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> HealAction {
-        for prefix in self.0.system.log_dir_prefixes(&self.0.run.plan, log_dir) {
+        for prefix in self.cluster().log_dir_prefixes(&self.0.run.plan, log_dir) {
             for node in nodes {
                 self.0.run.world.disk_fault(begun, *node, DiskFault::Error { prefix: prefix.clone() });
             }

@@ -22,7 +22,7 @@ impl Injector {
     pub fn settle(&self) {
         self.0.judge.triggers().disarm_actions();
         let plan = &self.0.run.plan;
-        let groups = self.0.system.node_groups(plan).into_iter();
+        let groups = self.0.run.components.node_groups(plan).into_iter();
         let nodes: Vec<String> = groups.flat_map(|group| plan.group(group).unwrap_or_default()).collect();
         let is_excluded = |node: &&String| matches!(&plan.core, Core::Nodes(core) if !core.contains(node));
         let healed = HealedNodes { excluded: nodes.iter().filter(is_excluded).map(|node| Name::new(node)).collect() };

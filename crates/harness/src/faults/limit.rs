@@ -17,7 +17,7 @@ impl Injector {
         let limit = fault.max_down?;
         let (targets, _) = self.targets(fault);
         let clients = matches!(fault.kind, FaultKind::KillClient { .. }).then_some("clients");
-        for group in self.0.system.node_groups(&self.0.run.plan).into_iter().rev().chain(clients) {
+        for group in self.0.run.components.node_groups(&self.0.run.plan).into_iter().rev().chain(clients) {
             let members = self.0.run.plan.group(group).unwrap_or_default();
             let affected: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
             if affected.is_empty() {
@@ -51,7 +51,7 @@ impl Injector {
         if has_disk_fault || !world.is_up(node) || world.is_paused(node) {
             return true;
         }
-        self.0.judge.view(|view| self.0.system.is_recovering(view.state, Name::new(node)))
+        self.0.judge.view(|view| self.cluster().is_recovering(view.state, Name::new(node)))
     }
 
     /// Injects the fault once `max_down` allows it. Skips it after the timeout or at the end of chaos.

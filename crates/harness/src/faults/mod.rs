@@ -17,9 +17,9 @@ use sorted::{Map, Set};
 use state::Roles;
 use trace::{EventId, EventKind, Name};
 
+use crate::component::Cluster;
 use crate::judge::Judge;
 use crate::run_state::{AdminTask, RunContext};
-use crate::system::System;
 
 /// Converts a scenario's latency to the host's type.
 pub fn latency(latency: &scenario::Latency) -> host::sim::Latency {
@@ -76,7 +76,6 @@ pub struct Injector(Rc<Inner>);
 
 struct Inner {
     run: RunContext,
-    system: Rc<dyn System>,
     judge: Judge,
     active: RefCell<Map<usize, ActiveFault>>,
     effects: RefCell<Vec<Effect>>,
@@ -89,11 +88,16 @@ struct Inner {
 
 impl Injector {
     /// Creates the injector. No fault fires before [`Injector::start`].
-    pub fn new(run: &RunContext, system: Rc<dyn System>, judge: Judge) -> Injector {
+    pub fn new(run: &RunContext, judge: Judge) -> Injector {
         let effects = RefCell::new(vec![Effect::NeverFired; run.plan.faults.len()]);
         let (active, permanent, emitters) = Default::default();
         let stopped = Cell::new(false);
-        Injector(Rc::new(Inner { run: run.clone(), system, judge, active, effects, permanent, emitters, stopped }))
+        Injector(Rc::new(Inner { run: run.clone(), judge, active, effects, permanent, emitters, stopped }))
+    }
+
+    /// The cluster, for a fault that acts on one.
+    fn cluster(&self) -> &dyn Cluster {
+        self.0.run.components.cluster().expect("only a scenario with a cluster can have this fault")
     }
 
     /// Prevents new faults. Active faults still heal on schedule.
@@ -326,12 +330,11 @@ impl Injector {
     /// Starts a node that has exited. Restarts a broker that may have taken one of several log directories offline, since
     /// only a restart brings that directory back.
     fn resume_after_disk_fault(&self, kind: &FaultKind, node: Name, cause: EventId) {
-        let (run, system) = (&self.0.run, &self.0.system);
+        let run = &self.0.run;
         let may_lack_directory = matches!(kind, FaultKind::DiskError { .. } | FaultKind::FullDisk { .. })
-            && run.plan.cluster.log_dirs() > 1
-            && trace::broker_id(node).is_some()
+            && run.components.cluster().is_some_and(|cluster| cluster.survives_disk_failure(&run.plan, node))
             && run.world.is_up(node)
-            && self.0.judge.view(|view| system.is_recovering(view.state, node));
+            && self.0.judge.view(|view| self.cluster().is_recovering(view.state, node));
         if !may_lack_directory {
             return self.start_node(node, cause);
         }

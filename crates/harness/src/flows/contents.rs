@@ -20,22 +20,27 @@ pub struct Publish {
     pub message_id: Option<Bytes>,
     /// The property `correlation-id`.
     pub correlation_id: Option<Bytes>,
+    /// The message's body.
     pub body: Bytes,
 }
 
 /// A committed record that the final read found.
 pub struct StoredRecord {
+    /// The record's offset in its partition.
     pub offset: i64,
     /// The leader epoch of the record's batch.
     pub leader_epoch: i32,
     /// The node that sent the record, and its number for it.
     pub origin: (Name, u64),
+    /// `None` for a null key.
     pub key: Option<Bytes>,
+    /// `None` for a tombstone.
     pub value: Option<Bytes>,
 }
 
 /// The committed records of one partition.
 pub struct PartitionContents {
+    /// The records in the order of their offsets.
     pub records: Vec<StoredRecord>,
     /// The reason why the partition may have more.
     pub gap: Option<String>,
@@ -44,9 +49,10 @@ pub struct PartitionContents {
 /// The contents of the run's records and messages. Empty in a run without flows.
 #[derive(Default)]
 pub struct Contents {
-    /// By the message's id in events.
-    pub(super) publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
-    pub(super) partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
+    /// The attempts to publish, by the message's id in events.
+    pub publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
+    /// The records of the final read.
+    pub partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
 }
 
 impl Contents {

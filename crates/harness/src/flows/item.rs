@@ -10,12 +10,14 @@ use trace::{DeadLetter, Event, EventId, Name, Partition, RemovalReason};
 /// An event and its time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Stamp {
+    /// The event's id.
     pub event: EventId,
     /// In nanoseconds.
     pub at: u64,
 }
 
 impl Stamp {
+    /// The stamp of an event.
     pub fn of(event: &Event) -> Stamp {
         Stamp { event: event.id, at: event.at }
     }
@@ -62,8 +64,11 @@ pub enum Progress {
 /// A record, a message or a fact.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Item {
+    /// A record's key, a message's `correlation-id` or `message-id`, or a fact's id.
     pub key: Option<Bytes>,
+    /// A record's value, a message's body, or a fact's id.
     pub value: Option<Bytes>,
+    /// The partition, queue or node that has the item.
     pub location: Location,
     /// The append, the enqueue or the report.
     pub stored: Stamp,
@@ -74,6 +79,7 @@ pub struct Item {
 /// The items at one end of a flow, oldest first.
 #[derive(Default)]
 pub struct End {
+    /// The items that are known.
     pub items: Vec<Item>,
     /// The reason why there may have been more items, as a sentence without its full stop.
     pub gap: Option<String>,
@@ -113,7 +119,7 @@ impl Item {
     }
 
     /// Every `by` that selects a field of the item's value.
-    pub fn fields(&self) -> Vec<FlowKey> {
+    pub(crate) fn fields(&self) -> Vec<FlowKey> {
         let json = self.value.as_ref().and_then(|value| serde_json::from_slice::<Value>(value).ok());
         let mut fields = Vec::new();
         json.iter().for_each(|json| add_fields(json, &[], &mut fields));

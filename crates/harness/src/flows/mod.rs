@@ -1,7 +1,7 @@
 //! Checks `expect.flows`: that each item of one topic, queue or kind of fact appears in another.
 //!
-//! During the run, `history` folds events and `contents` keeps keys and values. At its end, `collect` turns both into items, `compare`
-//! matches them, and `describe` words the result.
+//! During the run, `history` and the cluster's fold follow the events, and `contents` keeps keys and values. At its end, `collect`
+//! gathers the items, `compare` matches them, and `describe` words the result.
 
 mod collect;
 mod compare;
@@ -16,17 +16,17 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use oracle::{Finding, OracleReport};
-use scenario::{Flow, Plan};
-use trace::EventId;
+use scenario::{Flow, FlowEnd, Plan};
+use sorted::Set;
+use trace::{EventId, Name};
 
-pub(crate) use self::collect::Sources;
-use self::collect::{Side, workers};
+pub use self::collect::{Side, Sources, workers};
 use self::compare::{Anomaly, Comparison};
-pub(crate) use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
+pub use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
 use self::describe::Description;
-pub(crate) use self::history::History;
+pub use self::history::History;
 use self::history::Stop;
-use self::item::End;
+pub use self::item::{End, Item, Location, Progress, Stamp};
 use crate::service_rows::service_of;
 
 const SLUG: &str = Flow::SLUG;
@@ -35,13 +35,13 @@ const SLUG: &str = Flow::SLUG;
 #[derive(Default)]
 pub struct FlowResult {
     /// For example `orders to invoices`.
-    pub name: String,
+    pub(crate) name: String,
     /// One violation for each kind of anomaly.
     pub findings: Vec<Finding>,
     /// The reason why the flow could not be judged, or only in part.
     pub vacuity: Option<String>,
     /// The flow with its counts, if it holds.
-    pub success: Option<String>,
+    pub(crate) success: Option<String>,
     checks: u64,
     violations: u64,
     allowed: u64,
@@ -62,7 +62,7 @@ struct Circumstances<'a> {
 }
 
 /// Judges the plan's flows after the final read.
-pub(crate) fn check(sources: &Sources<'_>) -> Vec<FlowResult> {
+pub fn check(sources: &Sources<'_>) -> Vec<FlowResult> {
     let check_flow = |flow| {
         let (inputs, outputs) = (sources.end(flow, Side::Input), sources.end(flow, Side::Output));
         judge(flow, &inputs, &outputs, &circumstances(sources, flow))
@@ -119,7 +119,7 @@ fn judge(flow: &Flow, inputs: &End, outputs: &End, run: &Circumstances<'_>) -> F
     cases.retain(|case| match case.anomaly {
         Anomaly::Unfinished => !has_outputs_without_id,
         // A write may be stored although its service failed or died before it could report the fact.
-        Anomaly::Unexpected if matches!(flow.from, scenario::FlowEnd::Facts(_)) => false,
+        Anomaly::Unexpected if matches!(flow.from, FlowEnd::Facts(_)) => false,
         anomaly if anomaly.is_surplus() => !has_input_gap,
         _ => !has_output_gap,
     });
@@ -156,8 +156,11 @@ pub(crate) fn is_unfinished(finding: &Finding) -> bool {
     finding.signature.starts_with(&format!("{SLUG}/{}/", Anomaly::Unfinished.slug()))
 }
 
-/// Whether a flow begins or ends at this topic or queue.
-pub(crate) fn is_end(plan: &Plan, name: &str) -> bool {
-    let mut ends = plan.flows.iter().flat_map(|flow| [&flow.from, &flow.to]);
-    ends.any(|end| matches!(end, scenario::FlowEnd::Messages(it) if it == name))
+/// The topics or queues at which a flow begins or ends.
+pub fn ends(plan: &Plan) -> Set<Name> {
+    let ends = plan.flows.iter().flat_map(|flow| [&flow.from, &flow.to]).filter_map(|end| match end {
+        FlowEnd::Messages(name) => Some(Name::new(name)),
+        FlowEnd::Facts(_) => None,
+    });
+    ends.collect()
 }

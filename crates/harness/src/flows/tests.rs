@@ -1,7 +1,5 @@
 //! Tests the judging of flows on made-up items.
 
-mod queues;
-
 use scenario::{FlowEnd, FlowKey, Scenario, Times};
 use trace::{DeadLetter, Name, Partition, RemovalReason, StopReason};
 

@@ -8,6 +8,7 @@ use sorted::Map;
 use trace::{Event, EventKind, Name};
 
 use super::Measures;
+use crate::component::Cluster;
 
 /// A message's producer node, and its number there.
 type MessageId = (Name, u64);
@@ -35,7 +36,7 @@ struct Subscription {
 
 /// The fold of one run. Times are in nanoseconds.
 #[derive(Default)]
-pub(crate) struct Meter {
+pub struct Meter {
     chaos_starts: u64,
     /// The source of each producer node's keys, which the events of queues do not have.
     renderers: Map<Name, Renderer>,
@@ -52,6 +53,7 @@ pub(crate) struct Meter {
 }
 
 impl Meter {
+    /// Creates the fold for a run of `plan`.
     pub fn new(plan: &Plan) -> Meter {
         let mut meter = Meter { chaos_starts: plan.phases.chaos_starts().nanos(), ..Meter::default() };
         let nodes = |service: &str| plan.group(service).unwrap_or_default().into_iter().map(|node| Name::new(&node));
@@ -66,6 +68,7 @@ impl Meter {
         meter
     }
 
+    /// Applies the next event of the run.
     pub fn observe(&mut self, event: &Event) {
         let Event { at, node, .. } = *event;
         match event.kind {
@@ -152,7 +155,7 @@ impl Meter {
     }
 
     /// `fates` tells how many accepted messages each subscription should have processed, and how many of them remain.
-    pub fn finish(&mut self, plan: &Plan, fates: &[FateRow]) -> Measures {
+    pub fn finish(&mut self, plan: &Plan, cluster: Option<&dyn Cluster>, fates: &[FateRow]) -> Measures {
         let end = plan.phases.end().nanos();
         self.end_waits(.., end);
         let count =
@@ -173,8 +176,9 @@ impl Meter {
             measures.slowest_mail_ms = delays.fold(measures.slowest_mail_ms, u64::max);
         }
         let nothing_processed = Subscription::default();
-        for row in fates.iter().filter(|row| is_subscription(plan, row)) {
-            let reader = if plan.has_queues() { row.topic } else { row.reader };
+        for row in fates {
+            let Some(cluster) = cluster.filter(|cluster| is_subscription(plan, *cluster, row)) else { continue };
+            let reader = cluster.subscription(row);
             let subscription = self.subscriptions.get(&(row.topic, reader)).unwrap_or(&nothing_processed);
             let processed = subscription.is_repeated.keys().filter(|id| self.messages[*id].is_accepted).count() as u64;
             let unprocessed = row.acked.saturating_sub(processed);
@@ -205,6 +209,6 @@ impl Subscription {
 }
 
 /// False for a queue without consumers, such as one for dead letters. Its messages count in the queue that they left.
-fn is_subscription(plan: &Plan, row: &FateRow) -> bool {
-    plan.queueing.queue(row.topic.as_str()).is_none() || crate::queue::results::has_consumer(plan, row)
+fn is_subscription(plan: &Plan, cluster: &dyn Cluster, row: &FateRow) -> bool {
+    plan.queueing.queue(row.topic.as_str()).is_none() || cluster.is_consumed(plan, row)
 }

@@ -1,13 +1,11 @@
 //! Measures a run as its services experience it, with one definition for every kind of broker.
 //!
-//! The counts of [`Records`](crate::Records) cannot be compared between systems: Kafka's describe the order and the copies in a log, and
+//! The counts of [`Records`](crate::outcome::Records) cannot be compared between systems: Kafka's describe the order and the copies in a log, and
 //! those of queues describe deliveries. These measures use only the services' own events and the final read.
 
 mod meter;
-#[cfg(test)]
-mod tests;
 
-pub(crate) use meter::Meter;
+pub use meter::Meter;
 use serde::{Deserialize, Serialize};
 
 /// The figures by which runs on different kinds of broker are compared.

@@ -14,7 +14,7 @@ use tracer::{ConnectError, ConnectionId, Input};
 
 use super::frames::FrameBuffer;
 use super::routes::Route;
-use super::wire::Observer;
+use crate::component::Observer;
 
 /// The number of sent bytes from which they are reported as taken. A quarter of a program's send buffer.
 const TAKEN_BYTES: usize = 64 << 10;
@@ -26,7 +26,8 @@ pub struct Connections {
 }
 
 struct Shared {
-    observer: Box<dyn Observer>,
+    /// By the index of the listener.
+    observers: Vec<Option<Box<dyn Observer>>>,
     /// The events that the program has yet to get.
     inputs: Vec<Input>,
     /// The event of the latest input, which counts as the cause of the program's actions.
@@ -38,18 +39,19 @@ struct Socket {
     /// The address as the program named it.
     address: String,
     framing: Framing,
+    listener: usize,
     state: State,
 }
 
 enum State {
     Connecting(LocalBoxFuture<Result<Connection, ConnectFailure>>),
-    Open(Open),
+    Open(Box<Open>),
 }
 
 struct Open {
     connection: Connection,
-    /// Whether the connection leads to a broker, and has not ended.
-    is_observed: bool,
+    /// The index of the listener, if it has an observer and the connection has not ended.
+    observed_listener: Option<usize>,
     buffer: FrameBuffer,
     /// The complete frames for which the network has no room yet.
     unsent: VecDeque<Bytes>,
@@ -69,8 +71,8 @@ pub enum CloseKind {
 }
 
 impl Connections {
-    pub fn new(observer: Box<dyn Observer>, cause: EventId) -> Connections {
-        let shared = Shared { observer, inputs: Vec::new(), cause, has_reached_broker: false };
+    pub fn new(observers: Vec<Option<Box<dyn Observer>>>, cause: EventId) -> Connections {
+        let shared = Shared { observers, inputs: Vec::new(), cause, has_reached_broker: false };
         Connections { sockets: BTreeMap::new(), shared }
     }
 
@@ -103,9 +105,9 @@ impl Connections {
     }
 
     pub fn connect(&mut self, id: ConnectionId, address: String, route: Route, host: &Host) {
-        let framing = route.framing;
+        let Route { framing, listener, .. } = route;
         let state = State::Connecting(Box::pin(route.connect(host.clone(), self.cause())));
-        self.sockets.insert(id, Socket { address, framing, state });
+        self.sockets.insert(id, Socket { address, framing, listener, state });
     }
 
     /// Queues bytes for sending.
@@ -113,7 +115,7 @@ impl Connections {
     /// # Errors
     /// A description of bytes that the connection cannot carry. The connection is reset then.
     pub fn write(&mut self, id: ConnectionId, bytes: &[u8]) -> Result<(), String> {
-        let Some(Socket { address, framing, state: State::Open(open) }) = self.sockets.get_mut(&id) else {
+        let Some(Socket { address, framing, state: State::Open(open), .. }) = self.sockets.get_mut(&id) else {
             return Ok(());
         };
         open.untaken += bytes.len();
@@ -173,7 +175,7 @@ impl Socket {
                     }
                 };
                 shared.inputs.push(Input::Connected(id));
-                self.state = State::Open(Open::new(connection, self.framing, shared));
+                self.state = State::Open(Box::new(Open::new(connection, self.framing, self.listener, shared)));
                 return self.poll(id, shared, cx);
             }
         };
@@ -192,16 +194,16 @@ impl Socket {
 }
 
 impl Open {
-    fn new(connection: Connection, framing: Framing, shared: &mut Shared) -> Open {
-        let is_observed = framing.protocol != Protocol::Http;
+    fn new(connection: Connection, framing: Framing, listener: usize, shared: &mut Shared) -> Open {
+        let observed_listener = shared.observers[listener].is_some().then_some(listener);
         shared.cause = connection.receiver.last_event();
-        if is_observed {
-            shared.cause = shared.observer.on_opened(connection.id, connection.peer, shared.cause);
+        if let Some(observer) = observer_of(&mut shared.observers, observed_listener) {
+            shared.cause = observer.on_opened(connection.id, connection.peer, shared.cause);
         }
         let (buffer, unsent) = (FrameBuffer::new(framing), VecDeque::new());
         Open {
             connection,
-            is_observed,
+            observed_listener,
             buffer,
             unsent,
             observed: None,
@@ -213,15 +215,17 @@ impl Open {
 
     fn send(&mut self, id: ConnectionId, shared: &mut Shared, cx: &mut Context<'_>) -> Result<(), CloseReason> {
         while let Some(frame) = self.unsent.front() {
-            let cause = *self.observed.get_or_insert_with(|| match self.is_observed {
-                true => shared.observer.on_sent(self.connection.id, frame, shared.cause),
-                false => shared.cause,
+            let cause = *self.observed.get_or_insert_with(|| {
+                match observer_of(&mut shared.observers, self.observed_listener) {
+                    Some(observer) => observer.on_sent(self.connection.id, frame, shared.cause),
+                    None => shared.cause,
+                }
             });
             let Poll::Ready(sent) = pin!(self.connection.sender.send(cause, frame.clone())).poll(cx) else {
                 return Ok(());
             };
             sent?;
-            shared.has_reached_broker |= self.is_observed;
+            shared.has_reached_broker |= self.observed_listener.is_some();
             self.observed = None;
             self.unsent.pop_front();
         }
@@ -242,8 +246,8 @@ impl Open {
             shared.cause = self.connection.receiver.last_event();
             match received {
                 Ok(frame) => {
-                    if self.is_observed {
-                        shared.cause = shared.observer.on_received(self.connection.id, &frame.bytes, frame.cause);
+                    if let Some(observer) = observer_of(&mut shared.observers, self.observed_listener) {
+                        shared.cause = observer.on_received(self.connection.id, &frame.bytes, frame.cause);
                     }
                     shared.inputs.push(Input::Received(id, frame.bytes.to_vec()));
                 }
@@ -260,8 +264,12 @@ impl Open {
 
     /// Reports the end of the connection to the observer, which gets no later frame.
     fn report_closed(&mut self, shared: &mut Shared) {
-        if std::mem::take(&mut self.is_observed) {
-            shared.cause = shared.observer.on_closed(self.connection.id, shared.cause);
+        if let Some(observer) = observer_of(&mut shared.observers, self.observed_listener.take()) {
+            shared.cause = observer.on_closed(self.connection.id, shared.cause);
         }
     }
+}
+
+fn observer_of(observers: &mut [Option<Box<dyn Observer>>], listener: Option<usize>) -> Option<&mut Box<dyn Observer>> {
+    observers[listener?].as_mut()
 }

@@ -1,12 +1,12 @@
 //! Compares the use that programs really made of the cluster with their declarations, and says what a run could not check.
 
 use oracle::Summary;
-use scenario::Plan;
+use scenario::{Plan, Terms};
 use sorted::Set;
 use state::ClusterState;
 use trace::Name;
 
-use crate::Terms;
+use crate::component::Cluster;
 use crate::service_rows::service_of;
 
 /// The declared and the real activity of one program, over all its nodes.
@@ -23,7 +23,9 @@ struct Usage<'a> {
     written: Set<&'a str>,
 }
 
-fn usages<'a>(plan: &'a Plan, summary: &'a Summary) -> Vec<Usage<'a>> {
+/// Empty without a cluster.
+fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Cluster>, summary: &'a Summary) -> Vec<Usage<'a>> {
+    let Some(cluster) = cluster else { return Vec::new() };
     let usage = |program: &'a scenario::Program| {
         let service = program.service.as_str();
         let (consumer, producer) =
@@ -36,12 +38,7 @@ fn usages<'a>(plan: &'a Plan, summary: &'a Summary) -> Vec<Usage<'a>> {
         let inputs =
             consumer.into_iter().flat_map(|it| &it.topics).filter(|it| !plan.queueing.subscriptions.contains_key(*it));
         let outputs: Set<&str> = match producer {
-            Some(producer) if plan.has_queues() => plan
-                .queueing
-                .publisher(&producer.name)
-                .filter(|it| it.exchange.is_empty())
-                .map(|it| it.routing_key.as_str()),
-            Some(producer) => Some(producer.topic.as_str()),
+            Some(producer) => cluster.named_destination(plan, producer),
             None => consumer.and_then(|it| Some(it.output.as_ref()?.to.as_str())),
         }
         .into_iter()
@@ -109,20 +106,29 @@ impl Usage<'_> {
 }
 
 /// The programs about which the run says nothing, each with the reason.
-pub(crate) fn idle_programs<'a>(plan: &'a Plan, summary: &'a Summary) -> Vec<(&'a str, String)> {
-    usages(plan, summary).iter().filter_map(|usage| Some((usage.service, usage.idleness(plan)?))).collect()
+pub(crate) fn idle_programs<'a>(
+    plan: &'a Plan,
+    cluster: Option<&dyn Cluster>,
+    summary: &'a Summary,
+) -> Vec<(&'a str, String)> {
+    usages(plan, cluster, summary).iter().filter_map(|usage| Some((usage.service, usage.idleness(plan)?))).collect()
 }
 
 /// Describes the differences between the programs and their declarations, as a suffix for the verdict.
-pub(crate) fn describe_differences(plan: &Plan, summary: &Summary) -> String {
+pub(crate) fn describe_differences(plan: &Plan, cluster: Option<&dyn Cluster>, summary: &Summary) -> String {
     let describe =
         |usage: &Usage| usage.differences().iter().map(|it| format!("; {} {it}", usage.service)).collect::<String>();
-    usages(plan, summary).iter().map(describe).collect()
+    usages(plan, cluster, summary).iter().map(describe).collect()
 }
 
 /// Describes the limits of the checks of programs, as a suffix for a passing verdict.
-pub(crate) fn describe_unchecked(plan: &Plan, summary: &Summary, state: &ClusterState) -> String {
-    describe_equal_messages(summary, state) + &describe_unchecked_work(plan, summary)
+pub(crate) fn describe_unchecked(
+    plan: &Plan,
+    cluster: Option<&dyn Cluster>,
+    summary: &Summary,
+    state: &ClusterState,
+) -> String {
+    describe_equal_messages(summary, state) + &describe_unchecked_work(plan, cluster, summary)
 }
 
 /// Names the programs that mostly send messages with the same id or body. The loss of one of several copies goes unnoticed.
@@ -140,8 +146,8 @@ fn describe_equal_messages(summary: &Summary, state: &ClusterState) -> String {
 }
 
 /// Names the reading programs whose work nothing checks.
-fn describe_unchecked_work(plan: &Plan, summary: &Summary) -> String {
-    let usages = usages(plan, summary);
+fn describe_unchecked_work(plan: &Plan, cluster: Option<&dyn Cluster>, summary: &Summary) -> String {
+    let usages = usages(plan, cluster, summary);
     match list(
         usages.iter().filter(|usage| !usage.read.is_empty() && plan.flows.is_empty()).map(|usage| &usage.service),
     ) {

@@ -6,7 +6,7 @@ use std::path::Path;
 use super::launch::SPIN_VARIABLE;
 use super::lines::truncate;
 use super::log::ProgramLog;
-use crate::Verdict;
+use crate::outcome::Verdict;
 
 /// The oracle that a violation by a program itself names.
 pub const ORACLE: &str = "program";

@@ -44,13 +44,12 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
     env.insert("TMPDIR", Folder::shown_temporary().into());
     env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
-    let stubs = plan.stubs.iter().map(|stub| stub.name.clone());
     let options = tracer::Options {
         command: program.command.iter().map(argument).collect(),
         env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
         dir: folder.source.clone(),
         host_name: node.name.to_string(),
-        hosts: plan.group("brokers").unwrap_or_default().into_iter().chain(stubs).collect(),
+        hosts: run.listeners.iter().flat_map(|listener| &listener.nodes).map(|node| node.to_string()).collect(),
         seed: host.entropy("program").below(u64::MAX),
         spin_limit: spin_limit()?,
     };

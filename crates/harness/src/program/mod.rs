@@ -1,7 +1,9 @@
 //! Runs the user's own programs as nodes, and the HTTP stubs that they call.
 //!
 //! A node's task drives a [`tracer::Program`] on the simulation's thread, so simulated time stands still while the program computes.
+//! Each program is a component. All programs stop together, in the order of their nodes' names.
 
+mod component;
 mod connections;
 pub(crate) mod evidence;
 mod exits;
@@ -15,7 +17,6 @@ mod node;
 mod process;
 mod routes;
 mod stub;
-pub(crate) mod wire;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::io;
@@ -28,15 +29,15 @@ use sorted::Map;
 use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};
 
+pub use self::component::components;
 pub(crate) use self::failure::Failure;
 use self::failure::ORACLE;
 use self::folder::Root;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 use self::node::Node;
-pub(crate) use self::routes::Endpoint;
-use crate::queue::services::wait_until_down;
+use crate::outcome::Verdict;
 use crate::run_state::{RunContext, RunState};
-use crate::{RunError, UserServices, Verdict};
+use crate::user_services::UserServices;
 
 /// The number of warnings that a node gets for one kind of problem.
 const MAX_WARNINGS: usize = 20;
@@ -105,55 +106,37 @@ impl Programs {
 }
 
 /// Refuses a plan whose programs cannot run on this machine or beside these user services.
-pub(crate) fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), RunError> {
+///
+/// # Errors
+/// The reason, and a line with `help:`.
+pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), String> {
     let Some(program) = plan.programs.first() else { return Ok(()) };
     if let Some(service) = user_services.services.keys().next() {
-        return Err(RunError::Program(format!(
+        return Err(format!(
             "service `{}` has a `command`, and `{service}` is a Rust function; one run cannot have both\n\
              help: build `{service}` as a program and give it a `command` too, or remove the other's",
             program.service
-        )));
+        ));
     }
     match Failure::of_start(program, &tracer::Error::Unsupported) {
-        Failure::Start(message) if !tracer::IS_SUPPORTED => Err(RunError::Program(message)),
+        Failure::Start(message) if !tracer::IS_SUPPORTED => Err(message),
         _ => Ok(()),
     }
 }
 
 /// Refuses a plan with programs or stubs for a run on real sockets.
-pub(crate) fn check_real_plan(plan: &Plan) -> Result<(), RunError> {
+///
+/// # Errors
+/// As [`check_plan`].
+pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
     let programs = plan.programs.iter().map(|program| format!("service `{}` has a `command`, which", program.service));
     let mut subjects = programs.chain(plan.stubs.iter().map(|stub| format!("the stub `{}`", stub.name)));
     subjects.next().map_or(Ok(()), |subject| {
-        Err(RunError::Program(format!(
+        Err(format!(
             "{subject} runs only in simulated time, not on real sockets\n\
              help: use `odradek run`; or start a cluster with `odradek serve`, and the program yourself"
-        )))
+        ))
     })
-}
-
-/// Registers the nodes of the programs and the stubs without starting them.
-pub(crate) fn add_nodes(run: &RunContext, brokers: Endpoint) {
-    for program in &run.plan.programs {
-        let is_producer = run.plan.producers.iter().any(|producer| producer.name == program.service);
-        for (instance, name) in run.plan.group(&program.service).unwrap_or_default().iter().enumerate() {
-            let node = Rc::new(Node::new(Name::new(name), instance, program, is_producer, brokers));
-            run.state.programs.nodes.borrow_mut().insert(node.name, node.clone());
-            let task_run = run.clone();
-            run.world
-                .add_node(node.name, move |host| Box::pin(process::run_process(host, task_run.clone(), node.clone())));
-        }
-    }
-    for stub in &run.plan.stubs {
-        let (state, shared) = (run.state.clone(), Rc::new(stub.clone()));
-        run.world.add_node(stub.name.as_str(), move |host| Box::pin(stub::serve(host, shared.clone(), state.clone())));
-    }
-}
-
-pub(crate) fn start_stubs(run: &RunContext, cause: EventId) {
-    for stub in &run.plan.stubs {
-        run.world.start(stub.name.as_str(), cause);
-    }
 }
 
 /// Sends SIGTERM to a node's program, and SIGKILL after its `grace`. Returns false if the node has no program.
@@ -179,16 +162,17 @@ pub(crate) async fn stop_all(run: &RunContext, cause: EventId) {
         run.state.services_stopped.set(true);
         nodes.iter().for_each(|node| node.terminate(run, cause));
         let names: Vec<Name> = nodes.iter().map(|node| node.name).collect();
-        wait_until_down(run, &names, grace.saturating_add(1)).await;
+        run.wait_until_down(&names, grace.saturating_add(1)).await;
     }
 }
 
 /// Fails the run if a service has never reached a broker. Its instances replace each other, so one that has is enough.
 fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
+    let required = run.listeners.iter().find_map(|listener| Some((listener.required_address?, listener.port)));
+    let Some(address) = required else { return };
     let works =
         |service: &str| nodes.iter().any(|node| node.program.service == service && node.has_reached_broker.get());
     if let Some(node) = nodes.iter().find(|node| node.has_run() && !works(&node.program.service)) {
-        let address = (if run.plan.has_queues() { "{url}" } else { "{bootstrap}" }, node.brokers.port);
         let failure = Failure::never_connected(
             &node.program.service,
             node.name.as_str(),

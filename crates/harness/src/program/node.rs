@@ -13,14 +13,12 @@ use super::exits::Exits;
 use super::failure::Failure;
 use super::folder::Folder;
 use super::lines::FactPatterns;
-use super::routes::Endpoint;
 use crate::run_state::{RunContext, RunState};
 
 pub struct Node {
     pub name: Name,
     pub program: Program,
     pub is_producer: bool,
-    pub brokers: Endpoint,
     pub facts: FactPatterns,
     /// Counts the connections to `localhost`. Instances begin at different brokers.
     pub balancer_turn: Cell<usize>,
@@ -57,12 +55,11 @@ struct Crash {
 }
 
 impl Node {
-    pub fn new(name: Name, instance: usize, program: &Program, is_producer: bool, brokers: Endpoint) -> Node {
+    pub fn new(name: Name, instance: usize, program: &Program, is_producer: bool) -> Node {
         Node {
             name,
             program: program.clone(),
             is_producer,
-            brokers,
             facts: FactPatterns::new(program),
             balancer_turn: Cell::new(instance),
             has_used_network: Cell::default(),
@@ -154,7 +151,11 @@ impl Node {
             self.exits.borrow_mut().add(self.launched_at.get(), run.world.now_ns());
         }
         if self.exits.borrow().is_loop(has_used_network, programs.has_had_faults.get()) {
-            let circumstance = if has_used_network { "before any fault" } else { "without connecting to a broker" };
+            let circumstance = match run.components.cluster() {
+                _ if has_used_network => "before any fault",
+                Some(_) => "without connecting to a broker",
+                None => "without connecting to a stub",
+            };
             return self.report_crash_loop(run, circumstance);
         }
         run.state.report_failure(host);

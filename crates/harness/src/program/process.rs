@@ -18,7 +18,6 @@ use super::lines::{self, LineBuffer};
 use super::log::OutputLine;
 use super::node::Node;
 use super::routes::Route;
-use super::wire::observer;
 use super::{Programs, launch};
 use crate::run_state::RunContext;
 
@@ -43,7 +42,8 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
         Ok(started) => started,
         Err(failure) => return node.fail(&run, host.started(), failure),
     };
-    let connections = Connections::new(observer(&run, &host), host.started());
+    let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(&run, &host)));
+    let connections = Connections::new(observers.collect(), host.started());
     let lines = Default::default();
     let mut process = Process { host: &host, run: &run, node: &node, folder, connections, lines, has_sigterm: false };
     node.launched_at.set(run.world.now_ns());
@@ -163,7 +163,7 @@ impl<'a> Process<'a> {
 
     fn connect(&mut self, id: ConnectionId, host: &str, port: u16) {
         let address = format!("{host}:{port}");
-        match Route::find(self.run, self.node.brokers, (host, port), &self.node.balancer_turn) {
+        match Route::find(self.run, (host, port), &self.node.balancer_turn) {
             Some(route) => {
                 self.node.has_used_network.set(true);
                 self.connections.connect(id, address, route, self.host);

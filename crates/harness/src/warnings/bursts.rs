@@ -1,13 +1,13 @@
 //! Warns about bursts that a producer did not send completely.
 
-use scenario::{Plan, Producer};
+use scenario::Producer;
 use trace::Name;
 
-use super::RunWarning;
+use super::Warning;
 use crate::phases::RunData;
-use crate::run_state::RunState;
+use crate::run_state::RunContext;
 
-pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarning> {
+pub(super) fn check(RunContext { plan, state, .. }: &RunContext, _: &RunData) -> Vec<Warning> {
     let warn = |Producer { name, count, .. }: &Producer| {
         let planned = plan.burst_records(name) * u64::from(*count);
         let sent: u64 = plan.group(name)?.iter().map(|node| state.bursts.sent_by(Name::new(node))).sum();
@@ -15,7 +15,7 @@ pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarnin
             "{name} sent {sent} of the {planned} in its `bursts` before producers stopped, in the middle of settle. \
              Choose an earlier `at`, a lower `count` or longer phases"
         );
-        (sent < planned).then(|| RunWarning::new("burst", name, message))
+        (sent < planned).then(|| Warning::new("burst", name, message))
     };
     plan.producers.iter().filter_map(warn).collect()
 }

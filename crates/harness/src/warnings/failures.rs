@@ -1,16 +1,15 @@
 //! Warns of a consumer that did not fail on the records that its `fails` names.
 
-use scenario::{Consumer, Failures, Plan};
+use scenario::{Consumer, Failures, Plan, Terms};
 use state::MAX_LISTED;
 
-use super::RunWarning;
-use crate::Terms;
+use super::Warning;
 use crate::phases::RunData;
-use crate::run_state::RunState;
+use crate::run_state::{RunContext, RunState};
 
-pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarning> {
+pub(super) fn check(RunContext { plan, state, .. }: &RunContext, _: &RunData) -> Vec<Warning> {
     let warning = |consumer: &Consumer| {
-        Some(RunWarning::new("never-failed", &consumer.name, describe(plan, &consumer.name, state)?))
+        Some(Warning::new("never-failed", &consumer.name, describe(plan, &consumer.name, state)?))
     };
     plan.consumers.iter().filter_map(warning).collect()
 }

@@ -1,12 +1,12 @@
 //! Warns of a built-in producer that stayed below its `rate` although no fault had begun.
 
-use scenario::{Plan, Producer, System};
+use scenario::{Plan, Producer, Terms};
 use trace::Name;
 
-use super::RunWarning;
-use crate::Terms;
+use super::Warning;
+use crate::component::Cluster;
 use crate::phases::RunData;
-use crate::run_state::RunState;
+use crate::run_state::RunContext;
 
 /// The share of its rate that a producer must reach, in percent.
 const MIN_PERCENT: u64 = 90;
@@ -15,16 +15,25 @@ const START_NS: u64 = 1_000_000_000;
 /// The same for a transactional producer, which also waits for the creation of `__transaction_state`.
 const TRANSACTIONAL_START_NS: u64 = 3 * START_NS;
 
-pub(super) fn check(plan: &Plan, run_data: &RunData, _: &RunState) -> Vec<RunWarning> {
+pub(super) fn check(RunContext { plan, components, .. }: &RunContext, run_data: &RunData) -> Vec<Warning> {
     // The user's code sets its own rate, and a direct call never waits for an earlier one.
     let is_checked = |it: &&Producer| {
         let is_built_in = plan.program(&it.name).is_none() && !run_data.user_services.contains(&it.name);
         is_built_in && it.direct.is_none() && !plan.is_created_by_a_fault(&it.topic)
     };
-    plan.producers.iter().filter(is_checked).filter_map(|producer| shortfall(plan, producer, run_data)).collect()
+    plan.producers
+        .iter()
+        .filter(is_checked)
+        .filter_map(|producer| shortfall(plan, components.cluster()?, producer, run_data))
+        .collect()
 }
 
-fn shortfall(plan: &Plan, producer: &Producer, RunData { results, .. }: &RunData) -> Option<RunWarning> {
+fn shortfall(
+    plan: &Plan,
+    cluster: &dyn Cluster,
+    producer: &Producer,
+    RunData { results, .. }: &RunData,
+) -> Option<Warning> {
     let Producer { name, rate, count, .. } = producer;
     let start =
         results.tally.first_sent_at()?.saturating_add(plan.producer_delays.get(name).map_or(0, |it| it.nanos()));
@@ -46,15 +55,12 @@ fn shortfall(plan: &Plan, producer: &Producer, RunData { results, .. }: &RunData
     (is_behind(sent, stop) && !is_explained).then(|| {
         let (record, due) = (Terms::of(plan.system).record, due_by(stop));
         let faults = if first_fault.is_some() { "and was behind before the first fault" } else { "without any fault" };
-        let waits = match plan.system {
-            System::Kafka => "for commits and for space in buffer.memory",
-            System::RabbitMq | System::ActiveMq => "for the broker's response and for its flow control",
-        };
+        let waits = cluster.wording().producer_waits;
         let rate = if plan.bursts_of(name).is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };
         let message = format!(
             "{name} did not reach its rate of {rate}: it sent {sent} of about {due} {record}s, {faults}. The verdict \
              holds only for that lower load. A node can wait {waits}; `count` divides a load among more nodes."
         );
-        RunWarning::new("rate-not-reached", name, message)
+        Warning::new("rate-not-reached", name, message)
     })
 }

@@ -1,12 +1,12 @@
 //! Warns of a flow whose outputs include requests that a stub refused.
 
-use scenario::{FlowEnd, Plan};
+use scenario::FlowEnd;
 
-use super::RunWarning;
+use super::Warning;
 use crate::phases::RunData;
-use crate::run_state::RunState;
+use crate::run_state::RunContext;
 
-pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarning> {
+pub(super) fn check(RunContext { plan, state, .. }: &RunContext, _: &RunData) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for ((stub, fact, status), count) in state.refused_requests.borrow().iter() {
         if plan.flows.iter().any(|flow| matches!(&flow.to, FlowEnd::Facts(name) if name == fact.as_str())) {
@@ -14,7 +14,7 @@ pub(super) fn check(plan: &Plan, _: &RunData, state: &RunState) -> Vec<RunWarnin
                 "{stub} responded with status {status} to {count} of the requests that a flow counts as fact({fact}). \
                  If a refused request is no output, give its route another `fact`."
             );
-            warnings.push(RunWarning::new("refused-requests", fact.as_str(), message));
+            warnings.push(Warning::new("refused-requests", fact.as_str(), message));
         }
     }
     warnings

@@ -1,34 +1,25 @@
 //! Warns about records that lose the order of their key, or that need a key and have none.
 
+use harness::phases::RunData;
+use harness::service_rows::service_of;
+use harness::warnings::Warning;
 use oracle::SplitKeys;
 use scenario::Plan;
 use trace::Name;
 
-use super::RunWarning;
-use crate::kafka::client_errors::MISSING_KEY;
-use crate::phases::RunData;
-use crate::run_state::RunState;
-use crate::service_rows::service_of;
+use crate::client_errors::MISSING_KEY;
 
-pub(super) fn check(plan: &Plan, run_data: &RunData, _: &RunState) -> Vec<RunWarning> {
+pub(super) fn check(plan: &Plan, run_data: &RunData) -> Vec<Warning> {
     let (tally, mut warnings) = (&run_data.results.tally, Vec::new());
     let topics: sorted::Set<Name> = tally.written_partitions().iter().map(|partition| partition.topic).collect();
-    for topic in topics.into_iter().filter(|_| !plan.has_queues()) {
+    for topic in topics {
         if let count @ 1.. = tally.refused_without_key(topic) {
             let message = format!("{topic}: {count} failed with INVALID_RECORD: {MISSING_KEY}");
-            warnings.push(RunWarning::new("missing-key", topic.as_str(), message));
+            warnings.push(Warning::new("missing-key", topic.as_str(), message));
         }
         if let Some(split) = may_differ(plan, run_data, topic).then(|| tally.split_keys(topic)).flatten() {
-            warnings.push(RunWarning::new("split-keys", topic.as_str(), describe(plan, run_data, &split)));
+            warnings.push(Warning::new("split-keys", topic.as_str(), describe(plan, run_data, &split)));
         }
-    }
-    // A scenario that names `out-of-order` has a violation instead.
-    if run_data.results.findings.iter().all(|it| it.signature != "out-of-order/retried") {
-        let help = "To fail such a run, write always = [\"default\", \"out-of-order\"] in [expect]";
-        let reordered = tally.describe_retry_order().into_iter();
-        warnings.extend(
-            reordered.map(|(source, text)| RunWarning::new("retry-order", source.as_str(), format!("{text}. {help}"))),
-        );
     }
     warnings
 }

@@ -2,14 +2,23 @@
 
 use std::cell::LazyCell;
 
-use scenario::{Consumer, Function, Metrics, Target};
+use scenario::{Consumer, Function, Plan, Target};
 use sorted::Set;
-use state::{ClientState, ConsumerGroup, PartitionState, ReplicaRole, ReplicaState};
+use state::{ClientState, ClusterState, ConsumerGroup, PartitionState, ReplicaRole, ReplicaState};
 use trace::{Name, Partition};
 
-use crate::view::View;
+use crate::fold::KafkaFold;
 
-impl View<'_> {
+/// The input for evaluating a function.
+pub(crate) struct KafkaView<'a> {
+    pub plan: &'a Plan,
+    pub state: &'a ClusterState,
+    pub history: &'a KafkaFold,
+    /// The current time in nanoseconds.
+    pub now: u64,
+}
+
+impl KafkaView<'_> {
     fn partition(&self, topic: &str, index: u32) -> Option<&PartitionState> {
         self.state.partitions.get(&Partition::new(topic, index as i32))
     }
@@ -156,16 +165,9 @@ impl View<'_> {
         let producers = self.state.clients.values().filter_map(|client| client.partitions.get(partition));
         producers.map(|counters| counters.blocked.current_duration(self.now)).max().unwrap_or(0)
     }
-}
 
-impl Metrics for View<'_> {
-    fn value(&self, function: &Function, target: &Target) -> Option<i64> {
-        if let Target::Events(kind, since) = target {
-            return self.history.event_counts.get(kind, *since);
-        }
-        if self.plan.has_queues() {
-            return crate::queue::metrics::value(self, function, target);
-        }
+    /// The value of a function; `None` while it is unknown.
+    pub fn value(&self, function: &Function, target: &Target) -> Option<i64> {
         let (target, error) = match target {
             Target::Error(of, error) => (&**of, Some(error.as_str())),
             _ => (target, None),
@@ -208,23 +210,18 @@ impl Metrics for View<'_> {
             "delivered" if self.is_read_by_programs(target) => None,
             "delivered" => self.records(target, |client| client.polled, |counters| counters.polled),
             "sessions" => Some(self.state.sessions.len() as i64),
-            "reached" => of_name(&|mark| Some(i64::from(self.history.marks.has(mark)))),
-            "done" => of_name(&|fault| {
-                let state = self.state.faults.get(&Name::new(fault));
-                Some(i64::from(state.is_some_and(|fault| fault.ended.is_some())))
-            }),
             _ => None,
         }
     }
+}
 
-    /// The topic's partition count, including partitions added during the run.
-    fn partitions(&self, topic: &str) -> Option<u32> {
-        let initial = self.plan.topics.iter().find(|known| known.name == topic)?.partitions;
-        let counters = self.state.partitions.range(Partition::new(topic, 0)..=Partition::new(topic, i32::MAX));
-        let last = counters.rev().find(|(_, partition)| !partition.deleted);
-        let seen = last.map_or(0, |(last, _)| last.index + 1);
-        Some(initial.max(seen as u32))
-    }
+/// The topic's partition count, including partitions added during the run.
+pub fn partition_count(plan: &Plan, state: &ClusterState, topic: &str) -> Option<u32> {
+    let initial = plan.topics.iter().find(|known| known.name == topic)?.partitions;
+    let counters = state.partitions.range(Partition::new(topic, 0)..=Partition::new(topic, i32::MAX));
+    let last = counters.rev().find(|(_, partition)| !partition.deleted);
+    let seen = last.map_or(0, |(last, _)| last.index + 1);
+    Some(initial.max(seen as u32))
 }
 
 /// The leader's replica. That of a deleted partition has no offsets.

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use broker::{BrokerConfig, CONTROLLER_ID_BASE, Flaw};
+use harness::judge::Judge;
+use harness::run_state::RunContext;
 use host::Address;
 use scenario::{Plan, Scope};
 use trace::{EventId, Name};
 use zookeeper::MemberConfig;
 
-use super::services::{self, KAFKA_PORT, SETUP, flaws};
-use crate::judge::Judge;
-use crate::run_state::RunContext;
+use super::services::{self, KAFKA_PORT, flaws};
 
 /// The time that a broker has to register before the next one starts anyway, in nanoseconds.
 const REGISTRATION_TIMEOUT_NS: u64 = 5_000_000_000;
@@ -31,14 +31,14 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
         let config = broker_config(plan, id);
         let (name, shutdowns, state) = (trace::broker_name(id as i32), shutdowns.clone(), state.clone());
         world.add_node(name.as_str(), move |host| {
-            let advertised = state.address(name);
+            let advertised = state.address_at(name, KAFKA_PORT);
             let config = BrokerConfig { port: advertised.port, advertised, ..config.clone() };
             Box::pin(broker::run_broker_until(host, config, shutdowns.clone().wait_for_request(name)))
         });
     }
 }
 
-/// Starts the metadata nodes, then the brokers one after another, then the services.
+/// Starts the metadata nodes, then the brokers one after another.
 ///
 /// A broker starts when the previous one has registered, so that the first broker is the first controller under every schedule.
 pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, cause: EventId) {
@@ -55,12 +55,6 @@ pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, ca
             world.sleep(10_000_000).await;
         }
     }
-    for (client, _) in plan.clients() {
-        for node in plan.first_nodes(client) {
-            world.start(&node, cause);
-        }
-    }
-    world.start(SETUP, cause);
 }
 
 fn member_config(plan: &Plan, id: u32, members: BTreeMap<u32, Name>) -> MemberConfig {

@@ -5,7 +5,7 @@ use scenario::{Plan, SHARE_STATE_TOPIC};
 use state::SharePartition;
 use trace::Name;
 
-use crate::view::View;
+use crate::metrics::KafkaView;
 
 /// Moves the share consumers of `context` from its consumer groups to its share groups.
 pub(super) fn add_to_context(plan: &Plan, context: &mut Context) {
@@ -50,7 +50,7 @@ fn state_topic(plan: &Plan) -> TopicSpec {
     }
 }
 
-impl View<'_> {
+impl KafkaView<'_> {
     /// The value of `lag`, `ready`, `unacked` or `redelivered` for a share group.
     pub(super) fn share_value(&self, function: &str, name: &str) -> Option<i64> {
         let group = self.state.share_groups.get(&Name::new(name));

@@ -1,13 +1,11 @@
-//! Keeps conditions from reading the state of a new leader, which starts empty or stale, as an empty backlog.
+//! Keeps conditions from reading the state of a new leader, which starts stale, as an empty backlog.
 
 use sorted::Map;
 use state::{ClusterState, PartitionState};
-use trace::{Event, EventKind, Name, Partition};
+use trace::{Event, EventKind, Partition};
 
 #[derive(Default)]
 pub struct Takeovers {
-    /// The time at which each queue last got a leader, in nanoseconds.
-    queues: Map<Name, u64>,
     /// The highest high watermark of each partition before its last election or the last restart of a replica.
     high_watermarks: Map<Partition, i64>,
 }
@@ -16,10 +14,6 @@ impl Takeovers {
     /// Applies an event. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         match event.kind {
-            EventKind::PrimaryChanged { is_primary: true } => {
-                self.queues = before.queueing.queues.keys().map(|queue| (*queue, event.at)).collect();
-            }
-            EventKind::QueueLeaderStarted { queue, .. } => _ = self.queues.insert(queue, event.at),
             EventKind::LogLoaded { partition, .. } => self.keep_high_watermark(partition, i64::MAX, before),
             // Records beyond the new leader's log are lost.
             EventKind::BecameLeader { partition, log_end, .. } => self.keep_high_watermark(partition, log_end, before),
@@ -31,11 +25,6 @@ impl Takeovers {
         let replicas = state.partitions.get(&partition).into_iter().flat_map(|it| it.replicas.values());
         let kept = self.high_watermarks.entry(partition).or_default();
         *kept = replicas.map(|replica| replica.high_watermark).fold(*kept, i64::max).min(limit);
-    }
-
-    /// Whether the queue's messages are unknown at `now`. A new leader reports them in later events of the same instant.
-    pub fn is_recovering(&self, queue: &str, now: u64) -> bool {
-        self.queues.get(&Name::new(queue)).is_some_and(|at| now <= *at)
     }
 
     /// The offset after the committed records; `None` without a leader. A new or restarted leader's own high watermark

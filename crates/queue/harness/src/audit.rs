@@ -6,16 +6,15 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use harness::run_state::RunContext;
 use host::{BoxFuture, Host, Time};
 use scenario::{Core, Plan};
 use trace::{DrainOutcome, EventId, EventKind, Name, broker_name};
 
 use super::join::join_all;
-use super::services::wait_until_down;
-use crate::run_state::RunContext;
 
 /// The name of the node that performs the final read.
-pub const AUDITOR: &str = "auditor";
+pub(crate) const AUDITOR: &str = "auditor";
 /// The interval at which idle queues are inspected.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The time after which a broker that does not respond is given up for the next one.
@@ -36,19 +35,22 @@ pub enum Status {
     Unfinished,
     /// No message is ready, but the broker has not yet removed another consumer, which may hold some.
     Shared,
+    /// The queue has no message and no other consumer.
     Empty,
+    /// The queue does not exist.
     Missing,
 }
 
 /// Starts the auditor, and waits for its end.
-pub async fn run_auditor(run: &RunContext, cause: EventId) {
+pub(crate) async fn run_auditor(run: &RunContext, cause: EventId) {
     run.world.start(AUDITOR, cause);
     // The auditor ends itself in time; this limit is for one that hangs.
-    wait_until_down(run, &[Name::new(AUDITOR)], 2 * AUDIT_TIMEOUT.as_nanos() as u64).await;
+    run.wait_until_down(&[Name::new(AUDITOR)], 2 * AUDIT_TIMEOUT.as_nanos() as u64).await;
 }
 
 /// The progress of the final read.
 pub struct Audit<'a> {
+    /// The auditor's process.
     pub host: &'a Host,
     /// The ids of the brokers in the live core.
     pub brokers: Vec<u32>,
@@ -59,6 +61,7 @@ pub struct Audit<'a> {
 }
 
 impl<'a> Audit<'a> {
+    /// Begins the final read of the plan's queues.
     pub fn new(host: &'a Host, plan: &Plan) -> Audit<'a> {
         let is_in_core = |id: &u32| match &plan.core {
             Core::Nodes(names) => names.iter().any(|name| name == broker_name(*id as i32).as_str()),

@@ -2,28 +2,33 @@
 
 use std::time::Duration;
 
+use harness::run_state::RunState;
 use host::{BoxFuture, Host};
 use scenario::{Plan, Subscriber};
 use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};
 
 use super::worker::{Exit, Worker};
-use crate::run_state::RunState;
 
 /// The time that a stopping consumer waits for each response of its broker.
 pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One consumer process.
 pub struct Consumer<'a> {
+    /// The consumer's process.
     pub host: &'a Host,
+    /// The state that survives restarts.
     pub state: &'a RunState,
+    /// The consumer's options.
     pub subscriber: &'a Subscriber,
+    /// Processes the deliveries.
     pub worker: Worker<'a>,
     /// The request to shut down.
     pub stopped: SetOnce<EventId>,
 }
 
 impl<'a> Consumer<'a> {
+    /// Creates the state of one process of `consumer`.
     pub fn new(host: &'a Host, plan: &'a Plan, consumer: &scenario::Consumer, state: &'a RunState) -> Consumer<'a> {
         let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
         let worker = Worker::new(host, plan, state, subscriber, Duration::from_nanos(consumer.process.nanos()));
@@ -65,6 +70,8 @@ impl<'a> Consumer<'a> {
         }
     }
 
+    /// Records that a subscription has ended, and returns that event.
+    #[inline]
     pub fn record_subscription_end(&self, queue: Name, reason: &str, cause: EventId) -> EventId {
         self.host.emit(cause, EventKind::SubscriptionEnded { queue, reason: Name::new(reason) })
     }

@@ -3,18 +3,19 @@
 //! The copy is a persistent message of the consumer's node, with the original's body. Its `correlation-id` names the original.
 
 use bytes::Bytes;
+use harness::flows::Publish;
+use harness::run_state::RunState;
 use host::{BoxFuture, Host};
 use scenario::Plan;
 use trace::{EventId, EventKind, Name, PublishFailure, Text};
-
-use crate::flows::Publish;
-use crate::run_state::RunState;
 
 /// The parts of a delivered message that a copy keeps, and the connection on which it arrived.
 pub struct Original {
     /// The message's `correlation-id`, or else its `message-id`.
     pub identity: Option<String>,
+    /// The message's body.
     pub body: Bytes,
+    /// The connection on which the copy is sent.
     pub connection: Box<dyn CopySender>,
 }
 
@@ -30,7 +31,7 @@ pub trait CopySender {
 
 impl Original {
     /// Sends a copy as the node's message `number`. Returns its `MessageConfirmed` event, if it is confirmed.
-    pub async fn copy_to(
+    pub(crate) async fn copy_to(
         &self,
         (host, plan, state): (&Host, &Plan, &RunState),
         queue: Name,

@@ -1,10 +1,8 @@
 //! Abstracts the states of a queue broker: its nodes, queues and Raft groups, and the lock of a shared store.
 
+use harness::coverage::{AbstractStates, Members, Process, Processes, Reached, Subject, bucket};
 use sorted::{Map, Set};
 use trace::{Detector, Event, EventKind, Name, QueueType};
-
-use super::nodes::{Members, Process, Processes};
-use super::reached::{Reached, Subject, bucket};
 
 /// The part of a queue broker's state that its abstract states depend on.
 #[derive(Default)]
@@ -37,9 +35,8 @@ struct Broker {
     is_in_minority_pause: bool,
 }
 
-impl QueueStates {
-    /// Applies an event, and records the states that it changes.
-    pub fn observe(&mut self, event: &Event, is_process_event: bool, processes: &Processes, reached: &mut Reached) {
+impl AbstractStates for QueueStates {
+    fn observe(&mut self, event: &Event, is_process_event: bool, processes: &Processes, reached: &mut Reached) {
         let node = event.node;
         if is_process_event {
             return self.on_process_change(node, processes, reached);
@@ -56,7 +53,9 @@ impl QueueStates {
             self.record_lock(processes, reached);
         }
     }
+}
 
+impl QueueStates {
     fn on_process_change(&mut self, node: Name, processes: &Processes, reached: &mut Reached) {
         if processes.get(node) == Process::Down {
             self.brokers.remove(&node);

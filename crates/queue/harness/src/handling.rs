@@ -1,9 +1,8 @@
 //! Decides when and how a consumer settles a delivery.
 
+use harness::failing::Reaction;
 use scenario::Ack;
 use trace::Settlement;
-
-use crate::failing::Reaction;
 
 /// The settlement to send before processing.
 pub fn settlement_before(ack: Ack) -> Option<Settlement> {

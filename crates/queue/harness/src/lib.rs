@@ -1,22 +1,51 @@
-//! The parts of a run that every queue broker shares: the decisions of its services, conditions, marks and results.
+//! The components of a run on a queue broker, and the parts of its services that every such broker shares.
+//!
+//! A broker implements [`Broker`], and [`components`] makes the rest. This crate is internal; `odradek-sim` is its stable interface.
 
-pub(crate) mod audit;
-pub(crate) mod client_errors;
-pub(crate) mod consumer;
-pub(crate) mod copies;
-pub(crate) mod event_kinds;
-pub(crate) mod handling;
-pub(crate) mod join;
-pub(crate) mod marks;
-pub(crate) mod message;
-pub(crate) mod metrics;
-pub(crate) mod nodes;
-pub(crate) mod observer;
-pub(crate) mod obstacle;
-pub(crate) mod outbox;
-pub(crate) mod producer;
-pub(crate) mod reached_limits;
-pub(crate) mod results;
-pub(crate) mod services;
-pub(crate) mod title;
-pub(crate) mod worker;
+pub mod audit;
+mod broker;
+mod client_errors;
+mod cluster;
+pub mod consumer;
+pub mod copies;
+mod coverage;
+mod event_kinds;
+mod flows;
+pub mod fold;
+mod handling;
+pub mod join;
+pub mod marks;
+pub mod message;
+mod metrics;
+pub mod nodes;
+pub mod observer;
+mod obstacle;
+pub mod outbox;
+pub mod producer;
+mod reached_limits;
+mod results;
+pub mod services;
+mod takeovers;
+pub mod title;
+pub mod worker;
+
+use std::rc::Rc;
+
+use harness::component::{Component, Reporter, built_in_services};
+use scenario::Plan;
+
+pub use self::broker::{Broker, PRODUCER_WAITS, Profile};
+use self::cluster::QueueCluster;
+use self::nodes::Tools;
+
+/// The components of a plan on this broker, except its programs and stubs.
+pub fn components(plan: &Plan, broker: &'static dyn Broker) -> Vec<Rc<dyn Component>> {
+    let add_node = move |run: &_, service, node, instance| nodes::add_service(run, broker, service, node, instance);
+    let services = built_in_services(plan, Rc::new(add_node));
+    [vec![Rc::new(QueueCluster(broker)) as _], services, vec![Rc::new(Tools(broker)) as _]].concat()
+}
+
+/// The sentences and tables of a run on this broker.
+pub fn reporter(broker: &'static dyn Broker) -> Box<dyn Reporter> {
+    Box::new(QueueCluster(broker))
+}

@@ -7,43 +7,54 @@ use scenario::{Publisher, Renderer};
 use trace::{Name, RecordText, Text};
 
 /// The maximum length of a body in a trace, in bytes.
-pub const MAX_TEXT_BYTES: usize = 256;
+pub(crate) const MAX_TEXT_BYTES: usize = 256;
 
 /// Generates the messages of one node. Message `number` depends only on the seed, the node and the number.
 pub struct MessageSource<'a> {
     node: Name,
+    /// The producer's options.
     pub publisher: &'a Publisher,
     renderer: Renderer,
 }
 
 impl<'a> MessageSource<'a> {
+    /// Creates the source of one producer node.
     pub fn new(node: Name, publisher: &'a Publisher, renderer: Renderer) -> MessageSource<'a> {
         MessageSource { node, publisher, renderer }
     }
 
     /// The message's id in events.
+    #[inline]
     pub fn id(&self, number: u64) -> u64 {
         trace::message_id(self.id_property(number).as_bytes())
     }
 
     /// The message's `message-id`.
+    #[inline]
     pub fn id_property(&self, number: u64) -> String {
         format!("{}:{number}", self.node)
     }
 
+    /// The routing key of the message with this number.
+    #[inline]
     pub fn routing_key(&self, number: u64) -> String {
         self.publisher.routing_key_for(self.renderer.key_number(number))
     }
 
+    /// The headers of the message with this number.
+    #[inline]
     pub fn headers(&self, number: u64) -> BTreeMap<String, String> {
         self.publisher.headers_for(self.renderer.key_number(number))
     }
 
+    /// The body of the message with this number.
+    #[inline]
     pub fn body(&mut self, number: u64) -> Bytes {
         Bytes::copy_from_slice(self.renderer.render(number).1)
     }
 
     /// The message's `message-id` and the beginning of its body, for a full trace.
+    #[inline]
     pub fn text(&mut self, number: u64, timestamp: i64) -> Text {
         let key = self.id_property(number);
         let body = self.renderer.render(number).1;
@@ -66,6 +77,7 @@ pub struct MessageInfo {
 }
 
 /// The number in a `message-id` of [`MessageSource`].
+#[inline]
 pub fn number_in(id_property: &str) -> Option<u64> {
     id_property.rsplit_once(':')?.1.parse().ok()
 }

@@ -1,22 +1,19 @@
 //! Evaluates the condition functions of queue brokers on the cluster state.
 
+use harness::view::View;
 use scenario::{Function, Target};
 use state::{ClientState, PublisherState, QueueState};
 use trace::{Name, Phase};
 
-use crate::view::View;
+use crate::takeovers::Takeovers;
 
 /// The value of a function; `None` while its queue does not exist, or the value is unknown.
-#[inline(never)]
-pub fn value(view: &View<'_>, function: &Function, target: &Target) -> Option<i64> {
-    let state = view.state;
+pub fn value(view: &View<'_>, takeovers: &Takeovers, function: &Function, target: &Target) -> Option<i64> {
     let value = match (function.name, target) {
         ("in-sync", Target::Cluster) => is_cluster_in_sync(view)?.into(),
-        ("reached", Target::Name(mark)) => view.history.marks.has(mark).into(),
-        ("done", Target::Name(fault)) => {
-            state.faults.get(&Name::new(fault)).is_some_and(|it| it.ended.is_some()).into()
+        (_, Target::Name(name)) if view.plan.queueing.queue(name).is_some() => {
+            of_queue(view, takeovers, function.name, name)?
         }
-        (_, Target::Name(name)) if view.plan.queueing.queue(name).is_some() => of_queue(view, function.name, name)?,
         (_, Target::Name(name)) => of_service(view, function.name, name)?,
         _ => return None,
     };
@@ -37,9 +34,9 @@ fn is_cluster_in_sync(View { plan, state, now, .. }: &View<'_>) -> Option<bool> 
     Some(plan.group("brokers")?.iter().all(is_running))
 }
 
-fn of_queue(view: &View<'_>, function: &str, name: &str) -> Option<u64> {
+fn of_queue(view: &View<'_>, takeovers: &Takeovers, function: &str, name: &str) -> Option<u64> {
     let existing = || view.state.queue(name);
-    let recovered = || existing().filter(|_| !view.history.takeovers.is_recovering(name, view.now));
+    let recovered = || existing().filter(|_| !takeovers.is_recovering(name, view.now));
     // The counts of a run outlive a deleted queue.
     let total = |count: &dyn Fn(&QueueState) -> u64| view.state.queueing.queues.get(&Name::new(name)).map_or(0, count);
     Some(match function {

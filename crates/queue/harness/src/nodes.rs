@@ -2,13 +2,17 @@
 
 use std::rc::Rc;
 
-use host::{Host, LocalBoxFuture};
+use harness::component::{Component, ServiceIndex, StartOrder};
+use harness::judge::Judge;
+use harness::run_state::{RunContext, SharedState};
+use host::{BoxFuture, Host, LocalBoxFuture};
+use oracle::FreshRead;
 use scenario::Plan;
 use trace::{EventId, Name};
 
-use super::audit::AUDITOR;
-use crate::judge::Judge;
-use crate::run_state::{RunContext, SharedState};
+use crate::Broker;
+use crate::audit::{AUDITOR, run_auditor};
+use crate::services::stop_services;
 
 /// The name of the node that creates the queues.
 const SETUP: &str = "setup";
@@ -17,51 +21,73 @@ const SUPERVISOR_INTERVAL_NS: u64 = 100_000_000;
 
 /// The job of a node beside the cluster. A service is given by its index in the plan and the number of its node.
 pub enum Role {
+    /// A producer.
     Producer(usize, u32),
-    /// The future yields the request to shut down.
+    /// A consumer. The future yields the request to shut down.
     Consumer(usize, u32, LocalBoxFuture<EventId>),
+    /// The node that creates the queues.
     Setup,
+    /// The node that performs the final read.
     Auditor,
 }
 
 /// Runs one process of a node beside the cluster.
 pub type Program = fn(Host, Rc<Plan>, SharedState, Role) -> LocalBoxFuture<()>;
 
-/// Registers the services, the setup node and the auditor without starting them. Their order is part of the fingerprint.
-pub fn add_services(run: &RunContext, program: Program) {
-    let add_node = |node: Name, role: Box<dyn Fn() -> Role>| {
-        let (plan, state) = (run.plan.clone(), run.state.clone());
-        run.world.add_node(node, move |host| program(host, plan.clone(), state.clone(), role()));
+/// Registers one node of a producer or consumer.
+pub(crate) fn add_service(run: &RunContext, broker: &dyn Broker, service: ServiceIndex, node: Name, instance: u32) {
+    let shutdowns = run.shutdowns.clone();
+    let role = move || match service {
+        ServiceIndex::Producer(index) => Role::Producer(index, instance),
+        ServiceIndex::Consumer(index) => {
+            Role::Consumer(index, instance, Box::pin(shutdowns.clone().wait_for_request(node)))
+        }
     };
-    let nodes_of =
-        |service: &str| run.plan.group(service).unwrap_or_default().into_iter().map(|node| Name::new(&node)).zip(0..);
-    for (index, producer) in
-        run.plan.producers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
-    {
-        for (node, instance) in nodes_of(&producer.name) {
-            add_node(node, Box::new(move || Role::Producer(index, instance)));
-        }
-    }
-    for (index, consumer) in
-        run.plan.consumers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
-    {
-        for (node, instance) in nodes_of(&consumer.name) {
-            let shutdowns = run.shutdowns.clone();
-            let role = move || Role::Consumer(index, instance, Box::pin(shutdowns.clone().wait_for_request(node)));
-            add_node(node, Box::new(role));
-        }
-    }
-    add_node(Name::new(SETUP), Box::new(|| Role::Setup));
-    add_node(Name::new(AUDITOR), Box::new(|| Role::Auditor));
+    add_node(run, broker, node, role);
 }
 
-/// Starts the services and the setup node, which retries until the cluster serves it.
-pub fn start_services(RunContext { world, plan, state, .. }: &RunContext, cause: EventId) {
-    for node in plan.clients().flat_map(|(client, _)| plan.first_nodes(client)) {
-        world.start(&node, cause);
+fn add_node(run: &RunContext, broker: &dyn Broker, node: Name, role: impl Fn() -> Role + 'static) {
+    let (plan, state, run_role) = (run.plan.clone(), run.state.clone(), broker.profile().run_role);
+    run.world.add_node(node, move |host| run_role(host, plan.clone(), state.clone(), role()));
+}
+
+/// The component of the nodes that stand for people: the setup and the auditor.
+pub(crate) struct Tools(pub &'static dyn Broker);
+
+impl Component for Tools {
+    fn add_nodes(&self, run: &RunContext) {
+        add_node(run, self.0, Name::new(SETUP), || Role::Setup);
+        add_node(run, self.0, Name::new(AUDITOR), || Role::Auditor);
     }
-    if state.setup_error.borrow().is_none() {
-        world.start(SETUP, cause);
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Setup
+    }
+
+    /// Starts the setup node, which retries until the cluster serves it.
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            if run.state.setup_error.borrow().is_none() {
+                run.world.start(SETUP, cause);
+            }
+        })
+    }
+
+    /// The auditor reports in events, so there are no reads of partitions to return.
+    fn final_read<'a>(
+        &'a self,
+        run: &'a RunContext,
+        judge: &'a Judge,
+        cause: EventId,
+    ) -> BoxFuture<'a, Vec<FreshRead>> {
+        Box::pin(async move {
+            if run.state.topics_ready.get().is_some() {
+                stop_services(run, cause).await;
+                self.0.prepare_final_read(run, judge).await;
+                run_auditor(run, cause).await;
+            }
+            Vec::new()
+        })
     }
 }
 
@@ -70,7 +96,7 @@ pub fn supervise(run: &RunContext, judge: &Judge, node: Name) {
     let (world, judge) = (run.world.clone(), judge.clone());
     let Some(delay) = run.plan.cluster.restart else { return };
     run.world.spawn(async move {
-        let fatal_error = || (!world.is_up(node)).then(|| judge.view(|view| view.history.fatal_error(node))).flatten();
+        let fatal_error = || (!world.is_up(node)).then(|| judge.view(|view| view.fatal_error(node))).flatten();
         loop {
             world.sleep(SUPERVISOR_INTERVAL_NS).await;
             if let Some(error) = fatal_error() {

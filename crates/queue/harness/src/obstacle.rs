@@ -1,12 +1,22 @@
 //! Finds the reason why a queue or a service of a queue broker makes no progress.
 
+use harness::view::View;
+use scenario::Target;
 use state::Obstacle;
 use trace::Name;
 
-use crate::view::View;
+/// The obstacle of a condition's subject.
+pub fn find(target: &Target, view: &View<'_>) -> Option<Obstacle> {
+    match target {
+        Target::Name(name) => of_name(name, view),
+        // The node that declares the queues exits when it is done, which blocks nothing.
+        Target::Cluster => view.plan.nodes().iter().find_map(|node| view.state.obstacle_of_node(Name::new(node))),
+        _ => None,
+    }
+}
 
 /// The obstacle of the queue or the service with this name.
-pub fn find(name: &str, view: &View<'_>) -> Option<Obstacle> {
+fn of_name(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let (plan, state) = (view.plan, view.state);
     let of_queue = |queue: &str| state.obstacle_of_queue(Name::new(queue));
     let of_nodes =

@@ -31,6 +31,7 @@ pub struct Completion {
     pub number: u64,
     /// `None` if the message is confirmed.
     pub failure: Option<PublishFailure>,
+    /// Whether another attempt follows the failure.
     pub will_retry: bool,
 }
 
@@ -69,15 +70,18 @@ impl Outbox {
     }
 
     /// Resends the messages of a lost channel even if nacked ones are given up.
-    pub fn always_resend_unanswered(&mut self) {
+    pub(crate) fn always_resend_unanswered(&mut self) {
         self.resends_unanswered = true;
     }
 
+    /// Whether no message waits for an attempt or a confirm.
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.ready.is_empty() && self.delayed.is_empty() && self.unconfirmed.is_empty()
     }
 
     /// Adds a new message, or returns its failure if the outbox is full.
+    #[inline]
     pub fn add(&mut self, number: u64, cause: EventId) -> Option<Completion> {
         if self.ready.len() + self.delayed.len() + self.unconfirmed.len() >= CAPACITY {
             return Some(Completion { number, failure: Some(PublishFailure::BufferFull), will_retry: false });
@@ -87,6 +91,7 @@ impl Outbox {
     }
 
     /// Removes the next message to publish.
+    #[inline]
     pub fn take_next(&mut self, now: Time) -> Option<Attempt> {
         while let Some((_, attempt)) = self.delayed.pop_front_if(|(due, _)| *due <= now) {
             self.ready.insert(attempt.number, attempt);
@@ -95,16 +100,19 @@ impl Outbox {
     }
 
     /// The time at which the next back-off ends.
+    #[inline]
     pub fn next_retry(&self) -> Time {
         self.delayed.front().map_or(Time::NEVER, |(due, _)| *due)
     }
 
     /// Expects a confirm with this sequence number for the attempt.
+    #[inline]
     pub fn on_published(&mut self, sequence: u64, attempt: Attempt) {
         self.unconfirmed.insert(sequence, Unconfirmed { attempt, is_returned: false });
     }
 
     /// Turns the coming ack of a returned message into a failure.
+    #[inline]
     pub fn on_returned(&mut self, number: u64) {
         let returned = self.unconfirmed.values_mut().find(|it| it.attempt.number == number);
         returned.into_iter().for_each(|it| it.is_returned = true);

@@ -3,15 +3,15 @@
 use std::pin::pin;
 use std::time::Duration;
 
+use harness::flows::Publish;
+use harness::run_state::RunState;
+use harness::send_schedule::SendSchedule;
 use host::{Host, Time};
 use scenario::Plan;
 use trace::{EventId, EventKind, Name, Text};
 
 use super::message::MessageSource;
 use super::outbox::{Attempt, Completion, Outbox};
-use crate::flows::Publish;
-use crate::run_state::RunState;
-use crate::send_schedule::SendSchedule;
 
 /// A producer stops writing while its connection has this many bytes that the socket has not taken.
 pub const MAX_UNSENT_BYTES: usize = 64 << 10;
@@ -20,8 +20,11 @@ pub const FULL_SOCKET_POLL: Duration = Duration::from_millis(20);
 
 /// The messages of one producer process. It keeps its rate whatever the broker does, unless it is [`Producer::blocking`].
 pub struct Producer<'a> {
+    /// The producer's process.
     pub host: &'a Host,
+    /// Renders the messages.
     pub source: MessageSource<'a>,
+    /// The messages that wait for an attempt or a confirm.
     pub outbox: Outbox,
     plan: &'a Plan,
     state: &'a RunState,
@@ -59,10 +62,12 @@ impl<'a> Producer<'a> {
     }
 
     /// The time at which to call [`Producer::create_message_if_due`].
+    #[inline]
     pub fn next_message(&self) -> Time {
         if self.is_blocking && !self.outbox.is_empty() { Time::NEVER } else { self.schedule.due() }
     }
 
+    /// Waits for `future`, and meanwhile creates the messages that become due.
     pub async fn create_messages_during<T>(&mut self, future: impl Future<Output = T>) -> T {
         let mut future = pin!(future);
         loop {
@@ -74,6 +79,8 @@ impl<'a> Producer<'a> {
         }
     }
 
+    /// Creates the next message, if its time has come and producers have not been stopped.
+    #[inline]
     pub fn create_message_if_due(&mut self) {
         let now = self.host.now();
         if self.state.stop_producing.get() {
@@ -91,6 +98,7 @@ impl<'a> Producer<'a> {
     }
 
     /// Removes the next message to send, and returns it with its `MessagePublished` event.
+    #[inline]
     pub fn take_next(&mut self, now: Time) -> Option<(Attempt, EventId)> {
         let attempt = self.outbox.take_next(now)?;
         let cause = match attempt.earlier {
@@ -101,11 +109,13 @@ impl<'a> Producer<'a> {
     }
 
     /// Records a message that was written without a request for its outcome.
+    #[inline]
     pub fn on_sent_unconfirmed(&self, attempt: Attempt, cause: EventId) {
         self.host.emit(cause, EventKind::MessageSentUnconfirmed { message: self.source.id(attempt.number) });
     }
 
     /// Fails the messages that wait for an outcome, since their channel or link has ended.
+    #[inline]
     pub fn on_channel_lost(&mut self, cause: EventId) {
         let failures = self.outbox.on_channel_lost(cause);
         self.record_completions(failures, cause);
@@ -132,6 +142,7 @@ impl<'a> Producer<'a> {
         self.host.emit(cause, published)
     }
 
+    /// Records the ends of attempts as events.
     pub fn record_completions(&self, completions: impl IntoIterator<Item = Completion>, cause: EventId) {
         for Completion { number, failure, will_retry } in completions {
             let message = self.source.id(number);

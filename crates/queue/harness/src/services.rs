@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use harness::run_state::{RunContext, RunState};
 use host::Host;
 use scenario::Plan;
 use trace::{EventId, Name};
-
-use crate::run_state::{RunContext, RunState};
 
 /// The delay between a broken connection and the attempt on the next broker.
 pub const RECONNECT_DELAY: Duration = Duration::from_millis(300);
@@ -41,7 +40,7 @@ pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
 }
 
 /// Kills the producers and shuts the consumers down. A killed consumer would lose what it got without acknowledgements.
-pub async fn stop_services(run: &RunContext, cause: EventId) {
+pub(crate) async fn stop_services(run: &RunContext, cause: EventId) {
     let RunContext { world, plan, state, shutdowns, .. } = run;
     state.services_stopped.set(true);
     let nodes: Vec<Name> = plan.group("clients").unwrap_or_default().iter().map(|node| Name::new(node)).collect();
@@ -50,16 +49,8 @@ pub async fn stop_services(run: &RunContext, cause: EventId) {
             world.kill(*node, cause);
         }
     }
-    wait_until_down(run, &nodes, STOP_TIMEOUT_NS).await;
+    run.wait_until_down(&nodes, STOP_TIMEOUT_NS).await;
     for node in nodes {
         world.kill(node, cause);
-    }
-}
-
-/// Waits until the processes of these nodes have ended, but no longer than the timeout.
-pub async fn wait_until_down(RunContext { world, .. }: &RunContext, nodes: &[Name], timeout_ns: u64) {
-    let deadline = world.now_ns() + timeout_ns;
-    while world.now_ns() < deadline && nodes.iter().any(|node| world.is_up(*node)) {
-        world.sleep(POLL_INTERVAL.as_nanos() as u64).await;
     }
 }

@@ -5,6 +5,8 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use harness::failing::{FailureHandler, Reaction, RecordId};
+use harness::run_state::RunState;
 use host::{Host, Notify, Time};
 use scenario::{Ack, Plan, Subscriber};
 use trace::{EventId, EventKind, Name, Settlement};
@@ -13,8 +15,6 @@ use super::copies::Original;
 use super::handling::{settlement_after, settlement_before};
 use super::message::MessageInfo;
 use super::services::REOPEN_DELAY;
-use crate::failing::{FailureHandler, Reaction, RecordId};
-use crate::run_state::RunState;
 
 /// The time that a crashing process takes to exit. Its earlier acknowledgements reach the socket meanwhile, as they would have with
 /// blocking writes.
@@ -28,6 +28,7 @@ pub trait Delivery {
     /// Whether the channel or link of the delivery still exists.
     fn is_open(&self) -> bool;
 
+    /// Sends the outcome to the broker.
     fn settle(&mut self, outcome: Settlement, cause: EventId);
 
     /// Called before each attempt to process the message. Returns false if the client has disposed of the message instead.
@@ -44,6 +45,7 @@ pub trait Delivery {
 /// A client's reaction to a message that the service gives back.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Rollback {
+    /// The client sends this outcome to the broker.
     Settle(Settlement),
     /// The client keeps the message, and passes it to the service again after this delay. Later messages wait.
     RedeliverAfter(Duration),
@@ -65,16 +67,19 @@ struct Job {
 /// The reason why a worker stopped.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
+    /// The worker was asked to finish.
     Finished,
     /// Processing failed at this event, and the process must exit.
     Crashed(EventId),
 }
 
+/// Processes the deliveries of one consumer process, one at a time.
 pub struct Worker<'a> {
     host: &'a Host,
     plan: &'a Plan,
     state: &'a RunState,
     subscriber: &'a Subscriber,
+    /// Applies the consumer's failure policy.
     pub failures: FailureHandler<'a>,
     processing_time: Duration,
     jobs: RefCell<VecDeque<Job>>,
@@ -86,6 +91,7 @@ pub struct Worker<'a> {
 }
 
 impl<'a> Worker<'a> {
+    /// Creates an idle worker.
     pub fn new(
         host: &'a Host,
         plan: &'a Plan,
@@ -134,6 +140,7 @@ impl<'a> Worker<'a> {
     }
 
     /// Makes [`Worker::run`] return after the current delivery, or with automatic acknowledgement after all of them.
+    #[inline]
     pub fn finish(&self) {
         self.is_finishing.set(true);
         self.changed.notify_one();
@@ -146,6 +153,7 @@ impl<'a> Worker<'a> {
         }
     }
 
+    /// Processes deliveries until the worker is asked to finish, or a failure ends the process.
     pub async fn run(&self) -> Exit {
         while let Some(job) = self.next_job().await {
             self.is_busy.set(true);

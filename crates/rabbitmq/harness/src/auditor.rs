@@ -3,14 +3,14 @@
 use std::cell::Cell;
 
 use host::{BoxFuture, Host};
+use queue_harness::audit::{Audit, CALL_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
+use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Event, FieldTable, Method, request};
 use scenario::Plan;
 use trace::{EventId, Name};
 
 use super::link::address;
 use super::message;
-use crate::queue::audit::{Audit, CALL_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
-use crate::queue::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 
 /// The reason why a broker does not serve a queue.
 enum Failure {

@@ -2,19 +2,19 @@
 
 use std::cell::RefCell;
 
+use harness::failing;
+use harness::run_state::RunState;
 use host::{BoxFuture, Host};
+use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
+use queue_harness::join::join_all;
+use queue_harness::services::{REOPEN_DELAY, wait_for_setup};
+use queue_harness::worker;
 use rabbitmq_client::{AMQPValue, Channel, Connection, Delivery, Error, Event, FieldTable, Sender, request};
 use scenario::{Ack, Plan};
 use trace::{EventId, EventKind, Name, Settlement};
 
 use super::link::Link;
 use super::{copies, declare, message};
-use crate::failing;
-use crate::queue::consumer::{CLOSE_TIMEOUT, Consumer};
-use crate::queue::join::join_all;
-use crate::queue::services::{REOPEN_DELAY, wait_for_setup};
-use crate::queue::worker;
-use crate::run_state::RunState;
 
 /// Runs node `instance` of a consumer. On `stop` it cancels its subscriptions, finishes its work and closes its connection.
 pub async fn consume(

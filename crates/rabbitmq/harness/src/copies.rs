@@ -1,18 +1,19 @@
 //! Publishes a consumer's copies of failed messages, each on a channel of its own.
 
 use host::BoxFuture;
+use queue_harness::copies::{CopyResult, CopySender, Original};
 use rabbitmq_client::{Connection, Content, Error, Event, Properties, request};
 use trace::{EventId, Name, PublishFailure};
-
-use crate::queue::copies::{CopyResult, CopySender, Original};
 
 pub fn original(content: &Content, connection: &Connection) -> Original {
     let Properties { correlation_id, message_id, .. } = Properties::decode(&content.properties).unwrap_or_default();
     let identity = correlation_id.or(message_id).map(|id| id.as_str().to_owned());
-    Original { identity, body: content.body.clone(), connection: Box::new(connection.clone()) }
+    Original { identity, body: content.body.clone(), connection: Box::new(Copier(connection.clone())) }
 }
 
-impl CopySender for Connection {
+struct Copier(Connection);
+
+impl CopySender for Copier {
     fn send<'a>(
         &'a self,
         original: &'a Original,
@@ -29,7 +30,7 @@ impl CopySender for Connection {
         let content = Content { properties: properties.encode(), body: original.body.clone() };
         let lost = |error: Error| (PublishFailure::ConnectionLost, error.cause);
         Box::pin(async move {
-            let mut channel = self.open_channel(cause).await.map_err(lost)?;
+            let mut channel = self.0.open_channel(cause).await.map_err(lost)?;
             channel.call(cause, request::select_confirms()).await.map_err(lost)?;
             channel.publish(cause, "", queue.as_str(), true, &content);
             loop {

@@ -1,4 +1,6 @@
-//! Runs a plan on a RabbitMQ cluster. No other module of this crate imports a RabbitMQ crate.
+//! The components of a run on RabbitMQ: its brokers, and the built-in services with their AMQP 0-9-1 client.
+//!
+//! This crate is internal; `odradek-sim` is its stable interface.
 
 mod auditor;
 mod consumer;
@@ -7,35 +9,76 @@ mod declare;
 mod link;
 mod message;
 mod nodes;
-pub(crate) mod observer;
+mod observer;
 mod producer;
 mod setup;
-#[cfg(test)]
-mod tests;
 
+use std::rc::Rc;
+
+use harness::component::{Component, Fold, Reporter, Wording};
+use harness::judge::Judge;
+use harness::run_state::RunContext;
 use host::BoxFuture;
 use host::sim::WorldOptions;
-use oracle::{Context, FreshRead, ScannedReplica, Visibility};
-use scenario::Plan;
+use queue_harness::fold::QueueFold;
+use queue_harness::marks::QueueMarks;
+use queue_harness::title::title;
+use queue_harness::{Broker, PRODUCER_WAITS, Profile};
+use scenario::{Plan, System};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, broker_name};
 
-use crate::judge::Judge;
-use crate::program::Endpoint;
-use crate::queue;
-use crate::run_state::RunContext;
-use crate::system::System;
+/// The components of a plan on RabbitMQ, except its programs and stubs.
+pub fn components(plan: &Plan) -> Vec<Rc<dyn Component>> {
+    queue_harness::components(plan, &RabbitMq)
+}
+
+/// The sentences and tables of a run on RabbitMQ.
+pub fn reporter() -> Box<dyn Reporter> {
+    queue_harness::reporter(&RabbitMq)
+}
+
+const PROFILE: Profile = Profile {
+    system: System::RabbitMq,
+    wording: Wording {
+        subscription: "queue",
+        unacknowledged: "no confirms",
+        producer_waits: PRODUCER_WAITS,
+        failed_writes: "messages without a confirm",
+        refused_writes: "refused publishes that were repeated",
+    },
+    sends: "publishes",
+    not_accepted: "got no confirm",
+    node_groups: &["brokers"],
+    port: rabbitmq_broker::AMQP_PORT,
+    framing: rabbitmq_broker::amqp_framing,
+    new_decoder: observer::new_decoder,
+    run_role: nodes::run_role,
+};
 
 /// A RabbitMQ cluster.
-pub(crate) struct RabbitMq;
+struct RabbitMq;
 
-impl System for RabbitMq {
-    fn title(&self, plan: &Plan) -> String {
-        queue::title::title(plan, "RabbitMQ")
+impl Broker for RabbitMq {
+    fn profile(&self) -> &'static Profile {
+        &PROFILE
     }
 
-    fn oracle_context(&self, plan: &Plan) -> Context {
-        Context::for_queues(plan, Visibility::All)
+    fn title(&self, plan: &Plan) -> String {
+        title(plan, "RabbitMQ", Vec::new(), "more queues")
+    }
+
+    fn describe_accepted(&self, plan: &Plan, count: u64) -> String {
+        let publishers = &plan.queueing.publishers;
+        // The scenario does not say whether a program uses confirms.
+        if !plan.programs.is_empty() {
+            return format!("{count} messages confirmed or sent");
+        }
+        match publishers.iter().filter(|publisher| publisher.confirms).count() {
+            confirming if confirming == publishers.len() => format!("{count} confirmed messages"),
+            0 => format!("{count} messages sent without confirms"),
+            _ => format!("{count} messages confirmed or sent without confirms"),
+        }
     }
 
     /// A partition must not break a connection before `net_ticktime` or the heartbeats do.
@@ -43,28 +86,20 @@ impl System for RabbitMq {
         WorldOptions::default().with_linux_tcp_timeouts()
     }
 
-    fn node_groups(&self, _: &Plan) -> Vec<&'static str> {
-        vec!["brokers"]
+    fn fold(&self, plan: &Plan) -> Box<dyn Fold> {
+        Box::new(QueueFold::new(plan, QueueMarks::default()))
     }
 
     fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
     }
 
-    fn client_endpoint(&self) -> Endpoint {
-        Endpoint { port: rabbitmq_broker::AMQP_PORT, framing: rabbitmq_broker::amqp_framing() }
+    fn start<'a>(&self, run: &'a RunContext, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { nodes::start_brokers(run, cause) })
     }
 
-    fn add_services(&self, run: &RunContext) {
-        queue::nodes::add_services(run, nodes::run_role);
-    }
-
-    fn boot<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
-        Box::pin(async move { nodes::boot(run, judge, cause) })
-    }
-
-    fn start_operator(&self, _: &RunContext, _: usize, _: EventId) {
-        unreachable!("RabbitMQ's catalogue has no operator actions");
+    fn after_start<'a>(&self, run: &'a RunContext, judge: &'a Judge, _: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { nodes::supervise_brokers(run, judge) })
     }
 
     /// A broker recovers until it leads or follows in each of its Raft groups and has caught up, and serves its classic queues.
@@ -81,28 +116,5 @@ impl System for RabbitMq {
             _ => queue.leader.is_none(),
         };
         state.queueing.raft.get(&0).is_some_and(|metadata| !has_rejoined(metadata)) || own_queues.any(awaits_node)
-    }
-
-    fn log_dir_prefixes(&self, _: &Plan, _: u32) -> Vec<String> {
-        unreachable!("a scenario for RabbitMQ cannot have `log-dir-error`");
-    }
-
-    fn data_file(&self, _: &RunContext, _: Name, _: &str, _: u32) -> Option<(String, u64)> {
-        unreachable!("a scenario for RabbitMQ cannot have `bit-rot`");
-    }
-
-    /// The auditor reports in events, so there are no reads of partitions to return.
-    fn final_read<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, Vec<FreshRead>> {
-        Box::pin(async move {
-            if run.state.topics_ready.get().is_some() {
-                queue::services::stop_services(run, cause).await;
-                queue::audit::run_auditor(run, cause).await;
-            }
-            Vec::new()
-        })
-    }
-
-    fn scan_disks(&self, _: &RunContext) -> Vec<ScannedReplica> {
-        Vec::new()
     }
 }

@@ -1,11 +1,10 @@
 //! Keeps a service connected: after a broken connection it tries the next of its brokers.
 
 use host::{Address, Host};
+use queue_harness::services::{CONNECT_TIMEOUT, RECONNECT_DELAY};
 use rabbitmq_broker::AMQP_PORT;
 use rabbitmq_client::{ClientConfig, Connection};
 use trace::EventId;
-
-use crate::queue::services::{CONNECT_TIMEOUT, RECONNECT_DELAY};
 
 /// The address on which broker `id` accepts clients.
 pub fn address(id: u32) -> Address {

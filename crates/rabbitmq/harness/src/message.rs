@@ -1,10 +1,10 @@
 //! Builds a producer's messages, and reads the identity and the history of a delivered one.
 
 use bytes::Bytes;
+use queue_harness::message::{MessageInfo, MessageSource, number_in};
 use rabbitmq_client::{AMQPValue, Content, FieldTable, Properties, ShortString};
 
 use super::declare::text_table;
-use crate::queue::message::{MessageInfo, MessageSource, number_in};
 
 pub fn content(source: &mut MessageSource, number: u64) -> Content {
     let (publisher, headers) = (source.publisher, source.headers(number));

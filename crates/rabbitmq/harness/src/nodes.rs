@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
+use harness::judge::Judge;
+use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
+use queue_harness::nodes::{Role, supervise};
 use rabbitmq_broker::{Config, ConfigError, DISTRIBUTION_PORT, Flaws, Version};
 use scenario::{Plan, QueueType};
 use trace::{EventId, broker_name};
@@ -11,9 +14,6 @@ use super::auditor::audit;
 use super::consumer::consume;
 use super::producer::produce;
 use super::setup::declare_all;
-use crate::judge::Judge;
-use crate::queue::nodes::{Role, start_services, supervise};
-use crate::run_state::{RunContext, SharedState};
 
 /// Registers the brokers without starting them. A setting that a broker refuses becomes the run's setup error.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
@@ -58,12 +58,12 @@ pub fn run_role(host: Host, plan: Rc<Plan>, state: SharedState, role: Role) -> L
     })
 }
 
-/// Starts all nodes but the auditor.
-pub fn boot(run: &RunContext, judge: &Judge, cause: EventId) {
-    let brokers = (1..=run.plan.cluster.brokers as i32).map(broker_name);
-    for broker in brokers.clone() {
-        run.world.start(broker, cause);
+pub fn start_brokers(run: &RunContext, cause: EventId) {
+    for id in 1..=run.plan.cluster.brokers as i32 {
+        run.world.start(broker_name(id), cause);
     }
-    start_services(run, cause);
-    brokers.for_each(|broker| supervise(run, judge, broker));
+}
+
+pub fn supervise_brokers(run: &RunContext, judge: &Judge) {
+    (1..=run.plan.cluster.brokers as i32).for_each(|id| supervise(run, judge, broker_name(id)));
 }

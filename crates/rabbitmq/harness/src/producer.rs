@@ -1,16 +1,16 @@
 //! The built-in producer service. It publishes the messages of `queue::producer` on one channel after another.
 
+use harness::run_state::RunState;
 use host::{Host, Time};
+use queue_harness::message::MessageInfo;
+use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
+use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
 use rabbitmq_client::{Channel, Connection, Error, Event, request};
 use scenario::{Plan, Publisher};
 use trace::{EventId, EventKind, PublishFailure};
 
 use super::link::Link;
 use super::message;
-use crate::queue::message::MessageInfo;
-use crate::queue::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
-use crate::queue::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
-use crate::run_state::RunState;
 
 /// Runs node `instance` of a producer until it is killed.
 pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&scenario::Producer, u32), state: &RunState) {

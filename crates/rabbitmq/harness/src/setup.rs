@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use harness::run_state::RunState;
 use host::Host;
+use queue_harness::services::CONNECT_TIMEOUT;
 use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Method};
 use scenario::Plan;
 use sorted::Map;
@@ -10,8 +12,6 @@ use trace::EventId;
 
 use super::declare;
 use super::link::address;
-use crate::queue::services::CONNECT_TIMEOUT;
-use crate::run_state::RunState;
 
 /// The delay before a failed declaration is repeated.
 const RETRY_BACKOFF: Duration = Duration::from_millis(250);

@@ -1,15 +1,21 @@
 //! Tests the abstraction on written events, and its independence from the way in which a run is traced.
 
+use harness::coverage::{Collector, Coverage};
 use oracle::Context;
-use scenario::Scenario;
+use scenario::{Plan, Scenario};
 use trace::{BrokerList, Event, EventId, EventKind, Mode, Name, Partition, Phase, StopReason, broker_name};
 
-use super::{Collector, Coverage};
+use crate::assemble::components;
 use crate::{Extras, RunOptions, run_plan_with_extras};
 
-/// Collects events that are one second apart.
+fn plan() -> Plan {
+    let text = include_str!("../../../../scenarios/chaos/replication.toml");
+    Scenario::parse("chaos.toml", text).unwrap().resolve(1, None).unwrap()
+}
+
+/// Collects events of a Kafka cluster that are one second apart.
 fn collect(events: Vec<(Name, EventKind)>) -> Coverage {
-    let mut collector = Collector::new(&Context::default());
+    let mut collector = Collector::new(&components(&plan()), &Context::default());
     for ((node, kind), index) in events.into_iter().zip(1..) {
         collector.observe(&Event { id: EventId(index), at: index * 1_000_000_000, node, cause: EventId::ROOT, kind });
     }
@@ -62,8 +68,7 @@ fn a_fault_on_another_node_is_not_paired_with_an_event() {
 
 #[test]
 fn coverage_is_equal_in_all_trace_modes_and_leaves_the_fingerprint() {
-    let text = include_str!("../../../../scenarios/chaos/replication.toml");
-    let plan = Scenario::parse("chaos.toml", text).unwrap().resolve(1, None).unwrap();
+    let plan = plan();
     let run = |trace, coverage| {
         let options = RunOptions { trace, ..RunOptions::default() };
         run_plan_with_extras(&plan, &options, Extras { coverage, ..Extras::default() }).unwrap()

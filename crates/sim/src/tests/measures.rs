@@ -1,10 +1,11 @@
 //! Tells each story in the events of Kafka and in those of queues, and requires the same measures from both.
 
+use harness::measures::{Measures, Meter};
 use oracle::{Fate, FateRow, FreshRead};
 use scenario::{Options, Plan, Scenario};
 use trace::{Event, EventId, EventKind, Name, Partition, PublishFailure, Text};
 
-use super::{Measures, Meter};
+use crate::assemble::components;
 
 const SCENARIO: &str = r#"
     schema = 1
@@ -94,7 +95,7 @@ fn measure(steps: &[(u64, Step, u64)], fates: &[(Fate, u64)]) -> Measures {
             counts: fates.iter().copied().collect(),
             causes: Vec::new(),
         };
-        meter.finish(&plan, &[row])
+        meter.finish(&plan, components(&plan).cluster(), &[row])
     });
     assert_eq!(kafka, queues);
     kafka
@@ -104,7 +105,9 @@ fn measure(steps: &[(u64, Step, u64)], fates: &[(Fate, u64)]) -> Measures {
 fn a_message_that_two_nodes_process_three_times_is_sent_twice_once() {
     let steps = [(1, Send, 0), (1, Accept, 0), (1, Process(0), 0), (2, Process(1), 0), (3, Process(1), 0)];
     let measures = measure(&steps, &[(Fate::ProcessedAgain, 1)]);
-    assert_eq!(measures, Measures { accepted: 1, sent_twice: 1, ..Measures::default() });
+    let mut expected = Measures::default();
+    (expected.accepted, expected.sent_twice) = (1, 1);
+    assert_eq!(measures, expected);
 }
 
 #[test]

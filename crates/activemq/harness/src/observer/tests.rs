@@ -3,10 +3,10 @@ use amqp::v10::{
     Rejected, Role, Sections, Source, Target, Transfer, attach_request, attach_response,
 };
 use bytes::Bytes;
+use queue_harness::observer::{Decoder, Observation, Peers, describe};
 use trace::Name;
 
 use super::new_decoder;
-use crate::queue::observer::{Decoder, Observation, Peers, describe};
 
 /// A connection with one link, which has handle 0 at the program and handle 5 at the broker.
 struct Connection {

@@ -1,10 +1,9 @@
 //! Abstracts the states of brokers, and of the controller quorum or the ZooKeeper ensemble.
 
+use harness::coverage::{Members, Process, Processes};
+use harness::coverage::{Reached, Subject, bucket, hash};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, QuorumRole, ZabRole, broker_id, broker_name};
-
-use crate::coverage::nodes::{Members, Process, Processes};
-use crate::coverage::reached::{Reached, Subject, bucket, hash};
 
 /// The brokers, and the nodes that store the metadata.
 pub struct Cluster {

@@ -1,10 +1,9 @@
 //! Abstracts the states of groups, transactions and share partitions.
 
+use harness::coverage::{Process, Processes};
+use harness::coverage::{Reached, Subject, bucket};
 use sorted::Map;
 use trace::{Event, EventKind, GroupType, Name, Partition};
-
-use crate::coverage::nodes::{Process, Processes};
-use crate::coverage::reached::{Reached, Subject, bucket};
 
 /// The groups, transactions and share partitions of a cluster.
 #[derive(Default)]

@@ -4,14 +4,13 @@ mod cluster;
 mod coordinators;
 mod partitions;
 
+use harness::coverage::{AbstractStates, Processes, Reached};
 use oracle::Context;
 use trace::Event;
 
 use self::cluster::Cluster;
 use self::coordinators::Coordinators;
 use self::partitions::Partitions;
-use super::nodes::Processes;
-use super::reached::Reached;
 
 /// The part of a Kafka cluster's state that its abstract states depend on.
 pub struct KafkaStates {
@@ -28,9 +27,10 @@ impl KafkaStates {
             coordinators: Coordinators::default(),
         }
     }
+}
 
-    /// Applies an event, and records the states that it changes.
-    pub fn observe(&mut self, event: &Event, is_process_event: bool, processes: &Processes, reached: &mut Reached) {
+impl AbstractStates for KafkaStates {
+    fn observe(&mut self, event: &Event, is_process_event: bool, processes: &Processes, reached: &mut Reached) {
         if is_process_event {
             self.cluster.on_process_change(event.node, processes, reached);
             self.partitions.on_process_change(event.node, processes, reached);

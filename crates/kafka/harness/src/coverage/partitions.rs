@@ -1,10 +1,9 @@
 //! Abstracts the state of each partition: its leader, its ISR, a move, and the epochs of its replicas.
 
+use harness::coverage::{Process, Processes};
+use harness::coverage::{Reached, Subject};
 use sorted::Map;
 use trace::{BrokerList, Event, EventKind, Name, Partition, broker_name};
-
-use crate::coverage::nodes::{Process, Processes};
-use crate::coverage::reached::{Reached, Subject};
 
 /// All partitions of a cluster.
 pub struct Partitions {

@@ -11,18 +11,17 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use bytes::Bytes;
+use harness::component::Observer;
 use host::Host;
+use scenario::Plan;
 use trace::{EventId, EventKind, Name};
 
 pub(crate) use self::origins::Origins;
 use self::writes::Writes;
-use crate::program::wire::Observer;
-use crate::run_state::RunContext;
 
 /// Lets the run's consumers and its final read identify the records of programs.
-pub(super) fn install_origins(RunContext { plan, state, .. }: &RunContext) {
+pub(super) fn install_origins(plan: &Plan, origins: Rc<RefCell<Origins>>) {
     if !plan.programs.is_empty() {
-        let origins = state.origins.clone();
         origins.replace(Origins::new(plan));
         client::set_origin_lookup(Rc::new(move |partition, epoch, record| {
             origins.borrow_mut().find(partition, epoch, record)
@@ -31,9 +30,9 @@ pub(super) fn install_origins(RunContext { plan, state, .. }: &RunContext) {
 }
 
 /// Creates the observer for a process of a program.
-pub(crate) fn observer(run: &RunContext, host: &Host) -> Box<dyn Observer> {
+pub(crate) fn observer(host: &Host, origins: Rc<RefCell<Origins>>) -> Box<dyn Observer> {
     let writes = Writes::new(host.name(), host.wants_text());
-    Box::new(KafkaObserver { host: host.clone(), origins: run.state.origins.clone(), writes })
+    Box::new(KafkaObserver { host: host.clone(), origins, writes })
 }
 
 struct KafkaObserver {

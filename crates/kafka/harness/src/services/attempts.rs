@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::{CommitOffset, Consumer, Outcome, PolledRecord, Producer, Record};
+use harness::failing::{FailureHandler, Reaction, RecordId};
+use harness::run_state::RunState;
 use host::{Host, Time};
 use scenario::Plan;
 use trace::{EventId, EventKind, Name, Partition};
 
 use super::consumer::{POLL_TIMEOUT, rewind};
-use crate::failing::{FailureHandler, Reaction, RecordId};
-use crate::run_state::RunState;
 
 /// The header of a copy that names its original, as `NODE:NUMBER`.
 const ORIGINAL_HEADER: &str = "original-record";

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::PolledRecord;
+use harness::flows::{self, PartitionContents, StoredRecord};
+use harness::judge::Judge;
+use harness::run_state::RunContext;
 use host::{Address, Host};
 use oracle::FreshRead;
 use scenario::{Core, Metrics, Plan, Topic};
@@ -13,9 +16,6 @@ use state::ClusterState;
 use trace::{EventId, Partition};
 
 use super::{SharedState, bootstrap};
-use crate::flows::{self, PartitionContents, StoredRecord};
-use crate::judge::Judge;
-use crate::run_state::RunContext;
 
 /// The name of the node that performs the final read.
 pub const AUDITOR: &str = "auditor";
@@ -40,7 +40,8 @@ pub async fn final_read(run: &RunContext, judge: &Judge, audit: &Audit, cause: E
     let count = |topic: &Topic| judge.view(|view| view.partitions(&topic.name)).unwrap_or(topic.partitions);
     let mut to_read = partitions_to_audit(plan, count);
     judge.view(|view| add_written(&mut to_read, view.state));
-    for partition in to_read.iter().filter(|it| flows::is_end(plan, it.topic.as_str())) {
+    let flow_ends = flows::ends(plan);
+    for partition in to_read.iter().filter(|it| flow_ends.contains(&it.topic)) {
         run.state.contents.set_partition(*partition, unreadable(*partition, OUT_OF_TIME));
     }
     audit.to_read.replace(to_read);
@@ -94,7 +95,7 @@ fn sources(plan: &Plan, all: Vec<Address>) -> Vec<Vec<Address>> {
 pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
     let partitions = audit.to_read.borrow().clone();
     let mut sources: Vec<_> =
-        sources(plan, state.addresses(plan)).into_iter().map(|it| (it, BTreeMap::new())).collect();
+        sources(plan, super::addresses(plan, &state)).into_iter().map(|it| (it, BTreeMap::new())).collect();
     for (source, read) in &mut sources {
         *read = client::read_identities(&host, source.clone(), &partitions, IDLE_TIMEOUT).await;
     }
@@ -115,7 +116,7 @@ pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
         let furthest =
             reads.into_iter().max_by_key(|(read, _)| (read.error.is_none(), read.records.last().map(|last| last.0)));
         let Some((read, source)) = furthest else { continue };
-        if flows::is_end(plan, partition.topic.as_str()) {
+        if flows::ends(plan).contains(&partition.topic) {
             state.contents.set_partition(partition, read_contents(&host, source.clone(), &read).await);
         }
         audit.reads.borrow_mut().push(read);

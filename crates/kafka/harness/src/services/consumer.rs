@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use broker::Flaw;
 use client::{Consumer, ConsumerConfig, ConsumerFlaws, GroupError, Polled, PolledRecord, Producer, Receipt};
+use harness::failing;
+use harness::run_state::RunState;
 use host::Host;
 use scenario::{Commit, CommitOffset, Config, Plan, Scope};
 use trace::{EventId, EventKind, Partition};
@@ -14,8 +16,6 @@ use trace::{EventId, EventKind, Partition};
 use super::attempts::{Attempts, Progress};
 use super::producer::new_producer;
 use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
-use crate::failing;
-use crate::run_state::RunState;
 
 pub(super) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The time that a closing member waits for its coordinator.

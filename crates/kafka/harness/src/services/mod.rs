@@ -14,19 +14,15 @@ mod transactional;
 
 use std::collections::BTreeMap;
 
-pub use auditor::{AUDITOR, Audit, final_read};
+pub use auditor::AUDITOR;
+use broker::Flaws;
 pub use consumer::{CLOSE_TIMEOUT, copier_config};
+use harness::run_state::{RunState, SharedState};
+use host::Address;
 pub use operator::operator_name;
 pub use producer::tombstones;
-pub use register::add_services;
-pub use setup::SETUP;
-
-use broker::Flaws;
-use host::Address;
+pub use register::{Tools, add_node};
 use scenario::{ClientLibrary, Config, Plan};
-use trace::Name;
-
-use crate::run_state::{RunState, SharedState};
 
 /// The placeholder for the node's name in `group.instance.id` and `transactional.id`, which gives each instance its own
 /// id.
@@ -35,16 +31,9 @@ const NODE_PLACEHOLDER: &str = "{node}";
 /// The port of every broker.
 pub const KAFKA_PORT: u16 = 9092;
 
-impl RunState {
-    /// The broker's current address.
-    pub fn address(&self, broker: Name) -> Address {
-        self.address_at(broker, KAFKA_PORT)
-    }
-
-    /// The current addresses of all brokers, for the operators and the auditor.
-    pub fn addresses(&self, plan: &scenario::Plan) -> Vec<Address> {
-        (1..=plan.cluster.brokers).map(|id| self.address(trace::broker_name(id as i32))).collect()
-    }
+/// The current addresses of all brokers, for the operators and the auditor.
+fn addresses(plan: &Plan, state: &RunState) -> Vec<Address> {
+    (1..=plan.cluster.brokers).map(|id| state.address_at(trace::broker_name(id as i32), KAFKA_PORT)).collect()
 }
 
 /// The services' `bootstrap.servers`: the brokers' original addresses.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use client::{Admin, ClientConfig, ClientError};
+use harness::run_state::AdminTask;
 use host::{BoxFuture, Host};
 use scenario::{Fault, FaultKind, Plan};
 use trace::{EventId, Name, Partition};
@@ -10,7 +11,6 @@ use wire::kafka::ErrorCode;
 
 use super::setup::{REQUEST_TIMEOUT, RETRY_BACKOFF, create, new_topic};
 use super::{SharedState, settings};
-use crate::run_state::AdminTask;
 
 /// The name of the operator node for this fault.
 pub fn operator_name(fault: &Fault) -> Name {
@@ -20,7 +20,7 @@ pub fn operator_name(fault: &Fault) -> Name {
 /// Carries out the admin operation of the fault at `fault_index`.
 pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedState) {
     let Some(task) = state.admin_tasks.borrow().get(&fault_index).cloned() else { return };
-    let admin = Admin::new(host.clone(), state.addresses(plan), ClientConfig::default());
+    let admin = Admin::new(host.clone(), super::addresses(plan, &state), ClientConfig::default());
     let kind = &plan.faults[fault_index].kind;
     let topic = plan.topics.iter().find(|it| Some(it.name.as_str()) == kind.operated_topic());
     match (kind, topic) {

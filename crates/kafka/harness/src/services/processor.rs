@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use client::{Consumer, Outcome, Polled, PolledRecord, Producer, Record, TransactionError};
+use harness::run_state::RunState;
 use host::Host;
 use scenario::{Output, Plan};
 use trace::{EventId, Name};
@@ -14,7 +15,6 @@ use super::consumer::{self, CLOSE_TIMEOUT, ExitReason, rewind};
 use super::producer::new_producer;
 use super::transactional::TRANSACTION_CALL_TIMEOUT;
 use super::{SharedState, bootstrap, transactional};
-use crate::run_state::RunState;
 
 /// The result of processing the records of one poll.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use broker::Flaw;
 use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record};
+use harness::send_schedule::SendSchedule;
 use host::Host;
 use oracle::Tombstones;
 use scenario::{ClientLibrary, Config, Plan, Renderer};
@@ -13,7 +14,6 @@ use trace::{EventId, EventKind, Name};
 
 use super::transactional::{FatalError, TransactionBatcher};
 use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
-use crate::send_schedule::SendSchedule;
 
 /// Produces until `stop_producing` is set. Record n depends only on (seed, client, n).
 pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: u32, state: SharedState) {

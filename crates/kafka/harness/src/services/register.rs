@@ -2,55 +2,75 @@
 
 use std::rc::Rc;
 
-use host::{Host, LocalBoxFuture};
+use harness::component::{Component, ServiceIndex, StartOrder};
+use harness::judge::Judge;
+use harness::run_state::{RunContext, SharedState};
+use host::{BoxFuture, Host, LocalBoxFuture};
+use oracle::FreshRead;
 use scenario::Plan;
-use trace::Name;
+use trace::{EventId, Name};
 
-use super::auditor::{AUDITOR, Audit, audit};
+use super::auditor::{AUDITOR, Audit, audit, final_read};
+use super::bootstrap;
 use super::consumer::consume;
 use super::operator::{operate, operator_name};
 use super::processor::process;
 use super::producer::produce;
 use super::setup::{SETUP, create_topics};
 use super::share_consumer::consume_shared;
-use crate::run_state::{RunContext, SharedState};
 
-/// Registers the nodes without starting them. Their order is part of the fingerprint.
-pub fn add_services(run: &RunContext, audit_state: &Rc<Audit>) {
-    for (index, producer) in
-        run.plan.producers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
-    {
-        for instance in 0..producer.count {
-            let name = format!("{}-{instance}", producer.name);
-            if !run.add_user_service(&producer.name, &name) {
-                add_service(run, &name, move |host, plan, state| {
-                    Box::pin(async move { produce(host, &plan, index, instance, state).await })
+/// Registers one node of a producer or consumer, with the user's code if there is any.
+pub fn add_node(run: &RunContext, service: ServiceIndex, node: Name, instance: u32) {
+    if run.add_user_service(service.name(&run.plan), node, bootstrap) {
+        return;
+    }
+    match service {
+        ServiceIndex::Producer(index) => add_service(run, node.as_str(), move |host, plan, state| {
+            Box::pin(async move { produce(host, &plan, index, instance, state).await })
+        }),
+        ServiceIndex::Consumer(index) => add_consumer(run, index, node),
+    }
+}
+
+/// The component of the nodes that stand for people: the operators, the setup and the auditor.
+#[derive(Default)]
+pub struct Tools {
+    audit: Rc<Audit>,
+}
+
+impl Component for Tools {
+    fn add_nodes(&self, run: &RunContext) {
+        for (index, fault) in run.plan.faults.iter().enumerate() {
+            if fault.kind.operated_topic().is_some() {
+                add_service(run, operator_name(fault).as_str(), move |host, plan, state| {
+                    Box::pin(async move { operate(host, &plan, index, state).await })
                 });
             }
         }
+        add_service(run, SETUP, |host, plan, state| Box::pin(async move { create_topics(host, &plan, state).await }));
+        let audit_state = self.audit.clone();
+        add_service(run, AUDITOR, move |host, plan, state| {
+            let audit_state = audit_state.clone();
+            Box::pin(async move { audit(host, &plan, state, &audit_state).await })
+        });
     }
-    for (index, consumer) in
-        run.plan.consumers.iter().enumerate().filter(|(_, it)| run.plan.program(&it.name).is_none())
-    {
-        for name in run.plan.group(&consumer.name).unwrap_or_default() {
-            if !run.add_user_service(&consumer.name, &name) {
-                add_consumer(run, index, Name::new(&name));
-            }
-        }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Setup
     }
-    for (index, fault) in run.plan.faults.iter().enumerate() {
-        if fault.kind.operated_topic().is_some() {
-            add_service(run, operator_name(fault).as_str(), move |host, plan, state| {
-                Box::pin(async move { operate(host, &plan, index, state).await })
-            });
-        }
+
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { _ = run.world.start(SETUP, cause) })
     }
-    add_service(run, SETUP, |host, plan, state| Box::pin(async move { create_topics(host, &plan, state).await }));
-    let audit_state = audit_state.clone();
-    add_service(run, AUDITOR, move |host, plan, state| {
-        let audit_state = audit_state.clone();
-        Box::pin(async move { audit(host, &plan, state, &audit_state).await })
-    });
+
+    fn final_read<'a>(
+        &'a self,
+        run: &'a RunContext,
+        judge: &'a Judge,
+        cause: EventId,
+    ) -> BoxFuture<'a, Vec<FreshRead>> {
+        Box::pin(final_read(run, judge, &self.audit, cause))
+    }
 }
 
 fn add_consumer(run: &RunContext, index: usize, node: Name) {

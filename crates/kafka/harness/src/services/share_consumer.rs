@@ -5,13 +5,13 @@ use std::pin::pin;
 use std::time::Duration;
 
 use client::{AcknowledgeType, AcknowledgementMode, ShareConfig, ShareConsumer, ShareError, ShareRecord};
+use harness::failing::{FailureHandler, Reaction, RecordId};
 use host::{Host, Time};
 use scenario::{Commit, Plan};
 use trace::{Abandonment, EventId, EventKind, Name};
 
 use super::consumer::{CLOSE_TIMEOUT, ExitReason, POLL_TIMEOUT, report_group_error};
 use super::{RunState, SharedState, bootstrap, client_settings, direct};
-use crate::failing::{FailureHandler, Reaction, RecordId};
 
 /// Polls and processes records. On `stop`, finishes the polled records and closes the consumer. A service that crashes on
 /// a record closes it too, as try-with-resources does.

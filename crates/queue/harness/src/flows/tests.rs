@@ -1,16 +1,21 @@
 //! Tests which messages of a queue count as inputs and outputs, on made-up events.
 
+use harness::component::Fold;
+use harness::flows::{Contents, FlowResult, History, Publish, Sources, check};
+use harness::judge::initial_state;
 use scenario::{Plan, Scenario};
 use state::ClusterState;
 use trace::{DeadLetter, DrainOutcome, Event, EventId, EventKind, Name, Phase, RemovalReason};
 
-use crate::flows::{Contents, FlowResult, History, Publish, Sources, check};
+use crate::fold::QueueFold;
+use crate::marks::QueueMarks;
 
 /// A run in which `billing` reads `orders` and writes `invoices`. All messages have the same `message-id`.
 struct Run {
     plan: Plan,
     state: ClusterState,
     history: History,
+    folds: [Box<dyn Fold>; 1],
     contents: Contents,
     events: u64,
 }
@@ -25,15 +30,18 @@ impl Run {
             consumer = [{ name = 'billing', queues = ['orders'] }]
             expect = { flows = [{ from = 'orders', to = 'invoices', by = 'order', times = 'exactly-once' }] }";
         let plan = Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap();
-        let (state, history) = (crate::initial_state(&plan), History::new(&plan));
-        Run { plan, state, history, contents: Contents::default(), events: 0 }
+        let (state, history) = (initial_state(&plan), History::default());
+        let folds = [Box::new(QueueFold::new(&plan, QueueMarks::default())) as _];
+        Run { plan, state, history, folds, contents: Contents::default(), events: 0 }
     }
 
     /// Events are ten seconds apart.
     fn emit(&mut self, node: &str, kind: EventKind) -> &mut Run {
         self.events += 1;
         let (id, at) = (EventId(self.events), self.events * 10_000_000_000);
-        self.history.observe(&Event { id, at, node: Name::new(node), cause: EventId::ROOT, kind }, &self.state);
+        let event = Event { id, at, node: Name::new(node), cause: EventId::ROOT, kind };
+        self.history.observe(&event);
+        self.folds[0].observe(&event, &self.state, &mut Default::default());
         self
     }
 
@@ -81,14 +89,16 @@ impl Run {
         for queue in ["orders", "invoices"].map(Name::new) {
             self.emit("auditor", EventKind::QueueDrained { queue, outcome: DrainOutcome::Complete });
         }
-        let Run { plan, state, history, contents, .. } = self;
+        let Run { plan, state, history, folds, contents, .. } = self;
         check(&Sources {
             plan,
             history,
+            folds,
             contents,
             failing: &Default::default(),
             facts: &[],
             router: &state.queueing.router,
+            services_keep_running: false,
         })
         .remove(0)
     }

@@ -1,45 +1,56 @@
 //! Records the publishes, deliveries and settlements of a program, which it reads from the program's AMQP frames.
 
-pub(crate) mod v10;
+pub mod v10;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use harness::component::Observer;
+use harness::flows::Publish;
+use harness::run_state::RunContext;
 use host::Host;
 use oracle::{NOT_PERSISTENT, SELECTOR};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Text};
 
 use super::message::{MAX_TEXT_BYTES, MessageInfo};
-use crate::flows::Publish;
-use crate::program::wire::Observer;
-use crate::run_state::RunContext;
 
 /// The ends of a connection.
 #[derive(Clone, Copy)]
-pub(crate) struct Peers {
+pub struct Peers {
+    /// The program's node.
     pub node: Name,
+    /// The broker's node.
     pub broker: Name,
 }
 
 /// The meaning of a frame.
 #[derive(Debug)]
-pub(crate) enum Observation {
+pub enum Observation {
+    /// The program has sent a message.
     Published {
+        /// The message's id in events.
         message: u64,
+        /// The parts that flows compare.
         content: Publish,
+        /// Whether the message asks to be stored on disk.
         is_persistent: bool,
     },
+    /// A subscription of the program has started.
     Subscribed {
+        /// The queue that delivers.
         queue: Name,
+        /// Whether a selector may hide messages from the subscription.
         has_selector: bool,
     },
     /// The queue, and the `reason` of `SubscriptionEnded`.
     Unsubscribed(Name, &'static str),
+    /// An event that is recorded as it is.
     Event(EventKind),
 }
 
 impl Observation {
+    /// The arrival of a message at the program.
     pub fn received(queue: Name, info: MessageInfo, delivery_tag: u64, redelivered: bool) -> Observation {
         let MessageInfo { id: message, delivery_count, deaths, .. } = info;
         Observation::Event(EventKind::MessageReceived {
@@ -62,16 +73,19 @@ impl Observation {
 }
 
 /// Follows one connection in one version of AMQP. A frame that cannot be decoded means nothing.
-pub(crate) trait Decoder {
+pub trait Decoder {
+    /// Reads a frame that the program sends.
     fn on_sent(&mut self, frame: &Bytes, out: &mut Vec<Observation>);
 
+    /// Reads a frame that the program gets.
     fn on_received(&mut self, frame: &Bytes, out: &mut Vec<Observation>);
 
+    /// Notes that either side has ended the connection.
     fn on_closed(&mut self, out: &mut Vec<Observation>);
 }
 
 /// Creates the decoder of a connection, given the protocol header with which the program begins it.
-pub(crate) type NewDecoder = fn(Peers, &[u8]) -> Box<dyn Decoder>;
+pub type NewDecoder = fn(Peers, &[u8]) -> Box<dyn Decoder>;
 
 /// Creates the observer for a process of a program.
 pub(crate) fn observer(run: &RunContext, host: &Host, new_decoder: NewDecoder) -> Box<dyn Observer> {
@@ -178,8 +192,7 @@ impl Observer for QueueObserver {
 }
 
 /// Describes observations for tests, with each message's id replaced by the text in `ids` that has it.
-#[cfg(test)]
-pub(crate) fn describe(observations: &mut Vec<Observation>, ids: &[&str]) -> Vec<String> {
+pub fn describe(observations: &mut Vec<Observation>, ids: &[&str]) -> Vec<String> {
     let name = |id: u64| ids.iter().find(|it| trace::message_id(it.as_bytes()) == id).copied().unwrap_or("?");
     let describe = |observation| match observation {
         Observation::Published { message, content, .. } => {

@@ -7,15 +7,15 @@ use amqp::v10::{
     Role, Transfer, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
+use harness::flows::Publish;
 use trace::{EventKind, Name, PublishFailure, Settlement};
 
 use super::{Decoder, Observation, Peers};
-use crate::flows::Publish;
-use crate::queue::message::MessageInfo;
+use crate::message::MessageInfo;
 
 /// The conventions of one kind of broker.
 #[derive(Clone, Copy)]
-pub(crate) struct Dialect {
+pub struct Dialect {
     /// The exchange and the routing key of a message for an address.
     pub route: fn(address: &str, message: &Message) -> (Name, Name),
     /// The queue from which a link with this source address receives.
@@ -49,7 +49,8 @@ struct Unsettled {
     address: Name,
 }
 
-pub(crate) struct Connection {
+/// The decoder of one AMQP 1.0 connection.
+pub struct Connection {
     peers: Peers,
     dialect: Dialect,
     container_id: String,
@@ -64,6 +65,7 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
+    /// Creates the decoder, with the broker's conventions for addresses.
     pub fn new(peers: Peers, dialect: Dialect) -> Connection {
         let (container_id, channels, names, links, unsettled) = Default::default();
         Connection { peers, dialect, container_id, channels, names, links, unsettled }

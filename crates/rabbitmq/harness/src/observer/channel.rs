@@ -5,11 +5,11 @@ use std::ops::RangeInclusive;
 
 use amqp::v091::{Assembler, Command, Content, Method, Payload, Properties, ShortString};
 use bytes::Bytes;
+use harness::flows::Publish;
+use queue_harness::observer::Observation;
 use trace::{EventKind, Name, PublishFailure, Settlement};
 
-use crate::flows::Publish;
-use crate::queue::observer::Observation;
-use crate::rabbitmq::message;
+use crate::message;
 
 /// The way in which the broker responds to publishes.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]

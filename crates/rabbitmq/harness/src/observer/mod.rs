@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use amqp::v10::Message;
 use amqp::v091::{Frame, MAX_FRAME_LENGTH, Method, Payload};
 use bytes::{Bytes, BytesMut};
+use queue_harness::message::MessageInfo;
+use queue_harness::observer::{Decoder, Observation, Peers, v10};
 use rabbitmq_broker::LinkAddress;
 use trace::{EventKind, Name};
 
 use self::channel::Channel;
-use crate::queue::message::MessageInfo;
-use crate::queue::observer::{Decoder, Observation, Peers, v10};
 
 /// Creates the decoder for the version that the protocol header requests.
 pub(crate) fn new_decoder(peers: Peers, header: &[u8]) -> Box<dyn Decoder> {

@@ -1,9 +1,9 @@
 use amqp::v091::{Frame, Method, PROTOCOL_HEADER, Payload, Properties};
 use bytes::Bytes;
+use queue_harness::observer::{Decoder, Observation, Peers, describe};
 use trace::Name;
 
 use super::new_decoder;
-use crate::queue::observer::{Decoder, Observation, Peers, describe};
 
 /// A connection with channel 1 open.
 struct Connection {

@@ -1,0 +1,140 @@
+//! A run is a list of components: a cluster, its services, programs and stubs.
+//!
+//! The phases call each [`Component`] in turn, and never ask which kind it is. A cluster also implements [`Cluster`], and
+//! a component that takes part in the judging has a [`Fold`].
+
+mod cluster;
+mod fold;
+mod listener;
+mod reporter;
+mod service;
+mod without_cluster;
+
+use std::rc::Rc;
+
+use host::BoxFuture;
+use oracle::{Context, FreshRead};
+use scenario::Plan;
+use trace::EventId;
+
+pub use self::cluster::{Cluster, ExternalNodeFn, Wording};
+pub use self::fold::{Fold, FoldResults};
+pub use self::listener::{Listener, NewObserver, Observer};
+pub use self::reporter::Reporter;
+pub(crate) use self::service::start_service;
+pub use self::service::{ServiceIndex, built_in_services};
+use self::without_cluster::WithoutCluster;
+use crate::coverage::AbstractStates;
+use crate::judge::Judge;
+use crate::phases::RunData;
+use crate::run_state::RunContext;
+use crate::warnings::Warning;
+
+/// A part of a run with its nodes. One value serves one run, and no method is called for each event.
+///
+/// The methods are listed in the order in which a run calls them.
+pub trait Component {
+    /// The component as a cluster of brokers, if it is one.
+    fn as_cluster(&self) -> Option<&dyn Cluster> {
+        None
+    }
+
+    /// The ports at which programs reach the component's nodes.
+    fn listeners(&self, _plan: &Plan) -> Vec<Listener> {
+        Vec::new()
+    }
+
+    /// Adds the guarantees that the oracles check. A cluster comes first in the list, and replaces the empty context.
+    fn extend_context(&self, _run: &RunContext, _context: &mut Context) {}
+
+    /// The component's part in the judging of events. Each fold costs one dynamic call for each event that is not routine.
+    fn fold(&self, _plan: &Plan) -> Option<Box<dyn Fold>> {
+        None
+    }
+
+    /// The component's abstract states, for a run that collects its coverage.
+    fn abstract_states(&self, _context: &Context) -> Option<Box<dyn AbstractStates>> {
+        None
+    }
+
+    /// Registers the component's nodes without starting them.
+    fn add_nodes(&self, run: &RunContext);
+
+    /// The component's turn to start.
+    fn start_order(&self) -> StartOrder;
+
+    /// Starts the component's nodes. The next component starts when the future completes.
+    fn start<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()>;
+
+    /// Completes the start, once all components have had their turn.
+    fn after_start<'a>(&'a self, _run: &'a RunContext, _judge: &'a Judge, _cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
+    /// Reads everything that is stored, as a new client would. Returns the reads of partitions; all others are events.
+    fn final_read<'a>(
+        &'a self,
+        _run: &'a RunContext,
+        _judge: &'a Judge,
+        _cause: EventId,
+    ) -> BoxFuture<'a, Vec<FreshRead>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    /// The warnings that only this kind of component knows.
+    fn warnings(&self, _plan: &Plan, _run_data: &RunData) -> Vec<Warning> {
+        Vec::new()
+    }
+}
+
+/// A component's turn to start during warm-up. Components with the same turn start in the order of the list.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum StartOrder {
+    /// A server that needs no other node.
+    Stub,
+    /// The brokers, and the nodes that they need.
+    Cluster,
+    /// A built-in service or a program, in the order of the plan.
+    Service(ServiceIndex),
+    /// The node that creates the topics or queues.
+    Setup,
+}
+
+/// The components of one run, in the order in which their nodes are registered. That order is part of the fingerprint.
+///
+/// A run has at most one cluster, because a plan has.
+#[derive(Clone)]
+pub struct Components(Rc<[Rc<dyn Component>]>);
+
+impl FromIterator<Rc<dyn Component>> for Components {
+    fn from_iter<I: IntoIterator<Item = Rc<dyn Component>>>(components: I) -> Components {
+        Components(components.into_iter().collect())
+    }
+}
+
+impl Components {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &dyn Component> {
+        self.0.iter().map(|component| &**component)
+    }
+
+    pub(crate) fn in_start_order(&self) -> Vec<&dyn Component> {
+        let mut components: Vec<_> = self.iter().collect();
+        components.sort_by_key(|component| component.start_order());
+        components
+    }
+
+    /// The run's cluster, if it has one.
+    pub fn cluster(&self) -> Option<&dyn Cluster> {
+        self.iter().find_map(Component::as_cluster)
+    }
+
+    /// The source of the sentences and tables about the run as a whole.
+    pub fn reporter(&self) -> &dyn Reporter {
+        self.cluster().map_or(&WithoutCluster, |cluster| cluster)
+    }
+
+    /// The groups of nodes that form the cluster, in start order.
+    pub(crate) fn node_groups(&self, plan: &Plan) -> Vec<&'static str> {
+        self.cluster().map(|cluster| cluster.node_groups(plan)).unwrap_or_default()
+    }
+}

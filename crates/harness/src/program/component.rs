@@ -1,0 +1,88 @@
+//! Makes a component of each program and each stub.
+
+use std::rc::Rc;
+
+use host::BoxFuture;
+use oracle::Context;
+use scenario::{Plan, Program, Stub};
+use trace::{EventId, Name};
+
+use super::node::Node;
+use super::{process, stub};
+use crate::component::{Component, Listener, ServiceIndex, StartOrder, start_service};
+use crate::judge::Judge;
+use crate::run_state::RunContext;
+
+/// The components of the plan's programs, then those of its stubs.
+pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
+    let programs = plan.programs.iter().map(|program| {
+        let index = ServiceIndex::all(plan).find(|index| index.name(plan) == program.service);
+        Rc::new(ProgramService { index: index.expect("a program is a service"), program: program.clone() }) as _
+    });
+    programs.chain(plan.stubs.iter().map(|stub| Rc::new(HttpStub(Rc::new(stub.clone()))) as _))
+}
+
+/// A service whose nodes run the user's program.
+struct ProgramService {
+    index: ServiceIndex,
+    program: Program,
+}
+
+impl ProgramService {
+    fn nodes(&self, plan: &Plan) -> Vec<Name> {
+        plan.group(&self.program.service).unwrap_or_default().iter().map(|node| Name::new(node)).collect()
+    }
+}
+
+impl Component for ProgramService {
+    fn extend_context(&self, run: &RunContext, context: &mut Context) {
+        context.programs.extend(self.nodes(&run.plan));
+    }
+
+    fn add_nodes(&self, run: &RunContext) {
+        let is_producer = matches!(self.index, ServiceIndex::Producer(_));
+        for (instance, name) in self.nodes(&run.plan).into_iter().enumerate() {
+            let node = Rc::new(Node::new(name, instance, &self.program, is_producer));
+            run.state.programs.nodes.borrow_mut().insert(name, node.clone());
+            let task_run = run.clone();
+            run.world.add_node(name, move |host| Box::pin(process::run_process(host, task_run.clone(), node.clone())));
+        }
+    }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Service(self.index)
+    }
+
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { start_service(run, self.index, cause) })
+    }
+}
+
+/// One node that responds to HTTP requests as its routes say.
+struct HttpStub(Rc<Stub>);
+
+impl Component for HttpStub {
+    fn listeners(&self, _: &Plan) -> Vec<Listener> {
+        vec![Listener {
+            nodes: vec![Name::new(&self.0.name)],
+            port: self.0.port,
+            framing: stub::framing(),
+            is_balanced: false,
+            observer: None,
+            required_address: None,
+        }]
+    }
+
+    fn add_nodes(&self, run: &RunContext) {
+        let (state, stub) = (run.state.clone(), self.0.clone());
+        run.world.add_node(self.0.name.as_str(), move |host| Box::pin(stub::serve(host, stub.clone(), state.clone())));
+    }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Stub
+    }
+
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { _ = run.world.start(self.0.name.as_str(), cause) })
+    }
+}

@@ -1,0 +1,168 @@
+//! The component of a Kafka cluster: its brokers and its metadata nodes.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use harness::component::{Cluster, Component, Fold, Listener, StartOrder, Wording};
+use harness::coverage::AbstractStates;
+use harness::judge::Judge;
+use harness::phases::RunData;
+use harness::run_state::RunContext;
+use harness::service_rows::is_reading_member;
+use harness::warnings::Warning;
+use host::BoxFuture;
+use oracle::{Context, FateRow, ScannedReplica};
+use scenario::{Consumer, Plan, Producer};
+use state::ClusterState;
+use trace::{EventId, Name, QuorumRole, ZabRole, broker_id, broker_name};
+
+use crate::coverage::KafkaStates;
+use crate::fold::KafkaFold;
+use crate::metrics::awaits_replica;
+use crate::observer::{self, Origins};
+use crate::{context, files, keys, nodes, results, scan, services};
+
+/// A Kafka cluster with ZooKeeper or KRaft.
+#[derive(Default)]
+pub(crate) struct Kafka {
+    /// The records that programs have sent.
+    origins: Rc<RefCell<Origins>>,
+}
+
+impl Component for Kafka {
+    fn as_cluster(&self) -> Option<&dyn Cluster> {
+        Some(self)
+    }
+
+    fn listeners(&self, plan: &Plan) -> Vec<Listener> {
+        let origins = self.origins.clone();
+        vec![Listener {
+            nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
+            port: services::KAFKA_PORT,
+            framing: broker::kafka_framing(),
+            is_balanced: true,
+            observer: Some(Rc::new(move |_, host| observer::observer(host, origins.clone()))),
+            required_address: Some("{bootstrap}"),
+        }]
+    }
+
+    fn extend_context(&self, run: &RunContext, context: &mut Context) {
+        *context = context::context(&run.plan);
+        // External brokers report no events, and their machine's speed is unknown.
+        context.recovery.take_if(|_| run.external.is_some());
+        if let Some(recovery) = context.recovery.as_mut().filter(|_| !run.user_services.services.is_empty()) {
+            recovery.ignore_client_settings();
+        }
+    }
+
+    fn fold(&self, plan: &Plan) -> Option<Box<dyn Fold>> {
+        Some(Box::new(KafkaFold::new(plan)))
+    }
+
+    fn abstract_states(&self, context: &Context) -> Option<Box<dyn AbstractStates>> {
+        Some(Box::new(KafkaStates::new(context)))
+    }
+
+    fn add_nodes(&self, run: &RunContext) {
+        nodes::add_cluster(run);
+        observer::install_origins(&run.plan, self.origins.clone());
+    }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Cluster
+    }
+
+    fn start<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(nodes::boot(run, judge, cause))
+    }
+
+    fn warnings(&self, plan: &Plan, run_data: &RunData) -> Vec<Warning> {
+        keys::check(plan, run_data)
+    }
+}
+
+impl Cluster for Kafka {
+    fn wording(&self) -> &'static Wording {
+        &results::WORDING
+    }
+
+    fn runs_user_services(&self) -> bool {
+        true
+    }
+
+    fn node_groups(&self, plan: &Plan) -> Vec<&'static str> {
+        vec![plan.cluster.metadata_nodes().group, "brokers"]
+    }
+
+    /// A broker recovers until it is back in every ISR, and a metadata node until it leads or follows.
+    fn is_recovering(&self, state: &ClusterState, node: Name) -> bool {
+        if let Some(id) = broker_id(node) {
+            return state.partitions.values().any(|partition| awaits_replica(partition, id));
+        }
+        let has_no_leader = |role| !matches!(role, QuorumRole::Follower | QuorumRole::Leader);
+        state.ensemble.get(&node).is_some_and(|member| member.role == ZabRole::Looking)
+            || state.quorum.get(&node).is_some_and(|member| has_no_leader(member.role))
+    }
+
+    fn start_operator(&self, run: &RunContext, fault_index: usize, cause: EventId) {
+        run.world.start(services::operator_name(&run.plan.faults[fault_index]), cause);
+    }
+
+    fn survives_disk_failure(&self, plan: &Plan, node: Name) -> bool {
+        plan.cluster.log_dirs() > 1 && broker_id(node).is_some()
+    }
+
+    fn log_dir_prefixes(&self, plan: &Plan, log_dir: u32) -> Vec<String> {
+        files::log_dir_prefixes(plan, log_dir)
+    }
+
+    fn data_file(&self, run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
+        files::longest_segment(&run.world, &run.plan, node, topic, partition)
+    }
+
+    fn stops_services_for_final_read(&self) -> bool {
+        false
+    }
+
+    fn scan_disks(&self, run: &RunContext) -> Vec<ScannedReplica> {
+        scan::scan_disks(&run.world, &run.plan)
+    }
+
+    /// The liveness oracle names the partitions that were never created.
+    fn is_judged_after_failed_setup(&self) -> bool {
+        true
+    }
+
+    fn destinations<'p>(&self, _: &'p Plan, producer: &'p Producer) -> Vec<&'p str> {
+        vec![&producer.topic]
+    }
+
+    fn named_destination<'p>(&self, _: &'p Plan, producer: &'p Producer) -> Option<&'p str> {
+        Some(&producer.topic)
+    }
+
+    fn hops(&self, plan: &Plan, producer: &Producer) -> u32 {
+        match plan.topics.iter().find(|topic| topic.name == producer.topic) {
+            _ if producer.direct.is_some() => 1,
+            Some(topic) if topic.replication > 1 => 3,
+            _ => 2,
+        }
+    }
+
+    fn reads_committed(&self, consumer: &Consumer) -> bool {
+        consumer.config.text("isolation.level").as_deref() == Some("read_committed")
+    }
+
+    fn subscription(&self, row: &FateRow) -> Name {
+        row.reader
+    }
+
+    fn is_subscriber(&self, plan: &Plan, consumer: &Consumer, row: &FateRow) -> bool {
+        is_reading_member(plan, consumer, row)
+    }
+
+    /// A topic has one row for each of its readers.
+    fn is_consumed(&self, _: &Plan, _: &FateRow) -> bool {
+        true
+    }
+}

@@ -1,0 +1,115 @@
+//! Describes the result of a run on Kafka: the verdict's sentence, the digest's closing lines and the tables.
+
+use std::collections::BTreeMap;
+
+use harness::component::{Reporter, Wording};
+use harness::conclude::bucket;
+use harness::outcome::RunRecord;
+use harness::phases::RunData;
+use harness::tables::{self, has_program};
+use harness::verdict::{aborted, describe_outcomes};
+use oracle::Summary;
+use scenario::{Plan, System, Terms};
+use state::MAX_LISTED;
+use trace::Partition;
+
+use crate::cluster::Kafka;
+use crate::{client_errors, title};
+
+pub(crate) const WORDING: Wording = Wording {
+    subscription: "group",
+    unacknowledged: "acks=0",
+    producer_waits: "for commits and for space in buffer.memory",
+    failed_writes: "records failed or in doubt",
+    refused_writes: "batches refused by brokers",
+};
+
+impl Reporter for Kafka {
+    fn title(&self, plan: &Plan) -> String {
+        title::title(plan)
+    }
+
+    fn explain_setup_error(&self, plan: &Plan, error: &str) -> String {
+        client_errors::setup_error(plan, error)
+    }
+
+    fn describe_counts(&self, plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+        let acked = summary.total.acked;
+        let called_services = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
+        let unanswered: u64 = called_services.map(|row| row.records.failed + row.records.unknown).sum();
+        if unanswered > 0 {
+            return format!("{acked} answered calls, no violation; {unanswered} more failed or had no answer");
+        }
+        describe_outcomes(plan, &format!("{acked} acknowledged records"), &run_data.results.fates, summary)
+    }
+
+    /// Names the first client that gave up, the first topic without a successful write, and the aborts if no transaction
+    /// committed.
+    fn describe_errors(&self, plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+        let clients = run_data.results.folds.client_error.clone();
+        let mut unwritable = summary.topics.iter().filter(|row| row.records.acked == 0);
+        let writes = unwritable.find_map(|row| client_errors::write_error(plan, &run_data.results.tally, row));
+        let is_all_aborted = summary.transactions_begun > 0 && summary.transactions_committed == 0;
+        let aborts = aborted(summary).filter(|_| is_all_aborted);
+        [clients, writes, aborts].into_iter().flatten().map(|error| format!("; {error}")).collect()
+    }
+
+    fn closing_lines(&self, plan: &Plan, summary: &Summary) -> Vec<String> {
+        topic_lines(plan, summary)
+    }
+
+    fn tables(&self, record: &RunRecord, summary: &Summary) -> String {
+        tables::of_cluster(record, summary, Terms::of(System::Kafka), &WORDING, "")
+    }
+}
+
+/// The closing lines about topics and consumer groups.
+fn topic_lines(plan: &Plan, summary: &Summary) -> Vec<String> {
+    let mut lines = Vec::new();
+    for row in &summary.topics {
+        let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
+        let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
+        let counts = &row.records;
+        if plan.is_called(row.topic.as_str()) {
+            let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
+            let (failed, unknown) = (none_or_some(counts.failed), none_or_some(counts.unknown));
+            lines.push(format!(
+                "calls of {}: {failed} failed, {unknown} without an answer        blocked  {blocked}",
+                row.topic
+            ));
+            continue;
+        }
+        // The number of records behind a stuck offset depends on the schedule.
+        let is_stuck = counts.lost > 0 && counts.unreadable > 0;
+        let lost = if is_stuck { "some (unreadable)".to_owned() } else { counts.lost.to_string() };
+        lines.push(format!(
+            "{:<8} lost {lost}, duplicated {}, out of order {}        blocked  {blocked}",
+            row.topic.as_str(),
+            counts.duplicated,
+            counts.out_of_order
+        ));
+    }
+    for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
+        let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
+        let unowned = bucket(row.unowned_longest_ns);
+        lines.push(format!(
+            "group {:<8} done twice: {repeated}        a partition without owner: {unowned}",
+            row.group.as_str()
+        ));
+    }
+    lines
+}
+
+/// Lists the longest outage of each partition, or counts partitions per bucket if there are too many.
+fn outages(blocked: Vec<(Partition, &str)>) -> String {
+    let list = |items: Vec<String>| items.join(", ");
+    if blocked.is_empty() {
+        return "never".to_owned();
+    }
+    if blocked.len() <= MAX_LISTED {
+        return list(blocked.iter().map(|(partition, duration)| format!("{partition} {duration}")).collect());
+    }
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    blocked.iter().for_each(|(_, duration)| *counts.entry(duration).or_default() += 1);
+    list(counts.into_iter().map(|(duration, count)| format!("{count} partitions {duration}")).collect())
+}
