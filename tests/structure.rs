@@ -1,9 +1,14 @@
-//! A broker's crates are used only by code that is filed under that broker, so that the rest of the harness can serve any broker.
+//! Checks that shared code can serve any broker: it uses no broker's crates, and seldom asks which system a run has.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::support::{file, root};
+
+/// The folders and modules that belong to one broker.
+const BROKER_FOLDERS: &[&str] = &["kafka", "kafka.rs", "rdkafka", "rabbitmq", "rabbitmq.rs", "activemq", "activemq.rs"];
+/// The most lines of shared code that may name or test the system. Each crate chooses a broker's table in one place.
+const MAX_BRANCHES: usize = 40;
 
 /// The Rust files below `folder`, except those in a broker's `own_folders`.
 fn shared_sources(folder: &Path, own_folders: &[&str]) -> Vec<PathBuf> {
@@ -15,12 +20,15 @@ fn shared_sources(folder: &Path, own_folders: &[&str]) -> Vec<PathBuf> {
     files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
 }
 
+/// The paths and other words in a line of code.
+fn paths(line: &str) -> impl Iterator<Item = &str> {
+    line.split(|it: char| !(it.is_alphanumeric() || matches!(it, '_' | ':')))
+}
+
 /// Whether the code, outside comments, has a path that begins with `name::`.
 fn uses_crate(code: &str, name: &str) -> bool {
-    code.lines().map(|line| line.split("//").next().unwrap_or(line)).any(|line| {
-        let mut paths = line.split(|it: char| !(it.is_alphanumeric() || matches!(it, '_' | ':')));
-        paths.any(|path| path.split_once("::").is_some_and(|(first, _)| first == name))
-    })
+    let lines = code.lines().map(|line| line.split("//").next().unwrap_or(line));
+    lines.flat_map(paths).any(|path| path.split_once("::").is_some_and(|(first, _)| first == name))
 }
 
 /// Asserts that only the `own_folders` use the crates in `crates/SYSTEM`, which code imports as `prefix` and the folder's name.
@@ -59,4 +67,61 @@ fn imports_and_inline_paths_count_as_uses_but_comments_and_inner_modules_do_not(
     assert!(uses_crate("let scanned = (log::scan(files));", "log"));
     assert!(!uses_crate("use crate::log::View; // see log::scan", "log"));
     assert!(!uses_crate("use catalog::Entry;", "log"));
+}
+
+/// Whether a line of code names one system, as a variant of any enum, or tests for one.
+fn branches_on_system(line: &str) -> bool {
+    let code = line.split("//").next().unwrap_or(line);
+    let is_variant = |path: &str| {
+        let variant = path.rsplit_once("::").filter(|(owner, _)| !owner.ends_with("Protocol"));
+        variant.is_some_and(|(_, name)| matches!(name, "Kafka" | "RabbitMq" | "ActiveMq"))
+    };
+    let tests = [
+        "has_queues",
+        "is_kafka",
+        "is_rabbitmq",
+        "is_activemq",
+        "queues.is_some()",
+        "queues.is_none()",
+        "activemq.is_some()",
+        "activemq.is_none()",
+        "system == \"",
+        "system != \"",
+    ];
+    paths(code).any(is_variant) || tests.iter().any(|test| code.contains(test))
+}
+
+/// The lines of shared production code in `crates/` that branch on the system, each with its location.
+fn shared_branches() -> Vec<String> {
+    // `deployment` has no run: it recognises products in people's files, and its tables must name them.
+    let skipped = [BROKER_FOLDERS, &["deployment", "tests", "tests.rs", "testing", "testing.rs"]].concat();
+    let mut found = Vec::new();
+    for path in shared_sources(&file("crates"), &skipped) {
+        let (code, name) = (fs::read_to_string(&path).unwrap(), path.strip_prefix(root()).unwrap().display());
+        let lines = code.lines().take_while(|line| *line != "mod tests {").zip(1..);
+        let branches = lines.filter(|(line, _)| branches_on_system(line));
+        found.extend(branches.map(|(line, number)| format!("{name}:{number}: {}", line.trim())));
+    }
+    found
+}
+
+#[test]
+fn shared_code_branches_on_the_system_in_few_lines() {
+    let branches = shared_branches();
+    println!("{}", branches.join("\n"));
+    assert!(!branches.is_empty(), "the choice of a broker's table was not found");
+    assert!(
+        branches.len() <= MAX_BRANCHES,
+        "{} lines branch on the system; put the difference into the table that each broker's module defines",
+        branches.len()
+    );
+}
+
+#[test]
+fn variants_and_predicates_of_a_system_count_as_branches_but_comments_and_protocols_do_not() {
+    assert!(branches_on_system("System::RabbitMq | System::ActiveMq => 5672,"));
+    assert!(branches_on_system("if let Setup::Kafka(setup) = setup {"));
+    assert!(branches_on_system("let item = if plan.has_queues() { a } else { b };"));
+    assert!(!branches_on_system("let port = table.port; // not System::Kafka"));
+    assert!(!branches_on_system("Protocol::Kafka => kafka::KafkaChanges::new(),"));
 }
