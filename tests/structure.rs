@@ -81,6 +81,7 @@ fn branches_on_system(line: &str) -> bool {
         "is_kafka",
         "is_rabbitmq",
         "is_activemq",
+        "store.is_in_use()",
         "queues.is_some()",
         "queues.is_none()",
         "activemq.is_some()",

@@ -146,11 +146,6 @@ impl Plan {
         self.cluster.brokers > 0
     }
 
-    /// Whether the plan is for a queue broker, and not for Kafka. Code that serves any kind of broker does not ask.
-    pub fn has_queues(&self) -> bool {
-        self.system != System::Kafka
-    }
-
     /// The slugs of the oracles that judge the run, in the order of the system's catalogue. Every oracle judges a
     /// cluster, so a plan without one has none.
     pub fn oracles(&self) -> Vec<&'static str> {

@@ -26,7 +26,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
         return compare_searches(arguments, budget, &out);
     }
     // All input is checked before anything runs.
-    let flaws = select_flaws(&arguments.names, &[System::Kafka])?;
+    let flaws = select_flaws(&arguments.names, crate::kafka::SEED_RANGE_BENCH)?;
     let benches =
         flaws.into_iter().map(|(_, flaw)| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
     let ranges = split(&arguments.seeds, arguments.ranges)?;

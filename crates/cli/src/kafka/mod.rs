@@ -11,7 +11,7 @@ mod state;
 
 use ::state::ClusterState;
 use confirm::{Installation, Kafka};
-use scenario::{Flaw, Plan};
+use scenario::{Flaw, Plan, System};
 
 pub use self::error_codes::explain_error_code;
 use crate::arguments::Confirm;
@@ -19,6 +19,9 @@ use crate::profile::{FoundInstallation, Profile, View};
 
 /// The setting whose default depends on whether a Kafka plan has flaws.
 pub const KAFKA_VERSION: &str = "inter.broker.protocol.version";
+
+/// The systems that the flaw bench over ranges of seeds supports.
+pub const SEED_RANGE_BENCH: &[System] = &[System::Kafka];
 
 pub static PROFILE: Profile = Profile {
     view: View {

@@ -36,3 +36,10 @@ impl Condition {
         Self::parse_for(System::Kafka, text)
     }
 }
+
+impl crate::Plan {
+    /// Whether the plan is for a queue broker, and not for Kafka. Code that serves any kind of broker does not ask.
+    pub fn has_queues(&self) -> bool {
+        self.system != System::Kafka
+    }
+}

@@ -12,7 +12,7 @@ mod tests;
 use trace::{EventKind, QueueType};
 
 use crate::dialect::Dialect;
-use crate::queue::FieldLabels;
+use crate::queue::{FieldLabels, QueueBroker};
 
 pub use fold::SharedStore;
 pub use labels::limit_name;
@@ -23,8 +23,19 @@ pub(crate) use queries::compare_state;
 pub(crate) static DIALECT: Dialect =
     Dialect { is_own_event, describe: |kind| describe::describe(kind).unwrap_or_else(|| crate::describe(kind)) };
 
-pub(crate) static FIELD_LABELS: FieldLabels =
-    FieldLabels { confirmed: "accepted", exchanges: "topics", bindings: "subscriptions", alarms: "limits reached" };
+pub(crate) static BROKER: QueueBroker = QueueBroker {
+    labels: FieldLabels {
+        confirmed: "accepted",
+        exchanges: "topics",
+        bindings: "subscriptions",
+        alarms: "limits reached",
+    },
+    replicates_changes: false,
+    is_in_sync: |state, _, _| state.is_store_in_sync(),
+    obstacle: |state, _| state.obstacle_of_primary(),
+    record_change: |changes, event, state| changes.activemq.observe(event, state),
+    roles: |_, target, state| Some((ActiveMqChanges::role(target, state), String::new())),
+};
 
 fn is_own_event(kind: &EventKind) -> bool {
     matches!(

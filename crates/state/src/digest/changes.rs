@@ -38,15 +38,15 @@ struct FatalExits {
 
 /// The changes since the current chapter began.
 #[derive(Default)]
-pub(super) struct ChapterChanges {
+pub(crate) struct ChapterChanges {
     begun: bool,
     processes: Map<Name, Timeline<ProcessState>>,
     /// Keyed by error name.
     fatal: Map<Name, FatalExits>,
     pub programs: ProgramChanges,
     kafka: KafkaChanges,
-    queues: QueueChanges,
-    activemq: ActiveMqChanges,
+    pub queues: QueueChanges,
+    pub activemq: ActiveMqChanges,
     reasons: BrokerReasons,
 }
 
@@ -94,10 +94,7 @@ impl ChapterChanges {
     }
 
     fn on_queue_event(&mut self, event: &Event, state: &ClusterState) {
-        match state.queueing.store.is_in_use() {
-            true => self.activemq.observe(event, state),
-            false => self.queues.observe(event, state),
-        }
+        (state.queueing.broker().record_change)(self, event, state);
         self.reasons.observe(event);
     }
 
@@ -125,10 +122,7 @@ impl ChapterChanges {
 
     /// The roles of a fault's target for the heading, and those that only the story shows.
     pub fn roles(&self, target: Name, state: &ClusterState) -> (String, String) {
-        if state.queueing.store.is_in_use() {
-            return (ActiveMqChanges::role(target, state), String::new());
-        }
-        if state.queueing.queues.is_empty() { self.kafka.roles(target, state) } else { self.queues.roles(target) }
+        (state.queueing.broker().roles)(self, target, state).unwrap_or_else(|| self.kafka.roles(target, state))
     }
 
     /// The chapter's lines with their times: programs, fatal errors, processes, then the broker's own changes.

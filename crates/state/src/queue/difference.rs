@@ -7,19 +7,11 @@ use super::{BrokerView, QueueState, RaftGroup};
 use crate::ClusterState;
 use crate::difference::Changes;
 
-/// A broker's labels for the fields that queue brokers name differently.
-pub(crate) struct FieldLabels {
-    pub confirmed: &'static str,
-    pub exchanges: &'static str,
-    pub bindings: &'static str,
-    pub alarms: &'static str,
-}
-
 /// Compares queues, routes, Raft groups and the brokers' views, in that order.
 pub(crate) fn compare_state(changes: &mut Changes, before: &ClusterState, after: &ClusterState) {
     crate::activemq::compare_state(changes, before, after);
     let (before, after) = (&before.queueing, &after.queueing);
-    let labels = if after.store.is_in_use() { &crate::activemq::FIELD_LABELS } else { &crate::rabbitmq::FIELD_LABELS };
+    let labels = &after.broker().labels;
     let (no_queue, no_view) = (QueueState::default(), BrokerView::default());
     changes.for_each_key(&before.queues, &after.queues, |name, out, old, new| {
         compare_queue(

@@ -43,7 +43,7 @@ pub struct BrokerView {
 impl QueueCluster {
     /// Whether the event reports a change again that the state already reflects, as a new leader may.
     pub fn is_repeated(&self, kind: &EventKind) -> bool {
-        if self.store.is_in_use() {
+        if !self.broker().replicates_changes {
             return false;
         }
         if let Some((queue, change)) = queue_change(kind) {
@@ -81,7 +81,7 @@ impl QueueCluster {
                 self.apply_metadata(&event.kind, index);
                 self.update(queue, event, nodes, |it| it.declare(queue_type, durable, members, index));
             }
-            EventKind::QueueDeleted { queue, index, .. } if self.store.is_in_use() => {
+            EventKind::QueueDeleted { queue, index, .. } if !self.broker().replicates_changes => {
                 self.apply_metadata(&event.kind, index);
                 self.update(queue, event, nodes, |it| it.delete_on(node));
             }

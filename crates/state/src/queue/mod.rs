@@ -4,6 +4,7 @@
 //! `fold` applies the events to the state. `causality`, `describe`, `difference`, `digest` and `queries` extend the modules at the
 //! crate root.
 
+mod broker;
 mod causality;
 mod clients;
 mod describe;
@@ -23,6 +24,7 @@ pub use raft::{RaftGroup, RaftMember};
 pub use router::Router;
 pub use state::{QueueConsumer, QueueCopy, QueueState, queue_change};
 
+pub(crate) use broker::{FieldLabels, QueueBroker};
 pub(crate) use describe::{describe, removal_label, story_entry};
-pub(crate) use difference::{FieldLabels, compare_state};
+pub(crate) use difference::compare_state;
 pub(crate) use digest::QueueChanges;
