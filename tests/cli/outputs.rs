@@ -355,7 +355,7 @@ fn a_trace_that_cannot_be_written_fails_the_run_and_keeps_the_earlier_one() {
     assert_status(&folder, "run tiny.toml --out r", 0);
     let before = contents(&folder.0);
     // With SIGXFSZ ignored, a write beyond the size limit fails like one to a full disk.
-    let script = r#"trap '' XFSZ; ulimit -f 16; "$0" run tiny.toml --seed 2 --out r"#;
+    let script = r#"trap '' XFSZ; ulimit -f 8; "$0" run tiny.toml --seed 2 --out r"#;
     let mut shell = std::process::Command::new("sh");
     shell.args(["-c", script, env!("CARGO_BIN_EXE_odradek-under-test")]).current_dir(&folder.0);
     let output = shell.output().unwrap();
