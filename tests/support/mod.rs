@@ -44,7 +44,10 @@ pub fn run(plan: &Plan) -> Outcome {
     for signature in outcome.record.violations.iter().map(|violation| &violation.signature) {
         let is_of_oracle = signature.split_once('/').is_some_and(|(oracle, _)| plan.oracles().contains(&oracle));
         let is_listed = plan.system.signatures().contains(signature);
-        assert!(is_listed || !is_of_oracle, "add `{signature}` to crates/plan/src/kafka/signatures.rs or queue/signatures.rs");
+        assert!(
+            is_listed || !is_of_oracle,
+            "add `{signature}` to crates/plan/src/kafka/signatures.rs or queue/signatures.rs"
+        );
     }
     outcome
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 
 use crate::component::{Components, Reporter};

@@ -1,6 +1,6 @@
 //! Counts the protocol events that the conditions of a plan name in `events(KIND)`.
 
-use scenario::{Comparison, Condition, Duration, FaultKind, FaultType, Plan, Trigger, Until};
+use plan::{Comparison, Condition, Duration, FaultKind, FaultType, Plan, Trigger, Until};
 use trace::{Event, EventId, EventKind, Phase};
 
 use crate::component::Fold;

@@ -1,7 +1,7 @@
 //! Decides which `eventually` conditions depend on a partition, queue or client that provably cannot recover.
 
 use oracle::LivenessExemption;
-use scenario::{Comparison, Condition, Consumer, Plan, Producer, TRANSACTIONS_TOPIC, Target};
+use plan::{Comparison, Condition, Consumer, Plan, Producer, TRANSACTIONS_TOPIC, Target};
 
 use crate::component::Cluster;
 
@@ -64,7 +64,7 @@ impl<'a> Service<'a> {
 }
 
 fn stores_groups(topic: &str) -> bool {
-    matches!(topic, scenario::OFFSETS_TOPIC | "__share_group_state")
+    matches!(topic, plan::OFFSETS_TOPIC | "__share_group_state")
 }
 
 /// The services on which one exemption has an effect.

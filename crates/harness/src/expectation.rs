@@ -1,7 +1,7 @@
 //! Evaluates a scenario's `never` and `eventually` conditions and the triggers of its notes.
 
 use oracle::Finding;
-use scenario::{Condition, Duration, Eventually, Plan, Trigger};
+use plan::{Condition, Duration, Eventually, Plan, Trigger};
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Impact, Phase};
 

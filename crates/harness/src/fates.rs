@@ -3,15 +3,15 @@
 use std::fmt::Write as _;
 
 use oracle::{Fate, FateRow};
-use scenario::Terms;
+use plan::Terms;
 use sorted::Map;
 
 use crate::outcome::{FateRecord, RunRecord};
 
 /// Leaves out the rows of a consumer's own retry topics or queues. The fate of an original covers its copies there.
-pub(crate) fn without_retry_stages(plan: &scenario::Plan, rows: &[FateRow]) -> Vec<FateRow> {
+pub(crate) fn without_retry_stages(plan: &plan::Plan, rows: &[FateRow]) -> Vec<FateRow> {
     let is_retry_stage = |row: &FateRow| {
-        let is_reader = |it: &&scenario::Consumer| it.group.as_ref().unwrap_or(&it.name) == row.reader.as_str();
+        let is_reader = |it: &&plan::Consumer| it.group.as_ref().unwrap_or(&it.name) == row.reader.as_str();
         let policies = plan.consumers.iter().filter(is_reader).filter_map(|it| plan.failure_policies.get(&it.name));
         policies.flat_map(|policy| &policy.retry_stages).any(|stage| stage.to == row.topic.as_str())
             && plan.producers.iter().all(|producer| producer.topic != row.topic.as_str())

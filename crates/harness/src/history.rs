@@ -1,6 +1,6 @@
 //! Keeps the history that conditions need and `ClusterState` does not hold.
 
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name};

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use host::World;
 use oracle::{Context, EndOfRun, Finding, Tally};
-use scenario::{Condition, FaultKind, Plan, Trigger, Unit, Until};
+use plan::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use state::{ClusterState, DigestBuilder, Router};
 use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Impact, Name};

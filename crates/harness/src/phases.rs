@@ -182,7 +182,7 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
     let finished = run.world.clone().finish();
     let run_data = RunData {
         measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, cluster, &results.fates)),
-        consulted_flaws: scenario::consulted_flaws(),
+        consulted_flaws: plan::consulted_flaws(),
         effects,
         setup_error: run.state.setup_error.take(),
         user_services: run.user_services.services.keys().cloned().collect(),

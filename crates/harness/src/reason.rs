@@ -1,7 +1,7 @@
 //! Explains a condition's value or a finding by the cluster state behind it and the event that caused that state.
 
 use oracle::Finding;
-use scenario::{Argument, Comparison, Condition, Metrics, Target, Unit};
+use plan::{Argument, Comparison, Condition, Metrics, Target, Unit};
 use state::Obstacle;
 use trace::Name;
 

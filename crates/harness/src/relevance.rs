@@ -1,6 +1,6 @@
 //! Finds the events and conditions that the judge can skip. Most events are traffic, on which most conditions do not depend.
 
-use scenario::{Argument, Comparison, Condition, Unit};
+use plan::{Argument, Comparison, Condition, Unit};
 use trace::{EventKind, RemovalReason};
 
 /// Whether the event is a routine step of a frame, a record or a message, which adds nothing to the condition history, the digest

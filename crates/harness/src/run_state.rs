@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use host::{Address, Host, World};
-use scenario::Plan;
+use plan::Plan;
 use sorted::{Map, Set};
 use tokio::sync::Notify;
 use trace::{EventId, Name};
@@ -156,7 +156,7 @@ impl RunState {
     }
 
     /// Whether the topic has been created, by the setup node or by a fault.
-    pub fn has_topic(&self, plan: &scenario::Plan, topic: &str) -> bool {
+    pub fn has_topic(&self, plan: &plan::Plan, topic: &str) -> bool {
         self.topics_ready.get().is_some()
             && (!plan.is_created_by_a_fault(topic) || self.created_topics.borrow().contains(topic))
     }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use host::{Host, Time, World};
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 use trace::Name;
 
@@ -43,7 +43,7 @@ impl SendSchedule {
     pub fn new(
         host: &Host,
         plan: &Plan,
-        producer: &scenario::Producer,
+        producer: &plan::Producer,
         progress: &BurstProgress,
         delay: Duration,
     ) -> SendSchedule {

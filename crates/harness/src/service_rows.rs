@@ -1,7 +1,7 @@
 //! Counts a run's records per service, summed over the service's instances.
 
 use oracle::{Fate, FateRow, Summary, Tally};
-use scenario::Plan;
+use plan::Plan;
 use serde::{Deserialize, Serialize};
 use trace::{Name, NodeName};
 
@@ -90,7 +90,7 @@ pub fn service_of(instance: Name) -> &'static str {
 }
 
 /// Whether the service is in the row's group, and reads its topic. A program may read topics that it does not declare.
-pub fn is_reading_member(plan: &Plan, service: &scenario::Consumer, row: &FateRow) -> bool {
+pub fn is_reading_member(plan: &Plan, service: &plan::Consumer, row: &FateRow) -> bool {
     let reads = || plan.program(&service.name).is_some() || crate::failing::sources(plan, service).contains(&row.topic);
     row.is_group && service.group.as_deref() == Some(row.reader.as_str()) && reads()
 }
@@ -137,7 +137,7 @@ fn producer(plan: &Plan, service: &str, topic: Name, summary: &Summary) -> Servi
 }
 
 fn consumer(row: &FateRow, plan: &Plan, cluster: &dyn Cluster, tally: &Tally) -> ServiceRow {
-    let is_member = |it: &&scenario::Consumer| cluster.is_subscriber(plan, it, row);
+    let is_member = |it: &&plan::Consumer| cluster.is_subscriber(plan, it, row);
     let members: Vec<&str> = plan.consumers.iter().filter(is_member).map(|it| it.name.as_str()).collect();
     let is_instance = |client: Name| client == row.reader || members.contains(&service_of(client));
     let is_only_instance = !row.is_group && plan.clients().any(|it| it == (service_of(row.reader), 1));

@@ -1,6 +1,6 @@
 //! Restarts services that exited on a fatal error, and programs that exited, as an init system would.
 
-use scenario::{Consumer, Plan};
+use plan::{Consumer, Plan};
 use trace::{EventId, Name};
 
 use crate::run_state::RunContext;

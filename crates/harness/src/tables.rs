@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use oracle::{Latency, RecordCounts, Summary};
-use scenario::Terms;
+use plan::Terms;
 use state::Columns;
 use trace::Name;
 

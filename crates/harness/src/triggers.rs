@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use scenario::Condition;
+use plan::Condition;
 use tokio::sync::oneshot;
 use trace::{EventId, Impact, Name};
 

@@ -3,7 +3,7 @@
 //! Such a producer counts a record as done once it is written to a connection, so `blocked` stays 0 while the topic or
 //! queue behind that connection is unavailable.
 
-use scenario::{Function, Metrics, Plan, Producer, Target};
+use plan::{Function, Metrics, Plan, Producer, Target};
 
 use crate::phases::RunData;
 use crate::service_rows::service_of;

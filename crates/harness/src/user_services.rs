@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use host::{Host, LocalBoxFuture};
 use oracle::{Context, Finding};
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
 

@@ -1,7 +1,7 @@
 //! Finds checks that could not have failed. Any of them fails the run.
 
 use oracle::Summary;
-use scenario::{Bound, Bounds, Condition, Fault, FaultKind, Plan, Terms};
+use plan::{Bound, Bounds, Condition, Fault, FaultKind, Plan, Terms};
 use trace::Name;
 
 use crate::component::Cluster;

@@ -1,7 +1,7 @@
 //! Decides a run's verdict, and says why in one sentence. A run passes only if no check failed and none was vacuous.
 
 use oracle::{AbortReason, FateRow, RecordCounts, Summary};
-use scenario::{Plan, Terms};
+use plan::{Plan, Terms};
 
 use crate::component::Components;
 use crate::fates;

@@ -1,6 +1,6 @@
 //! The state of a run at one instant, on which selectors and conditions are evaluated.
 
-use scenario::{Function, Metrics, Plan, Target};
+use plan::{Function, Metrics, Plan, Target};
 use state::ClusterState;
 use trace::{EventId, Name};
 

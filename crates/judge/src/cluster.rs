@@ -5,7 +5,7 @@
 use std::any::Any;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
-use scenario::Plan;
+use plan::Plan;
 use sorted::Set;
 use trace::{Event, Name, Partition};
 

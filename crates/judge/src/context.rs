@@ -1,6 +1,6 @@
 //! The configuration and expectations of a run, which the judge needs and events do not contain.
 
-use scenario::OracleId;
+use plan::OracleId;
 use sorted::{Map, Set};
 use trace::{Name, NodeName};
 
@@ -42,7 +42,7 @@ pub struct Context {
     pub core: Option<Set<Name>>,
     /// Whether services may delete topics. Otherwise only a `delete-topic` fault may.
     pub services_delete_topics: bool,
-    /// The queues of a run on a queue broker, which is judged by [`scenario::QUEUE_ORACLES`]. `None` for Kafka.
+    /// The queues of a run on a queue broker, which is judged by [`plan::QUEUE_ORACLES`]. `None` for Kafka.
     pub queues: Option<QueueContext>,
     /// The nodes that are the user's own programs. Only their frames are known: neither their settings nor their polls.
     pub programs: Set<Name>,
@@ -118,7 +118,7 @@ impl Context {
 }
 
 /// The nodes of all programs of a plan.
-pub fn program_nodes(plan: &scenario::Plan) -> Set<Name> {
+pub fn program_nodes(plan: &plan::Plan) -> Set<Name> {
     let nodes = plan.programs.iter().flat_map(|program| plan.group(&program.service).unwrap_or_default());
     nodes.map(|node| Name::new(&node)).collect()
 }

@@ -38,6 +38,6 @@ pub use work::{Hindrance, ProducerActivity, Unfinished, is_due};
 /// The property that an oracle checks, in one sentence; `None` if the slug is neither an oracle of Kafka
 /// nor one of queues.
 pub fn describe(slug: &str) -> Option<&'static str> {
-    let of_queues = || scenario::QUEUE_ORACLES.iter().find(|oracle| oracle.slug == slug);
-    scenario::oracle(slug).or_else(of_queues).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
+    let of_queues = || plan::QUEUE_ORACLES.iter().find(|oracle| oracle.slug == slug);
+    plan::oracle(slug).or_else(of_queues).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
 }

@@ -71,7 +71,7 @@ impl RetryOrder {
 
     /// Part of `out-of-order`: raises the reorderings if the scenario names that oracle.
     pub fn check(&self, context: &Context, end: &EndOfRun, nouns: (&str, &str), findings: &mut Findings) {
-        if !context.is_requested(scenario::OracleId::OutOfOrder.slug()) {
+        if !context.is_requested(plan::OracleId::OutOfOrder.slug()) {
             return;
         }
         for (Reordered { count, first, overtaken_by, .. }, (_, summary)) in

@@ -1,7 +1,7 @@
 //! Chooses the judge of a run's cluster, and passes the run to it.
 
 use judge::ClusterJudge;
-use scenario::Plan;
+use plan::Plan;
 use trace::{Event, EventRange};
 
 use crate::kafka::KafkaJudge;
@@ -51,7 +51,7 @@ impl Judge {
     ///
     /// # Panics
     /// If a slug is unknown. [`select`](crate::select) returns known slugs only. With [`Context::queues`], the
-    /// slugs are those of [`scenario::QUEUE_ORACLES`].
+    /// slugs are those of [`plan::QUEUE_ORACLES`].
     pub fn new<S: AsRef<str>>(context: Context, enabled: &[S]) -> Judge {
         Judge(Cluster::new(context, &enabled.iter().map(S::as_ref).collect::<Vec<_>>()))
     }

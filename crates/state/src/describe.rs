@@ -1,6 +1,6 @@
 //! Describes each event in one line of text.
 
-use scenario::System;
+use plan::System;
 use trace::{EventKind, FrameInfo, Protocol};
 
 use crate::dialect::Dialect;

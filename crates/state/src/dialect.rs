@@ -1,6 +1,6 @@
 //! Recognises the system of a trace, and chooses its wording. Each broker's module defines its own [`Dialect`].
 
-use scenario::System;
+use plan::System;
 use trace::{Event, EventKind};
 
 use crate::{activemq, kafka, rabbitmq};

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use scenario::System;
+use plan::System;
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Phase};
 

@@ -9,9 +9,9 @@ use amqp_client::{Config, Connection, Error, ErrorKind, Event, Receiver, Source,
 use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::{BoxFuture, Host};
+use plan::Plan;
 use queue_harness::audit::{Audit, CALL_TIMEOUT, IDLE_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
 use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
-use scenario::Plan;
 use trace::{EventId, Name};
 
 use super::link::{address, process_id};

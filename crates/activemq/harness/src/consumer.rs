@@ -9,10 +9,10 @@ use amqp_client::v10::{Attach, Role, SenderSettleMode, attach_request};
 use amqp_client::{Connection, Delivery, Error, ErrorKind, Event, Target};
 use harness::run_state::RunState;
 use host::{BoxFuture, Host, Time};
+use plan::{Ack, ClientKind, Plan, Receiver};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
 use queue_harness::join::join_all;
 use queue_harness::services::{REOPEN_DELAY, wait_for_setup};
-use scenario::{Ack, ClientKind, Plan, Receiver};
 use trace::{EventId, EventKind, Name};
 
 use super::consumer_audit::ConsumerAudit;
@@ -26,13 +26,13 @@ use super::nodes::flaws;
 pub async fn consume(
     host: Host,
     plan: &Plan,
-    (consumer, instance): (&scenario::Consumer, u32),
+    (consumer, instance): (&plan::Consumer, u32),
     state: &RunState,
     stop: BoxFuture<'_, EventId>,
 ) {
     let process = &Consumer::new(&host, plan, consumer, state);
     let stages = process.worker.failures.policy.retry_stages.iter();
-    let retry_queues = stages.map(|stage| scenario::Source { queue: &stage.to, topic: None });
+    let retry_queues = stages.map(|stage| plan::Source { queue: &stage.to, topic: None });
     let sources = plan.sources_of(&consumer.name, instance).into_iter().chain(retry_queues);
     let service = Service {
         process,
@@ -49,7 +49,7 @@ pub async fn consume(
 
 /// A queue or a subscription from which the process receives.
 struct Input<'a> {
-    source: scenario::Source<'a>,
+    source: plan::Source<'a>,
     queue: Name,
     audit: Rc<RefCell<ConsumerAudit>>,
 }

@@ -9,8 +9,8 @@ use activemq_broker::EXPIRED_CONDITION;
 use amqp_client::v10::{self, ErrorCondition};
 use amqp_client::{Connection, Receiver};
 use host::{Host, Time};
+use plan::RedeliveryPolicy;
 use queue_harness::worker::{Delivery, Rollback};
-use scenario::RedeliveryPolicy;
 use trace::{EventId, Settlement};
 
 use super::consumer_audit::ConsumerAudit;

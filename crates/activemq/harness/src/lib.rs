@@ -23,10 +23,10 @@ use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::BoxFuture;
 use host::sim::WorldOptions;
+use plan::{ClientKind, Plan, Publisher, System};
 use queue_harness::fold::QueueFold;
 use queue_harness::title::title;
 use queue_harness::{Broker, PRODUCER_WAITS, Profile};
-use scenario::{ClientKind, Plan, Publisher, System};
 use state::ClusterState;
 use trace::{EventId, Name};
 

@@ -6,7 +6,7 @@ use activemq_broker::{AMQP_PORT, CONNECTION_ID_PROPERTY, IdleMonitor, OPENWIRE_P
 use amqp_client::v10::Value;
 use amqp_client::{Config, Connection};
 use host::{Address, ConnectFailure, Host, Time};
-use scenario::{ClientKind, Plan};
+use plan::{ClientKind, Plan};
 use trace::EventId;
 
 use super::reconnect::Reconnects;
@@ -47,12 +47,7 @@ pub struct Link {
 }
 
 impl Link {
-    pub fn new(
-        host: &Host,
-        plan: &Plan,
-        (service, instance): (&str, u32),
-        heartbeat: Option<scenario::Duration>,
-    ) -> Link {
+    pub fn new(host: &Host, plan: &Plan, (service, instance): (&str, u32), heartbeat: Option<plan::Duration>) -> Link {
         let kind = plan.queueing.client_kind(service);
         let heartbeat = heartbeat.map(|it| Duration::from_nanos(it.nanos()));
         let has_topics = plan.queueing.receiver(service).is_some_and(|it| !it.topics.is_empty());

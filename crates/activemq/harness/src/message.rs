@@ -78,7 +78,7 @@ pub fn topic_address(name: &str) -> String {
 }
 
 /// The source from which a consumer receives a queue or a topic.
-pub fn source(of: scenario::Source, options: &scenario::Receiver) -> Source {
+pub fn source(of: plan::Source, options: &plan::Receiver) -> Source {
     let mut source = Source::from(of.topic.map_or_else(|| queue_address(of.queue), topic_address));
     if of.topic.is_some() && options.durable {
         (source.durable, source.expiry_policy) = (TerminusDurability::UnsettledState, TerminusExpiryPolicy::Never);

@@ -7,8 +7,8 @@ use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig};
 use harness::judge::Judge;
 use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
+use plan::Plan;
 use queue_harness::nodes::{Role, supervise};
-use scenario::Plan;
 use trace::{BrokerList, EventId, Name, broker_name};
 
 use super::auditor::audit;

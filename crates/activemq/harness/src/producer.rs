@@ -4,17 +4,17 @@ use amqp_client::v10::SendError;
 use amqp_client::{Connection, Error, Outcome, Sender, Settled, Target};
 use harness::run_state::RunState;
 use host::{Host, Time};
+use plan::{ClientKind, Plan};
 use queue_harness::outbox::{Attempt, Completion};
 use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
 use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
-use scenario::{ClientKind, Plan};
 use trace::{EventId, PublishFailure};
 
 use super::link::{Link, process_id};
 use super::message::{self, OpenWireId, queue_address, topic_address};
 
 /// Runs node `instance` of a producer until it is killed.
-pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&scenario::Producer, u32), state: &RunState) {
+pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer, u32), state: &RunState) {
     let mut cause = wait_for_setup(&host, state).await;
     wait_for_owned_queues(&host, plan, state).await;
     let (producer, kind) = (Producer::new(&host, plan, (spec, instance), state), plan.queueing.client_kind(&spec.name));

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use plan::ClientKind;
 use queue_harness::services::RECONNECT_DELAY;
-use scenario::ClientKind;
 
 /// `initialReconnectDelay` of the `failover:` transport.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(10);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use amqp_client::{Config, Connection, Error, Target};
 use harness::run_state::RunState;
 use host::Host;
+use plan::Plan;
 use queue_harness::services::CONNECT_TIMEOUT;
-use scenario::Plan;
 use trace::EventId;
 
 use super::link::{address, process_id};

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use host::sim::WorldOptions;
 use host::{Host, LocalBoxFuture};
 use oracle::{FateRow, ScannedReplica};
-use scenario::{Consumer, Plan, Producer};
+use plan::{Consumer, Plan, Producer};
 use state::ClusterState;
 use trace::{EventId, Name};
 
@@ -16,7 +16,7 @@ use crate::run_state::RunContext;
 /// requests a shutdown.
 pub type ExternalNodeFn = Rc<dyn Fn(Host, LocalBoxFuture<EventId>) -> LocalBoxFuture<()>>;
 
-/// The phrases that one kind of broker puts into the harness's sentences. Single words are in [`scenario::Terms`].
+/// The phrases that one kind of broker puts into the harness's sentences. Single words are in [`plan::Terms`].
 pub struct Wording {
     /// The thing whose consumers share its records, such as `group`.
     pub subscription: &'static str,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use oracle::Finding;
-use scenario::{Comparison, Flow, Function, Target};
+use plan::{Comparison, Flow, Function, Target};
 use state::{ClusterState, Obstacle};
 use trace::{Event, Name};
 

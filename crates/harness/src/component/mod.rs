@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 use host::BoxFuture;
 use oracle::{Context, FreshRead};
-use scenario::Plan;
+use plan::Plan;
 use trace::EventId;
 
 pub use self::cluster::{Cluster, ExternalNodeFn, Wording};

@@ -1,7 +1,7 @@
 //! The sentences and tables that describe a run as a whole.
 
 use oracle::Summary;
-use scenario::Plan;
+use plan::Plan;
 
 use crate::outcome::RunRecord;
 use crate::phases::RunData;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use host::BoxFuture;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name};
 
 use super::{Component, StartOrder};

@@ -1,7 +1,7 @@
 //! Words the result of a run that has only programs and stubs.
 
 use oracle::Summary;
-use scenario::Plan;
+use plan::Plan;
 
 use super::Reporter;
 use crate::phases::RunData;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use host::Entropy;
-use scenario::{FailurePolicy, Failures, Ratio};
+use plan::{FailurePolicy, Failures, Ratio};
 use trace::{Abandonment, Name};
 
 /// The shortest pause between two attempts without a limit. Otherwise simulated time would never advance.
@@ -88,22 +88,22 @@ pub fn reaction(policy: &FailurePolicy, attempt: u32, stage: usize) -> Reaction 
         return Reaction::Defer(Name::new(&next.to));
     }
     match &policy.on_failure {
-        scenario::Reaction::Crash => Reaction::Crash,
-        scenario::Reaction::Skip => Reaction::Skip,
-        scenario::Reaction::Retry => Reaction::RetryAfter(backoff.max(MIN_ENDLESS_BACKOFF)),
-        scenario::Reaction::DeadLetter(to) => Reaction::DeadLetter(Name::new(to)),
-        scenario::Reaction::Requeue => Reaction::Requeue,
-        scenario::Reaction::Reject => Reaction::Reject,
+        plan::Reaction::Crash => Reaction::Crash,
+        plan::Reaction::Skip => Reaction::Skip,
+        plan::Reaction::Retry => Reaction::RetryAfter(backoff.max(MIN_ENDLESS_BACKOFF)),
+        plan::Reaction::DeadLetter(to) => Reaction::DeadLetter(Name::new(to)),
+        plan::Reaction::Requeue => Reaction::Requeue,
+        plan::Reaction::Reject => Reaction::Reject,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use scenario::RetryStage;
+    use plan::RetryStage;
 
     use super::*;
 
-    const SECOND: scenario::Duration = scenario::Duration::from_secs(1);
+    const SECOND: plan::Duration = plan::Duration::from_secs(1);
 
     #[test]
     fn attempts_in_place_come_before_each_retry_stage_and_the_final_reaction() {
@@ -111,7 +111,7 @@ mod tests {
             retries: 1,
             backoff: SECOND,
             retry_stages: vec![RetryStage { to: "retry".into(), delay: SECOND }],
-            on_failure: scenario::Reaction::Skip,
+            on_failure: plan::Reaction::Skip,
             ..FailurePolicy::default()
         };
         let steps = [(1, 0), (2, 0), (1, 1), (2, 1)].map(|(attempt, stage)| reaction(&policy, attempt, stage));

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use host::{Entropy, Host};
-use scenario::{FailurePolicy, Failures, Plan};
+use plan::{FailurePolicy, Failures, Plan};
 use trace::Name;
 
 pub use decision::{Reaction, RecordId};
@@ -121,7 +121,7 @@ impl<'a> FailureHandler<'a> {
 }
 
 /// The topics or queues that a consumer reads: its own, then those of its retry stages.
-pub fn sources(plan: &Plan, consumer: &scenario::Consumer) -> Vec<Name> {
+pub fn sources(plan: &Plan, consumer: &plan::Consumer) -> Vec<Name> {
     let stages = plan.failure_policies.get(&consumer.name).into_iter().flat_map(|policy| &policy.retry_stages);
     consumer.topics.iter().chain(stages.map(|stage| &stage.to)).map(|name| Name::new(name)).collect()
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use host::sim::{ClockSetting, DiskFault, HoldRule};
-use scenario::{Direction, Fault, FaultKind};
+use plan::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
 use super::{ActiveFault, Effect, HealAction, Injector, latency};
@@ -106,9 +106,9 @@ impl Injector {
             match kind {
                 FaultKind::PowerLoss { keep, .. } => {
                     let keep = match keep {
-                        scenario::Keep::Random => host::sim::Keep::Random,
-                        scenario::Keep::None => host::sim::Keep::None,
-                        scenario::Keep::All => host::sim::Keep::All,
+                        plan::Keep::Random => host::sim::Keep::Random,
+                        plan::Keep::None => host::sim::Keep::None,
+                        plan::Keep::All => host::sim::Keep::All,
                     };
                     world.power_loss(*node, begun, keep);
                 }

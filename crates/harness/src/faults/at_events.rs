@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use scenario::{Condition, Duration};
+use plan::{Condition, Duration};
 
 use super::Injector;
 use crate::triggers::Firing;

@@ -1,6 +1,6 @@
 //! Heals faults at settle: all of them, or only their effects on the live core.
 
-use scenario::Core;
+use plan::Core;
 use sorted::Set;
 use trace::{EventId, Name};
 

@@ -1,6 +1,6 @@
 //! Enforces `max_down`: postpones a fault while too many nodes are down, and skips it after a timeout.
 
-use scenario::{Fault, FaultKind};
+use plan::{Fault, FaultKind};
 use sorted::Set;
 use trace::{EventId, Name};
 

@@ -1,6 +1,6 @@
 //! Faults that change a consumer group's membership or its members' processing time.
 
-use scenario::FaultKind;
+use plan::FaultKind;
 use trace::{EventId, Name};
 
 use super::{HealAction, Injector};

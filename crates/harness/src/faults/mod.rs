@@ -12,7 +12,7 @@ mod target;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use scenario::{Condition, Fault, FaultKind, Selector, Trigger, Until};
+use plan::{Condition, Fault, FaultKind, Selector, Trigger, Until};
 use sorted::{Map, Set};
 use state::Roles;
 use trace::{EventId, EventKind, Name};
@@ -22,7 +22,7 @@ use crate::judge::Judge;
 use crate::run_state::{AdminTask, RunContext};
 
 /// Converts a scenario's latency to the host's type.
-pub fn latency(latency: &scenario::Latency) -> host::sim::Latency {
+pub fn latency(latency: &plan::Latency) -> host::sim::Latency {
     host::sim::Latency { p50_ns: latency.p50.nanos(), p99_ns: latency.p99.nanos() }
 }
 

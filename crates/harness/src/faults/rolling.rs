@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use scenario::FaultKind;
+use plan::FaultKind;
 use trace::{EventId, Name};
 
 use super::{HealAction, Injector};

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use host::World;
-use scenario::{Direction, Duration, FaultKind, FaultType};
+use plan::{Direction, Duration, FaultKind, FaultType};
 use trace::{EventId, EventKind, Name};
 
 use super::{HealAction, Injector};

@@ -1,6 +1,6 @@
 //! Resolves and describes the targets of a fault.
 
-use scenario::{Direction, Fault, FaultKind};
+use plan::{Direction, Fault, FaultKind};
 use trace::{Arrow, FaultTarget, Name, NodeList, Partition, broker_name};
 
 use super::Injector;
@@ -88,9 +88,9 @@ mod tests {
             FaultKind::CreateTopic { topic: topic() },
             FaultKind::ElectPreferred { topic: topic() },
             FaultKind::DeleteTopic { topic: topic(), recreate: None },
-            FaultKind::DeleteTopic { topic: topic(), recreate: Some(scenario::Duration::from_millis(5_000)) },
+            FaultKind::DeleteTopic { topic: topic(), recreate: Some(plan::Duration::from_millis(5_000)) },
             FaultKind::AddPartitions { topic: topic(), partitions: 6 },
-            FaultKind::SetConfig { topic: topic(), config: scenario::Config::new(scenario::Scope::Topic) },
+            FaultKind::SetConfig { topic: topic(), config: plan::Config::new(plan::Scope::Topic) },
             FaultKind::Reassign { topic: topic(), partition: 1, replicas: vec![4, 3], throttle: None },
         ] {
             let target = event_target(&kind, &[], &[]);

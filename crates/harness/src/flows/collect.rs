@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use scenario::{Consumer, Flow, FlowEnd, Plan};
+use plan::{Consumer, Flow, FlowEnd, Plan};
 use state::Router;
 use trace::Name;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use scenario::{FlowKey, Times};
+use plan::{FlowKey, Times};
 use trace::{DeadLetter, RemovalReason};
 
 use super::item::{Item, NoId, Progress};

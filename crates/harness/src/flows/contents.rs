@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use scenario::Plan;
+use plan::Plan;
 use trace::{Name, Partition};
 
 /// One attempt of a client to publish a message on a queue broker.

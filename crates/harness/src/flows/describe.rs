@@ -1,6 +1,6 @@
 //! Words the results of a flow, and selects the events that prove them.
 
-use scenario::{Flow, FlowEnd, FlowKey, Times};
+use plan::{Flow, FlowEnd, FlowKey, Times};
 use trace::{DeadLetter, RemovalReason, StopReason};
 
 use super::compare::{Anomaly, Case, Comparison, Group, best_by};

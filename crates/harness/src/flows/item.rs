@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use scenario::FlowKey;
+use plan::FlowKey;
 use serde_json::Value;
 use trace::{DeadLetter, Event, EventId, Name, Partition, RemovalReason};
 

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use oracle::{Finding, OracleReport};
-use scenario::{Flow, FlowEnd, Plan};
+use plan::{Flow, FlowEnd, Plan};
 use sorted::Set;
 use trace::{EventId, Name};
 

@@ -1,6 +1,7 @@
 //! Tests the judging of flows on made-up items.
 
-use scenario::{FlowEnd, FlowKey, Scenario, Times};
+use plan::{FlowEnd, FlowKey, Times};
+use scenario::Scenario;
 use trace::{DeadLetter, Name, Partition, RemovalReason, StopReason};
 
 use super::item::{Item, Location, Progress, Stamp};

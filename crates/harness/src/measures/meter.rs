@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use oracle::{Fate, FateRow, FreshRead};
-use scenario::{Plan, Renderer};
+use plan::{Plan, Renderer};
 use sorted::Map;
 use trace::{Event, EventKind, Name};
 

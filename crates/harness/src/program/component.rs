@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use host::BoxFuture;
 use oracle::Context;
-use scenario::{Plan, Program, Stub};
+use plan::{Plan, Program, Stub};
 use trace::{EventId, Name};
 
 use super::node::Node;

@@ -1,7 +1,7 @@
 //! Compares the use that programs really made of the cluster with their declarations, and says what a run could not check.
 
 use oracle::Summary;
-use scenario::{Plan, Terms};
+use plan::{Plan, Terms};
 use sorted::Set;
 use state::ClusterState;
 use trace::Name;
@@ -26,7 +26,7 @@ struct Usage<'a> {
 /// Empty without a cluster.
 fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Cluster>, summary: &'a Summary) -> Vec<Usage<'a>> {
     let Some(cluster) = cluster else { return Vec::new() };
-    let usage = |program: &'a scenario::Program| {
+    let usage = |program: &'a plan::Program| {
         let service = program.service.as_str();
         let (consumer, producer) =
             (plan.consumers.iter().find(|it| it.name == service), plan.producers.iter().find(|it| it.name == service));

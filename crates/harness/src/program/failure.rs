@@ -26,7 +26,7 @@ pub enum Failure {
 }
 
 impl Failure {
-    pub(super) fn of_start(program: &scenario::Program, error: &tracer::Error) -> Failure {
+    pub(super) fn of_start(program: &plan::Program, error: &tracer::Error) -> Failure {
         let has_slash = program.command.first().is_some_and(|name| name.contains('/'));
         let help = match error {
             tracer::Error::NotFound(_) if has_slash => {
@@ -53,8 +53,8 @@ impl Failure {
         Failure::Start(format!("service `{}`: {error}\nhelp: {help}", program.service))
     }
 
-    pub(super) fn of_folder(program: &scenario::Program, error: &io::Error) -> Failure {
-        let scenario::Program { service, dir, .. } = program;
+    pub(super) fn of_folder(program: &plan::Program, error: &io::Error) -> Failure {
+        let plan::Program { service, dir, .. } = program;
         let help = match Path::new(dir).is_dir() {
             true => {
                 "set TMPDIR to a folder with free space, and `dir` to a readable folder with only the program's files"

@@ -9,7 +9,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::SystemTime;
 
-use scenario::Program;
+use plan::Program;
 use tracer::Overlay;
 
 /// The start of the name of a run's root folder.

@@ -58,7 +58,7 @@ pub fn recorded(line: &str) -> String {
 pub struct FactPatterns(Vec<(Name, Regex)>);
 
 impl FactPatterns {
-    pub fn new(program: &scenario::Program) -> FactPatterns {
+    pub fn new(program: &plan::Program) -> FactPatterns {
         let compile = |pattern| Regex::new(pattern).expect("a validated scenario has valid patterns");
         FactPatterns(program.facts.iter().map(|(name, pattern)| (Name::new(name), compile(pattern))).collect())
     }

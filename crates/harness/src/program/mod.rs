@@ -24,7 +24,7 @@ use std::rc::Rc;
 
 use host::Host;
 use oracle::Finding;
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};

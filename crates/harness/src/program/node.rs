@@ -4,7 +4,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
 use host::{Host, Notify};
-use scenario::{Core, Program};
+use plan::{Core, Program};
 use trace::{EventId, EventKind, Name};
 use tracer::Exit;
 

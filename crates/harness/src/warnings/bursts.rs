@@ -1,6 +1,6 @@
 //! Warns about bursts that a producer did not send completely.
 
-use scenario::Producer;
+use plan::Producer;
 use trace::Name;
 
 use super::Warning;

@@ -1,6 +1,6 @@
 //! Warns of a run in which no fault of `[chaos]` took place.
 
-use scenario::{Fault, Plan};
+use plan::{Fault, Plan};
 
 use super::Warning;
 use crate::faults::Effect;

@@ -1,6 +1,6 @@
 //! Warns of a consumer that did not fail on the records that its `fails` names.
 
-use scenario::{Consumer, Failures, Plan, Terms};
+use plan::{Consumer, Failures, Plan, Terms};
 use state::MAX_LISTED;
 
 use super::Warning;

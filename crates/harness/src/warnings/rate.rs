@@ -1,6 +1,6 @@
 //! Warns of a built-in producer that stayed below its `rate` although no fault had begun.
 
-use scenario::{Plan, Producer, Terms};
+use plan::{Plan, Producer, Terms};
 use trace::Name;
 
 use super::Warning;

@@ -1,6 +1,6 @@
 //! Warns of a flow whose outputs include requests that a stub refused.
 
-use scenario::FlowEnd;
+use plan::FlowEnd;
 
 use super::Warning;
 use crate::phases::RunData;

@@ -1,6 +1,6 @@
 //! Reads from a `FaultBegan` event which nodes and links a fault acts on, and how.
 
-use scenario::FaultType;
+use plan::FaultType;
 use trace::{Arrow, FaultTarget, Name, broker_id};
 
 use super::LinkStatus;

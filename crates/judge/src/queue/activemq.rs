@@ -1,6 +1,6 @@
 //! Reads the settings of ActiveMQ that oracles depend on.
 
-use scenario::Plan;
+use plan::Plan;
 
 use super::timeouts::{MILLISECOND, longest_setting};
 use super::{QueueContext, RecoveryTimeouts};

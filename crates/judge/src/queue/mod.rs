@@ -6,7 +6,7 @@ mod timeouts;
 
 use std::sync::Arc;
 
-use scenario::{Core, FailurePolicy, Failures, Payload, Plan, QueueOracleId, Reaction, System};
+use plan::{Core, FailurePolicy, Failures, Payload, Plan, QueueOracleId, Reaction, System};
 use sorted::Map;
 use state::Router;
 use trace::Name;

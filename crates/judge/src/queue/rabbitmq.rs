@@ -1,6 +1,6 @@
 //! Reads the settings of RabbitMQ that oracles depend on.
 
-use scenario::{Plan, Subscriber};
+use plan::{Plan, Subscriber};
 
 use super::timeouts::{MILLISECOND, SECOND, longest_setting};
 use super::{QueueContext, RecoveryTimeouts};

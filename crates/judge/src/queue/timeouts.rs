@@ -1,6 +1,6 @@
 //! Derives from a plan's settings how long each step of a recovery may take. All times are in nanoseconds.
 
-use scenario::{FaultKind, Plan, Selector, Subscriber};
+use plan::{FaultKind, Plan, Selector, Subscriber};
 use sorted::Map;
 use trace::{Name, broker_name};
 

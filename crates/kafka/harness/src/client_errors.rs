@@ -1,6 +1,6 @@
 //! Tracks the errors at which clients gave up, and explains each by the Kafka setting behind it.
 
-use scenario::{Config, Plan};
+use plan::{Config, Plan};
 use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventKind, Name, Partition};
@@ -80,7 +80,7 @@ impl ClientError {
             Some((partition, offset)) => format!("cannot read {partition} at offset {offset}"),
         };
         if let (Some(ms), "PRODUCER_FENCED" | "INVALID_PRODUCER_EPOCH") = (self.timed_out_ms, self.error.as_str()) {
-            let timeout = scenario::Duration::from_millis(ms.unsigned_abs().into());
+            let timeout = plan::Duration::from_millis(ms.unsigned_abs().into());
             return format!(
                 "{} {subject}: {} (its transaction exceeded transaction.timeout.ms={timeout})",
                 self.node, self.error
@@ -162,7 +162,7 @@ fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Opt
             format!("idle for longer than {}", duration_setting(Some(&broker), "transactional.id.expiration.ms"))
         }
         "OUT_OF_ORDER_SEQUENCE_NUMBER" | "UNKNOWN_PRODUCER_ID"
-            if producer.is_some_and(|it| it.library() == scenario::ClientLibrary::Librdkafka) =>
+            if producer.is_some_and(|it| it.library() == plan::ClientLibrary::Librdkafka) =>
         {
             "the leader lacks earlier records of this producer, which is fatal in librdkafka with enable.idempotence"
                 .into()

@@ -12,7 +12,7 @@ use harness::service_rows::is_reading_member;
 use harness::warnings::Warning;
 use host::BoxFuture;
 use oracle::{Context, FateRow, ScannedReplica};
-use scenario::{Consumer, Plan, Producer};
+use plan::{Consumer, Plan, Producer};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, ZabRole, broker_id, broker_name};
 

@@ -1,7 +1,7 @@
 //! Derives the oracles' context from a plan: the guarantees that its topics and clients are configured for.
 
 use oracle::{ClientKind, ClientSpec, Commits, Context, TopicSpec};
-use scenario::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, Reaction, TRANSACTIONS_TOPIC, Topic};
+use plan::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, Reaction, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::Name;
 
@@ -167,7 +167,7 @@ fn producer_spec(config: &Config) -> ClientSpec {
     ClientSpec {
         kind: ClientKind::Producer,
         acks,
-        idempotent: scenario::is_idempotent(config),
+        idempotent: plan::is_idempotent(config),
         max_in_flight: config.integer("max.in.flight.requests.per.connection") as u32,
         ordered_keys: true,
         request_timeout_ns: config.duration("request.timeout.ms").nanos(),

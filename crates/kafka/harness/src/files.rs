@@ -1,7 +1,7 @@
 //! Finds the files of a broker that disk faults act on.
 
 use host::World;
-use scenario::Plan;
+use plan::Plan;
 use trace::Name;
 
 use super::nodes::log_dirs;

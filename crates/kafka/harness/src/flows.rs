@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness::failing::RecordId;
 use harness::flows::{self, End, Item, Location, Progress, Sources, Stamp, StoredRecord, workers};
 use harness::service_rows::service_of;
-use scenario::{Consumer, Flow, Plan};
+use plan::{Consumer, Flow, Plan};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Partition, Phase};
 

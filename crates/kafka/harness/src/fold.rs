@@ -5,7 +5,7 @@ use harness::flows::{End, Side, Sources};
 use harness::marks::Marks;
 use harness::view::View;
 use oracle::Finding;
-use scenario::{Comparison, Flow, Function, Plan, Target};
+use plan::{Comparison, Flow, Function, Plan, Target};
 use sorted::Map;
 use state::{ClusterState, Obstacle};
 use trace::{Event, EventKind, Name, Partition};

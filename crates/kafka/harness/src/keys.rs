@@ -4,7 +4,7 @@ use harness::phases::RunData;
 use harness::service_rows::service_of;
 use harness::warnings::Warning;
 use oracle::SplitKeys;
-use scenario::Plan;
+use plan::Plan;
 use trace::Name;
 
 use crate::client_errors::MISSING_KEY;

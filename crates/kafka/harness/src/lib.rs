@@ -32,7 +32,7 @@ mod title;
 use std::rc::Rc;
 
 use harness::component::{Component, Reporter, built_in_services};
-use scenario::Plan;
+use plan::Plan;
 
 use self::cluster::Kafka;
 pub use self::marks::MarkDetector;

@@ -2,7 +2,7 @@
 
 use std::cell::LazyCell;
 
-use scenario::{Consumer, Function, Plan, Target};
+use plan::{Consumer, Function, Plan, Target};
 use sorted::Set;
 use state::{ClientState, ClusterState, ConsumerGroup, PartitionState, ReplicaRole, ReplicaState};
 use trace::{Name, Partition};
@@ -110,7 +110,7 @@ impl KafkaView<'_> {
                 || reader.config.text("isolation.level").as_deref() == Some("read_committed")
         });
         // Kafka's tools count every offset, so the marker behind a transaction's last record remains as a lag of 1.
-        let counts_all = self.plan.options_of(&reader.name).commit_offset == scenario::CommitOffset::LastRecord;
+        let counts_all = self.plan.options_of(&reader.name).commit_offset == plan::CommitOffset::LastRecord;
         let mut lag = 0;
         for (partition, state) in &self.state.partitions {
             if topics.contains(partition.topic.as_str()) {

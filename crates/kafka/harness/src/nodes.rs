@@ -6,7 +6,7 @@ use broker::{BrokerConfig, CONTROLLER_ID_BASE, Flaw};
 use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::Address;
-use scenario::{Plan, Scope};
+use plan::{Plan, Scope};
 use trace::{EventId, Name};
 use zookeeper::MemberConfig;
 
@@ -94,20 +94,20 @@ fn controller_config(plan: &Plan, id: u32) -> BrokerConfig {
 const DATA_DIR: &str = "data";
 
 /// The paths of a broker's log directories.
-pub fn log_dirs(cluster: &scenario::Cluster) -> Vec<String> {
+pub fn log_dirs(cluster: &plan::Cluster) -> Vec<String> {
     broker::log_dirs(DATA_DIR, cluster.log_dirs() as usize)
 }
 
 fn broker_config(plan: &Plan, id: u32) -> BrokerConfig {
     let name = format!("broker-{id}");
     let mut settings = services::settings(&plan.cluster.broker_config(id));
-    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == scenario::OFFSETS_TOPIC) {
+    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == plan::OFFSETS_TOPIC) {
         settings.insert("offsets.topic.num.partitions".into(), topic.partitions.to_string());
     }
-    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == scenario::TRANSACTIONS_TOPIC) {
+    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == plan::TRANSACTIONS_TOPIC) {
         settings.insert("transaction.state.log.num.partitions".into(), topic.partitions.to_string());
     }
-    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == scenario::SHARE_STATE_TOPIC) {
+    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == plan::SHARE_STATE_TOPIC) {
         settings.insert("share.coordinator.state.topic.num.partitions".into(), topic.partitions.to_string());
     }
     BrokerConfig {

@@ -2,14 +2,14 @@
 
 use harness::view::View;
 use oracle::Finding;
-use scenario::{Comparison, Metrics, Target, Unit};
+use plan::{Comparison, Metrics, Target, Unit};
 use sorted::Map;
 use state::Obstacle;
 use trace::{Name, Partition};
 
 /// The brokers' internal topics, each with the setting for its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
-    (scenario::OFFSETS_TOPIC, "offsets.topic.replication.factor"),
+    (plan::OFFSETS_TOPIC, "offsets.topic.replication.factor"),
     ("__transaction_state", "transaction.state.log.replication.factor"),
     ("__share_group_state", "share.coordinator.state.topic.replication.factor"),
 ];

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::Plan;
+use plan::Plan;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Partition, TransactionState};
 

@@ -1,7 +1,7 @@
 //! Derives from a plan's settings how long each step of a recovery may take.
 
 use oracle::{Context, RecoverySpec};
-use scenario::{Config, Consumer, FaultKind, Plan};
+use plan::{Config, Consumer, FaultKind, Plan};
 use sorted::Map;
 use trace::Name;
 

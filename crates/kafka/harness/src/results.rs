@@ -9,7 +9,7 @@ use harness::phases::RunData;
 use harness::tables::{self, has_program};
 use harness::verdict::{aborted, describe_outcomes};
 use oracle::Summary;
-use scenario::{Plan, System, Terms};
+use plan::{Plan, System, Terms};
 use state::MAX_LISTED;
 use trace::Partition;
 

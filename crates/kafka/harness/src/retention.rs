@@ -1,6 +1,6 @@
 //! Derives from the plan when retention may delete a topic's records.
 
-use scenario::{Config, Payload, Plan, Topic};
+use plan::{Config, Payload, Plan, Topic};
 use trace::Name;
 
 /// An upper bound of the bytes that a record takes in a log besides its key and value: its headers, a batch header and a transaction marker.

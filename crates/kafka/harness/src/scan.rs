@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 
 use host::{DiskView, FileContent, World};
 use oracle::{ScannedBatch, ScannedReplica};
-use scenario::Plan;
+use plan::Plan;
 use trace::{Name, Partition, broker_name};
 
 /// The files of a log, by name.
@@ -21,7 +21,7 @@ pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
         let node = broker_name(id as i32);
         let disk = world.disk(node.as_str());
         for topic in &plan.topics {
-            let policy = |topic: scenario::Topic| topic.effective_config(&plan.cluster).text("cleanup.policy");
+            let policy = |topic: plan::Topic| topic.effective_config(&plan.cluster).text("cleanup.policy");
             let mut policies = plan.versions(topic).filter_map(policy);
             let compacted = topic.is_internal() || policies.any(|policy| policy.contains("compact"));
             for index in 0..plan.max_partitions(topic) as i32 {

@@ -1,7 +1,7 @@
 //! Derives the oracles' view of share groups from a plan, and evaluates their conditions.
 
 use oracle::{Context, ShareGroupSpec, TopicSpec};
-use scenario::{Plan, SHARE_STATE_TOPIC};
+use plan::{Plan, SHARE_STATE_TOPIC};
 use state::SharePartition;
 use trace::Name;
 

@@ -2,7 +2,8 @@
 
 use harness::excuses::is_excused;
 use oracle::LivenessExemption;
-use scenario::{Condition, Scenario};
+use plan::Condition;
+use scenario::Scenario;
 use trace::{Name, Partition};
 
 use crate::cluster::Kafka;

@@ -1,6 +1,6 @@
 //! Describes a Kafka cluster in one line.
 
-use scenario::Plan;
+use plan::Plan;
 use state::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 
 /// The first line of the digest.

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use judge::{
     ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, LivenessExemption, OracleStats, Traffic,
 };
-use scenario::{OracleId, Plan};
+use plan::{OracleId, Plan};
 use sorted::Set;
 use trace::{Event, EventKind, EventRange, Partition};
 

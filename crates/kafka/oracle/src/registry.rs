@@ -1,7 +1,7 @@
 //! Selects and constructs the oracles that [`OracleId`] lists. Their slugs and descriptions are in crate `scenario`.
 
 use judge::Context;
-use scenario::OracleId;
+use plan::OracleId;
 
 use crate::judge::Oracle;
 use crate::{history, invariant, share};

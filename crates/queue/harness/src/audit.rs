@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use harness::run_state::RunContext;
 use host::{BoxFuture, Host, Time};
-use scenario::{Core, Plan};
+use plan::{Core, Plan};
 use trace::{DrainOutcome, EventId, EventKind, Name, broker_name};
 
 use super::join::join_all;

@@ -5,7 +5,7 @@ use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::sim::WorldOptions;
 use host::{BoxFuture, Framing};
-use scenario::{Plan, System};
+use plan::{Plan, System};
 use state::ClusterState;
 use trace::{EventId, Name};
 

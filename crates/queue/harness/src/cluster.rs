@@ -9,7 +9,7 @@ use harness::run_state::RunContext;
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use oracle::{Context, FateRow, Visibility};
-use scenario::{Consumer, Plan, Producer, Queue, QueueType};
+use plan::{Consumer, Plan, Producer, Queue, QueueType};
 use state::ClusterState;
 use trace::{EventId, Name, broker_name};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use harness::run_state::RunState;
 use host::{BoxFuture, Host};
-use scenario::{Plan, Subscriber};
+use plan::{Plan, Subscriber};
 use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};
 
@@ -29,7 +29,7 @@ pub struct Consumer<'a> {
 
 impl<'a> Consumer<'a> {
     /// Creates the state of one process of `consumer`.
-    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &scenario::Consumer, state: &'a RunState) -> Consumer<'a> {
+    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &plan::Consumer, state: &'a RunState) -> Consumer<'a> {
         let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
         let worker = Worker::new(host, plan, state, subscriber, Duration::from_nanos(consumer.process.nanos()));
         Consumer { host, state, subscriber, worker, stopped: SetOnce::new() }

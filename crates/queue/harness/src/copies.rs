@@ -6,7 +6,7 @@ use bytes::Bytes;
 use harness::flows::Publish;
 use harness::run_state::RunState;
 use host::{BoxFuture, Host};
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, EventKind, Name, PublishFailure, Text};
 
 /// The parts of a delivered message that a copy keeps, and the connection on which it arrived.

@@ -4,7 +4,7 @@ use harness::component::{Fold, FoldResults};
 use harness::flows::{End, Side, Sources};
 use harness::marks::Marks;
 use harness::view::View;
-use scenario::{Comparison, Flow, Function, Plan, Target};
+use plan::{Comparison, Flow, Function, Plan, Target};
 use state::{ClusterState, Obstacle};
 use trace::{Event, Name};
 

@@ -1,7 +1,7 @@
 //! Decides when and how a consumer settles a delivery.
 
 use harness::failing::Reaction;
-use scenario::Ack;
+use plan::Ack;
 use trace::Settlement;
 
 /// The settlement to send before processing.

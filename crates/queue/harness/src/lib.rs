@@ -32,7 +32,7 @@ pub mod worker;
 use std::rc::Rc;
 
 use harness::component::{Component, Reporter, built_in_services};
-use scenario::Plan;
+use plan::Plan;
 
 pub use self::broker::{Broker, PRODUCER_WAITS, Profile};
 use self::cluster::QueueCluster;

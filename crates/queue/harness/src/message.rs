@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use scenario::{Publisher, Renderer};
+use plan::{Publisher, Renderer};
 use trace::{Name, RecordText, Text};
 
 /// The maximum length of a body in a trace, in bytes.

@@ -1,7 +1,7 @@
 //! Evaluates the condition functions of queue brokers on the cluster state.
 
 use harness::view::View;
-use scenario::{Function, Target};
+use plan::{Function, Target};
 use state::{ClientState, PublisherState, QueueState};
 use trace::{Name, Phase};
 

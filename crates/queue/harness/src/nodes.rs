@@ -7,7 +7,7 @@ use harness::judge::Judge;
 use harness::run_state::{RunContext, SharedState};
 use host::{BoxFuture, Host, LocalBoxFuture};
 use oracle::FreshRead;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name};
 
 use crate::Broker;

@@ -1,7 +1,7 @@
 //! Finds the reason why a queue or a service of a queue broker makes no progress.
 
 use harness::view::View;
-use scenario::Target;
+use plan::Target;
 use state::Obstacle;
 use trace::Name;
 

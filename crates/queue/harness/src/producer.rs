@@ -7,7 +7,7 @@ use harness::flows::Publish;
 use harness::run_state::RunState;
 use harness::send_schedule::SendSchedule;
 use host::{Host, Time};
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, EventKind, Name, Text};
 
 use super::message::MessageSource;
@@ -38,7 +38,7 @@ impl<'a> Producer<'a> {
     pub fn new(
         host: &'a Host,
         plan: &'a Plan,
-        (producer, instance): (&scenario::Producer, u32),
+        (producer, instance): (&plan::Producer, u32),
         state: &'a RunState,
     ) -> Producer<'a> {
         let publisher = plan.queueing.publisher(&producer.name).expect("every producer has its options");

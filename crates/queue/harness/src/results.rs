@@ -7,7 +7,7 @@ use harness::phases::RunData;
 use harness::service_rows::service_of;
 use harness::{tables, verdict};
 use oracle::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
-use scenario::{Plan, Terms};
+use plan::{Plan, Terms};
 use state::Columns;
 
 use crate::cluster::QueueCluster;

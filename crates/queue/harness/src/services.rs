@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use harness::run_state::{RunContext, RunState};
 use host::Host;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name};
 
 /// The delay between a broken connection and the attempt on the next broker.

@@ -1,6 +1,6 @@
 //! Describes a queue broker's cluster in one line.
 
-use scenario::{Plan, Queue, QueueType};
+use plan::{Plan, Queue, QueueType};
 use state::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 
 /// The first line of the digest. `product` is the broker's name, such as `RabbitMQ`.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use harness::failing::{FailureHandler, Reaction, RecordId};
 use harness::run_state::RunState;
 use host::{Host, Notify, Time};
-use scenario::{Ack, Plan, Subscriber};
+use plan::{Ack, Plan, Subscriber};
 use trace::{EventId, EventKind, Name, Settlement};
 
 use super::copies::Original;

@@ -2,7 +2,7 @@
 //!
 //! A message is lost unless there is evidence that it is not. Counts, fates and `lost-write` all use this one decision.
 
-use scenario::Ack;
+use plan::Ack;
 use sorted::Set;
 use trace::{DrainOutcome, Name, RemovalReason, Settlement};
 

@@ -3,7 +3,7 @@
 use std::panic::RefUnwindSafe;
 
 use judge::{Context, Fate, QueueContext, RecoveryTimeouts};
-use scenario::{Queue, QueueOracleId, Terms};
+use plan::{Queue, QueueOracleId, Terms};
 use state::{ClusterState, Router};
 use trace::{EventId, Name};
 

@@ -3,7 +3,7 @@
 use std::ops::{Deref, DerefMut};
 
 use judge::{QueueContext, Visibility, service_of};
-use scenario::{Ack, ClientKind, Publisher, Queue, Subscriber, Subscription};
+use plan::{Ack, ClientKind, Publisher, Queue, Subscriber, Subscription};
 use trace::Name;
 
 use crate::MessageLife;

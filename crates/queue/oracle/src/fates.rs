@@ -2,7 +2,7 @@
 //! so together they are one reader.
 
 use judge::{Fate, FateCause, FateRow, Resolution, service_of};
-use scenario::Ack;
+use plan::Ack;
 use sorted::{Map, Set};
 use trace::{EventId, Name, PublishFailure, RemovalReason};
 

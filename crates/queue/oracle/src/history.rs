@@ -1,7 +1,7 @@
 //! Describes one message of a stored trace, for the report and the visualizer. The fates are the judge's own.
 
 use judge::{ClusterJudge, Context, EndOfRun, Fate, Visibility};
-use scenario::{Plan, QueueOracleId, System};
+use plan::{Plan, QueueOracleId, System};
 use trace::{DeadLetter, Event, EventId, EventKind, Name, PublishFailure, RemovalReason, Settlement};
 
 use super::broker::Broker;

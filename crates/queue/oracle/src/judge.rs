@@ -4,7 +4,7 @@ use judge::{
     ActiveFault, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause, KnownCauses,
     OracleStats, Traffic, ViolationDraft, Visibility,
 };
-use scenario::QueueOracleId;
+use plan::QueueOracleId;
 use trace::{Event, EventId, EventKind, Name};
 
 use super::accounting::Account;
@@ -122,7 +122,7 @@ impl QueueJudge {
     /// Creates a judge with those of the `enabled` oracles that apply to this context.
     ///
     /// # Panics
-    /// If the context has no queues, or a slug is not in [`scenario::QUEUE_ORACLES`].
+    /// If the context has no queues, or a slug is not in [`plan::QUEUE_ORACLES`].
     pub fn new(context: Context, enabled: &[&str]) -> QueueJudge {
         let tally = empty_tally(&context);
         let queues = &tally.ledger.context;

@@ -219,7 +219,7 @@ impl Ledger {
                 self.power_losses.push(occurrence(event.node));
             }
             EventKind::ConnectionOpened { peer, .. } if self.before_verify.is_none() => {
-                let is_client = trace::broker_id(event.node).is_none() && event.node.as_str() != scenario::STORE_NODE;
+                let is_client = trace::broker_id(event.node).is_none() && event.node.as_str() != plan::STORE_NODE;
                 self.connections.extend(is_client.then_some((event.node, peer)));
             }
             EventKind::LimitReached { setting, subject, .. }
@@ -311,7 +311,7 @@ impl Ledger {
     /// The last fault that gave the broker an empty disk.
     pub fn disk_replacement(&self, broker: Name) -> Option<Occurrence> {
         let faults = self.state.faults.values();
-        let replacements = faults.filter(|it| it.kind.as_str() == scenario::FaultType::ReplaceDisk.name());
+        let replacements = faults.filter(|it| it.kind.as_str() == plan::FaultType::ReplaceDisk.name());
         let last = replacements.filter(|it| it.parsed_target().contains(broker)).max_by_key(|it| it.event)?;
         Some(Occurrence { event: last.event, at: last.began, name: broker })
     }

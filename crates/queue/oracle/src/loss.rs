@@ -1,6 +1,6 @@
 //! The cause of a loss, with a signature that tells hazards and bugs apart. Each broker's module `loss` has further causes.
 
-use scenario::Ack;
+use plan::Ack;
 use trace::{EventId, Name, RemovalReason};
 
 use super::MessageStep;

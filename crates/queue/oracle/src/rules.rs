@@ -1,6 +1,6 @@
 //! Checks whether a rule that the scenario set for a queue permits the removal of a message.
 
-use scenario::{Queue, QueueType};
+use plan::{Queue, QueueType};
 use sorted::Set;
 use trace::{DeadLetter, Name, RemovalReason, Settlement};
 

@@ -1,7 +1,7 @@
 //! Finds the messages that were due to a consumer and are not finished at the end of settle.
 
 use judge::{Fate, Hindrance, Unfinished, is_due, service_of};
-use scenario::{Ack, FaultType};
+use plan::{Ack, FaultType};
 use trace::{Name, Settlement};
 
 use super::accounting::{Account, Disposition};

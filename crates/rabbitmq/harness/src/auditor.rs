@@ -3,10 +3,10 @@
 use std::cell::Cell;
 
 use host::{BoxFuture, Host};
+use plan::Plan;
 use queue_harness::audit::{Audit, CALL_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
 use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Event, FieldTable, Method, request};
-use scenario::Plan;
 use trace::{EventId, Name};
 
 use super::link::address;

@@ -5,12 +5,12 @@ use std::cell::RefCell;
 use harness::failing;
 use harness::run_state::RunState;
 use host::{BoxFuture, Host};
+use plan::{Ack, Plan};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
 use queue_harness::join::join_all;
 use queue_harness::services::{REOPEN_DELAY, wait_for_setup};
 use queue_harness::worker;
 use rabbitmq_client::{AMQPValue, Channel, Connection, Delivery, Error, Event, FieldTable, Sender, request};
-use scenario::{Ack, Plan};
 use trace::{EventId, EventKind, Name, Settlement};
 
 use super::link::Link;
@@ -20,7 +20,7 @@ use super::{copies, declare, message};
 pub async fn consume(
     host: Host,
     plan: &Plan,
-    (consumer, instance): (&scenario::Consumer, u32),
+    (consumer, instance): (&plan::Consumer, u32),
     state: &RunState,
     stop: BoxFuture<'_, EventId>,
 ) {
@@ -33,7 +33,7 @@ pub async fn consume(
 struct Service<'a> {
     host: &'a Host,
     plan: &'a Plan,
-    consumer: &'a scenario::Consumer,
+    consumer: &'a plan::Consumer,
     process: &'a Consumer<'a>,
     /// The subscriptions that a shutdown has cancelled. Their channels stay open for the last acknowledgement.
     to_close: RefCell<Vec<(Name, Channel)>>,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use plan::{Binding, Exchange, Queue, QueueType, Queueing, Value};
 use rabbitmq_client::{AMQPValue, FieldTable, Method, request};
-use scenario::{Binding, Exchange, Queue, QueueType, Queueing, Value};
 
 pub fn exchange(exchange: &Exchange) -> Method {
     let mut arguments = FieldTable::default();

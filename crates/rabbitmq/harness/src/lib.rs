@@ -20,11 +20,11 @@ use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::BoxFuture;
 use host::sim::WorldOptions;
+use plan::{Plan, System};
 use queue_harness::fold::QueueFold;
 use queue_harness::marks::QueueMarks;
 use queue_harness::title::title;
 use queue_harness::{Broker, PRODUCER_WAITS, Profile};
-use scenario::{Plan, System};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, broker_name};
 

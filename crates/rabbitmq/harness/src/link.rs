@@ -20,7 +20,7 @@ pub struct Link {
 }
 
 impl Link {
-    pub fn new(host: &Host, brokers: Vec<u32>, heartbeat: Option<scenario::Duration>) -> Link {
+    pub fn new(host: &Host, brokers: Vec<u32>, heartbeat: Option<plan::Duration>) -> Link {
         let heartbeat = heartbeat.map(|it| u16::try_from(it.millis() / 1000).unwrap_or(u16::MAX));
         Link { host: host.clone(), brokers, config: ClientConfig { heartbeat, ..ClientConfig::default() }, attempts: 0 }
     }

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use harness::judge::Judge;
 use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
+use plan::{Plan, QueueType};
 use queue_harness::nodes::{Role, supervise};
 use rabbitmq_broker::{Config, ConfigError, DISTRIBUTION_PORT, Flaws, Version};
-use scenario::{Plan, QueueType};
 use trace::{EventId, broker_name};
 
 use super::auditor::audit;

@@ -2,18 +2,18 @@
 
 use harness::run_state::RunState;
 use host::{Host, Time};
+use plan::{Plan, Publisher};
 use queue_harness::message::MessageInfo;
 use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
 use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
 use rabbitmq_client::{Channel, Connection, Error, Event, request};
-use scenario::{Plan, Publisher};
 use trace::{EventId, EventKind, PublishFailure};
 
 use super::link::Link;
 use super::message;
 
 /// Runs node `instance` of a producer until it is killed.
-pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&scenario::Producer, u32), state: &RunState) {
+pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer, u32), state: &RunState) {
     let mut cause = wait_for_setup(&host, state).await;
     wait_for_owned_queues(&host, plan, state).await;
     let mut producer = Producer::new(&host, plan, (spec, instance), state);

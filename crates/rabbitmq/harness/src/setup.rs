@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use harness::run_state::RunState;
 use host::Host;
+use plan::Plan;
 use queue_harness::services::CONNECT_TIMEOUT;
 use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Method};
-use scenario::Plan;
 use sorted::Map;
 use trace::EventId;
 

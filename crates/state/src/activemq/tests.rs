@@ -1,4 +1,4 @@
-use scenario::System;
+use plan::System;
 use trace::EventKind as K;
 use trace::{BrokerList, Event, EventId, Name, Phase, QueueType, StopReason};
 

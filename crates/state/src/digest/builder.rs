@@ -1,6 +1,6 @@
 //! Splits a run into chapters. Each chapter starts when a fault begins, a fault ends or a phase begins.
 
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::Map;
 use trace::{Event, EventKind, Name, Phase};
 
@@ -53,8 +53,8 @@ impl DigestBuilder {
 
     /// Names the nodes that settle heals, if they are only a live core.
     #[must_use]
-    pub fn with_core(mut self, core: &scenario::Core) -> DigestBuilder {
-        if let scenario::Core::Nodes(names) = core {
+    pub fn with_core(mut self, core: &plan::Core) -> DigestBuilder {
+        if let plan::Core::Nodes(names) = core {
             self.settle_heading = format!("settle: only {} healed, other faults stay", names.join(", "));
         }
         self

@@ -1,6 +1,6 @@
 //! Resolves selectors such as `leader(orders/0)` against the folded state, for simulated runs and for `odradek serve`.
 
-use scenario::ClusterView;
+use plan::ClusterView;
 use trace::{Name, Partition, broker_name};
 
 use super::PartitionState;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::{Binding, Exchange, ExchangeType, Plan, Producer, Queueing};
+use plan::{Binding, Exchange, ExchangeType, Plan, Producer, Queueing};
 use sorted::Map;
 use trace::{EventKind, Name};
 

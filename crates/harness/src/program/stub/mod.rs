@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use host::{CloseReason, Connection, Framing, Host, Label};
-use scenario::Stub;
+use plan::Stub;
 use trace::{EventId, EventKind, Name, Protocol};
 
 use self::http::{Parsed, Parser, Request};

@@ -1,6 +1,6 @@
 //! Finds the route of a request, and the id in its path.
 
-use scenario::StubRoute;
+use plan::StubRoute;
 
 /// The first route that matches. A route for GET also serves HEAD.
 pub fn find<'a>(routes: &'a [StubRoute], method: &str, path: &str) -> Option<&'a StubRoute> {

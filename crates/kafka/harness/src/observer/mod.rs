@@ -13,7 +13,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 use harness::component::Observer;
 use host::Host;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, EventKind, Name};
 
 pub(crate) use self::origins::Origins;

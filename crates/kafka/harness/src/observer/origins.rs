@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use scenario::Plan;
+use plan::Plan;
 use sorted::{Map, Set};
 use trace::{Name, Partition};
 use wire::batch::RecordView;

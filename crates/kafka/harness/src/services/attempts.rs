@@ -12,7 +12,7 @@ use client::{CommitOffset, Consumer, Outcome, PolledRecord, Producer, Record};
 use harness::failing::{FailureHandler, Reaction, RecordId};
 use harness::run_state::RunState;
 use host::{Host, Time};
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, EventKind, Name, Partition};
 
 use super::consumer::{POLL_TIMEOUT, rewind};
@@ -45,7 +45,7 @@ pub(super) struct Attempts<'a> {
 }
 
 impl<'a> Attempts<'a> {
-    pub fn new(host: &'a Host, plan: &Plan, consumer: &scenario::Consumer, state: &'a RunState) -> Attempts<'a> {
+    pub fn new(host: &'a Host, plan: &Plan, consumer: &plan::Consumer, state: &'a RunState) -> Attempts<'a> {
         let handler = FailureHandler::new(host, plan, &consumer.name, state);
         let (processing_time, (failed, paused)) = (Duration::from_nanos(consumer.process.nanos()), Default::default());
         Attempts { host, state, handler, processing_time, failed, paused }

@@ -10,7 +10,7 @@ use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::{Address, Host};
 use oracle::FreshRead;
-use scenario::{Core, Metrics, Plan, Topic};
+use plan::{Core, Metrics, Plan, Topic};
 use sorted::Set;
 use state::ClusterState;
 use trace::{EventId, Partition};

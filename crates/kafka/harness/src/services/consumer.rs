@@ -10,7 +10,7 @@ use client::{Consumer, ConsumerConfig, ConsumerFlaws, GroupError, Polled, Polled
 use harness::failing;
 use harness::run_state::RunState;
 use host::Host;
-use scenario::{Commit, CommitOffset, Config, Plan, Scope};
+use plan::{Commit, CommitOffset, Config, Plan, Scope};
 use trace::{EventId, EventKind, Partition};
 
 use super::attempts::{Attempts, Progress};
@@ -26,7 +26,7 @@ pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 pub async fn consume(
     host: Host,
     plan: &Plan,
-    consumer: &scenario::Consumer,
+    consumer: &plan::Consumer,
     state: SharedState,
     stop: impl Future<Output = EventId>,
 ) {
@@ -62,7 +62,7 @@ pub fn copier_config() -> Config {
 }
 
 /// Subscribes a member to the service's topics and its retry topics.
-pub(super) fn subscribe(kafka: &Consumer, plan: &Plan, consumer: &scenario::Consumer) {
+pub(super) fn subscribe(kafka: &Consumer, plan: &Plan, consumer: &plan::Consumer) {
     let subscribed = match (&plan.options_of(&consumer.name).regex, &consumer.pattern) {
         (Some(regex), _) => kafka.subscribe_regex(regex),
         (None, Some(pattern)) => kafka.subscribe_pattern(pattern),
@@ -71,7 +71,7 @@ pub(super) fn subscribe(kafka: &Consumer, plan: &Plan, consumer: &scenario::Cons
     subscribed.expect("the consumer has a group.id, and a protocol that supports its subscription");
 }
 
-pub(super) fn config(host: &Host, plan: &Plan, consumer: &scenario::Consumer) -> ConsumerConfig {
+pub(super) fn config(host: &Host, plan: &Plan, consumer: &plan::Consumer) -> ConsumerConfig {
     let mut settings = client_settings(&consumer.config);
     if let Some(group) = &consumer.group {
         settings.insert("group.id".into(), group.clone());
@@ -111,7 +111,7 @@ pub(super) fn report_group_error(host: &Host, error: GroupError) -> ExitReason {
 struct Service<'a> {
     host: &'a Host,
     plan: &'a Plan,
-    consumer: &'a scenario::Consumer,
+    consumer: &'a plan::Consumer,
     state: &'a RunState,
     kafka: Consumer,
     /// Sends the copies of failed records.

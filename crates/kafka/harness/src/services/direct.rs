@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use client::key_hash;
 use host::{Address, BadFrame, Connection, Framing, Host, Label};
-use scenario::{Plan, Producer};
+use plan::{Plan, Producer};
 use sorted::Map;
 use trace::{CloseReason, EventId, EventKind, Name, Partition, Protocol, RecordText, Text};
 
@@ -78,7 +78,7 @@ fn callee<'a>(plan: &'a Plan, producer: &'a Producer) -> Option<(&'a str, u32)> 
 }
 
 /// Whether some producer calls this consumer.
-pub fn is_called(plan: &Plan, consumer: &scenario::Consumer) -> bool {
+pub fn is_called(plan: &Plan, consumer: &plan::Consumer) -> bool {
     plan.producers.iter().any(|producer| producer.direct.as_ref() == Some(&consumer.name))
 }
 

@@ -20,9 +20,9 @@ pub use consumer::{CLOSE_TIMEOUT, copier_config};
 use harness::run_state::{RunState, SharedState};
 use host::Address;
 pub use operator::operator_name;
+use plan::{ClientLibrary, Config, Plan};
 pub use producer::tombstones;
 pub use register::{Tools, add_node};
-use scenario::{ClientLibrary, Config, Plan};
 
 /// The placeholder for the node's name in `group.instance.id` and `transactional.id`, which gives each instance its own
 /// id.
@@ -37,7 +37,7 @@ fn addresses(plan: &Plan, state: &RunState) -> Vec<Address> {
 }
 
 /// The services' `bootstrap.servers`: the brokers' original addresses.
-pub fn bootstrap(plan: &scenario::Plan) -> Vec<Address> {
+pub fn bootstrap(plan: &plan::Plan) -> Vec<Address> {
     (1..=plan.cluster.brokers).map(|id| Address::new(&format!("broker-{id}"), KAFKA_PORT)).collect()
 }
 

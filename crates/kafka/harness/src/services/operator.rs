@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::{Admin, ClientConfig, ClientError};
 use harness::run_state::AdminTask;
 use host::{BoxFuture, Host};
-use scenario::{Fault, FaultKind, Plan};
+use plan::{Fault, FaultKind, Plan};
 use trace::{EventId, Name, Partition};
 use wire::kafka::ErrorCode;
 
@@ -79,13 +79,7 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
 }
 
 /// Creates a topic, and retries until a broker describes it.
-async fn create_until_described(
-    host: &Host,
-    admin: &Admin,
-    mut cause: EventId,
-    topic: &scenario::Topic,
-    task: &AdminTask,
-) {
+async fn create_until_described(host: &Host, admin: &Admin, mut cause: EventId, topic: &plan::Topic, task: &AdminTask) {
     loop {
         let on_error = |error| *task.last_error.borrow_mut() = Some(error);
         cause = create(host, admin, cause, &[new_topic(topic)], on_error).await;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::{Consumer, Outcome, Polled, PolledRecord, Producer, Record, TransactionError};
 use harness::run_state::RunState;
 use host::Host;
-use scenario::{Output, Plan};
+use plan::{Output, Plan};
 use trace::{EventId, Name};
 
 use super::attempts::{Attempts, Progress};
@@ -29,7 +29,7 @@ enum PollResult {
 
 struct Processor<'a> {
     host: &'a Host,
-    service: &'a scenario::Consumer,
+    service: &'a plan::Consumer,
     output: &'a Output,
     state: &'a RunState,
     consumer: Consumer,
@@ -42,7 +42,7 @@ struct Processor<'a> {
 pub async fn process(
     host: Host,
     plan: &Plan,
-    (service, output): (&scenario::Consumer, &Output),
+    (service, output): (&plan::Consumer, &Output),
     state: SharedState,
     stop: impl Future<Output = EventId>,
 ) {

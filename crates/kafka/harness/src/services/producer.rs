@@ -8,7 +8,7 @@ use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record}
 use harness::send_schedule::SendSchedule;
 use host::Host;
 use oracle::Tombstones;
-use scenario::{ClientLibrary, Config, Plan, Renderer};
+use plan::{ClientLibrary, Config, Plan, Renderer};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::{EventId, EventKind, Name};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use client::{Admin, ClientConfig, ClientError, NewTopic};
 use host::Host;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name, Partition};
 
 use super::{SharedState, bootstrap, settings};
@@ -100,13 +100,13 @@ where
 }
 
 /// Converts a scenario's topic to a CreateTopics entry.
-pub(super) fn new_topic(topic: &scenario::Topic) -> NewTopic {
+pub(super) fn new_topic(topic: &plan::Topic) -> NewTopic {
     let assignment = topic
         .assignment
         .as_ref()
         .map(|partitions| partitions.iter().map(|replicas| replicas.iter().map(|id| *id as i32).collect()).collect());
     let mut configs = settings(&topic.config);
-    if topic.name == scenario::SHARE_STATE_TOPIC {
+    if topic.name == plan::SHARE_STATE_TOPIC {
         // Compaction would lose state, because an update record holds only a part of it.
         configs.entry("cleanup.policy".into()).or_insert_with(|| "delete".into());
         configs.entry("retention.ms".into()).or_insert_with(|| "-1".into());

@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::{AcknowledgeType, AcknowledgementMode, ShareConfig, ShareConsumer, ShareError, ShareRecord};
 use harness::failing::{FailureHandler, Reaction, RecordId};
 use host::{Host, Time};
-use scenario::{Commit, Plan};
+use plan::{Commit, Plan};
 use trace::{Abandonment, EventId, EventKind, Name};
 
 use super::consumer::{CLOSE_TIMEOUT, ExitReason, POLL_TIMEOUT, report_group_error};
@@ -18,7 +18,7 @@ use super::{RunState, SharedState, bootstrap, client_settings, direct};
 pub async fn consume_shared(
     host: Host,
     plan: &Plan,
-    (consumer, group): (&scenario::Consumer, &str),
+    (consumer, group): (&plan::Consumer, &str),
     state: SharedState,
     stop: impl Future<Output = EventId>,
 ) {
@@ -54,7 +54,7 @@ pub async fn consume_shared(
 
 struct Service<'a> {
     host: Host,
-    plan: &'a scenario::Consumer,
+    plan: &'a plan::Consumer,
     state: &'a RunState,
     config: ShareConfig,
     kafka: ShareConsumer,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use client::{Producer, TransactionError};
 use host::{Entropy, Host};
-use scenario::Transactions;
+use plan::Transactions;
 
 /// The timeout of one transactional call, after which the service retries it.
 pub const TRANSACTION_CALL_TIMEOUT: Duration = Duration::from_secs(60);

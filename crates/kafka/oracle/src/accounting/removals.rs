@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use judge::{Context, TopicSpec};
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, FaultTarget, Name, Partition};
 

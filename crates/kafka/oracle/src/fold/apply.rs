@@ -1,7 +1,7 @@
 //! Updates the folded cluster state from events.
 
 use judge::Traffic;
-use scenario::FaultType;
+use plan::FaultType;
 use trace::{BrokerList, Event, EventId, EventKind, FaultTarget, Name, Partition, Phase, StopReason};
 
 use super::{Decision, Loss, LossCause, Node, Replica, Role, Term, World, appended_batch, group};

@@ -15,7 +15,7 @@
 //! Not checked: records acknowledged after the final read began.
 
 use judge::{ClientSpec, Findings, Traffic, ViolationDraft};
-use scenario::OracleId;
+use plan::OracleId;
 use trace::{EventId, EventKind, Name, Partition};
 
 use crate::accounting::Disposition;

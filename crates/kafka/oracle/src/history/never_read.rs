@@ -12,7 +12,7 @@
 //! because the group lags (see `liveness`).
 
 use judge::{Fate, FateRow, Findings, ViolationDraft};
-use scenario::{FaultType, OracleId};
+use plan::{FaultType, OracleId};
 use sorted::Set;
 use trace::{EventId, EventKind, FaultTarget, Name, StopReason};
 

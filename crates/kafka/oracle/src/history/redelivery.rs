@@ -6,7 +6,7 @@
 //! Not checked: a consumer without a group after a restart.
 
 use judge::{Commits, Findings, Traffic, ViolationDraft};
-use scenario::OracleId;
+use plan::OracleId;
 use trace::EventKind;
 
 use crate::judge::{EventContext, Oracle};

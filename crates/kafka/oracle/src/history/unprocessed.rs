@@ -11,7 +11,7 @@
 //! Not checked: offsets that are not committed at the end.
 
 use judge::{Commits, Findings, ViolationDraft};
-use scenario::OracleId;
+use plan::OracleId;
 use sorted::Map;
 use trace::{EventId, Name};
 

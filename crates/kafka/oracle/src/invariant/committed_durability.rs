@@ -229,7 +229,7 @@ impl CommittedDurability {
 fn first_retained_offset(context: &Context, records: &Records, fold: &PartitionFold, replica: &Replica) -> i64 {
     match fold.partition.topic {
         topic if context.may_expire(topic) => replica.log.start,
-        topic if state::is_internal(topic) || context.is_requested(scenario::OracleId::CommittedDurability.slug()) => 0,
+        topic if state::is_internal(topic) || context.is_requested(plan::OracleId::CommittedDurability.slug()) => 0,
         // `lost-write` reports the records that a retention limit deleted early, with their cause.
         _ => replica.log.start.min(records.expirations.end(fold.partition)),
     }

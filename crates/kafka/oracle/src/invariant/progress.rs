@@ -4,7 +4,7 @@
 //! endless wait. (A stuck consumer lags, which `liveness` checks directly.)
 
 use judge::{Context, Findings, LivenessExemption, ProducerActivity, ViolationDraft};
-use scenario::{OracleId, TRANSACTIONS_TOPIC};
+use plan::{OracleId, TRANSACTIONS_TOPIC};
 use trace::{Event, EventId, EventKind, EventRange, Name};
 
 use super::liveness::obstacles::Obstacles;

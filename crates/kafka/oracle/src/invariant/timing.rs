@@ -1,7 +1,7 @@
 //! Derives from a plan's settings the slowest legal rates of replicas and clients. All times are in nanoseconds.
 
 use judge::Context;
-use scenario::{Config, Plan};
+use plan::{Config, Plan};
 use sorted::Map;
 use trace::Name;
 

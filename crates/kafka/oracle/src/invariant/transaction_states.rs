@@ -12,7 +12,7 @@
 //! that is given out again after `__transaction_state` has lost records; any marker once the producer may have expired.
 
 use judge::{Findings, ViolationDraft};
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 

@@ -1,7 +1,7 @@
 //! Decides the fate of a record that a share group did not process, and reports the fates that are violations.
 
 use judge::{Fate, FateRow, Findings, ShareGroupSpec, ViolationDraft};
-use scenario::OracleId;
+use plan::OracleId;
 use trace::{EventId, Name, Partition, ShareOutcome};
 
 use super::{Release, SharePartition};

@@ -10,7 +10,7 @@ mod ledger;
 pub(crate) mod one_holder;
 pub(crate) mod window;
 
-use scenario::OracleId;
+use plan::OracleId;
 use trace::{Event, EventKind};
 
 pub(crate) use ledger::{Release, ShareLedger, SharePartition};

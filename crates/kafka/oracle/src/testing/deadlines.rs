@@ -1,7 +1,7 @@
 //! Test steps for the deadlines of recoveries.
 
 use judge::RecoverySpec;
-use scenario::TRANSACTIONS_TOPIC;
+use plan::TRANSACTIONS_TOPIC;
 use trace::{EventKind, Name, Partition, StopReason, ZabRole};
 
 use super::{CONSUMER, PRODUCER, SECOND, TestRun, email, list};

@@ -16,7 +16,7 @@ use judge::{
     Bounds, ClientKind, ClientSpec, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, KnownCause,
     Summary, TopicSpec, ViolationDraft,
 };
-use scenario::{OracleId, System};
+use plan::{OracleId, System};
 use trace::{BrokerList, Event, EventId, EventKind, EventRange, Name, Partition};
 
 use crate::fold::{Batch, Role, World};

@@ -6,7 +6,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness::flows::{self, End, Item, Location, Progress, Publish, Side, Sources, Stamp, workers};
-use scenario::{Flow, Plan};
+use plan::{Flow, Plan};
 use sorted::{Map, Set};
 use state::{ClusterState, Router};
 use trace::{DeadLetter, DrainOutcome, Event, EventKind, Name, RemovalReason};

@@ -3,7 +3,8 @@
 use harness::component::Fold;
 use harness::flows::{Contents, FlowResult, History, Publish, Sources, check};
 use harness::judge::initial_state;
-use scenario::{Plan, Scenario};
+use plan::Plan;
+use scenario::Scenario;
 use state::ClusterState;
 use trace::{DeadLetter, DrainOutcome, Event, EventId, EventKind, Name, Phase, RemovalReason};
 

@@ -1,6 +1,6 @@
 //! Decides, for each accepted message and each queue or subscription that it should reach, whether it is safe or lost.
 
-use scenario::FaultType;
+use plan::FaultType;
 use trace::{DeadLetter, Name, RemovalReason, broker_id};
 
 use super::{dead_letter_queue, loss, settings};

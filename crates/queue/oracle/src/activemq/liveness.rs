@@ -1,6 +1,6 @@
 //! The parts of `liveness` that concern the primary and the store.
 
-use scenario::STORE_NODE;
+use plan::STORE_NODE;
 use trace::{Name, broker_id};
 
 use super::settings;

@@ -14,7 +14,7 @@ pub(crate) mod removals;
 mod steps;
 
 use judge::{ActiveMqSettings, Context, Fate, RecoveryTimeouts};
-use scenario::{DEAD_LETTER_QUEUE, QueueOracleId as Id, System, Terms};
+use plan::{DEAD_LETTER_QUEUE, QueueOracleId as Id, System, Terms};
 use state::{ClusterState, Router};
 use trace::{DeadLetter, Name};
 

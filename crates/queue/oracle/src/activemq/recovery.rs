@@ -1,7 +1,7 @@
 //! Finds the primary that must serve, or the takeover that is due. Times are in nanoseconds.
 
 use judge::RecoveryTimeouts;
-use scenario::STORE_NODE;
+use plan::STORE_NODE;
 use state::ClusterState;
 use trace::Name;
 

@@ -13,7 +13,7 @@
 //! Not checked: the content of messages; in a run with programs, routes and selectors, and queues that only a program declares.
 
 use judge::Findings;
-use scenario::Queueing;
+use plan::Queueing;
 use sorted::Set;
 use state::Router;
 use trace::Name;
@@ -83,7 +83,7 @@ fn check<'a>(
 /// The topology without the bindings of queues that may be absent during a run.
 fn without_temporary_queues(topology: &Queueing) -> Queueing {
     let is_temporary =
-        |it: &scenario::Queue| it.owner.is_some() || it.auto_delete || !it.durable || it.integer("x-expires").is_some();
+        |it: &plan::Queue| it.owner.is_some() || it.auto_delete || !it.durable || it.integer("x-expires").is_some();
     let mut reduced = topology.clone();
     reduced.bindings.retain(|it| it.to_exchange || !topology.queue(&it.destination).is_some_and(is_temporary));
     reduced

@@ -7,7 +7,7 @@
 //! Not checked: dead letters, which a queue may send again.
 
 use judge::Findings;
-use scenario::QueueOracleId;
+use plan::QueueOracleId;
 
 use crate::accounting::copies;
 use crate::judge::{FinalContext, Grouped, QueueOracle};

@@ -174,7 +174,7 @@ fn find_stalled<'a>(ctx: &'a FinalContext, queue: Name, consumers: &[Name]) -> O
         life.steps_in(queue)
             .any(|step| step.event < state.last && is_recent(step.at) && trace::broker_id(step.node).is_none())
             || (ledger.holders(life, queue, state.last).iter())
-                .any(|it| ledger.context.ack_mode(it.node) != scenario::Ack::Auto)
+                .any(|it| ledger.context.ack_mode(it.node) != plan::Ack::Auto)
     };
     let mut left =
         ctx.accounts().filter(|(it, _)| it.queue == queue && matches!(it.disposition, Some(Disposition::Left)));

@@ -14,7 +14,7 @@ mod unprocessed;
 mod unseen;
 
 use judge::Context;
-use scenario::QueueOracleId as Id;
+use plan::QueueOracleId as Id;
 
 pub(super) use self::liveness::is_led;
 pub(super) use self::single_active_consumer::is_enabled as has_single_active_consumer;

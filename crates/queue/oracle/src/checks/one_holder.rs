@@ -11,7 +11,7 @@
 //! ActiveMQ recovers a message whose removal was not stored yet.
 
 use judge::{Findings, ViolationDraft, Visibility};
-use scenario::{Ack, QueueOracleId};
+use plan::{Ack, QueueOracleId};
 use state::Table;
 use trace::{Event, EventId, EventKind, Name};
 

@@ -7,7 +7,7 @@
 //! priorities; the order between subscriptions.
 
 use judge::Findings;
-use scenario::QueueOracleId;
+use plan::QueueOracleId;
 use sorted::Set;
 use trace::EventId;
 

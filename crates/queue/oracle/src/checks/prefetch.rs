@@ -5,7 +5,7 @@
 //! Not checked: the limit of a whole channel (`global`).
 
 use judge::{Findings, ViolationDraft};
-use scenario::{Ack, Subscriber};
+use plan::{Ack, Subscriber};
 use trace::{Event, EventKind};
 
 use crate::judge::QueueOracle;

@@ -6,7 +6,7 @@
 //! may have made it unreachable or consumers have priorities.
 
 use judge::{Findings, ViolationDraft};
-use scenario::{Queue, Value};
+use plan::{Queue, Value};
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
 

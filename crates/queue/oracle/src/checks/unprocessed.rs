@@ -7,7 +7,7 @@
 //! Not checked: the acknowledgements of programs; automatically acknowledged messages that never reached the consumer (see `lost-write/auto-ack`).
 
 use judge::Findings;
-use scenario::Ack;
+use plan::Ack;
 use trace::{RemovalReason, Settlement};
 
 use crate::StepKind;

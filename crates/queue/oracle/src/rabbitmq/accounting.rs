@@ -1,6 +1,6 @@
 //! Follows each confirmed message through its queues and their dead-letter exchanges, and decides whether it is safe or lost.
 
-use scenario::QueueType;
+use plan::QueueType;
 use trace::{DeadLetter, DrainOutcome, EventId, Name, RemovalReason};
 
 use super::{local_random, loss};

@@ -1,6 +1,6 @@
 //! Explains why RabbitMQ has lost a message, with a signature that tells hazards and bugs apart.
 
-use scenario::QueueType;
+use plan::QueueType;
 use trace::Name;
 
 use super::DEFAULT_DELIVERY_LIMIT;

@@ -12,7 +12,7 @@ mod recovery;
 mod routes;
 
 use judge::{Context, RecoveryTimeouts};
-use scenario::{Queue, QueueOracleId as Id, QueueType, System, Terms};
+use plan::{Queue, QueueOracleId as Id, QueueType, System, Terms};
 use state::{ClusterState, Router};
 use trace::Name;
 

@@ -1,7 +1,7 @@
 //! Finds the clients and messages that wait for brokers which could serve them.
 
 use judge::{RecoveryTimeouts, service_of};
-use scenario::Ack;
+use plan::Ack;
 use sorted::Set;
 use state::QueueState;
 use trace::Name;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, FaultTarget, Name, broker_id};
 

@@ -53,7 +53,7 @@ fn link_key(a: Name, b: Name) -> (Name, Name) {
 }
 
 fn is_server(node: Name) -> bool {
-    broker_id(node).is_some() || node.as_str() == scenario::STORE_NODE
+    broker_id(node).is_some() || node.as_str() == plan::STORE_NODE
 }
 
 /// The time that a link needs to carry frames again, after it has lost them for `outage`.

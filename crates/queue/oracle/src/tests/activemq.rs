@@ -1,7 +1,7 @@
 //! Tests the oracles on ActiveMQ.
 
 use judge::Fate;
-use scenario::System;
+use plan::System;
 
 use super::*;
 
@@ -34,7 +34,7 @@ const MAIL: (&str, &str) = ("queue = 'mail'\n", "queues = ['mail']\n");
 const VIRTUAL: (&str, &str) = ("topic = 'VirtualTopic.v'\n", "queues = ['Consumer.a.VirtualTopic.v']\n");
 const DURABLE: (&str, &str) = ("topic = 'news'\n", "topics = ['news']\n");
 const NOT_DURABLE: (&str, &str) = ("topic = 'news'\n", "topics = ['news']\ndurable = false\n");
-const DLQ: &str = scenario::DEAD_LETTER_QUEUE;
+const DLQ: &str = plan::DEAD_LETTER_QUEUE;
 const JMS: &str = "client = 'jms'";
 
 /// A run in which `broker-1` is the primary, and `mailer-0` is attached.
@@ -118,7 +118,7 @@ fn only_the_holder_of_the_lock_may_write() {
 
 #[test]
 fn with_outside_clients_only_the_oracles_that_can_fail_run() {
-    let slugs: Vec<&str> = scenario::QueueOracleId::ALL.iter().map(|id| id.slug()).collect();
+    let slugs: Vec<&str> = plan::QueueOracleId::ALL.iter().map(|id| id.slug()).collect();
     let running = |system| {
         let judge = QueueJudge::new(Context::for_outside_clients(system), &slugs);
         judge.report().iter().map(|report| report.slug).collect::<Vec<_>>().join(" ")

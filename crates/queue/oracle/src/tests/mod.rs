@@ -10,7 +10,8 @@ mod recovery;
 mod tally;
 
 use judge::{ClusterJudge, Context, EndOfRun, Finding, ViolationDraft, Visibility};
-use scenario::{Plan, Scenario, System};
+use plan::{Plan, System};
+use scenario::Scenario;
 use trace::EventKind as K;
 use trace::{
     BrokerList, DeadLetter, DrainOutcome, Event, EventId, Name, Phase, PublishFailure, QueueType, RemovalReason,
@@ -81,7 +82,7 @@ impl TestRun {
         }
         for (spec, index) in run.plan.queueing.queues.clone().iter().zip(1..) {
             let (queue_type, members, term) = match spec.queue_type {
-                scenario::QueueType::Quorum => (QueueType::Quorum, BrokerList::new([1, 2, 3]), 1),
+                plan::QueueType::Quorum => (QueueType::Quorum, BrokerList::new([1, 2, 3]), 1),
                 _ => (QueueType::Classic, BrokerList::new([1]), 0),
             };
             let queue = Name::new(&spec.name);
@@ -147,7 +148,7 @@ impl TestRun {
 
     fn publish(&mut self, message: u64) -> &mut TestRun {
         let publisher = &self.plan.queueing.publishers[0];
-        let k = scenario::Producer { key: "{k}".into(), ..self.plan.producers[0].clone() }.render(1, 0, message).key;
+        let k = plan::Producer { key: "{k}".into(), ..self.plan.producers[0].clone() }.render(1, 0, message).key;
         let routing_key = Name::new(&publisher.routing_key.replace("{k}", &k));
         let (exchange, text) = (Name::new(&publisher.exchange), Text(None));
         self.emit("shop-0", K::MessagePublished { message, sequence: message, exchange, routing_key, attempt: 0, text })

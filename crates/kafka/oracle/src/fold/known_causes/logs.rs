@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use scenario::Effect;
+use plan::Effect;
 use trace::{EventId, Partition, broker_id};
 
 use super::Violation;

@@ -11,7 +11,7 @@ mod routing;
 mod tests;
 
 use judge::{ClientSpec, Context, KnownCause, KnownCauses, ViolationDraft};
-use scenario::{Effect, System};
+use plan::{Effect, System};
 use trace::{Event, EventId, EventKind, Name, broker_id};
 
 use self::assignments::Assignments;

@@ -2,7 +2,7 @@
 //! controller believes.
 
 use judge::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus, RecoverySpec};
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 

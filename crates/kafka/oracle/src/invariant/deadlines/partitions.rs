@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use scenario::OFFSETS_TOPIC;
+use plan::OFFSETS_TOPIC;
 use trace::{BrokerList, Name};
 
 use super::control::Standing;

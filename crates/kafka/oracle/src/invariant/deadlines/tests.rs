@@ -1,4 +1,4 @@
-use scenario::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use plan::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use trace::{Name, ZabRole};
 
 use crate::testing::TestRun;

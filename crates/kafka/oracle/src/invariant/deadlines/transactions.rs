@@ -1,6 +1,6 @@
 //! Finds the transactions that a working coordinator must abort or complete.
 
-use scenario::TRANSACTIONS_TOPIC;
+use plan::TRANSACTIONS_TOPIC;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Partition, TransactionState};
 

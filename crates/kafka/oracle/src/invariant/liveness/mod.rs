@@ -33,7 +33,7 @@ pub(super) mod stale_metadata;
 pub(crate) mod stuck;
 
 use judge::{Context, Findings, LivenessExemption, Traffic, ViolationDraft};
-use scenario::{FaultType, OracleId};
+use plan::{FaultType, OracleId};
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 

@@ -12,7 +12,7 @@
 //! changed.
 
 use judge::{Findings, ViolationDraft};
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::Map;
 use trace::{BrokerList, EventId, EventKind, Partition};
 

@@ -16,7 +16,7 @@ mod tests;
 mod voters;
 
 use judge::{Findings, ViolationDraft};
-use scenario::FaultType;
+use plan::FaultType;
 use trace::{EventKind, FaultTarget, broker_id};
 
 use self::decisions::Decisions;

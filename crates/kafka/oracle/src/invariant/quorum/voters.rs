@@ -10,7 +10,7 @@
 //! Not checked: pre-votes; check-quorum while the other voters run and stay in the leader's epoch.
 
 use judge::{Findings, ViolationDraft};
-use scenario::FaultType;
+use plan::FaultType;
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, FaultTarget, Name, QuorumRole};
 
