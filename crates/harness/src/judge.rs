@@ -36,7 +36,7 @@ pub enum JudgeMode {
     /// Process events as soon as the judge's task runs.
     Immediate,
     /// Process events in batches while no trigger is armed. Better CPU cache locality makes the run about 10% faster. A
-    /// finding would be recorded too late, so the run must then be repeated; see [`Judge::needs_rerun`].
+    /// finding would be recorded too late, so the run must then be repeated; see `Judge::needs_rerun`.
     Batched,
 }
 

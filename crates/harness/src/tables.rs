@@ -14,7 +14,11 @@ use crate::outcome::{ErrorRecord, RunRecord, ViolationRecord};
 
 /// Renders the reporter's tables, and those of the oracles, the exemptions and the violations.
 pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) -> String {
-    let mut text = reporter.tables(record, summary) + &oracles(record);
+    let mut text = reporter.tables(record, summary);
+    // A run with neither a cluster nor a flow has no table.
+    if !(text.is_empty() && record.oracles.is_empty()) {
+        text += &oracles(record);
+    }
     for exemption in &record.excused {
         writeln!(text, "\nexcused: {exemption}").expect("writing to a String cannot fail");
     }
@@ -106,7 +110,7 @@ fn oracles(record: &RunRecord) -> String {
     for it in &record.oracles {
         table.add([it.oracle.clone(), it.facts.to_string(), it.violations.to_string()]);
     }
-    if record.oracles.is_empty() && record.vacuous.is_empty() { String::new() } else { format!("\n{}", table.render()) }
+    format!("\n{}", table.render())
 }
 
 fn max_and_sum(max_ns: u64, sum_ns: u64) -> String {

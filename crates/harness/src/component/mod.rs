@@ -102,7 +102,7 @@ pub enum StartOrder {
 
 /// The components of one run, in the order in which their nodes are registered. That order is part of the fingerprint.
 ///
-/// A run has at most one cluster, because a plan has.
+/// At most one of them is a cluster, because a plan has only one.
 #[derive(Clone)]
 pub struct Components(Rc<[Rc<dyn Component>]>);
 
