@@ -7,6 +7,8 @@ use crate::support::{file, root};
 
 /// The folders and modules that belong to one broker.
 const BROKER_FOLDERS: &[&str] = &["kafka", "kafka.rs", "rdkafka", "rabbitmq", "rabbitmq.rs", "activemq", "activemq.rs"];
+/// The crates that assemble the brokers' harnesses and oracles.
+const ASSEMBLING: &[&str] = &["crates/sim", "crates/oracle"];
 /// The most lines of shared code that may name or test the system. Each crate chooses a broker's table in one place.
 const MAX_BRANCHES: usize = 40;
 
@@ -32,13 +34,22 @@ fn uses_crate(code: &str, name: &str) -> bool {
 }
 
 /// Asserts that only the `own_folders` use the crates in `crates/SYSTEM`, which code imports as `prefix` and the folder's name.
+/// A harness and an oracle always have the system as their prefix.
 fn assert_only_own_folders_use_crates(system: &str, prefix: &str, own_folders: &[&str]) {
     let crates = fs::read_dir(file(&format!("crates/{system}"))).unwrap();
-    let crates: Vec<String> = crates.map(|entry| format!("{prefix}{}", entry.unwrap().file_name().display())).collect();
+    let import_name = |folder: String| match folder.as_str() {
+        "harness" | "oracle" => format!("{system}_{folder}"),
+        _ => format!("{prefix}{folder}"),
+    };
+    let crates: Vec<String> =
+        crates.map(|entry| import_name(entry.unwrap().file_name().display().to_string())).collect();
     let sources = ["crates", "tests", "benches"].map(|folder| shared_sources(&file(folder), own_folders)).concat();
     assert!(crates.contains(&format!("{prefix}broker")) && sources.len() > 100, "{crates:?}, {} files", sources.len());
     let mut found = Vec::new();
-    for path in sources.iter().filter(|path| !path.ends_with(file!())) {
+    for path in sources
+        .iter()
+        .filter(|path| !path.ends_with(file!()) && !ASSEMBLING.iter().any(|it| path.starts_with(file(it))))
+    {
         let code = fs::read_to_string(path).unwrap();
         let used = crates.iter().filter(|name| uses_crate(&code, name));
         found.extend(used.map(|name| format!("{} uses {name}", path.strip_prefix(root()).unwrap().display())));
@@ -82,6 +93,8 @@ fn branches_on_system(line: &str) -> bool {
         "is_rabbitmq",
         "is_activemq",
         "store.is_in_use()",
+        "summary.queues.is_empty()",
+        "match context.queues",
         "queues.is_some()",
         "queues.is_none()",
         "activemq.is_some()",

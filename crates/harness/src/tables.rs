@@ -28,8 +28,8 @@ pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) ->
 /// Renders the tables that every cluster has: counts, latencies, consumers, errors, groups and fates. The cluster's
 /// `own_table` follows the counts.
 pub fn of_cluster(record: &RunRecord, summary: &Summary, terms: Terms, wording: &Wording, own_table: &str) -> String {
-    let mut text = [counts(summary, terms) + own_table, latencies(summary, terms)].join("\n");
-    text += &consumers(summary, terms);
+    let mut text = [counts(summary, terms) + own_table, latencies(summary, terms, wording)].join("\n");
+    text += &consumers(summary, terms, wording);
     text.extend(record.read_outage_lines().map(|line| format!("\n{line}\n")));
     text += &error_lines(&record.errors, wording);
     text += &groups(summary);
@@ -51,9 +51,8 @@ fn counts(summary: &Summary, terms: Terms) -> String {
     table.render_to_fit()
 }
 
-/// Only Kafka's producers get rows. A publisher may reach many queues, and the headers of a queue broker leave no room for its name.
-fn latencies(summary: &Summary, terms: Terms) -> String {
-    let (subject, clients) = match summary.queues.is_empty() {
+fn latencies(summary: &Summary, terms: Terms, wording: &Wording) -> String {
+    let (subject, clients) = match wording.lists_producer_latencies {
         true => ("topic or producer", summary.clients.as_slice()),
         false => (terms.topic, &[][..]),
     };
@@ -74,9 +73,8 @@ fn send_to(end: &str) -> String {
     format!("send to {end}: p50 / p99 / max")
 }
 
-fn consumers(summary: &Summary, terms: Terms) -> String {
-    // On a queue broker `redelivered` is a flag, which a repeated or dead-lettered message does not have.
-    let again = if summary.queues.is_empty() { "redelivered" } else { "received again" };
+fn consumers(summary: &Summary, terms: Terms, wording: &Wording) -> String {
+    let again = wording.received_again;
     let mut table = Columns::new(&["consumer", terms.polled, again, "processed", &send_to(terms.poll)], 1);
     for it in &summary.readers {
         let [polled, redelivered, processed] = [it.polled, it.redelivered, it.processed].map(|count| count.to_string());

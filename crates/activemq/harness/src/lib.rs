@@ -49,6 +49,10 @@ const PROFILE: Profile = Profile {
         producer_waits: PRODUCER_WAITS,
         failed_writes: "messages that were not accepted",
         refused_writes: "rejected sends that were repeated",
+        // `redelivered` is a flag, which a repeated or dead-lettered message does not have.
+        received_again: "received again",
+        // A publisher may reach many queues.
+        lists_producer_latencies: false,
     },
     sends: "sends",
     not_accepted: "were rejected or got no response",

@@ -28,6 +28,10 @@ pub struct Wording {
     pub failed_writes: &'static str,
     /// The label of the writes that brokers refused.
     pub refused_writes: &'static str,
+    /// The header of the records that a consumer got more than once.
+    pub received_again: &'static str,
+    /// Whether each producer has a row of latencies below those of the topics or queues.
+    pub lists_producer_latencies: bool,
 }
 
 /// A cluster of one kind of broker. No method is called for each record.

@@ -22,6 +22,8 @@ pub(crate) const WORDING: Wording = Wording {
     producer_waits: "for commits and for space in buffer.memory",
     failed_writes: "records failed or in doubt",
     refused_writes: "batches refused by brokers",
+    received_again: "redelivered",
+    lists_producer_latencies: true,
 };
 
 impl Reporter for Kafka {

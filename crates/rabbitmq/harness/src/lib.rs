@@ -46,6 +46,10 @@ const PROFILE: Profile = Profile {
         producer_waits: PRODUCER_WAITS,
         failed_writes: "messages without a confirm",
         refused_writes: "refused publishes that were repeated",
+        // `redelivered` is a flag, which a repeated or dead-lettered message does not have.
+        received_again: "received again",
+        // A publisher may reach many queues.
+        lists_producer_latencies: false,
     },
     sends: "publishes",
     not_accepted: "got no confirm",

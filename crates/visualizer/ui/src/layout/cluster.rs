@@ -310,8 +310,8 @@ fn apply_node_state(node: &mut RingNode, state: &ClusterState) {
     }
     node.controller = is_controller(state, node.name);
     node.zk_leader = state.zookeeper_leader() == Some(node.name);
-    // ActiveMQ's primary serves all queues, so their number tells nothing.
-    let Some(id) = broker_id(node.name).filter(|_| !state.queueing.store.is_in_use()) else { return };
+    // A primary serves all queues and a standby none, so their number tells nothing.
+    let Some(id) = broker_id(node.name).filter(|_| state.broker_role(node.name).is_none()) else { return };
     node.leads = state.partitions.values().filter(|partition| partition.leader == Some(id)).count()
         + state.queueing.queues.values().filter(|queue| queue.leader == Some(node.name)).count();
     let stale_leaderships = state.partitions.values().filter(|partition| {
