@@ -13,9 +13,8 @@ macro_rules! errln {
     }};
 }
 
-/// Runs allocate heavily, and mimalloc is faster than the system allocator.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+// A crate that nothing names is not linked.
+use allocator as _;
 
 mod activemq;
 mod arguments;

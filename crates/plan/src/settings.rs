@@ -141,7 +141,7 @@ impl fmt::Display for Kind {
 pub fn find_in(system: System, scope: Scope, name: &str) -> Option<&'static Setting> {
     // Searched table by table, which is faster than `all()`: conditions look settings up during a run.
     let mut tables = system.catalogue().settings.iter();
-    tables.find_map(|table| table.iter().find(|setting| scope.accepts(setting.scope) && setting.name == name))
+    tables.find_map(|table| table.iter().find(|setting| setting.name == name && scope.accepts(setting.scope)))
 }
 
 /// The setting `name` of `scope` in any system. No two systems have a setting of the same name.

@@ -196,3 +196,17 @@ pub(crate) fn keys_for(system: System) -> impl Iterator<Item = &'static Key> {
     let changes = dialect::of_system(system).grammar();
     changes.keys.iter().chain(keys().filter(move |key| !changes.removed.contains(&key.table)))
 }
+
+/// Whether [`tables_for`] has this table. The reader asks for each key of a file, so removals are checked only once.
+pub(crate) fn has_table(system: System, path: &str) -> bool {
+    let changes = dialect::of_system(system).grammar();
+    let is_in = |tables: &[TableForm]| tables.iter().any(|table| table.name == path);
+    (is_in(TABLES) && !changes.removed.contains(&path)) || is_in(changes.tables)
+}
+
+/// Whether [`keys_for`] has this key in the table `path`.
+pub(crate) fn has_key(system: System, path: &str, name: &str) -> bool {
+    let changes = dialect::of_system(system).grammar();
+    let is_in = |keys: &[Key]| keys.iter().any(|key| key.name == name && key.table == path);
+    ((is_in(KEYS) || is_in(SERVICE_KEYS)) && !changes.removed.contains(&path)) || is_in(changes.keys)
+}

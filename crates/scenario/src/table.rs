@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::diagnostic::{nearest, suggest};
 use crate::document::{Entry, Item, Node};
-use crate::grammar::{PROGRAM_TABLE, SERVICE_TABLES, keys_for, tables_for};
+use crate::grammar::{PROGRAM_TABLE, SERVICE_TABLES};
 use crate::report::{Report, Span};
 use crate::{
     Bandwidth, Condition, Distribution, Duration, FAULTS, Key, Latency, Problem, Range, Rate, Ratio, Selector, Size,
@@ -147,9 +147,8 @@ impl Table<'_> {
     /// Whether the grammar has `key` in this table. A fault also has the parameters of its kind, and a service the keys
     /// of a program.
     fn is_in_grammar(&self, system: System, key: &str) -> bool {
-        // The methods of `System` collect their results, which is too slow for every key of a file.
-        let has_table = |path: &str| tables_for(system).any(|table| table.name == path);
-        let has_key = |path: &str| keys_for(system).any(|known| known.table == path && known.name == key);
+        let has_table = |path: &str| crate::grammar::has_table(system, path);
+        let has_key = |path: &str| crate::grammar::has_key(system, path, key);
         let Some(path) = self.path.as_deref().filter(|path| has_table(path)) else { return true };
         let is_parameter = || FAULTS.iter().flat_map(|form| form.parameters).any(|parameter| parameter.name == key);
         has_key(path)
