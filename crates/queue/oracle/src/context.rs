@@ -7,7 +7,7 @@ use plan::{Ack, ClientKind, Publisher, Queue, Subscriber, Subscription};
 use trace::Name;
 
 use crate::MessageLife;
-use crate::broker::{self, Broker, Properties, Texts};
+use crate::broker::{Broker, Properties, Texts};
 
 /// The [`QueueContext`] of a run, with the rules of its broker.
 pub(crate) struct BrokerContext {
@@ -33,7 +33,7 @@ impl DerefMut for BrokerContext {
 
 impl BrokerContext {
     pub fn new(queues: &QueueContext) -> BrokerContext {
-        let broker = broker::of(queues);
+        let broker = crate::broker::of(queues);
         BrokerContext { queues: queues.clone(), broker, properties: broker.properties() }
     }
 

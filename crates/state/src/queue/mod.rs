@@ -24,7 +24,7 @@ pub use raft::{RaftGroup, RaftMember};
 pub use router::Router;
 pub use state::{QueueConsumer, QueueCopy, QueueState, queue_change};
 
-pub(crate) use broker::{FieldLabels, QueueBroker};
+pub(crate) use self::broker::{FieldLabels, QueueBroker};
 pub(crate) use describe::{describe, removal_label, story_entry};
 pub(crate) use difference::compare_state;
 pub(crate) use digest::QueueChanges;
