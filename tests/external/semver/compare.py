@@ -10,7 +10,7 @@ from pathlib import Path
 from exports import Json, with_reexports
 from signatures import signatures
 
-# Additions, which break only struct literals and exhaustive matches. They are printed, and CHANGELOG.md lists them.
+# Additions, which break only struct literals and exhaustive matches. They are printed, and do not fail the check.
 ADDITIONS = {
     "constructible_struct_adds_field",
     "constructible_struct_adds_private_field",

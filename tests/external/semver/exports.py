@@ -37,12 +37,19 @@ def definitions(file: Path) -> dict[tuple[str, ...], int]:
     return {(it["kind"], *it["path"]): int(id) for id, it in read(file)["paths"].items() if it["crate_id"] == 0}
 
 
+def has_private_fields(item: Json) -> bool:
+    shape = item["inner"].get("struct", {}).get("kind")
+    return isinstance(shape, dict) and (None in shape.get("tuple", []) or shape.get("plain", {}).get("has_stripped_fields", False))
+
+
 def with_reexports(file: Path) -> Json:
     """The crate's JSON with all items that are reachable from its root, whichever crate of the folder defines them."""
     crate = read(file)
     merged = {**crate, "index": {}, "paths": {}, "external_crates": {}}
     files = [file]
-    pending = [(file, crate["root"])]
+    # cargo-semver-checks looks up traits of `core`, such as `Sized`, even if no item names them.
+    pending = [(file, int(id)) for id, it in crate["paths"].items() if it["kind"] == "trait" and it["path"][0] == "core"]
+    pending.append((file, crate["root"]))
 
     def merged_id(owner: Path, id: int) -> int:
         if owner not in files:
@@ -71,5 +78,9 @@ def with_reexports(file: Path) -> Json:
             if crate_id:
                 merged["external_crates"][str(crate_id)] = source["external_crates"][str(summary["crate_id"])]
         if item := source["index"].get(str(id)):
-            merged["index"][key] = map_ids(item, lambda inner: follow(owner, inner, "use" in item["inner"]))
+            is_reexport = "use" in item["inner"] or "type_alias" in item["inner"]
+            copy = merged["index"][key] = map_ids(item, lambda inner: follow(owner, inner, is_reexport))
+            # The JSON omits private fields, which forbid literals as this attribute does.
+            if has_private_fields(item):
+                copy["attrs"].append("non_exhaustive")
     return merged
