@@ -68,7 +68,7 @@ impl Plan {
         }
     }
 
-    /// How many nodes faults may add to a consumer.
+    /// The number of nodes that faults may add to a consumer.
     fn added_node_count(&self, consumer: &str) -> u32 {
         let adds_member = |fault: &&crate::Fault| matches!(&fault.kind, crate::FaultKind::AddMember { consumer: crate::Selector::Group(name) } if name == consumer);
         self.faults.iter().filter(adds_member).count() as u32

@@ -1,6 +1,6 @@
 //! The dialect of a scenario without `[cluster]`, which has only programs and stubs.
 //!
-//! Its plan has no brokers, the default system, and services without topics. The reader parses names as for the default
+//! Such a plan has no brokers, the default system, and services without topics. The reader parses names as for the default
 //! system, and this module then refuses all that is not known to work without a cluster.
 
 mod chaos;
