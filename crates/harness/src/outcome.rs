@@ -286,7 +286,7 @@ impl Outcome {
     /// The signatures of all violations, sorted and deduplicated. A replay must reproduce them.
     pub fn signature(&self) -> Vec<String> {
         let mut signatures: Vec<String> = self.record.violations.iter().map(|it| it.signature.clone()).collect();
-        signatures.sort();
+        sorted::sort(&mut signatures);
         signatures.dedup();
         signatures
     }

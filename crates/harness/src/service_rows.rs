@@ -73,7 +73,7 @@ pub(crate) fn rows(
     fates: &[FateRow],
 ) -> Vec<ServiceRow> {
     let mut pairs: Vec<(&str, Name)> = summary.clients.iter().map(|it| (service_of(it.client), it.topic)).collect();
-    pairs.sort_unstable();
+    sorted::sort(&mut pairs);
     pairs.dedup();
     let producers = pairs.into_iter().map(|(service, topic)| producer(plan, service, topic, summary));
     let consumers = fates.iter().filter_map(|row| {

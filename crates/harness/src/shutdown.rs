@@ -1,16 +1,16 @@
 //! Delivers shutdown requests (SIGTERM) to running processes.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::future::pending;
 use std::rc::Rc;
 
+use sorted::Map;
 use tokio::sync::oneshot;
 use trace::{EventId, Name};
 
 /// The shutdown channel of each process. The sender is `None` once a shutdown has been requested.
 #[derive(Default)]
-pub struct ShutdownRequests(RefCell<BTreeMap<Name, Option<oneshot::Sender<EventId>>>>);
+pub struct ShutdownRequests(RefCell<Map<Name, Option<oneshot::Sender<EventId>>>>);
 
 impl ShutdownRequests {
     /// Requests a node's shutdown; a repeated request has no effect. Returns false if the node never registered for

@@ -135,7 +135,7 @@ fn violation_lines(violations: &[ViolationRecord]) -> String {
             None => kinds.push(vec![violation]),
         }
     }
-    kinds.sort_by_key(|kind| kind[0].is_internal());
+    sorted::sort_by_key(&mut kinds, |kind| kind[0].is_internal());
     let mut text = String::new();
     for kind in kinds {
         let shown = if kind[0].is_internal() { 1 } else { 3 };

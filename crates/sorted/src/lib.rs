@@ -12,3 +12,4 @@ pub use entry::Entry;
 pub use map::{Iter, Map};
 pub use search::partition_point_near_end;
 pub use set::Set;
+pub use sort::{sort, sort_by, sort_by_key};

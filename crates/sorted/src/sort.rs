@@ -1,9 +1,22 @@
 use std::cmp::Ordering;
 
-/// Sorts stably, with a core that is compiled only once. The standard library's sort adds kilobytes of code per type.
-pub(crate) fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
-    let sources = sources(items.len(), &|a, b| compare(&items[a], &items[b]));
-    permute(sources, &mut |a, b| items.swap(a, b));
+/// Sorts stably, with a core that is compiled only once. The standard library's sort is faster, and adds kilobytes of
+/// code for each type and closure.
+pub fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
+    if items.len() > 1 {
+        let sources = sources(items.len(), &|a, b| compare(&items[a], &items[b]));
+        permute(sources, &mut |a, b| items.swap(a, b));
+    }
+}
+
+/// Sorts by a key, as [`sort_by`] does.
+pub fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
+    sort_by(items, |a, b| key(a).cmp(&key(b)));
+}
+
+/// Sorts in ascending order, as [`sort_by`] does.
+pub fn sort<T: Ord>(items: &mut [T]) {
+    sort_by(items, T::cmp);
 }
 
 /// Returns, for each index of the sorted result, the current index of its item.

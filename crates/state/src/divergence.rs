@@ -98,7 +98,7 @@ pub fn story_divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<Sto
     let (left, right) = overlap(left, right);
     let (mut left, mut right) = (story(left), story(right));
     let mut subjects: Vec<String> = left.keys().chain(right.keys()).cloned().collect();
-    subjects.sort();
+    sorted::sort(&mut subjects);
     subjects.dedup();
     let first = |subject: String| {
         let (left, right) = (left.remove(&subject).unwrap_or_default(), right.remove(&subject).unwrap_or_default());

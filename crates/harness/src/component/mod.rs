@@ -119,7 +119,7 @@ impl Components {
 
     pub(crate) fn in_start_order(&self) -> Vec<&dyn Component> {
         let mut components: Vec<_> = self.iter().collect();
-        components.sort_by_key(|component| component.start_order());
+        sorted::sort_by_key(&mut components, |component| component.start_order());
         components
     }
 

@@ -123,7 +123,7 @@ impl Injector {
         }
         self.watch_tasks();
         // A single task makes simultaneous faults fire in plan order under every schedule.
-        timed.sort_unstable();
+        sorted::sort(&mut timed);
         let injector = self.clone();
         self.0.run.world.spawn(async move {
             for (at, fault_index) in timed {

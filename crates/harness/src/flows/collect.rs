@@ -72,7 +72,7 @@ impl Sources<'_> {
         if let Some(verify) = self.history.verify.filter(|_| self.services_keep_running) {
             end.items.retain(|item| item.stored < verify);
         }
-        end.items.sort_by_key(|item| item.stored);
+        sorted::sort_by_key(&mut end.items, |item| item.stored);
         end
     }
 

@@ -107,7 +107,7 @@ impl<'a> Comparison<'a> {
                 cases.extend(inputs.map(|input| case(explain(input, frontier, end), input)));
             }
         }
-        cases.sort_by_key(|case| (case.anomaly, case.item.stored));
+        sorted::sort_by_key(&mut cases, |case| (case.anomaly, case.item.stored));
         cases
     }
 
@@ -146,7 +146,7 @@ impl<'a> Group<'a> {
     fn inputs_without_output(&self) -> Vec<&'a Item> {
         let (done, mut others): (Vec<&Item>, Vec<&Item>) =
             self.required().partition(|input| matches!(input.progress, Progress::Done(_) | Progress::Unknown));
-        others.sort_by_key(|input| input.progress != Progress::Pending);
+        sorted::sort_by_key(&mut others, |input| input.progress != Progress::Pending);
         let mut found = pair_by_time(&done, &self.outputs).0;
         found.truncate(done.len().saturating_sub(self.outputs.len()));
         found.extend(others.into_iter().skip(self.outputs.len().saturating_sub(done.len())));

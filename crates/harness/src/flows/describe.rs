@@ -72,7 +72,7 @@ impl Description<'_> {
             }
         };
         evidence.push(first.item.stored);
-        evidence.sort();
+        sorted::sort(&mut evidence);
         evidence.dedup();
         (format!("{}: {headline}. {detail}", name(self.flow)), evidence)
     }

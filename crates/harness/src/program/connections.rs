@@ -3,12 +3,13 @@
 //! The process's one task polls all connections, so that a step of the program and its frames happen at one instant, and no
 //! kill can come between them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::pin::pin;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use host::{CloseReason, ConnectFailure, Connection, Framing, Host, LocalBoxFuture};
+use sorted::Map;
 use trace::{EventId, Protocol};
 use tracer::{ConnectError, ConnectionId, Input};
 
@@ -21,7 +22,7 @@ const TAKEN_BYTES: usize = 64 << 10;
 
 /// The connections of one process.
 pub struct Connections {
-    sockets: BTreeMap<ConnectionId, Socket>,
+    sockets: Map<ConnectionId, Socket>,
     shared: Shared,
 }
 
@@ -73,7 +74,7 @@ pub enum CloseKind {
 impl Connections {
     pub fn new(observers: Vec<Option<Box<dyn Observer>>>, cause: EventId) -> Connections {
         let shared = Shared { observers, inputs: Vec::new(), cause, has_reached_broker: false };
-        Connections { sockets: BTreeMap::new(), shared }
+        Connections { sockets: Map::new(), shared }
     }
 
     /// The cause of the program's current actions.

@@ -38,7 +38,7 @@ pub(super) fn entries(path: &Path) -> io::Result<Vec<Entry>> {
         let name = entry.file_name().to_string_lossy().into_owned();
         entries.push(Entry { name, directory: entry.file_type()?.is_dir() });
     }
-    entries.sort_unstable();
+    sorted::sort(&mut entries);
     Ok(entries)
 }
 

@@ -57,7 +57,7 @@ impl TopicHistory {
         if reads.keys().all(|partition| partition.topic != topic) {
             end.gap = Some(format!("the final read did not include {topic}; declare it as a [[topic]]"));
         }
-        records.sort_by_key(|(stored, ..)| *stored);
+        sorted::sort_by_key(&mut records, |(stored, ..)| *stored);
         let mut seen = BTreeSet::new();
         for (stored, partition, StoredRecord { offset, key, value, origin, .. }) in records {
             // A processor gives a record a new number each time it writes it.

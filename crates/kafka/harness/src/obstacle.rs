@@ -107,7 +107,7 @@ fn topic_obstacle(topic: &str, comparison: &Comparison, view: &View<'_>) -> Opti
     let mut indexes: Vec<u32> = (0..view.partitions(topic)?).collect();
     if comparison.function.unit == Unit::Duration {
         let waited = |index: &u32| view.value(comparison.function, &Target::Partition(topic.to_owned(), *index));
-        indexes.sort_by_key(|index| std::cmp::Reverse(waited(index)));
+        sorted::sort_by_key(&mut indexes, |index| std::cmp::Reverse(waited(index)));
     }
     indexes.into_iter().find_map(|index| partition_obstacle(Partition::new(topic, index as i32), view))
 }

@@ -1,7 +1,5 @@
 //! Describes the result of a run on Kafka: the verdict's sentence, the digest's closing lines and the tables.
 
-use std::collections::BTreeMap;
-
 use harness::component::{Reporter, Wording};
 use harness::conclude::bucket;
 use harness::outcome::RunRecord;
@@ -10,6 +8,7 @@ use harness::tables::{self, has_program};
 use harness::verdict::{aborted, describe_outcomes};
 use oracle::Summary;
 use plan::{Plan, System, Terms};
+use sorted::Map;
 use state::MAX_LISTED;
 use trace::Partition;
 
@@ -111,7 +110,7 @@ fn outages(blocked: Vec<(Partition, &str)>) -> String {
     if blocked.len() <= MAX_LISTED {
         return list(blocked.iter().map(|(partition, duration)| format!("{partition} {duration}")).collect());
     }
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut counts: Map<&str, usize> = Map::new();
     blocked.iter().for_each(|(_, duration)| *counts.entry(duration).or_default() += 1);
     list(counts.into_iter().map(|(duration, count)| format!("{count} partitions {duration}")).collect())
 }

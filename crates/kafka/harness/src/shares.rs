@@ -25,7 +25,7 @@ pub(super) fn add_to_context(plan: &Plan, context: &mut Context) {
             spec.topics.append(&mut client.topics);
             spec.members.push(node);
         }
-        spec.topics.sort_unstable();
+        sorted::sort(&mut spec.topics);
         spec.topics.dedup();
     }
     if plan.has_share_groups() {

@@ -75,7 +75,7 @@ impl Listing {
         let offsets_with_suffix = |suffix| {
             let offsets = entries.iter().filter_map(move |entry| segment::base_offset(&entry.name, suffix));
             let mut offsets: Vec<i64> = offsets.collect();
-            offsets.sort_unstable();
+            sorted::sort(&mut offsets);
             offsets
         };
         let mut obsolete_markers = offsets_with_suffix("start");

@@ -79,7 +79,7 @@ pub fn scan_borrowed(files: &[(&str, &[u8])], compacted: bool) -> ScannedLog {
         .filter_map(|(name, content)| Some((offset_in_name(name, "log")?, *name, *content)))
         .filter(|(base, ..)| *base >= log_start)
         .collect();
-    segments.sort_unstable();
+    sorted::sort(&mut segments);
     let mut scanned = ScannedLog { log_start, log_end: log_start, ..ScannedLog::default() };
     for (base, name, content) in segments {
         if base != scanned.log_end {

@@ -226,7 +226,7 @@ impl KafkaTally {
             row.unavailable_ns = row.unavailable_ns.max(blocked.total(self.now));
             row.longest_ns = row.longest_ns.max(blocked.longest(self.now));
         }
-        summary.partitions.sort_unstable_by_key(|row| row.partition);
+        sorted::sort_by_key(&mut summary.partitions, |row| row.partition);
         for (&(client, topic), sum) in totals {
             summary.total.add(&sum.records);
             let of_topic = topics.entry(topic).or_default();
@@ -242,7 +242,7 @@ impl KafkaTally {
             let end_to_end = Latency::of(&own.map(|(_, samples)| &samples[..]).collect::<Vec<_>>());
             summary.readers.push(ReaderRow { client: *client, polled, redelivered, processed, end_to_end });
         }
-        summary.readers.sort_unstable_by_key(|row| row.client);
+        sorted::sort_by_key(&mut summary.readers, |row| row.client);
         for (topic, sum) in topics {
             let own = || summary.partitions.iter().filter(|row| row.partition.topic == topic);
             let unavailable_ns = own().map(|row| row.unavailable_ns).max().unwrap_or(0);

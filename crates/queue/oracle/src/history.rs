@@ -64,7 +64,7 @@ impl MessageHistory {
         if let Some(event) = decisive.filter(|event| steps.iter().all(|step| step.event != event.id)) {
             let text = state::describe_on(system, &event.kind);
             steps.push(HistoryStep { event: event.id, at: event.at, node: event.node, text, is_failure: true });
-            steps.sort_by_key(|step| step.event);
+            sorted::sort_by_key(&mut steps, |step| step.event);
         }
         let name = life.publisher.map_or(id.to_string(), |node| format!("{node}:{}", life.sequence));
         let outcomes =

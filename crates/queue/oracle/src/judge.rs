@@ -132,7 +132,7 @@ impl QueueJudge {
             |id: QueueOracleId| OracleSlot { id, oracle: checks::create(id), stats: OracleStats::new(id.slug()) };
         let mut ids: Vec<QueueOracleId> = enabled.iter().map(parse).collect();
         // `liveness` must finish before the oracles that use its exemptions.
-        ids.sort_unstable();
+        sorted::sort(&mut ids);
         ids.retain(|id| checks::applies(*id, &context, queues));
         let has_deadlines = ids.contains(&QueueOracleId::Liveness) && queues.visibility == Visibility::All;
         let timeouts = queues.recovery.clone().filter(|_| has_deadlines);

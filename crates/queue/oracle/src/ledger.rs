@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use judge::{Abandonments, QueueContext, Visibility};
 use sorted::{Map, Set};
 use state::{ClusterState, Table, queue_change};
-use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase};
+use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase, RemovalReason};
 
 use super::activemq::async_sends::AsyncSends;
 use super::{BrokerContext, MessageLife, MessageStep, StepKind, programs};
@@ -39,6 +39,8 @@ pub(crate) struct Ledger {
     pub abandonments: Abandonments<(Name, u64)>,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
     reported_entries: BTreeSet<(Name, u64)>,
+    /// For each removal at a length limit, the number of ready messages and held dead letters just before it.
+    backlogs: Map<EventId, u64>,
     /// The state when the final read began.
     before_verify: Option<Box<ClusterState>>,
 }
@@ -99,6 +101,7 @@ impl Ledger {
             program_receipts: Set::new(),
             abandonments: Abandonments::default(),
             reported_entries: BTreeSet::new(),
+            backlogs: Map::new(),
             before_verify: None,
         }
     }
@@ -123,10 +126,12 @@ impl Ledger {
         self.state.apply(event);
     }
 
-    fn record_step(&mut self, id: u64, mut step: MessageStep, event: &Event) {
-        if let (StepKind::Removed(..), Some((queue, change))) = (step.kind, queue_change(&event.kind)) {
+    fn record_step(&mut self, id: u64, step: MessageStep, event: &Event) {
+        if let (StepKind::Removed(RemovalReason::MaxLength, _), Some((queue, change))) =
+            (step.kind, queue_change(&event.kind))
+        {
             let copy = self.state.queueing.queues.get(&queue).and_then(|queue| queue.copy_of(event.node, change));
-            step.backlog = copy.map_or(0, |copy| copy.ready + copy.held);
+            self.backlogs.insert(event.id, copy.map_or(0, |copy| copy.ready + copy.held));
         }
         let has_programs = !self.context.programs.is_empty();
         let key = if has_programs { self.key_of(id, &step, event) } else { id };
@@ -188,8 +193,7 @@ impl Ledger {
         for &(entry, message) in entries {
             let kind =
                 if self.reported_entries.insert((queue, entry)) { StepKind::Enqueued } else { StepKind::Recovered };
-            let step =
-                MessageStep { event: event.id, at: event.at, node: event.node, queue: Some(queue), kind, backlog: 0 };
+            let step = MessageStep { event: event.id, at: event.at, node: event.node, queue: Some(queue), kind };
             self.record_step(message, step, event);
         }
     }
@@ -267,6 +271,11 @@ impl Ledger {
     /// The state at the end of settle, before the final read stops consumers and empties the queues.
     pub fn settled(&self) -> &ClusterState {
         self.before_verify.as_deref().unwrap_or(&self.state)
+    }
+
+    /// The length of the queue just before a removal at its length limit; 0 for any other step.
+    pub fn backlog_before(&self, removal: &MessageStep) -> u64 {
+        self.backlogs.get(&removal.event).copied().unwrap_or(0)
     }
 
     pub fn history(&self, queue: Name) -> Option<&QueueHistory> {

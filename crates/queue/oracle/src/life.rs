@@ -34,8 +34,6 @@ pub struct MessageStep {
     pub queue: Option<Name>,
     /// The kind of step.
     pub kind: StepKind,
-    /// For a removal, the number of ready messages and held dead letters in the queue just before it.
-    pub(crate) backlog: u64,
 }
 
 /// A kind of step. Each corresponds to the event of the same name, such as `MessageEnqueued`.
@@ -120,7 +118,7 @@ impl MessageStep {
             }
             _ => return None,
         };
-        Some((message, MessageStep { event: event.id, at: event.at, node: event.node, queue, kind, backlog: 0 }))
+        Some((message, MessageStep { event: event.id, at: event.at, node: event.node, queue, kind }))
     }
 
     pub(crate) fn is_receipt(&self) -> bool {

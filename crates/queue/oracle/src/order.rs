@@ -10,18 +10,21 @@ use super::ledger::Ledger;
 use super::{MessageLife, MessageStep, StepKind};
 
 /// The first delivery of a message from a queue.
-pub(crate) struct FirstDelivery {
+pub(crate) struct FirstDelivery<'a> {
     /// The index in [`Ledger::messages`], which is also the order of publishing.
     pub message: usize,
     pub queue: Name,
-    pub step: MessageStep,
+    pub step: &'a MessageStep,
     /// An earlier delivery of a message that was published later, and that message's index.
     pub overtaken_by: Option<(EventId, usize)>,
 }
 
 /// The first deliveries of the published messages that `is_compared` selects, in order.
-pub(crate) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLife) -> bool) -> Vec<FirstDelivery> {
-    let mut deliveries = Vec::new();
+pub(crate) fn first_deliveries<'a>(
+    ledger: &'a Ledger,
+    is_compared: &dyn Fn(&MessageLife) -> bool,
+) -> Vec<FirstDelivery<'a>> {
+    let mut deliveries = Vec::with_capacity(ledger.messages.len());
     for (message, life) in ledger.messages.values().enumerate().filter(|(_, life)| is_compared(life)) {
         // A program may use several channels and priorities, between which there is no order.
         if ledger.context.is_from_program(life) {
@@ -35,7 +38,7 @@ pub(crate) fn first_deliveries(ledger: &Ledger, is_compared: &dyn Fn(&MessageLif
                     && life.steps_in(queue).any(|step| step.kind == StepKind::Requeued && step.event < first.event)
             };
             let first = first.filter(|step| !was_requeued(step) && !ledger.context.is_program(step.node));
-            deliveries.extend(first.map(|step| FirstDelivery { message, queue, step: *step, overtaken_by: None }));
+            deliveries.extend(first.map(|step| FirstDelivery { message, queue, step, overtaken_by: None }));
         }
     }
     deliveries.sort_unstable_by_key(|delivery| delivery.step.event);

@@ -1,9 +1,10 @@
 //! The node's state, and the dispatch of messages and timers to its parts. Nothing here waits.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use rabbitmq_queue::{ChannelId, Command, Kind};
 use rabbitmq_raft::{FailureDetector, GroupId, PeerStatus, Written};
+use sorted::Set;
 use trace::EventId;
 
 use crate::client::Clients;
@@ -45,7 +46,7 @@ pub struct Node {
     /// The nodes that have announced a clean shutdown, and have not connected since.
     pub stopped_nodes: sorted::Set<NodeId>,
     /// The members of new quorum queues that a declaration waits for.
-    pub starting_members: BTreeSet<(QueueId, NodeId)>,
+    pub starting_members: Set<(QueueId, NodeId)>,
     pub early: VecDeque<EarlyMessage>,
 }
 
@@ -68,7 +69,7 @@ impl Node {
             ),
             suspected_at_close: sorted::Set::new(),
             stopped_nodes: sorted::Set::new(),
-            starting_members: BTreeSet::new(),
+            starting_members: Set::new(),
             early: VecDeque::new(),
             ctx,
         }

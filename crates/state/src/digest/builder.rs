@@ -160,10 +160,10 @@ impl DigestBuilder {
         }
         // Sorted by name, because which of two oracles detects a loss first depends on the schedule.
         let mut violations: Vec<String> = self.violations.iter().map(|line| line.text.clone()).collect();
-        violations.sort();
+        sorted::sort(&mut violations);
         net.extend(violations);
         lines.append(&mut self.violations);
-        lines.sort_by_key(|line| line.at);
+        sorted::sort_by_key(&mut lines, |line| line.at);
         let mut seen = Vec::new();
         net.retain(|line| {
             !seen.contains(line) && {

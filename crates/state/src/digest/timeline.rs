@@ -82,7 +82,7 @@ pub(crate) fn collapse(parts: Vec<(u64, String)>, summary: impl FnOnce() -> Opti
 
 /// Sorts items by time and groups them into bursts.
 pub(crate) fn group_by_burst<T>(mut items: Vec<(u64, T)>) -> Vec<(u64, Vec<T>)> {
-    items.sort_by_key(|(at, _)| *at);
+    sorted::sort_by_key(&mut items, |(at, _)| *at);
     let mut bursts: Vec<(u64, Vec<T>)> = Vec::new();
     for (at, item) in items {
         match bursts.last_mut() {

@@ -133,7 +133,7 @@ impl ConsumerGroup {
                 self.unlisted.remove(member);
                 if let Some(member) = self.members.get_mut(member) {
                     member.assigned = assigned.iter().chain(revoking).copied().collect();
-                    member.assigned.sort();
+                    sorted::sort(&mut member.assigned);
                 }
             }
             EventKind::OffsetCommitted { partition, offset, .. } => {

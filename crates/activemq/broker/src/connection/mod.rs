@@ -14,6 +14,7 @@ use amqp::v10::{
     self, AmqpError, Attach, DeliveryTags, Disconnect, ErrorCondition, Fields, LinkId, Open, Output, Symbol, Value,
 };
 use bytes::Bytes;
+use sorted::Map;
 use tokio::sync::mpsc;
 use trace::{EventId, EventKind, Name};
 
@@ -51,12 +52,12 @@ pub struct Client {
     connection_id: Option<Value>,
     idle: IdleMonitor,
     /// The target of each link on which the client sends; `None` if each message names its own.
-    producers: BTreeMap<LinkId, Option<Destination>>,
+    producers: Map<LinkId, Option<Destination>>,
     /// A link has one consumer for each queue of its source.
-    consumers: BTreeMap<LinkId, Vec<ConsumerId>>,
-    links: BTreeMap<ConsumerId, ConsumerLink>,
+    consumers: Map<LinkId, Vec<ConsumerId>>,
+    links: Map<ConsumerId, ConsumerLink>,
     /// The temporary queues, by the link that made them.
-    temporaries: BTreeMap<LinkId, Destination>,
+    temporaries: Map<LinkId, Destination>,
     wait: Option<Wait>,
 }
 
@@ -122,10 +123,10 @@ impl Client {
             is_openwire: false,
             connection_id: None,
             idle: IdleMonitor::amqp(primary.config.settings.idle_timeout, primary.now()),
-            producers: BTreeMap::new(),
-            consumers: BTreeMap::new(),
-            links: BTreeMap::new(),
-            temporaries: BTreeMap::new(),
+            producers: Map::new(),
+            consumers: Map::new(),
+            links: Map::new(),
+            temporaries: Map::new(),
             wait: None,
         }
     }

@@ -66,7 +66,7 @@ impl Journal {
         let number_of =
             |name: &String| name.strip_prefix("db-")?.strip_suffix(".log")?.parse::<u32>().ok().map(u64::from);
         let mut numbers: Vec<u64> = store.list().await.map_err(in_file(""))?.iter().filter_map(number_of).collect();
-        numbers.sort_unstable();
+        sorted::sort(&mut numbers);
         let audit = ProducerAudit::new(settings.max_failover_producers_to_track);
         let (index, max_file_length) = (Index { queues: BTreeMap::new(), audit }, settings.journal_max_file_length);
         let mut journal = Journal {

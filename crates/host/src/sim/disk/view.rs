@@ -27,7 +27,7 @@ impl DiskView {
     pub fn files(&self) -> Vec<String> {
         let mut paths = Vec::new();
         self.0.root.walk("", &mut |path, _| paths.push(path.into()));
-        paths.sort_unstable();
+        sorted::sort(&mut paths);
         paths
     }
 

@@ -69,7 +69,7 @@ pub fn handle(context: Context, has_quorum: bool, settings: &Settings) -> ApiVer
             let version = ApiVersion::default().with_api_key(api.key());
             version.with_min_version(range.minimum).with_max_version(range.maximum)
         }));
-        all.sort_by_key(|version| version.api_key);
+        sorted::sort_by_key(&mut all, |version| version.api_key);
     } else {
         for (api, last) in ZOOKEEPER_MAX_VERSIONS {
             let known = all.iter_mut().find(|version| version.api_key == api.key());

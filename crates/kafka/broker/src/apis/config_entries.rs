@@ -155,7 +155,7 @@ impl BrokerSettings<'_> {
         let set = self.configured.keys().chain(dynamic.0.keys()).chain(dynamic.1.keys()).cloned();
         let mut names: Vec<String> = self.catalogue.brokers.keys().map(|name| (*name).to_owned()).chain(set).collect();
         names.retain(|name| self.catalogue.is_visible(name));
-        names.sort_unstable();
+        sorted::sort(&mut names);
         names.dedup();
         names
     }

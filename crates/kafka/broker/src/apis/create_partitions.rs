@@ -110,7 +110,7 @@ fn check_manual_assignment(
     for assignment in manual {
         let replicas: Vec<i32> = assignment.broker_ids.iter().map(|id| id.0).collect();
         let mut distinct = replicas.clone();
-        distinct.sort_unstable();
+        sorted::sort(&mut distinct);
         distinct.dedup();
         if distinct.len() != replicas.len() || replicas.len() != factor {
             return invalid(format!("each new partition needs {factor} distinct brokers"));

@@ -142,7 +142,7 @@ fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<ReplicaAssignme
     for manual in &topic.assignments {
         let replicas: Vec<i32> = manual.broker_ids.iter().map(|id| id.0).collect();
         let mut distinct = replicas.clone();
-        distinct.sort_unstable();
+        sorted::sort(&mut distinct);
         distinct.dedup();
         if replicas.is_empty() || distinct.len() != replicas.len() {
             return invalid("replicas must be distinct brokers");

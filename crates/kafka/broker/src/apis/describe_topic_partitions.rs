@@ -22,7 +22,7 @@ pub fn handle(cache: &MetadataCache, request: &DescribeTopicPartitionsRequest) -
         false => request.topics.iter().map(|topic| topic.name.as_str()).collect(),
     };
     names.retain(|name| *name >= from);
-    names.sort_unstable();
+    sorted::sort(&mut names);
     names.dedup();
     let mut response = DescribeTopicPartitionsResponse::default();
     for name in names {

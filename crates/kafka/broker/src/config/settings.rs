@@ -32,22 +32,22 @@ macro_rules! settings {
                 match name { $($name => <$type as Value>::text(&self.$field),)* _ => None }
             }
 
-
             fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
                 match name {
-                    $($name => {
-                        self.$field = <$type as Value>::parse(value).ok_or_else(|| ConfigError::Invalid {
-                            name: name.to_owned(),
-                            value: value.to_owned(),
-                            wanted: <$type as Value>::EXPECTED,
-                        })?;
-                    })*
-                    _ => return Err(ConfigError::Unknown(name.to_owned())),
+                    $($name => parse_into(&mut self.$field, name, value),)*
+                    _ => Err(ConfigError::Unknown(name.to_owned())),
                 }
-                Ok(())
             }
         }
     };
+}
+
+/// Not inlined, so that it is compiled once for each type and not for each setting.
+#[inline(never)]
+fn parse_into<T: Value>(field: &mut T, name: &str, value: &str) -> Result<(), ConfigError> {
+    let invalid = || ConfigError::Invalid { name: name.to_owned(), value: value.to_owned(), wanted: T::EXPECTED };
+    *field = T::parse(value).ok_or_else(invalid)?;
+    Ok(())
 }
 
 const DAY_MS: i64 = 24 * 3600 * 1000;

@@ -32,10 +32,10 @@ impl Placement {
     /// Starts a reassignment to `target`, replacing any that is in progress.
     pub fn reassign_to(&self, target: &[i32]) -> Placement {
         let mut removing = without(&self.replicas, target);
-        removing.sort_unstable();
+        sorted::sort(&mut removing);
         let replicas = [target, &removing].concat();
         let mut adding = without(&replicas, &without(&self.replicas, &self.adding));
-        adding.sort_unstable();
+        sorted::sort(&mut adding);
         Placement { replicas, adding, removing }
     }
 

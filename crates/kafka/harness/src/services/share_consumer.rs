@@ -161,7 +161,7 @@ impl Service<'_> {
         self.kafka.commit_sync(self.config.api_timeout).await;
         // The main loop's poll reports a fatal error.
         let mut renewed = self.kafka.poll(Duration::ZERO).await.unwrap_or_default();
-        renewed.sort_by_key(|record| self.records.iter().position(|held| held == record));
+        sorted::sort_by_key(&mut renewed, |record| self.records.iter().position(|held| held == record));
         self.hold(renewed);
     }
 

@@ -304,7 +304,7 @@ fn check_read(ctx: &FinalContext, fold: &PartitionFold, committed: &CommittedBat
     let read = ctx.end.reads.iter().find(|read| read.partition == fold.partition && read.error.is_none());
     let Some(read) = read else { return };
     let mut offsets: Vec<i64> = read.records.iter().map(|(offset, ..)| *offset).collect();
-    offsets.sort_unstable();
+    sorted::sort(&mut offsets);
     let leader = fold.newest_term().and_then(|term| fold.replica(term.broker));
     let start =
         leader.map_or(0, |leader| first_retained_offset(ctx.context, ctx.records, fold, leader)).max(fold.cleaned);

@@ -314,7 +314,7 @@ impl Outages {
             .filter(|(_, waiting)| waiting.pending > 0 && waiting.unblocked_since.is_some())
             .collect();
         // Report findings in the order of names.
-        waiting.sort_unstable_by_key(|(key, _)| **key);
+        sorted::sort_by_key(&mut waiting, |(key, _)| **key);
         for ((client, partition), waiting) in waiting {
             let PendingSends { pending, progress, counted_from, unblocked_since: Some(unblocked_since) } = waiting
             else {

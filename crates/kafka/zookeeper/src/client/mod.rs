@@ -264,7 +264,7 @@ impl Client {
         let reply = self.call(cause, request, watch.then(|| WatchRegistration::Children(path.into()))).await?;
         reply.extract(|response| match response {
             Response::GetChildren2 { mut children, stat } => {
-                children.sort_unstable();
+                sorted::sort(&mut children);
                 Some((children, stat.into()))
             }
             _ => None,

@@ -296,7 +296,7 @@ fn snapshot_name(zxid: Zxid) -> String {
 fn file_zxids(names: &[String], prefix: &str) -> Vec<Zxid> {
     let number = |name: &String| u64::from_str_radix(name.strip_prefix(prefix)?, 16).ok().map(Zxid);
     let mut zxids: Vec<Zxid> = names.iter().filter_map(number).collect();
-    zxids.sort_unstable();
+    sorted::sort(&mut zxids);
     zxids
 }
 

@@ -122,7 +122,8 @@ fn permits(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -> bool 
                 || rules.life.steps_in(queue).any(|it| it.kind == StepKind::Suppressed || may_be_suppressed(it))
         }
         RemovalReason::MaxLength => {
-            context.is_non_durable_subscription(queue) && removal.backlog > settings(context).pending_limit
+            context.is_non_durable_subscription(queue)
+                && rules.ledger.backlog_before(removal) > settings(context).pending_limit
         }
         RemovalReason::Expired => rules.permit(reason, removal.at, 0),
         RemovalReason::Acked | RemovalReason::DeliveryLimit | RemovalReason::Purged => false,

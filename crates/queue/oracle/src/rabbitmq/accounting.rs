@@ -101,7 +101,7 @@ impl Trace<'_> {
             |step: &&MessageStep| step.event > arrival.from.event && matches!(step.kind, StepKind::Removed(..));
         if let Some(removal) = life.steps_in(queue).rfind(is_removal) {
             let StepKind::Removed(reason, _) = removal.kind else { unreachable!("the step is a removal") };
-            return match rules.permit(reason, removal.at, removal.backlog) {
+            return match rules.permit(reason, removal.at, ledger.backlog_before(removal)) {
                 true => self.follow_removal(&rules, arrival, *removal),
                 false => Disposition::Lost(Box::new(removed_without_rule(&rules, removal, reason))),
             };

@@ -157,7 +157,7 @@ impl Recovery {
     /// The first missed deadline of each signature. The evidence of each is the last fault before it.
     pub fn drafts(self) -> impl Iterator<Item = ViolationDraft> {
         let mut drafts: Vec<ViolationDraft> = self.overdue.into_iter().map(|(_, draft)| draft).collect();
-        drafts.sort_by(|a, b| a.kind.cmp(&b.kind));
+        sorted::sort_by(&mut drafts, |a, b| a.kind.cmp(&b.kind));
         drafts.dedup_by(|a, b| a.kind == b.kind);
         drafts.into_iter()
     }

@@ -233,7 +233,7 @@ impl Node {
             .copied()
             .filter(|node| is_balanced && !declaration.exclusive && ctx.is_connected(*node) && ctx.is_running(*node));
         let leader = candidates.min_by_key(leaders).unwrap_or(ctx.id);
-        nodes.sort_by_key(|node| *node != leader);
+        sorted::sort_by_key(&mut nodes, |node| *node != leader);
         let is_mirrored = kind == Kind::Classic
             && !declaration.exclusive
             && settings.ha_policy_pattern.as_ref().is_some_and(|pattern| pattern.matches(&declaration.name.name));

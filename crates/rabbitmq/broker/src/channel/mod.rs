@@ -13,11 +13,12 @@ mod publish;
 mod reply_to;
 mod topology;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 use amqp::v091::{Action, Command, Exception, Method};
 use rabbitmq_queue::{ConsumerId, Reply};
+use sorted::Map;
 
 use self::confirms::Confirms;
 use self::deliver::{Consumer, Unacked};
@@ -57,7 +58,7 @@ pub struct Channel {
     confirms: Confirms,
     /// The messages of the open transaction.
     uncommitted: Vec<Routed>,
-    consumers: BTreeMap<ConsumerId, Consumer>,
+    consumers: Map<ConsumerId, Consumer>,
     reply_consumer: Option<ReplyConsumer>,
     limiter: Limiter,
     /// The queues that take no more messages from this channel for now.
@@ -79,7 +80,7 @@ impl Channel {
             call: None,
             confirms: Confirms::default(),
             uncommitted: Vec::new(),
-            consumers: BTreeMap::new(),
+            consumers: Map::new(),
             reply_consumer: None,
             limiter: Limiter::default(),
             blocking_queues: sorted::Set::new(),

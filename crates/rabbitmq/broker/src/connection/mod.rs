@@ -3,13 +3,13 @@
 mod reasons;
 mod socket;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v091::{Connection, Exception, MAX_FRAME_LENGTH, Method, Output, ReplyCode, ServerConfig, SilentClose};
 use bytes::Bytes;
 use host::Time;
+use sorted::Map;
 use trace::Name;
 
 pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
@@ -28,7 +28,7 @@ pub struct ClientConnection {
     pub core: Connection,
     socket: Rc<Socket>,
     pub peer: Name,
-    channels: BTreeMap<u16, ChannelKey>,
+    channels: Map<u16, ChannelKey>,
     /// The channels that take no more commands for now.
     throttled: sorted::Set<ChannelKey>,
     /// Whether the client has published during the current alarm.
@@ -59,8 +59,8 @@ pub fn core_time(ctx: &Context) -> Duration {
 
 pub struct Connections {
     config: Rc<ServerConfig>,
-    connections: BTreeMap<ConnectionKey, ClientConnection>,
-    channels: BTreeMap<ChannelKey, Channel>,
+    connections: Map<ConnectionKey, ClientConnection>,
+    channels: Map<ChannelKey, Channel>,
     /// The channels that have publisher confirms to send, and those that must hold them back.
     confirming: sorted::Set<ChannelKey>,
     withholding: sorted::Set<ChannelKey>,

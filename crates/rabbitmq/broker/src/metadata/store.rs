@@ -1,6 +1,5 @@
 //! This node's copy of the metadata, and its requests to change it.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -10,6 +9,7 @@ use rabbitmq_metadata::{Change, Command, Metadata, Outcome, VirtualHost};
 use rabbitmq_queue::Message;
 use rabbitmq_raft::codec::{DecodeError, Reader, Writer};
 use rabbitmq_raft::{GroupId, Role, Snapshot};
+use sorted::Map;
 use tokio::sync::oneshot;
 use trace::{EventId, Name};
 
@@ -52,9 +52,9 @@ pub struct MetadataStore {
     pub state: Metadata,
     /// The index of the latest applied entry.
     pub applied: u64,
-    queues: BTreeMap<QueueId, Rc<QueueInfo>>,
+    queues: Map<QueueId, Rc<QueueInfo>>,
     /// By the id at the start of their entries.
-    proposals: BTreeMap<u64, Proposal>,
+    proposals: Map<u64, Proposal>,
 }
 
 impl MetadataStore {
@@ -62,7 +62,7 @@ impl MetadataStore {
         let nodes = ctx.nodes();
         let group =
             (!ctx.has_mnesia()).then(|| Group::start(ctx, METADATA_GROUP, Name::new("khepri"), &nodes, TICK_INTERVAL));
-        MetadataStore { group, state: Metadata::new(), applied: 0, queues: BTreeMap::new(), proposals: BTreeMap::new() }
+        MetadataStore { group, state: Metadata::new(), applied: 0, queues: Map::new(), proposals: Map::new() }
     }
 
     /// Returns the virtual host of a client or a queue.

@@ -1,9 +1,9 @@
 //! Runs the classic queues whose home is this node.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
+use sorted::Map;
 use trace::EventKind;
 
 use super::mirroring::Mirroring;
@@ -91,7 +91,7 @@ impl ClassicQueue {
 }
 
 #[derive(Default)]
-pub struct ClassicQueues(pub(super) BTreeMap<QueueId, ClassicQueue>);
+pub struct ClassicQueues(pub(super) Map<QueueId, ClassicQueue>);
 
 impl ClassicQueues {
     /// Starts a queue that was just declared.

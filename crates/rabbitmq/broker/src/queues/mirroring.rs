@@ -3,10 +3,11 @@
 //! The master sends its records to all other running nodes, and confirms a message when all of them have stored it.
 //! A new mirror, and each mirror after a promotion, first gets a snapshot.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 use rabbitmq_queue::{ChannelId, Command, Effect, Publisher, Queue, Reply, StoredQueue};
+use sorted::Map;
 use trace::EventKind;
 
 use super::classic::{ClassicQueue, ClassicQueues, State};
@@ -27,7 +28,7 @@ pub(super) struct Mirroring {
     copy: Option<StoredQueue>,
     /// The size of a mirror's file after its latest compaction.
     compacted_bytes: u64,
-    publishers: BTreeMap<ChannelId, Progress>,
+    publishers: Map<ChannelId, Progress>,
     /// In the master: the latest receipt of each running node, this one included.
     receipts: sorted::Map<NodeId, u64>,
     /// In the master: the messages to confirm, each with the receipt that it needs from all nodes.

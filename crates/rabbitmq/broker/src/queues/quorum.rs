@@ -1,10 +1,10 @@
 //! The members of quorum queues on this node.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use rabbitmq_queue::{ChannelId, Command};
 use rabbitmq_raft::PeerStatus;
+use sorted::Map;
 
 use super::quorum_member::QuorumMember;
 use crate::cluster::{Group, Request};
@@ -13,7 +13,7 @@ use crate::metadata::QueueInfo;
 use crate::timers::Timer;
 
 #[derive(Default)]
-pub struct QuorumQueues(BTreeMap<QueueId, QuorumMember>);
+pub struct QuorumQueues(Map<QueueId, QuorumMember>);
 
 impl QuorumQueues {
     /// Starts this node's member, from its log if it has one.

@@ -116,7 +116,7 @@ impl QuorumMember {
             GroupEvent::Leading(false) => self.stop_leading(ctx),
             GroupEvent::LeaderChanged(leader) if leader == Some(ctx.id) => {
                 let mut nodes = ctx.nodes();
-                nodes.sort_by_key(|node| ctx.is_connected(*node));
+                sorted::sort_by_key(&mut nodes, |node| ctx.is_connected(*node));
                 nodes.into_iter().for_each(|node| self.report_node(ctx, node));
             }
             GroupEvent::LeaderChanged(_) => {}

@@ -230,7 +230,7 @@ pub async fn recover_stores(handle: &Handle, queues: &[Rc<QueueInfo>]) -> Result
     wait_for_disk_space(host).await;
     disk.create_dir_all(DIRECTORY).map_err(failed)?;
     disk.sync_dir("").await.map_err(failed)?;
-    let needed: std::collections::BTreeSet<_> = queues.iter().map(|info| path(info.id)).collect();
+    let needed: sorted::Set<_> = queues.iter().map(|info| path(info.id)).collect();
     let files = disk.list(DIRECTORY).map_err(failed)?.into_iter().map(|entry| format!("{DIRECTORY}/{}", entry.name));
     for file in files.filter(|file| !needed.contains(file)) {
         disk.delete(&file).map_err(failed)?;

@@ -13,11 +13,11 @@ mod link;
 mod publisher;
 mod value;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use amqp::v10::{self, AmqpError, Config, Disconnect, LinkId, Output, condition_name, error};
 use host::Time;
+use sorted::Map;
 use trace::{EventKind, Name};
 
 use self::link::{Link, LinkContext, LinkState};
@@ -33,7 +33,7 @@ struct Connection {
     socket: Rc<Socket>,
     peer: Name,
     vhost: Rc<str>,
-    links: BTreeMap<LinkId, ChannelKey>,
+    links: Map<LinkId, ChannelKey>,
     /// The consumers that get no more messages from their queues until the client opens its session's window.
     stalled: sorted::Set<ChannelKey>,
 }
@@ -42,8 +42,8 @@ struct Connection {
 pub struct Connections {
     /// Made for the first connection.
     config: Option<Rc<Config>>,
-    connections: BTreeMap<ConnectionKey, Connection>,
-    links: BTreeMap<ChannelKey, Link>,
+    connections: Map<ConnectionKey, Connection>,
+    links: Map<ChannelKey, Link>,
 }
 
 impl Connections {
@@ -70,7 +70,7 @@ impl Node {
         let config = self.v10.config.get_or_insert_with(|| Rc::new(handshake::config(&self.ctx))).clone();
         let mut core = v10::Connection::server(config, core_time(&self.ctx));
         core.set_paused(self.alarms.reason().is_some());
-        let (vhost, links, stalled) = ("".into(), BTreeMap::new(), sorted::Set::new());
+        let (vhost, links, stalled) = ("".into(), Map::new(), sorted::Set::new());
         self.v10.connections.insert(key, Connection { key, core, socket, peer, vhost, links, stalled });
     }
 

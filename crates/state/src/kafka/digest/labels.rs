@@ -36,7 +36,7 @@ impl PartitionCounts {
         let (mut user_topics, mut internal) = (Vec::new(), Vec::new());
         let mut counts = Vec::new();
         for (topic, mut indexes) in by_topic {
-            indexes.sort_unstable();
+            sorted::sort(&mut indexes);
             indexes.dedup();
             let (count, size) = (indexes.len(), self.size(topic));
             if is_internal(topic) && size > 1 {

@@ -130,7 +130,7 @@ impl Offsets {
     pub fn partitions(&self) -> Vec<Partition> {
         let staged = self.staged.values().flat_map(Map::keys);
         let mut all: Vec<Partition> = self.committed.keys().chain(self.pending.keys()).chain(staged).copied().collect();
-        all.sort_unstable();
+        sorted::sort(&mut all);
         all.dedup();
         all
     }

@@ -18,7 +18,7 @@ pub fn assign(partitions: &Assignment, current: &[&Assignment]) -> Vec<Assignmen
     let kept = |member: usize| current[member].iter().filter(|it| partitions.contains(*it));
     // The slots that do not divide evenly go to the members that have the most already.
     let mut order: Vec<usize> = (0..current.len()).collect();
-    order.sort_by_key(|member| std::cmp::Reverse(kept(*member).count()));
+    sorted::sort_by_key(&mut order, |member| std::cmp::Reverse(kept(*member).count()));
     let mut quotas = vec![slots / current.len(); current.len()];
     order.iter().take(slots % current.len()).for_each(|member| quotas[*member] += 1);
     let mut holders: Map<(Uuid, i32), usize> = partitions.iter().map(|partition| (*partition, 0)).collect();

@@ -36,7 +36,7 @@ pub fn diff(
     // Kafka replays the tombstones of a member only in this order, and a group's own tombstone last.
     let order = [CURRENT_MEMBER, TARGET_MEMBER, MEMBER_METADATA, TARGET_METADATA, STATE_PARTITIONS, GROUP_METADATA];
     let mut removed: Vec<&Key> = before.keys().filter(|it| !after.contains_key(*it)).collect();
-    removed.sort_by_key(|(kind, _)| order.iter().position(|other| other == kind));
+    sorted::sort_by_key(&mut removed, |(kind, _)| order.iter().position(|other| other == kind));
     let changed = after.iter().filter(|(it, value)| before.get(*it) != Some(*value));
     removed
         .into_iter()

@@ -87,7 +87,7 @@ fn eligible_replicas(current: &PartitionRegistration, isr: &[i32], context: &Ele
     }
     let before = current.eligible.iter().chain(&current.isr).copied();
     let mut eligible: Vec<i32> = before.filter(|id| !isr.contains(id) && context.unclean_stop != Some(*id)).collect();
-    eligible.sort_unstable();
+    sorted::sort(&mut eligible);
     eligible.dedup();
     eligible
 }

@@ -81,7 +81,7 @@ pub(super) fn read_latest(disk: &Disk, directory: &str) -> io::Result<Option<Sna
         .into_iter()
         .filter_map(|entry| Some((parse_snapshot_id(&entry.name)?, entry.name)))
         .collect();
-    ends.sort_by_key(|(end, _)| std::cmp::Reverse(end.offset));
+    sorted::sort_by_key(&mut ends, |(end, _)| std::cmp::Reverse(end.offset));
     for (end, name) in ends {
         let snapshot = Snapshot { end, bytes: disk.read(&format!("{directory}/{name}"))?.into() };
         if snapshot.image().is_some() {

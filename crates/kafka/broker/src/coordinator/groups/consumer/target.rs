@@ -148,7 +148,7 @@ impl ConsumerGroup {
     fn compute_target(&self) -> Vec<(String, Set<PartitionId>)> {
         let mut members: Vec<(&String, &ConsumerMember)> = self.members.iter().collect();
         // Static members come first, so that a restart with a new member id does not change their ranges.
-        members.sort_by_key(|&(id, it)| (it.metadata.instance.is_none(), &it.metadata.instance, id));
+        sorted::sort_by_key(&mut members, |&(id, it)| (it.metadata.instance.is_none(), &it.metadata.instance, id));
         // Positions stand in for the member ids, of which a broker interns only a limited number.
         let to_input = |(position, (_, member)): (usize, &(&String, &ConsumerMember))| assignor::Member {
             id: Name::new(&format!("{position:010}")),
