@@ -324,8 +324,9 @@ fn every_shell_gets_its_completions() {
 
 #[test]
 fn the_shell_snippet_of_docs_ci_yields_seeds_that_sweep_accepts() {
-    let docs = fs::read_to_string(file("docs/ci.md")).unwrap();
-    let lines = docs.split("```sh\n").find(|block| block.starts_with("first=")).expect("docs/ci.md has the snippet");
+    let docs = fs::read_to_string(file("docs/guides/ci.md")).unwrap();
+    let lines =
+        docs.split("```sh\n").find(|block| block.starts_with("first=")).expect("docs/guides/ci.md has the snippet");
     let lines = lines.split("```").next().unwrap();
     for (commit, first) in [("0123456789abcdef", "19088743000"), ("ffffffffffffffff", "4294967295000")] {
         let script = format!("{lines}\nprintf %s \"$seeds\"");

@@ -151,7 +151,7 @@ fn the_sample_lines_of_the_trace_format_are_in_a_trace() {
     let mut writer = trace::TraceWriter::new(Vec::new(), &outcome.trace_header(&plan, "abc"), false).unwrap();
     outcome.events.iter().for_each(|event| writer.event(event).unwrap());
     let trace = String::from_utf8(writer.finish().unwrap()).unwrap();
-    let page = fs::read_to_string(root().join("docs/trace-format.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/reference/trace-format.md")).unwrap();
     let samples: Vec<String> = blocks(&page)
         .filter(|(language, _)| *language == "json")
         .map(|(_, line)| line.replace("...", "[..]"))

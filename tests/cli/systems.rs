@@ -1,6 +1,6 @@
 //! Tests variants that differ in system on the command line: the table, its JSON, and default variants.
 //!
-//! `UPDATE_DOCS=1 ODRADEK_ALL_SEEDS=1 cargo test -p odradek-tests systems::` writes the tables of README.md and docs/three-brokers.md.
+//! `UPDATE_DOCS=1 ODRADEK_ALL_SEEDS=1 cargo test -p odradek-tests systems::` writes the tables of README.md and docs/guides/compare-brokers.md.
 
 use serde_json::Value;
 
@@ -156,8 +156,8 @@ fn assert_table_on_pages(command: &str, pages: &[&str]) {
 
 #[test]
 fn the_pages_show_the_current_table_of_three_brokers() {
-    assert_table_on_pages("run mail-on-three-brokers", &["README.md", "docs/three-brokers.md"]);
+    assert_table_on_pages("run mail-on-three-brokers", &["README.md", "docs/guides/compare-brokers.md"]);
     if runs_all_seeds() {
-        assert_table_on_pages("sweep mail-on-three-brokers --seeds 20", &["docs/three-brokers.md"]);
+        assert_table_on_pages("sweep mail-on-three-brokers --seeds 20", &["docs/guides/compare-brokers.md"]);
     }
 }

@@ -12,7 +12,7 @@
 //! }
 //! ```
 //!
-//! `ODRADEK_SEED=7 cargo sim NAME` repeats one seed. docs/rust-services.md defines that alias, which builds with `--cfg madsim`.
+//! `ODRADEK_SEED=7 cargo sim NAME` repeats one seed. docs/guides/rust-services.md defines that alias, which builds with `--cfg madsim`.
 
 // This crate runs outside the simulation, so it may use real files and threads.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]

@@ -1,4 +1,4 @@
-//! Defines the limits on input. The table in docs/scenario.md is generated from [`table`].
+//! Defines the limits on input. The table in docs/reference/scenario.md is generated from [`table`].
 
 use crate::settings::{Scope, Setting};
 use crate::{Duration, Size, System};

@@ -1,4 +1,4 @@
-//! Defines the terms in the program's output and the manual, for `odradek explain` and docs/glossary.md.
+//! Defines the terms in the program's output and the manual, for `odradek explain` and docs/reference/glossary.md.
 
 /// One entry of the glossary.
 #[derive(Debug)]

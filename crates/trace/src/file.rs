@@ -1,5 +1,5 @@
 //! Reads and writes trace files: a header and events as JSON lines, optionally compressed with zstd
-//! (docs/trace-format.md).
+//! (docs/reference/trace-format.md).
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 

@@ -42,9 +42,9 @@ fn billing_that_leaves_commits_to_librdkafka_forgets_orders() {
     assert!(failure.contains("and never invoiced"), "{failure}");
     // Check that the output quoted in the guide is up to date.
     let failure = failure.replace(" --release", "").replace(" -p billing", "").replace("cargo test", "cargo sim");
-    let sample = include_str!("../../../docs/rust-services.md").split("```text\n").nth(1).unwrap();
+    let sample = include_str!("../../../docs/guides/rust-services.md").split("```text\n").nth(1).unwrap();
     for part in sample.split("```").next().unwrap().split("...").flat_map(str::lines) {
-        assert!(failure.contains(part), "docs/rust-services.md has `{part}`, which is not in:\n{failure}");
+        assert!(failure.contains(part), "docs/guides/rust-services.md has `{part}`, which is not in:\n{failure}");
     }
 }
 

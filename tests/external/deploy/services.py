@@ -1,6 +1,6 @@
 """Local stand-ins for GitHub Actions and GitLab CI. Scripts run for real, each job in a fresh clone.
 
-Only the features that action.yml and docs/ci.md use are implemented.
+Only the features that action.yml and docs/guides/ci.md use are implemented.
 """
 
 import fnmatch

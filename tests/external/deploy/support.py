@@ -14,8 +14,8 @@ ODRADEK = Path(os.environ["ODRADEK"])
 
 
 def example(heading):
-    """Returns the first code block below a heading of docs/ci.md."""
-    section = (ROOT / "docs/ci.md").read_text().split(f"\n## {heading}\n")[1]
+    """Returns the first code block below a heading of docs/guides/ci.md."""
+    section = (ROOT / "docs/guides/ci.md").read_text().split(f"\n## {heading}\n")[1]
     return re.search(r"^```\w+\n(.*?)^```", section, re.S | re.M)[1]
 
 

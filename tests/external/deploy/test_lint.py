@@ -1,4 +1,4 @@
-"""Static checks of the workflows, the action, the examples of docs/ci.md and the scripts that run on clusters."""
+"""Static checks of the workflows, the action, the examples of docs/guides/ci.md and the scripts that run on clusters."""
 
 import shutil
 
@@ -28,7 +28,7 @@ class Lint(Case):
     def test_action_inputs_and_outputs_are_documented(self):
         action = yaml.safe_load((ROOT / "action.yml").read_text())
         for name in [*action["inputs"], *action["outputs"]]:
-            self.assertIn(f"\n| `{name}` |", (ROOT / "docs/ci.md").read_text())
+            self.assertIn(f"\n| `{name}` |", (ROOT / "docs/guides/ci.md").read_text())
 
     def test_gitlab_example_matches_its_schema(self):
         (self.folder / "gitlab-ci.yml").write_text(example("GitLab"))

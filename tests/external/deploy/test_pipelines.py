@@ -1,4 +1,4 @@
-"""Runs action.yml and the examples of docs/ci.md in a new repository that has Odradek as a submodule."""
+"""Runs action.yml and the examples of docs/guides/ci.md in a new repository that has Odradek as a submodule."""
 
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""Prints the steps of "A first test" in docs/rust-services.md as a shell script.
+"""Prints the steps of "A first test" in docs/guides/rust-services.md as a shell script.
 
 A block of `sh` is copied. Any other block becomes the file that its first line names.
 """

@@ -224,7 +224,7 @@ mod tests {
     /// Kafka's column is copied from the page, because it differs from run to run.
     #[test]
     fn the_sample_in_the_docs_matches_the_simulation() {
-        let page = include_str!("../../../../docs/confirm.md");
+        let page = include_str!("../../../../docs/guides/confirm.md");
         let sample = page.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
         let plan = input::plan(Path::new("acks-one-loses"), &Default::default(), None, None).unwrap();
         let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();

@@ -121,7 +121,7 @@ fn generate_table(name: &str) -> String {
             let row =
                 |key: &scenario::Key| format!("{} | {}", code(&format!("{} = {}", key.name, key.example)), key.meaning);
             let keys: Vec<String> = system.keys_of(path).map(row).collect();
-            assert!(!keys.is_empty(), "docs/scenario.md lists `{name}`, which the grammar does not have");
+            assert!(!keys.is_empty(), "docs/reference/scenario.md lists `{name}`, which the grammar does not have");
             table("key | meaning", keys.into_iter())
         }
     }
@@ -155,44 +155,44 @@ fn assert_current(page: &str) -> String {
 
 #[test]
 fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
-    assert_eq!(blocks(&assert_current("glossary.md")).len(), 1);
-    assert_eq!(blocks(&assert_current("oracles.md")).len(), 6);
-    assert_eq!(blocks(&assert_current("allowances.md")).len(), 4);
+    assert_eq!(blocks(&assert_current("reference/glossary.md")).len(), 1);
+    assert_eq!(blocks(&assert_current("reference/oracles.md")).len(), 6);
+    assert_eq!(blocks(&assert_current("reference/allowances.md")).len(), 4);
 }
 
 #[test]
 fn the_scenario_page_lists_exactly_the_tables_and_keys_of_the_grammar() {
-    let text = assert_current("scenario.md");
+    let text = assert_current("reference/scenario.md");
     let names: Vec<&str> = blocks(&text).into_iter().map(|(name, _)| name).collect();
     for table in scenario::TABLES.iter() {
         let name = if table.name.is_empty() { "scenario" } else { table.name };
-        assert!(names.contains(&name), "docs/scenario.md has no `<!-- {name} -->`");
+        assert!(names.contains(&name), "docs/reference/scenario.md has no `<!-- {name} -->`");
     }
     for table in ["cluster", "cluster.broker", "queue", "exchange", "binding", "producer", "consumer"] {
         assert!(
             names.contains(&format!("rabbitmq {table}").as_str()),
-            "docs/scenario.md has no `{table}` for RabbitMQ"
+            "docs/reference/scenario.md has no `{table}` for RabbitMQ"
         );
     }
     for table in ["cluster", "cluster.broker", "queue", "topic", "producer", "consumer"] {
         assert!(
             names.contains(&format!("activemq {table}").as_str()),
-            "docs/scenario.md has no `{table}` for ActiveMQ"
+            "docs/reference/scenario.md has no `{table}` for ActiveMQ"
         );
     }
     for name in ["faults", "selectors", "conditions", "marks", "errors", "limits"] {
-        assert!(names.contains(&name), "docs/scenario.md has no `<!-- {name} -->`");
+        assert!(names.contains(&name), "docs/reference/scenario.md has no `<!-- {name} -->`");
     }
 }
 
 #[test]
 fn every_complete_scenario_in_the_docs_resolves_without_warnings() {
-    let text = read("scenario.md");
+    let text = read("reference/scenario.md");
     let examples: Vec<&str> = text.split("```toml\n").skip(1).filter_map(|block| block.split("```").next()).collect();
     let complete_scenarios: Vec<&&str> = examples.iter().filter(|example| example.contains("schema = 1")).collect();
     assert!(!complete_scenarios.is_empty());
     for example in complete_scenarios {
-        let scenario = Scenario::parse("docs/scenario.md", example).unwrap_or_else(|error| panic!("{error}"));
+        let scenario = Scenario::parse("docs/reference/scenario.md", example).unwrap_or_else(|error| panic!("{error}"));
         let variant = |it: &scenario::Variant| scenario.with_variant(&it.name).expect("the variant is valid");
         let variants: Vec<Scenario> = scenario.variants.iter().map(variant).collect();
         for runnable in variants.iter().chain([&scenario]).filter(|it| !it.needs_variant()) {

@@ -127,7 +127,7 @@ fn show_missing_program(gallery: &Gallery, rect: Rect, ui: &mut Ui, action: &mut
     };
     ui.label(RichText::new(headline).size(18.0));
     ui.label("The program runs the scenarios. Put it beside odradek-visualizer or on the PATH.");
-    ui.label("This command installs it from a clone of the repository; docs/install.md has other ways:");
+    ui.label("This command installs it from a clone of the repository; docs/start/install.md has other ways:");
     ui.add(egui::Label::new(RichText::new("cargo install --locked --path crates/cli").monospace()).selectable(true));
     ui.horizontal(|ui| {
         if ui.button("Open the bundled example").clicked() {
