@@ -25,12 +25,13 @@ pub const RUN_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Runs every scenario named, and every variant of it.
 pub fn run(arguments: &Run) -> Result<Status, CliError> {
-    if arguments.out.is_some() && arguments.scenarios.len() > 1 {
+    let files = input::scenario_files(&arguments.scenarios)?;
+    if arguments.out.is_some() && files.len() > 1 {
         return Err(CliError::input("error: --out names the folder of one run, but several scenarios are given"));
     }
     // All input is checked before anything runs.
     let mut cases: Vec<(&PathBuf, Vec<Case>)> = Vec::new();
-    for path in &arguments.scenarios {
+    for path in &files {
         let mut variants = Vec::new();
         for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
             let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;

@@ -1,8 +1,7 @@
 //! `odradek scenarios`: lists the available scenarios.
 
-use std::fs;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use scenario::Scenario;
 use sorted::Set;
@@ -15,11 +14,7 @@ use crate::{builtin, input, output};
 /// Lists the scenarios below `scenarios/` and the built-in ones, each with its intent.
 pub fn scenarios() -> Result<Status, CliError> {
     let root = Path::new("scenarios");
-    let mut files = Vec::new();
-    if root.is_dir() {
-        collect(root, &mut files)?;
-    }
-    files.sort();
+    let files = if root.is_dir() { input::scenarios_below(root)? } else { Vec::new() };
     let mut out = output::stdout();
     let mut status = Status::Good;
     let mut on_disk = Set::new();
@@ -47,17 +42,4 @@ pub fn scenarios() -> Result<Status, CliError> {
 fn name(root: &Path, file: &Path) -> String {
     let parts = file.strip_prefix(root).unwrap_or(file).with_extension("");
     parts.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/")
-}
-
-fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), CliError> {
-    let list_error = |error| CliError::file(folder, "list", &error);
-    for entry in fs::read_dir(folder).map_err(list_error)? {
-        let path = entry.map_err(list_error)?.path();
-        if path.is_dir() {
-            collect(&path, files)?;
-        } else if path.extension().is_some_and(|extension| extension == "toml") {
-            files.push(path);
-        }
-    }
-    Ok(())
 }

@@ -1,11 +1,14 @@
 //! Reads scenarios, plans and traces.
 
 pub mod file;
+mod folders;
 
 use std::path::{Path, PathBuf};
 
 use scenario::{Options, Plan, Scenario};
 use trace::{Event, Header, TraceError, TraceReader};
+
+pub use folders::{scenario_files, scenarios_below};
 
 use crate::arguments::{Changes, Variants};
 use crate::directory::{self, TRACE};
