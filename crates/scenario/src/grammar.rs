@@ -1,4 +1,4 @@
-//! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and docs/reference/scenario.md.
+//! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and the manual.
 
 pub(crate) use plan::{Key, TableForm};
 

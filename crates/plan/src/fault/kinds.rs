@@ -1,4 +1,4 @@
-//! The table of fault kinds. The enums, the TOML reader and writer, `odradek explain` and docs/reference/scenario.md all follow from it.
+//! The table of fault kinds. The enums, the TOML reader and writer, `odradek explain` and docs/reference/faults.md all follow from it.
 
 use std::collections::BTreeMap;
 

@@ -14,49 +14,99 @@ fn read(page: &str) -> String {
     std::fs::read_to_string(path(page)).expect("the page is there")
 }
 
+/// The pages that all systems share. Each system also has `keys.md` and `oracles.md` in its chapter.
+const REFERENCE_PAGES: [&str; 7] =
+    ["scenario", "programs", "faults", "conditions", "expectations", "allowances", "glossary"];
+
+/// The catalogues whose common rows are listed once, as `common NAME`, and left out of each system's table.
+const SPLIT_CATALOGUES: [&str; 4] = ["producer", "consumer", "selectors", "conditions"];
+
+fn pages() -> Vec<String> {
+    let chapters = System::ALL.iter().flat_map(|it| ["keys", "oracles"].map(|page| format!("{}/{page}.md", it.name())));
+    REFERENCE_PAGES.iter().map(|page| format!("reference/{page}.md")).chain(chapters).collect()
+}
+
 /// A Markdown table.
-fn table(head: &str, rows: impl Iterator<Item = String>) -> String {
-    let columns = head.matches('|').count() + 1;
-    let rule = vec!["---"; columns].join("|");
-    let rows: Vec<String> = rows.map(|row| format!("| {row} |\n")).collect();
-    format!("| {head} |\n|{rule}|\n{}", rows.concat())
+fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+    let line = |cells: [String; N]| format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "));
+    format!("{}|{}\n{}", line(head.map(String::from)), "---|".repeat(N), rows.map(line).collect::<String>())
 }
 
 fn code(text: &str) -> String {
-    format!("`{}`", text.replace('|', "\\|"))
+    format!("`{text}`")
 }
 
-/// Generates the table between `<!-- NAME -->` and `<!-- end -->`.
-/// A name may begin with a system, as in `rabbitmq queue`.
+fn code_list<'a>(names: impl Iterator<Item = &'a str>) -> String {
+    names.map(code).collect::<Vec<_>>().join(", ")
+}
+
+/// A key, a selector or a function of conditions.
+struct Entry {
+    name: &'static str,
+    example: String,
+    meaning: &'static str,
+}
+
+impl Entry {
+    /// Whether `entries` has one with the same name and meaning. The examples may differ.
+    fn is_in(&self, entries: &[Entry]) -> bool {
+        entries.iter().any(|it| (it.name, it.meaning) == (self.name, self.meaning))
+    }
+}
+
+/// The selectors, the functions of conditions, or the keys of the table `name`.
+fn entries(system: System, name: &str) -> Vec<Entry> {
+    let catalogue = system.catalogue();
+    let entry = |name, example: &str, meaning| Entry { name, example: code(example), meaning };
+    match name {
+        "selectors" => catalogue.selectors.iter().map(|it| entry(it.name, it.form, it.meaning)).collect(),
+        "conditions" => catalogue.functions.iter().map(|it| entry(it.name, it.example, it.meaning)).collect(),
+        path => {
+            let keys = system.keys_of(if path == "scenario" { "" } else { path });
+            keys.map(|it| entry(it.name, &format!("{} = {}", it.name, it.example), it.meaning)).collect()
+        }
+    }
+}
+
+fn is_common(catalogue: &str, entry: &Entry) -> bool {
+    SPLIT_CATALOGUES.contains(&catalogue) && System::ALL.iter().all(|system| entry.is_in(&entries(*system, catalogue)))
+}
+
+fn entry_table(name: &str, entries: impl Iterator<Item = Entry>) -> String {
+    let head = match name {
+        "selectors" => ["selector", "nodes"],
+        "conditions" => ["example", "what is compared"],
+        _ => ["key", "meaning"],
+    };
+    let rows: Vec<[String; 2]> = entries.map(|it| [it.example, it.meaning.into()]).collect();
+    assert!(!rows.is_empty(), "the manual lists `{name}`, which the grammar does not have");
+    table(head, rows.into_iter())
+}
+
+/// Generates the text between `<!-- NAME -->` and `<!-- end -->`.
+/// A name may begin with a system, as in `rabbitmq queue`, or with `common`.
 fn generate_table(name: &str) -> String {
+    if let Some(name) = name.strip_prefix("common ") {
+        return entry_table(name, entries(System::Kafka, name).into_iter().filter(|it| is_common(name, it)));
+    }
     let of_system = name.split_once(' ').and_then(|(system, name)| Some((System::parse(system)?, name)));
     let (system, name) = of_system.unwrap_or((System::Kafka, name));
     let catalogue = system.catalogue();
-    let parameters = |form: &scenario::FaultForm| {
-        let name = |it: &scenario::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
-        form.parameters.iter().map(name).collect::<Vec<_>>().join(" ")
-    };
     match name {
         "faults" => {
-            let forms = scenario::FAULTS.iter();
-            let row =
-                |form: &scenario::FaultForm| format!("{} | {} | {}", code(form.name), parameters(form), form.meaning);
-            table("kind | parameters | what happens", forms.map(row))
-        }
-        "selectors" => {
-            let row = |it: &scenario::SelectorForm| format!("{} | {}", code(it.form), it.meaning);
-            table("selector | nodes", catalogue.selectors.iter().map(row))
-        }
-        "conditions" => {
-            let row = |it: &scenario::Function| format!("{} | {}", code(it.example), it.meaning);
-            table("example | what is compared", catalogue.functions.iter().map(row))
+            let parameter =
+                |it: &scenario::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
+            let row = |it: &scenario::FaultForm| {
+                [code(it.name), it.parameters.iter().map(parameter).collect::<Vec<_>>().join(" "), it.meaning.into()]
+            };
+            table(["kind", "parameters", "what happens"], scenario::FAULTS.iter().map(row))
         }
         "arguments" => {
             let row = |it: &scenario::QueueArgument| {
                 let types: Vec<&str> = it.queue_types.iter().map(|queue_type| queue_type.name()).collect();
-                format!("{} | {} | {}", code(&format!("{} = {}", it.name, it.example)), types.join(", "), it.meaning)
+                [code(&format!("{} = {}", it.name, it.example)), types.join(", "), it.meaning.into()]
             };
-            table("argument | queues | meaning", scenario::QUEUE_ARGUMENTS.iter().map(row))
+            table(["argument", "queues", "meaning"], scenario::QUEUE_ARGUMENTS.iter().map(row))
         }
         "settings" => {
             let row = |it: &scenario::Setting| {
@@ -67,63 +117,52 @@ fn generate_table(name: &str) -> String {
                     (value, scenario::Kind::Bytes) => format!("{value} bytes"),
                     (value, _) => value.to_string(),
                 };
-                format!("{} | {default} | {}", code(it.name), it.meaning)
+                [code(it.name), default, it.meaning.into()]
             };
-            table("setting | default | meaning", catalogue.settings.iter().copied().flatten().map(row))
+            table(["setting", "default", "meaning"], catalogue.settings.iter().copied().flatten().map(row))
         }
         "limits" => {
-            table("what | limit", scenario::limits::table().iter().map(|(label, limit)| format!("{label} | {limit}")))
+            let limits = scenario::limits::table();
+            table(["what", "limit"], limits.iter().map(|(label, limit)| [label.to_string(), limit.to_string()]))
         }
         "marks" => {
-            let row = |it: &scenario::Mark| format!("{} | {}", code(it.slug), it.meaning);
-            table("mark | the run has reached it when", catalogue.marks.iter().map(row))
+            let rows = catalogue.marks.iter().map(|it| [code(it.slug), it.meaning.into()]);
+            table(["mark", "the run has reached it when"], rows)
         }
-        "events" => {
-            let row = |it: &scenario::EventForm| format!("{} | {}", code(it.name), it.meaning);
-            table("kind | event", system.events().map(row))
-        }
-        "errors" => {
-            let row = |it: &scenario::WriteError| format!("{} | {}", code(it.name), it.meaning);
-            table("error | meaning", scenario::WRITE_ERRORS.iter().map(row))
-        }
+        "events" => code_list(system.events().map(|it| it.name)) + "\n",
+        "errors" => code_list(scenario::WRITE_ERRORS.iter().map(|it| it.name)) + "\n",
         "cluster oracles" | "client oracles" => {
             let is_listed =
                 |it: &&scenario::Oracle| it.implemented && it.number.is_empty() == (name == "client oracles");
-            let row = |it: &scenario::Oracle| format!("{} | {}", code(it.slug), it.meaning);
-            table("oracle | property", catalogue.oracles.iter().filter(is_listed).map(row))
+            let rows = catalogue.oracles.iter().filter(is_listed).map(|it| [code(it.slug), it.meaning.into()]);
+            table(["oracle", "property"], rows)
         }
         "allowances" => {
-            let row = |it: &scenario::AllowanceRule| {
-                let scenario::AllowanceRule { slug, meaning, scope, lasts, releases, .. } = it;
-                format!("{} | {meaning} | {} | {scope} | {lasts} | {releases}", code(slug), it.coverage())
-            };
-            table("in `allow` | meaning | covers | scope | lasts | versions", system.allowance_rules().iter().map(row))
+            let row = |it: &scenario::AllowanceRule| [code(it.slug), it.meaning.into(), it.releases.to_string()];
+            table(["in `allow`", "meaning", "versions"], system.allowance_rules().iter().map(row))
         }
         "effects" => {
-            let row = |it: &scenario::Effect| {
-                format!("{} | {}", it.name(), it.signatures().iter().copied().map(code).collect::<Vec<_>>().join(", "))
-            };
-            table("effect | signatures", scenario::Effect::ALL.iter().map(row))
+            let row = |it: &scenario::Effect| [it.name().into(), code_list(it.signatures().iter().copied())];
+            table(["effect", "signatures"], scenario::Effect::ALL.iter().map(row))
         }
         "flow anomalies" => {
-            let row = |it: &scenario::Allowance| format!("{} | {}", code(it.slug), it.meaning);
-            table("signature | meaning", scenario::Flow::ANOMALIES.iter().map(row))
+            let rows = scenario::Flow::ANOMALIES.iter().map(|it| [code(it.slug), it.meaning.into()]);
+            table(["signature", "meaning"], rows)
         }
         "glossary" => {
-            let row = |it: &scenario::Term| format!("{} | {}", it.names.join(", "), it.meaning);
+            let row = |it: &scenario::Term| [it.names.join(", "), it.meaning.into()];
             let section = |(title, terms): &(&str, &[scenario::Term])| {
-                format!("## {title}\n\n{}", table("term | meaning", terms.iter().map(row)))
+                format!("## {title}\n\n{}", table(["term", "meaning"], terms.iter().map(row)))
             };
             scenario::GLOSSARY.iter().map(section).collect::<Vec<_>>().join("\n")
         }
-        path => {
-            let path = if path == "scenario" { "" } else { path };
-            let row =
-                |key: &scenario::Key| format!("{} | {}", code(&format!("{} = {}", key.name, key.example)), key.meaning);
-            let keys: Vec<String> = system.keys_of(path).map(row).collect();
-            assert!(!keys.is_empty(), "docs/reference/scenario.md lists `{name}`, which the grammar does not have");
-            table("key | meaning", keys.into_iter())
+        "processor" => {
+            let consumer = entries(system, "consumer");
+            let (shared, own): (Vec<_>, Vec<_>) = entries(system, name).into_iter().partition(|it| it.is_in(&consumer));
+            let shared = code_list(shared.iter().map(|it| it.name));
+            format!("{}\nThese keys are as in a `[[consumer]]`: {shared}.\n", entry_table(name, own.into_iter()))
         }
+        _ => entry_table(name, entries(system, name).into_iter().filter(|it| !is_common(name, it))),
     }
 }
 
@@ -136,8 +175,8 @@ fn blocks(page: &str) -> Vec<(&str, &str)> {
         .collect()
 }
 
-/// Checks or updates the generated tables of a page, and returns the page.
-fn assert_current(page: &str) -> String {
+/// Checks or updates the generated tables of a page, and returns their names.
+fn assert_current(page: &str) -> Vec<String> {
     let text = read(page);
     let mut updated = text.clone();
     for (name, found) in blocks(&text) {
@@ -150,49 +189,48 @@ fn assert_current(page: &str) -> String {
     } else {
         assert_eq!(text, updated, "write the tables of {page} with UPDATE_DOCS=1");
     }
-    text
+    blocks(&text).into_iter().map(|(name, _)| name.to_owned()).collect()
 }
 
 #[test]
-fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
-    assert_eq!(blocks(&assert_current("reference/glossary.md")).len(), 1);
-    assert_eq!(blocks(&assert_current("reference/oracles.md")).len(), 6);
-    assert_eq!(blocks(&assert_current("reference/allowances.md")).len(), 4);
-}
-
-#[test]
-fn the_scenario_page_lists_exactly_the_tables_and_keys_of_the_grammar() {
-    let text = assert_current("reference/scenario.md");
-    let names: Vec<&str> = blocks(&text).into_iter().map(|(name, _)| name).collect();
-    for table in scenario::TABLES.iter() {
-        let name = if table.name.is_empty() { "scenario" } else { table.name };
-        assert!(names.contains(&name), "docs/reference/scenario.md has no `<!-- {name} -->`");
+fn the_manual_lists_every_table_of_the_grammar_and_every_catalogue_and_is_current() {
+    let listed: Vec<String> = pages().iter().flat_map(|page| assert_current(page)).collect();
+    let assert_listed = |name: &str| assert!(listed.iter().any(|it| it == name), "the manual has no `<!-- {name} -->`");
+    for system in System::ALL.iter().copied() {
+        let of_system = |name: &str| format!("{} {name}", system.name());
+        for table in system.tables() {
+            let name = if table.name.is_empty() { "scenario" } else { table.name };
+            // A table without a system in its name stands for all systems, and must have the keys of each.
+            let documented = entries(System::Kafka, name);
+            let is_shared = listed.iter().any(|it| it == name)
+                && entries(system, name).iter().all(|key| documented.iter().any(|it| it.name == key.name));
+            if !is_shared {
+                assert_listed(&of_system(name));
+            }
+        }
+        for name in ["selectors", "conditions", "marks", "events", "client oracles", "cluster oracles", "allowances"] {
+            assert_listed(&of_system(name));
+        }
     }
-    for table in ["cluster", "cluster.broker", "queue", "exchange", "binding", "producer", "consumer"] {
-        assert!(
-            names.contains(&format!("rabbitmq {table}").as_str()),
-            "docs/reference/scenario.md has no `{table}` for RabbitMQ"
-        );
+    for name in SPLIT_CATALOGUES {
+        assert_listed(&format!("common {name}"));
     }
-    for table in ["cluster", "cluster.broker", "queue", "topic", "producer", "consumer"] {
-        assert!(
-            names.contains(&format!("activemq {table}").as_str()),
-            "docs/reference/scenario.md has no `{table}` for ActiveMQ"
-        );
+    for name in ["kafka errors", "rabbitmq arguments", "rabbitmq settings", "activemq settings"] {
+        assert_listed(name);
     }
-    for name in ["faults", "selectors", "conditions", "marks", "errors", "limits"] {
-        assert!(names.contains(&name), "docs/reference/scenario.md has no `<!-- {name} -->`");
+    for name in ["faults", "limits", "effects", "flow anomalies", "glossary"] {
+        assert_listed(name);
     }
 }
 
 #[test]
 fn every_complete_scenario_in_the_docs_resolves_without_warnings() {
-    let text = read("reference/scenario.md");
+    let text: String = pages().iter().map(|page| read(page)).collect();
     let examples: Vec<&str> = text.split("```toml\n").skip(1).filter_map(|block| block.split("```").next()).collect();
     let complete_scenarios: Vec<&&str> = examples.iter().filter(|example| example.contains("schema = 1")).collect();
     assert!(!complete_scenarios.is_empty());
     for example in complete_scenarios {
-        let scenario = Scenario::parse("docs/reference/scenario.md", example).unwrap_or_else(|error| panic!("{error}"));
+        let scenario = Scenario::parse("the manual", example).unwrap_or_else(|error| panic!("{error}"));
         let variant = |it: &scenario::Variant| scenario.with_variant(&it.name).expect("the variant is valid");
         let variants: Vec<Scenario> = scenario.variants.iter().map(variant).collect();
         for runnable in variants.iter().chain([&scenario]).filter(|it| !it.needs_variant()) {
