@@ -331,5 +331,5 @@ fn the_canary_is_detected_only_with_a_seed_that_activates_it() {
     assert!(oracles(79, &options).iter().any(|oracle| oracle == "high-watermark"));
     assert_eq!(oracles(80, &options), Vec::<String>::new());
     assert_eq!(oracles(79, &Options::default()), Vec::<String>::new(), "off by default");
-    assert!(file("docs/flaw-bench.toml").exists());
+    assert!(file("docs/measurements/flaw-bench.toml").exists());
 }

@@ -518,7 +518,7 @@ pub struct Flaws {
     /// Write the table as a Markdown page.
     #[arg(long, value_name = "FILE")]
     pub markdown: Option<PathBuf>,
-    /// Why a flaw is missed, for the page; default: docs/flaw-bench.toml if it is there.
+    /// Why a flaw is missed, for the page; default: docs/measurements/flaw-bench.toml if it is there.
     #[arg(long, value_name = "FILE")]
     pub reasons: Option<PathBuf>,
     /// Print one JSON object a flaw instead of a table.

@@ -130,7 +130,7 @@ pub fn markdown(scores: &[Score], reasons: &Reasons, info: &BenchInfo<'_>) -> St
     let BenchInfo { command, commit, seeds, ranges, scenarios } = info;
     let mut page = format!(
         "# Flaw bench\n\nWritten by `{command}` at commit {commit}. Do not edit: the remarks come from\n\
-         `docs/flaw-bench.toml`.\n\n{}.\n\n",
+         `docs/measurements/flaw-bench.toml`.\n\n{}.\n\n",
         summary(scores)
     );
     page += "| ";

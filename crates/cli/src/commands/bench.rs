@@ -32,7 +32,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
     let ranges = split(&arguments.seeds, arguments.ranges)?;
     let reasons = match &arguments.reasons {
         Some(path) => table::reasons(path)?,
-        None => Some(Path::new("docs/flaw-bench.toml"))
+        None => Some(Path::new("docs/measurements/flaw-bench.toml"))
             .filter(|path| path.exists())
             .map_or(Ok(Default::default()), table::reasons)?,
     };

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Draws docs/flaws/NAME.png for every scenario in scenarios/flaws, or for those named: what the visualizer shows where the
+# Draws docs/pictures/flaws/NAME.png for every scenario in scenarios/flaws, or for those named: what the visualizer shows where the
 # run's first violation was committed. The same scenario gives the same bytes.
 #
 #     cargo build --release && cargo build --release -p odradek-visualizer
-#     docs/flaws/pictures.sh [scenarios/flaws/NAME.toml ...]
+#     docs/pictures/flaws/pictures.sh [scenarios/flaws/NAME.toml ...]
 set -eu
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 programs=${CARGO_TARGET_DIR:-target}/release
 [ $# -gt 0 ] || set -- scenarios/flaws/*.toml
 runs=$(mktemp -d)
@@ -17,6 +17,6 @@ for scenario in "$@"; do
     look=$(sed -n 's/^look:.*trace\.jsonl\.zst//p' "$runs/story")
     # shellcheck disable=SC2086 # these are several words
     "$programs/odradek-visualizer" render "$runs/$name" $look \
-        --layout log --theme light --size 1200x640 --out "docs/flaws/$name.png"
-    echo "docs/flaws/$name.png"
+        --layout log --theme light --size 1200x640 --out "docs/pictures/flaws/$name.png"
+    echo "docs/pictures/flaws/$name.png"
 done
