@@ -1,4 +1,4 @@
-//! Compares the simulated clients with the real libraries. docs/kafka/client-libraries.md explains the suite.
+//! Compares the simulated clients with the real libraries. README.md explains the suite.
 
 #![cfg(test)]
 // The suite reads its files outside the simulation, and the cases use `tokio::time`, which is simulated.
