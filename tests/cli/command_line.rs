@@ -247,7 +247,7 @@ fn plan_explain_flaws_and_scenarios_print_their_output() {
         assert!(text(&output).contains(word), "{arguments:?}: {}", text(&output));
     }
     let output = odradek(crate::support::root(), &["scenarios"]);
-    assert!(output.status.success() && text(&output).contains("mail.toml"), "{}", text(&output));
+    assert!(output.status.success() && text(&output).contains("\nmail "), "{}", text(&output));
 }
 
 #[test]

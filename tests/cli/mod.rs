@@ -4,6 +4,7 @@ mod app;
 mod command_line;
 pub mod control;
 mod evidence;
+mod folders;
 mod hostile_traces;
 mod input_sizes;
 pub mod outputs;

@@ -40,6 +40,7 @@ mod programs;
 mod progress;
 mod queue;
 mod rabbitmq;
+mod regression;
 mod report;
 mod result;
 mod shrinking;
@@ -115,6 +116,7 @@ fn settings_files(command: &Command) -> &[SettingsFile] {
         Command::Run(run) => &run.changes.properties,
         Command::Plan(plan) => &plan.changes.properties,
         Command::Sweep(sweep) => &sweep.changes.properties,
+        Command::Shrink(shrink) => &shrink.changes.properties,
         Command::Check(check) => &check.changes.properties,
         Command::Confirm(confirm) => &confirm.changes.properties,
         Command::Serve(serve) if serve.scenario.is_some() => &serve.properties,
@@ -143,7 +145,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
         Command::Fault(fault) => commands::control::fault(&fault),
         Command::State(control) => commands::control::state(&control),
         Command::Verdict(control) => commands::control::verdict(&control),
-        Command::Scenarios => commands::scenarios::scenarios(),
+        Command::Scenarios(scenarios) => commands::scenarios::scenarios(&scenarios),
         Command::New(new) => commands::new::new(&new),
         Command::Explain(explain) => commands::explain::explain(&explain),
         Command::Flaws(flaws) if flaws.bench => commands::bench::bench(&flaws),

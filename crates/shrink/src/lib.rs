@@ -188,11 +188,7 @@ impl<R: Runner> Search<R> {
 
     /// Reduces a failing plan until no candidate reproduces the failure or the attempts run out.
     pub fn shrink(&mut self, plan: Plan) -> Plan {
-        let mut best = plan;
-        // Remove expectations step by step, because the failure may depend on one of them.
-        while let Some(simple) = self.first_failing(reductions::without_expectations(&best)) {
-            best = simple;
-        }
+        let mut best = self.fewer_expectations(plan);
         if !best.programs.is_empty() || !best.flows.is_empty() {
             // One pass only, since a run of a program takes seconds.
             best = self.fewer_faults(best);
@@ -212,6 +208,27 @@ impl<R: Runner> Search<R> {
                 return best;
             }
         }
+    }
+
+    /// Removes the faults and the idle time that the failure does not need. The cluster, the clients, their settings
+    /// and the time to recover stay, so a fix of the original plan also applies to the result.
+    pub fn shrink_faults(&mut self, plan: Plan) -> Plan {
+        let best = self.fewer_expectations(plan);
+        let best = self.fewer_faults(best);
+        match self.target.wanted.split('/').next() {
+            // A shorter run could itself cause these failures.
+            Some("eventually" | "vacuous") => best,
+            _ => self.apply_reductions(&[programs::without_idle_chaos], best),
+        }
+    }
+
+    /// Removes expectations step by step, because the failure may depend on one of them.
+    fn fewer_expectations(&mut self, plan: Plan) -> Plan {
+        let mut best = plan;
+        while let Some(simple) = self.first_failing(reductions::without_expectations(&best)) {
+            best = simple;
+        }
+        best
     }
 
     /// Applies each reduction for as long as one of its candidates reproduces the failure.

@@ -17,7 +17,7 @@ pub fn for_signature(signature: &str) -> &'static [Reduction] {
 }
 
 /// Ends chaos after the last fault.
-fn without_idle_chaos(plan: &Plan) -> Vec<Plan> {
+pub fn without_idle_chaos(plan: &Plan) -> Vec<Plan> {
     candidate_with(plan, |plan| plan.phases.chaos = min_chaos(plan).min(plan.phases.chaos)).into_iter().collect()
 }
 

@@ -74,7 +74,7 @@ pub enum Command {
     #[command(after_help = "Exit status: 1 if there is a violation.")]
     Verdict(Control),
     /// List the scenarios in this folder and those built in.
-    Scenarios,
+    Scenarios(Scenarios),
     /// Write a commented scenario to start from.
     New(New),
     /// Explain a key, a setting, an error or a word of the output.
@@ -117,7 +117,7 @@ pub struct Variants {
 /// `odradek run`
 #[derive(Args)]
 pub struct Run {
-    /// Scenario or plan files; `-` reads standard input, and a name such as `mail` selects a built-in scenario.
+    /// Scenario or plan files, or folders of them; `-` reads standard input, and a name such as `mail` selects a built-in scenario.
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
     /// The seed; default: 1, or that of a plan.
@@ -171,7 +171,7 @@ impl From<TraceMode> for trace::Mode {
 /// `odradek sweep`
 #[derive(Args)]
 pub struct Sweep {
-    /// Scenario files, or names of built-in scenarios.
+    /// Scenario files, folders of them, or names of built-in scenarios.
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
     /// The seeds: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it.
@@ -239,9 +239,23 @@ pub struct Merge {
 /// `odradek shrink`
 #[derive(Args)]
 pub struct Shrink {
-    /// A run directory, or a plan file.
-    #[arg(value_name = "DIR|PLAN")]
+    /// A run directory, a plan file, or a scenario with the options that `run` takes for it.
+    #[arg(value_name = "DIR|PLAN|SCENARIO")]
     pub what: PathBuf,
+    /// Remove only faults and idle time, and save the result as the regression test scenarios/regressions/NAME.toml.
+    #[arg(long, value_name = "NAME", require_equals = true)]
+    pub save: Option<Option<String>>,
+    /// The seed; default: 1, or that of a plan.
+    #[arg(long, value_parser = seed)]
+    pub seed: Option<u64>,
+    /// With the settings of this variant.
+    #[arg(long)]
+    pub variant: Option<String>,
+    /// Change the seed's faults as a guided sweep did; the sweep prints the value.
+    #[arg(long = "continue", value_name = "SEED@TIME", value_delimiter = ',')]
+    pub continuations: Vec<scenario::Continuation>,
+    #[command(flatten)]
+    pub changes: Changes,
     /// The signature of the failure; default: as recorded, or the plan's first violation.
     #[arg(long)]
     pub signature: Option<String>,
@@ -265,7 +279,7 @@ pub struct Shrink {
 /// `odradek plan`
 #[derive(Args)]
 pub struct Plan {
-    /// A scenario or plan file; `-` reads standard input, and a name such as `mail` selects a built-in scenario.
+    /// A scenario or plan file, or a folder of them; `-` reads standard input, and a name such as `mail` selects a built-in scenario.
     pub scenario: PathBuf,
     /// The seed; default: 1, or that of a plan.
     #[arg(long, value_parser = seed)]
@@ -291,7 +305,7 @@ pub struct Replay {
 /// `odradek check`
 #[derive(Args)]
 pub struct Check {
-    /// A scenario or plan file; `-` reads standard input, and a name such as `mail` selects a built-in scenario.
+    /// A scenario or plan file, or a folder of them; `-` reads standard input, and a name such as `mail` selects a built-in scenario.
     pub scenario: PathBuf,
     /// The seeds: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it; default: 1..4, or a plan's own.
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
@@ -412,6 +426,14 @@ pub struct View {
     /// The panels to begin with.
     #[arg(long, value_parser = ["watch", "investigate", "log", "output"])]
     pub layout: Option<String>,
+}
+
+/// `odradek scenarios`
+#[derive(Args)]
+pub struct Scenarios {
+    /// Also list the built-in regression and search plans, which test Odradek itself.
+    #[arg(long)]
+    pub all: bool,
 }
 
 /// `odradek new`

@@ -1,13 +1,14 @@
 //! `odradek check`: verifies determinism. The same plan must give the same fingerprint in two processes.
 
 use std::io::Write;
+use std::path::Path;
 
 use trace::Mode;
 
 use super::diff::{self, NamedTrace};
 use super::replay::temp_folder;
 use super::run::RUN_TIMEOUT;
-use super::shell_quote;
+use super::{several, shell_quote};
 use crate::Status;
 use crate::arguments::Check;
 use crate::directory::TRACE;
@@ -16,18 +17,23 @@ use crate::progress::RunProgress;
 use crate::worker::{Job, Worker};
 use crate::{input, output, programs};
 
-/// Runs every seed in two processes, one with a full trace and one without a trace.
+/// Checks a scenario, or each one of a folder.
 pub fn check(arguments: &Check) -> Result<Status, CliError> {
+    several::for_each_file(&arguments.scenario, "are deterministic", &|path| check_file(arguments, path))
+}
+
+/// Runs every seed in two processes, one with a full trace and one without a trace.
+fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
     let mut traced = Worker::start()?;
     let mut untraced = Worker::start()?;
     let mut out = output::stdout();
     let mut status = Status::Good;
     let mut equal = 0_u64;
-    let variants = input::variants(&arguments.scenario, &arguments.changes, &arguments.variants)?;
+    let variants = input::variants(path, &arguments.changes, &arguments.variants)?;
     let plan_seeds = variants[0].seed.map(|seed| seed..seed + 1);
     let seeds = arguments.seeds.clone().or(plan_seeds).unwrap_or(1..4);
     let cases = seeds.flat_map(|seed| variants.iter().map(move |variant| (seed, variant)));
-    let file = arguments.scenario.display().to_string();
+    let file = path.display().to_string();
     let mut total = 0_u64;
     for (seed, scenario) in cases {
         total += 1;

@@ -19,6 +19,7 @@ pub mod run;
 pub mod scenarios;
 pub mod serve;
 pub mod serve_scenario;
+mod several;
 pub mod show;
 mod show_output;
 pub mod shrink;

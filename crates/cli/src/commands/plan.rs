@@ -1,19 +1,29 @@
 //! `odradek plan`: validates a scenario and prints its timeline without running it.
 
 use std::io::Write;
+use std::path::Path;
 
 use scenario::{Core, FaultKind, Scenario, Trigger};
 
-use super::shell_quote;
+use super::{several, shell_quote};
 use crate::Status;
 use crate::arguments::Plan;
 use crate::error::CliError;
 use crate::input;
 use crate::profile::View;
 
-/// Prints the plan's cluster, phases and faults, or its TOML. Prints each variant if they have no plan in common.
+/// Prints the plan of a scenario, or of each one of a folder.
 pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
-    let scenario = input::scenario(&arguments.scenario, &arguments.changes, arguments.variant.as_deref())?;
+    if arguments.toml && input::is_folder(&arguments.scenario) {
+        let folder = arguments.scenario.display();
+        return Err(CliError::input(format!("error: --toml prints one plan, but {folder} is a folder; name a file")));
+    }
+    several::for_each_file(&arguments.scenario, "are valid", &|path| print_file(arguments, path))
+}
+
+/// Prints the plan's cluster, phases and faults, or its TOML. Prints each variant if they have no plan in common.
+fn print_file(arguments: &Plan, path: &Path) -> Result<Status, CliError> {
+    let scenario = input::scenario(path, &arguments.changes, arguments.variant.as_deref())?;
     let scenarios = match scenario.needs_variant() && !arguments.toml {
         true => scenario.variants.iter().map(|it| scenario.with_variant(&it.name)).collect::<Result<_, _>>()?,
         false => vec![scenario],

@@ -8,6 +8,7 @@ use anstyle::Style;
 use scenario::{Plan, Scenario, System};
 use sim::{RunRecord, RunWarning, ViolationRecord};
 
+use super::several::{self, FileStatuses};
 use super::{continue_option, main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
 use crate::arguments::{Changes, Run, TraceMode, Variants};
@@ -29,32 +30,53 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
     if arguments.out.is_some() && files.len() > 1 {
         return Err(CliError::input("error: --out names the folder of one run, but several scenarios are given"));
     }
-    // All input is checked before anything runs.
+    // All input is checked before anything runs. Only a file that was found in a folder may be invalid.
+    let mut statuses = FileStatuses::default();
     let mut cases: Vec<(&PathBuf, Vec<Case>)> = Vec::new();
     for path in &files {
-        let mut variants = Vec::new();
-        for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
-            let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
-            let plan = scenario.continue_plan(plan, &arguments.continuations)?;
-            variants.push(Case {
-                warning: RunWarning::of_empty_chaos(&scenario, &plan),
-                plan,
-                variant: scenario.variant().map(str::to_owned),
-                is_measured: is_measured(&scenario),
-                sweep: sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario)),
-            });
+        match load_cases(arguments, path) {
+            Ok(variants) => cases.push((path, variants)),
+            Err(error) if arguments.scenarios.contains(path) => return Err(error),
+            Err(error) => statuses.add(path, Err(error))?,
         }
-        cases.push((path, variants));
     }
     input::warn(cases.iter().flat_map(|(_, variants)| variants.iter().map(|case| &case.plan)));
-    let mut worst = Status::Good;
+    let has_folder = arguments.scenarios.iter().any(|path| input::is_folder(path));
+    let has_headings = has_folder && !arguments.json;
     for (path, variants) in &cases {
-        worst = worst.max(match variants.as_slice() {
-            [case] => run_single(arguments, path, case)?,
-            variants => compare_variants(arguments, path, variants)?,
+        if has_headings {
+            several::print_heading(path)?;
+        }
+        let result = match variants.as_slice() {
+            [case] => run_single(arguments, path, case),
+            variants => compare_variants(arguments, path, variants),
+        };
+        statuses.add(path, if has_folder { result } else { Ok(result?) })?;
+        if has_headings {
+            writeln!(output::stdout())?;
+        }
+    }
+    if has_headings {
+        statuses.print("passed")?;
+    }
+    Ok(statuses.worst())
+}
+
+/// Loads a scenario, and resolves each chosen variant.
+fn load_cases(arguments: &Run, path: &Path) -> Result<Vec<Case>, CliError> {
+    let mut cases = Vec::new();
+    for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
+        let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
+        let plan = scenario.continue_plan(plan, &arguments.continuations)?;
+        cases.push(Case {
+            warning: RunWarning::of_empty_chaos(&scenario, &plan),
+            plan,
+            variant: scenario.variant().map(str::to_owned),
+            is_measured: is_measured(&scenario),
+            sweep: sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario)),
         });
     }
-    Ok(worst)
+    Ok(cases)
 }
 
 /// Runs a plan that has no file, like one from standard input.

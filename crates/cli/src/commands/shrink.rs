@@ -7,12 +7,12 @@ use shrink::{ShrinkTarget, Size};
 
 use super::{program, shell_quote};
 use crate::Status;
-use crate::arguments::{Changes, Shrink};
+use crate::arguments::Shrink;
 use crate::directory::{self, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
 use crate::sweep::line::error_record;
 use crate::worker::{Job, Worker};
-use crate::{input, programs, shrinking};
+use crate::{input, programs, regression, shrinking};
 
 /// The default number of candidates.
 const MAX_ATTEMPTS: usize = 2_000;
@@ -22,25 +22,32 @@ const MAX_ATTEMPTS_WITH_PROGRAMS: usize = 200;
 /// Shrinks a failing run.
 pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
-    let directory = what.is_dir().then_some(what);
+    // A service's folder may have the name of its scenario.
+    let is_run = input::is_folder(what) || what.join(PLAN).exists();
+    let directory = is_run.then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
-    let plan = input::plan(&path, &Changes::default(), None, None)?;
+    let scenario = input::scenario(&path, &arguments.changes, arguments.variant.as_deref())?;
+    let plan = scenario.continue_plan(input::resolve(&scenario, arguments.seed, None)?, &arguments.continuations)?;
+    input::warn([&plan]);
     programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
     let source = recorded.as_ref().and_then(|it| it.source.clone()).unwrap_or_else(|| directory::source_of(&path));
     let recorded = recorded.map(|recorded| recorded.record);
     recorded.iter().try_for_each(|record| refuse_failure_at_start(&plan, record))?;
-    let variant = recorded.as_ref().and_then(|record| record.variant.as_deref());
+    let variant = recorded.as_ref().and_then(|record| record.variant.as_deref()).or(scenario.variant());
     let root = Path::new("runs/shrunk");
     let location = match &arguments.out {
-        Some(out) => Location::given(out.clone(), source),
+        Some(out) => Location::given(out.clone(), source.clone()),
         // The shrunk plan is not known yet, so pass a text that matches no earlier plan.
-        None => Location::below(root, &plan.name, variant, plan.seed, source).or_with_suffix(root, ""),
+        None => Location::below(root, &plan.name, variant, plan.seed, source.clone())
+            .continued(&arguments.continuations)
+            .or_with_suffix(root, ""),
     };
     location.note_if_moved();
     let run_directory = &location.directory;
     // The search may take hours, so check first that its result can be written.
     drop(Draft::begin(run_directory)?);
+    arguments.save.iter().try_for_each(|name| regression::check(name.as_deref()))?;
     let jobs = crate::worker_pool::size(arguments.jobs);
     let wanted = match (&arguments.signature, recorded.as_ref().and_then(sim::RunRecord::signature)) {
         (Some(signature), _) => signature.clone(),
@@ -63,9 +70,12 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         return Err(CliError::input(message));
     };
     let before = Size::of(&plan);
-    let shrunk_plan = search.shrink(confirmed);
+    // A regression test must pass after the fix, which a plan with one replica or no time to recover may never do.
+    let shrunk_plan = if arguments.save.is_some() { search.shrink_faults(confirmed) } else { search.shrink(confirmed) };
     shared.check()?;
     write_run(&shrunk_plan, &location, arguments)?;
+    let save = |name: &Option<String>| regression::save(&shrunk_plan, &wanted, &source, name.as_deref());
+    let saved = arguments.save.as_ref().map(save).transpose()?;
     let mut out = crate::output::listing();
     writeln!(out, "{wanted}")?;
     writeln!(out, "before: {before}")?;
@@ -83,6 +93,10 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     writeln!(out, "again: {} replay {directory}", program())?;
     if has_programs {
         writeln!(out, "logs:  {} show {directory} --output", program())?;
+    }
+    if let Some(file) = saved {
+        writeln!(out, "saved {}, which fails until the cause is fixed", file.display())?;
+        writeln!(out, "test:  {} test {}", program(), file.display())?;
     }
     Ok(Status::Good)
 }

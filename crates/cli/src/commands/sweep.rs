@@ -11,7 +11,7 @@ use state::one_line;
 
 use super::program;
 use crate::Status;
-use crate::arguments::{Merge, Sweep};
+use crate::arguments::{Changes, Merge, Sweep};
 use crate::error::CliError;
 use crate::programs::files::{self, CurrentHashes, Hashes};
 use crate::progress::SweepProgress;
@@ -31,16 +31,8 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         return Err(CliError::input("error: --guided needs --seeds or --budget, such as --budget 10m"));
     }
     ledger::read(&arguments.ledger)?;
-    let mut scenarios: Vec<(&Path, Scenario)> = Vec::new();
-    for path in &arguments.scenarios {
-        for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
-            if scenario.is_plan() {
-                let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
-                return Err(CliError::input(message));
-            }
-            scenarios.push((path, scenario));
-        }
-    }
+    let files = input::scenario_files(&arguments.scenarios)?;
+    let Loaded { scenarios, invalid } = load(arguments, &files)?;
     // A cache is empty before its first use, so a corpus need not exist.
     let corpus = arguments.corpus.as_deref();
     let entries = corpus.filter(|folder| folder.exists()).map(corpus::read).transpose()?.unwrap_or_default();
@@ -118,16 +110,56 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         _ if arguments.seeds.is_none() => "all runs: the budget ended before the first began; raise --budget".into(),
         total => format!("all {total} runs: the budget ended before the first one began; raise --budget"),
     };
+    let invalid_runs = invalid.iter().map(|file| format!("the runs of {}, which is invalid", file.display()));
     let report = Report {
         total,
         warnings: Vec::new(),
-        missing: aggregate.seen().is_empty().then_some(why_no_runs).into_iter().collect(),
+        missing: aggregate.seen().is_empty().then_some(why_no_runs).into_iter().chain(invalid_runs).collect(),
         shard: arguments.shard.is_some(),
         json: arguments.json,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
-    report.publish(&mut stdout, &aggregate)
+    let status = report.publish(&mut stdout, &aggregate)?;
+    Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+}
+
+/// The scenarios of a sweep, and the files of its folders that have an error.
+struct Loaded<'a> {
+    scenarios: Vec<(&'a Path, Scenario)>,
+    invalid: Vec<&'a Path>,
+}
+
+/// Loads each chosen variant. A plan or an invalid file is an error if it is named, and is left out if it is in a folder.
+fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded<'a>, CliError> {
+    let (mut scenarios, mut invalid, mut plans) = (Vec::new(), Vec::new(), 0);
+    for path in files {
+        let is_named = arguments.scenarios.contains(path);
+        // `--variant` and `--set` are not meant for a saved plan, and may not apply to it.
+        if !is_named && input::scenario(path, &Changes::default(), None).is_ok_and(|it| it.is_plan()) {
+            plans += 1;
+            continue;
+        }
+        match input::variants(path, &arguments.changes, &arguments.variants) {
+            Ok(variants) if variants.iter().any(Scenario::is_plan) => {
+                let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
+                return Err(CliError::input(message));
+            }
+            Ok(variants) => scenarios.extend(variants.into_iter().map(|scenario| (path.as_path(), scenario))),
+            Err(error) if is_named => return Err(error),
+            Err(error) => {
+                errln!("{error}");
+                invalid.push(path.as_path());
+            }
+        }
+    }
+    if plans > 0 {
+        errln!("note: saved plans have one seed, so `odradek test` runs them and a sweep skips them: {plans}");
+    }
+    if scenarios.is_empty() {
+        return Err(CliError::input("error: there is no valid scenario to sweep"));
+    }
+    Ok(Loaded { scenarios, invalid })
 }
 
 /// Opens the results file and aggregates the stored results of these items, except those of programs that may have changed.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use scenario::{Options, Plan, Scenario};
 use trace::{Event, Header, TraceError, TraceReader};
 
-pub use folders::{scenario_files, scenarios_below};
+pub use folders::{is_folder, scenario_files, scenarios_below};
 
 use crate::arguments::{Changes, Variants};
 use crate::directory::{self, TRACE};

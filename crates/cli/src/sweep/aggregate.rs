@@ -12,6 +12,7 @@ use super::states::StateCounts;
 use super::summary::{Signature, Summary};
 use super::warnings::WarningCounts;
 use crate::programs::warnings::Warnings;
+use crate::regression;
 use crate::table::Rows;
 
 /// The aggregated results of a sweep so far.
@@ -164,6 +165,7 @@ impl FailureGroup {
             summary: record.reason.clone(),
             output: line.programs.as_ref().map(|programs| programs.last_lines.clone()).unwrap_or_default(),
             again: record.again.strip_prefix("odradek ").unwrap_or(&record.again).to_owned(),
+            save: regression::save_arguments(record),
         };
         FailureGroup { signature, key: line.key, wall: Duration::ZERO }
     }

@@ -73,6 +73,11 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
         ));
     }
     commands_below_table.into_iter().for_each(&mut line);
+    let saves = summary.signatures.iter().filter_map(|it| it.save.as_ref());
+    let saves: Vec<String> = saves.map(|save| one_line(&format!("{program} {save}")).to_string()).collect();
+    if !saves.is_empty() {
+        line(format!("\nShrink each failure and save it as a regression test:\n\n{}", block(&saves.join("\n"))));
+    }
     for it in summary.signatures.iter().filter(|it| !it.output.is_empty()) {
         let output: Vec<_> = it.output_lines().map(one_line).collect();
         line(format!("\n{}:\n\n{}", code(&it.signature), block(&output.join("\n"))));

@@ -35,6 +35,9 @@ pub struct Signature {
     pub output: Vec<String>,
     /// The arguments that repeat the fastest run, without the program's name.
     pub again: String,
+    /// The arguments that shrink that run and save it as a regression test, if it can be shrunk.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub save: Option<String>,
 }
 
 impl Signature {
@@ -190,6 +193,7 @@ impl Summary {
             line(&mut text, format!("        {}: {}", failure.scenario, failure.summary));
             failure.output_lines().for_each(|output| line(&mut text, format!("        {output}")));
             line(&mut text, format!("        again: {program} {}", failure.again));
+            failure.save.iter().for_each(|save| line(&mut text, format!("        save:  {program} {save}")));
         }
         line(&mut text, self.verdict_label().into());
         text

@@ -1,0 +1,72 @@
+//! Applies a command to the scenarios of folders, so that a file with an error does not stop the others.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use crate::error::CliError;
+use crate::{Status, input, output};
+
+/// The exit status of each file so far.
+#[derive(Default)]
+pub struct FileStatuses(Vec<(PathBuf, Status)>);
+
+impl FileStatuses {
+    /// Records a file's result, and prints its error. Fails only if standard output is a closed pipe.
+    pub fn add(&mut self, file: &Path, result: Result<Status, CliError>) -> Result<(), CliError> {
+        let status = match result {
+            Ok(status) => status,
+            Err(error) if error.is_broken_pipe() => return Err(error),
+            Err(error) => {
+                errln!("{error}");
+                error.status()
+            }
+        };
+        self.0.push((file.to_owned(), status));
+        Ok(())
+    }
+
+    /// The highest status.
+    pub fn worst(&self) -> Status {
+        self.0.iter().map(|(_, status)| *status).max().unwrap_or(Status::Good)
+    }
+
+    /// Prints the files that were not good, and counts the others, as in `2 of 3 files passed`.
+    pub fn print(&self, outcome: &str) -> Result<(), CliError> {
+        let mut out = output::stdout();
+        for (file, status) in &self.0 {
+            let label = match status {
+                Status::Good => continue,
+                Status::Failed | Status::NotComparable => "FAIL",
+                Status::BadInput => "INVALID",
+                Status::Broken => "ERROR",
+            };
+            writeln!(out, "{label:<7} {}", state::one_line(&file.display().to_string()))?;
+        }
+        let good = self.0.iter().filter(|(_, status)| *status == Status::Good).count();
+        Ok(writeln!(out, "{good} of {} files {outcome}", self.0.len())?)
+    }
+}
+
+/// Prints the line that precedes a file's output.
+pub fn print_heading(file: &Path) -> Result<(), CliError> {
+    Ok(writeln!(output::stdout(), "==> {}", state::one_line(&file.display().to_string()))?)
+}
+
+/// Runs `command` on a scenario, or on each scenario of a folder. `outcome` describes a file with a good status.
+pub fn for_each_file(
+    path: &Path,
+    outcome: &str,
+    command: &dyn Fn(&Path) -> Result<Status, CliError>,
+) -> Result<Status, CliError> {
+    if !input::is_folder(path) {
+        return command(path);
+    }
+    let mut statuses = FileStatuses::default();
+    for file in input::scenario_files(&[path.to_owned()])? {
+        print_heading(&file)?;
+        statuses.add(&file, command(&file))?;
+        writeln!(output::stdout())?;
+    }
+    statuses.print(outcome)?;
+    Ok(statuses.worst())
+}

@@ -1,0 +1,89 @@
+//! Tests the commands on a user's folder of scenarios, and the regression tests that are saved there.
+
+use std::fs;
+
+use crate::support::{Folder, odradek};
+
+/// Loses acknowledged orders, because the producer does not wait for the followers.
+const ORDERS: &str = r#"schema = 1
+name     = "orders"
+intent   = "No acknowledged order is lost."
+cluster  = { brokers = 3, controllers = 1 }
+topic    = [{ name = "orders", partitions = 1, replication = 3 }]
+producer = [{ name = "shop", topic = "orders", rate = "2/s", config = { acks = "1" } }]
+phases   = { warmup = "3s", chaos = "20s", settle = "20s" }
+fault    = [
+    { at = "1s", kind = "isolate", node = "leader(orders/0)", except = "clients", for = "15s" },
+    { at = "18s", kind = "pause", node = "broker-1", for = "100ms" },
+]
+"#;
+
+fn project(name: &str, files: &[(&str, &str)]) -> Folder {
+    let folder = Folder::new(name);
+    for (name, text) in files {
+        let path = folder.0.join("scenarios").join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+    folder
+}
+
+/// Runs a command line without quotes, and returns its standard output and error.
+#[track_caller]
+fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
+    let output = odradek(&folder.0, &arguments.split(' ').collect::<Vec<_>>());
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(status), "{arguments}: {text}");
+    text
+}
+
+#[test]
+fn a_broken_file_in_a_folder_is_reported_with_its_line_and_the_others_run() {
+    let good = ORDERS.replace(r#"acks = "1""#, r#"acks = "all""#);
+    let folder = project("folder", &[("a.toml", "schema = 1\nname = \n"), ("shop/b.TOML", &good)]);
+    for (arguments, result) in [
+        ("run scenarios --trace none", "1 of 2 files passed"),
+        ("plan scenarios", "1 of 2 files are valid"),
+        ("check scenarios --seeds 1", "1 of 2 files are deterministic"),
+        ("sweep scenarios --seeds 1..2", "1 passed"),
+    ] {
+        let text = assert_status(&folder, arguments, 2);
+        assert!(text.contains("scenarios/a.toml:2") && text.contains(result), "{arguments}: {text}");
+        assert!(!text.contains("\nPASS\n"), "{arguments}: {text}");
+    }
+    assert_status(&folder, "plan scenarios/shop --toml", 2);
+    fs::create_dir(folder.0.join("mail")).unwrap();
+    assert!(assert_status(&folder, "plan mail", 0).starts_with("mail, seed 1"));
+    assert!(assert_status(&folder, "plan mail/", 2).contains("no scenario found"));
+}
+
+#[test]
+fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_fixed() {
+    let taken = "regressions/orders-lost-write.toml";
+    let folder = project("save", &[("orders.toml", ORDERS), (taken, "# mine")]);
+    assert_status(&folder, "sweep scenarios/orders.toml --seeds 1..2", 1);
+    let merged = assert_status(&folder, "merge runs/sweep", 1);
+    fs::remove_dir_all(folder.0.join("runs")).unwrap();
+    let save = merged.lines().find_map(|line| line.split_once(" shrink ")).unwrap().1;
+    assert_status(&folder, &format!("shrink {save} --schedules 1 --jobs 1"), 0);
+    assert!(assert_status(&folder, "shrink orders --save=orders-lost-write", 2).contains("exists"));
+    assert_status(&folder, "shrink orders --save=../orders", 2);
+    assert_eq!(fs::read_to_string(folder.0.join("scenarios").join(taken)).unwrap(), "# mine");
+
+    let file = "scenarios/regressions/orders-lost-write-2.toml";
+    let saved = fs::read_to_string(folder.0.join(file)).unwrap();
+    assert_eq!(saved.matches("[[fault]]").count(), 1, "{saved}");
+    assert_status(&folder, &format!("run {file} --trace none"), 1);
+    assert_status(&folder, &format!("run {file} --trace none --set producer.shop.config.acks=all"), 0);
+    assert!(assert_status(&folder, "sweep scenarios/regressions --seeds 1", 2).contains("a sweep skips them: 1"));
+}
+
+#[test]
+fn the_list_begins_with_the_users_scenarios_and_has_internal_plans_only_on_request() {
+    let folder = project("list", &[("regressions/mine.toml", ORDERS)]);
+    let listed = assert_status(&folder, "scenarios", 0);
+    assert!(listed.starts_with("scenarios/regressions/mine.toml ") && listed.contains("\nmail "), "{listed}");
+    assert!(!listed.contains("\nregressions/") && !listed.contains("\nsearch/"), "{listed}");
+    let all = assert_status(&folder, "scenarios --all", 0);
+    assert!(all.starts_with(&listed) && all.contains("\nregressions/") && all.contains("\nsearch/"), "{all}");
+}
