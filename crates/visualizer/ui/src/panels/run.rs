@@ -80,7 +80,7 @@ fn show_scenarios(ui: &mut Ui, form: &mut RunDialog) -> String {
     if form.scenarios.all().is_none() {
         start::poll_again(ui.ctx());
     }
-    let matching: Vec<&Listed> = catalogue::search(form.scenarios.all().unwrap_or_default(), &typed);
+    let matching: Vec<&Listed> = catalogue::search(form.scenarios.all().unwrap_or_default(), &typed, false);
     let is_file = std::path::Path::new(&typed).is_file();
     let scenario = matching.first().filter(|_| !is_file).map_or(typed, |(name, _)| name.clone());
     ui.scope(|ui| {

@@ -11,15 +11,19 @@ const FEATURED: [&str; 6] =
     ["acks-one-loses", "rabbitmq/mail", "activemq/mail", "exactly-once", "rebalance-storm", "split-brain"];
 
 /// The shipped folders in the order shown, each with its title and whether it is open at first.
-const FOLDERS: [(&str, &str, bool); 7] = [
+const FOLDERS: [(&str, &str, bool); 8] = [
     ("", "More scenarios", true),
     ("rabbitmq", "RabbitMQ", true),
     ("activemq", "ActiveMQ", true),
     ("hazards", "Hazards: losses that a legal configuration permits", true),
     ("flaws", "Flaws: historical bugs, switched on", false),
     ("chaos", "Chaos: random faults", false),
-    ("regressions", "Regressions", false),
+    ("regressions", "Odradek's own regressions", true),
+    ("search", "Odradek's own search plans", true),
 ];
+
+/// The built-in folders that test Odradek itself.
+const INTERNAL_FOLDERS: [&str; 2] = ["regressions", "search"];
 
 /// The scenarios of one folder.
 pub(crate) struct Group<'a> {
@@ -34,6 +38,16 @@ pub(crate) fn short_name(listed: &str) -> &str {
     name.strip_suffix(".toml").unwrap_or(name)
 }
 
+/// Whether the scenario is a file of the user. Built-in scenarios are listed by name.
+fn is_own(listed: &str) -> bool {
+    folder(listed) == "scenarios"
+}
+
+/// Whether the scenario is a built-in test of Odradek itself.
+fn is_internal(listed: &str) -> bool {
+    INTERNAL_FOLDERS.contains(&folder(listed))
+}
+
 /// The scenario with this short name.
 pub(crate) fn find<'a>(all: &'a [Listed], name: &str) -> Option<&'a Listed> {
     all.iter().find(|(listed, _)| short_name(listed) == name)
@@ -44,12 +58,21 @@ pub(crate) fn featured(all: &[Listed]) -> Vec<&Listed> {
     FEATURED.iter().filter_map(|name| find(all, name)).collect()
 }
 
-/// The scenarios without a card, by folder. The user's own folders come first.
-pub(crate) fn groups(all: &[Listed]) -> Vec<Group<'_>> {
+/// The user's scenarios, and then the user's regression tests. No group is empty.
+pub(crate) fn own_groups(all: &[Listed]) -> Vec<Group<'_>> {
+    let own = all.iter().filter(|(listed, _)| is_own(listed));
+    let (regressions, others) = own.partition(|(listed, _)| folder(short_name(listed)) == "regressions");
+    let groups = [("Your scenarios", others), ("Your regression tests", regressions)];
+    let groups = groups.map(|(title, scenarios)| Group { title, is_open_at_first: true, scenarios });
+    groups.into_iter().filter(|group| !group.scenarios.is_empty()).collect()
+}
+
+/// The built-in scenarios without a card, by folder: either the lessons or the internal plans.
+pub(crate) fn groups(all: &[Listed], internal: bool) -> Vec<Group<'_>> {
     let mut groups: Vec<(Option<usize>, Group)> = Vec::new();
     for scenario in all {
         let name = short_name(&scenario.0);
-        if name == FIRST || FEATURED.contains(&name) {
+        if name == FIRST || FEATURED.contains(&name) || is_own(&scenario.0) || is_internal(name) != internal {
             continue;
         }
         let index = folder_index(name);
@@ -71,9 +94,11 @@ fn folder_index(name: &str) -> Option<usize> {
     FOLDERS.iter().position(|(known, ..)| *known == folder(name))
 }
 
-/// The scenarios that have every typed word in their name or intent, the best match first.
-pub(crate) fn search<'a>(all: &'a [Listed], typed: &str) -> Vec<&'a Listed> {
+/// The scenarios that have every typed word in their name or intent, the best match first. Typing the folder of
+/// internal plans includes them, like `with_internal`.
+pub(crate) fn search<'a>(all: &'a [Listed], typed: &str, with_internal: bool) -> Vec<&'a Listed> {
     let typed = short_name(typed.trim()).to_lowercase();
+    let is_shown = |(listed, _): &&Listed| with_internal || is_internal(&typed) || !is_internal(listed);
     let rank = |(listed, intent): &Listed| {
         let name = short_name(listed).to_lowercase();
         let last = name.rsplit(['/', '\\']).next().unwrap_or(&name);
@@ -85,9 +110,10 @@ pub(crate) fn search<'a>(all: &'a [Listed], typed: &str) -> Vec<&'a Listed> {
             has_words(&name),
             has_words(&format!("{name} {}", intent.to_lowercase())),
         ];
-        Some((tests.iter().position(|passes| *passes)?, name != FIRST, folder_index(&name)))
+        Some((tests.iter().position(|passes| *passes)?, !is_own(listed), name != FIRST, folder_index(&name)))
     };
-    let mut matches: Vec<_> = all.iter().filter_map(|scenario| Some((rank(scenario)?, scenario))).collect();
+    let mut matches: Vec<_> =
+        all.iter().filter(is_shown).filter_map(|scenario| Some((rank(scenario)?, scenario))).collect();
     matches.sort_by_key(|(rank, _)| *rank);
     matches.into_iter().map(|(_, scenario)| scenario).collect()
 }
@@ -104,7 +130,7 @@ mod tests {
     #[test]
     fn an_exact_name_is_the_first_match_and_intents_come_last() {
         let all = listed();
-        let names = |typed| search(&all, typed).into_iter().map(|it| short_name(&it.0)).collect::<Vec<_>>();
+        let names = |typed| search(&all, typed, false).into_iter().map(|it| short_name(&it.0)).collect::<Vec<_>>();
         assert_eq!(names("Mail"), ["mail", "activemq/mail", "mail-on-three-brokers", "own/a", "queue", "chaos/groups"]);
         assert_eq!(names("lost active"), ["activemq/mail"]);
         assert_eq!(names("")[0], "mail");
@@ -115,7 +141,19 @@ mod tests {
     fn scenarios_without_a_card_are_grouped_by_folder_and_chaos_is_folded() {
         let all = listed();
         let groups: Vec<_> =
-            groups(&all).iter().map(|it| (it.title, it.scenarios.len(), it.is_open_at_first)).collect();
+            groups(&all, false).iter().map(|it| (it.title, it.scenarios.len(), it.is_open_at_first)).collect();
         assert_eq!(groups, [("own", 1, true), ("More scenarios", 2, true), ("Chaos: random faults", 1, false)]);
+    }
+
+    #[test]
+    fn internal_plans_appear_on_request_and_the_users_regressions_always() {
+        let all = ["regressions/a", "search/a", "a", "scenarios/regressions/a.toml", "scenarios/b.toml"];
+        let all = all.map(|name| (name.to_owned(), String::new()));
+        let titles = |groups: Vec<Group>| groups.iter().map(|it| it.title.to_owned()).collect::<Vec<_>>();
+        assert_eq!(titles(own_groups(&all)), ["Your scenarios", "Your regression tests"]);
+        assert_eq!(titles(groups(&all, false)), ["More scenarios"]);
+        assert_eq!(groups(&all, true).len(), 2);
+        assert_eq!(search(&all, "", false), [&all[4], &all[3], &all[2]]);
+        assert_eq!((search(&all, "", true).len(), search(&all, "search/", false)), (5, vec![&all[1]]));
     }
 }

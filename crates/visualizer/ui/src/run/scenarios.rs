@@ -42,7 +42,11 @@ impl Scenarios {
         let shared = Arc::new(Shared { program, ..Shared::default() });
         let scenarios = Scenarios(Arc::clone(&shared));
         thread::spawn(move || {
-            let text = output_of(&shared.program, &["scenarios"]);
+            // An older program refuses `--all`, and lists everything without it.
+            let text = match output_of(&shared.program, &["scenarios", "--all"]) {
+                Ok(text) if text.is_empty() => output_of(&shared.program, &["scenarios"]),
+                text => text,
+            };
             shared.listing.get_or_init(|| text.map(|text| text.lines().filter_map(parse_scenario).collect()));
         });
         scenarios
@@ -89,7 +93,11 @@ fn output_of(program: &Path, arguments: &[&str]) -> io::Result<String> {
 /// Parses a line of `odradek scenarios`. A long name is followed by a single space, and a file's name may have spaces.
 fn parse_scenario(line: &str) -> Option<(String, String)> {
     const SUFFIX: &str = ".toml";
-    let file_end = line.find(".toml ").filter(|_| line.starts_with("scenarios")).map(|start| start + SUFFIX.len());
+    let file_end = line
+        .to_ascii_lowercase()
+        .find(".toml ")
+        .filter(|_| line.starts_with("scenarios"))
+        .map(|start| start + SUFFIX.len());
     let (name, intent) = line.split_at(file_end.or(line.find(' ')).unwrap_or(line.len()));
     (!name.is_empty()).then(|| (name.to_owned(), intent.trim().to_owned()))
 }

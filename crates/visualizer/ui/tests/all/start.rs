@@ -39,6 +39,15 @@ fn the_gallery_in_both_themes() {
 }
 
 #[test]
+fn internal_plans_are_found_only_with_the_checkbox() {
+    let mut harness = gallery(Settings::default(), &RunsFolder::new("internal"));
+    type_text(&mut harness, "a-batch-behind");
+    wait_for_label(&mut harness, "No scenario matches.");
+    harness.get_by_label_contains("Show Odradek's own").click();
+    wait_for_label(&mut harness, "One scenario matches. Enter runs it.");
+}
+
+#[test]
 fn one_click_on_mail_plays_it_from_the_start_in_watch() {
     let runs = RunsFolder::new("click");
     let mut harness = gallery(Settings { preset: Preset::Log, ..Settings::default() }, &runs);

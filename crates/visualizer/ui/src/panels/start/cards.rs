@@ -17,8 +17,8 @@ const CARD_HEIGHT: f32 = 108.0;
 const CARD_WIDTH: f32 = 345.0;
 const RECENT_ROWS: usize = 4;
 
-/// Paints the cards.
-pub(super) fn ui(gallery: &Gallery, all: &[Listed], ui: &mut Ui, action: &mut Option<Action>) {
+/// Paints the cards. For a user who has scenarios, the recent runs come before the first lesson.
+pub(super) fn ui(gallery: &Gallery, all: &[Listed], has_own: bool, ui: &mut Ui, action: &mut Option<Action>) {
     let columns = (((ui.available_width() + GAP) / (CARD_WIDTH + GAP)) as usize).clamp(1, 3);
     let width = ((ui.available_width() + GAP) / columns as f32 - GAP).floor();
     let next_row = |ui: &mut Ui, height: f32| {
@@ -27,7 +27,9 @@ pub(super) fn ui(gallery: &Gallery, all: &[Listed], ui: &mut Ui, action: &mut Op
     };
     let top = next_row(ui, TOP_HEIGHT);
     let (first, recent) = match columns {
+        3 if has_own => (top.with_min_x(top.left() + width + GAP), top.with_max_x(top.left() + width)),
         3 => (top.with_max_x(top.left() + 2.0 * width + GAP), top.with_min_x(top.left() + 2.0 * (width + GAP))),
+        _ if has_own => (next_row(ui, TOP_HEIGHT), top),
         _ => (top, next_row(ui, TOP_HEIGHT)),
     };
     match catalogue::find(all, catalogue::FIRST).or(all.first()) {

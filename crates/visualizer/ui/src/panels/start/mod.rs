@@ -40,6 +40,8 @@ pub(crate) struct Gallery<'a> {
 pub(crate) struct Search {
     text: String,
     selected: usize,
+    /// Whether Odradek's own regression and search plans are shown.
+    with_internal: bool,
 }
 
 /// A user action in the gallery.
@@ -79,8 +81,17 @@ pub(crate) fn ui(gallery: &Gallery, search: &mut Search, ui: &mut Ui) -> Option<
                 None => poll_again(ui.ctx()),
                 Some(all) if is_searching => show_matches(gallery, search, all, ui, &mut action),
                 Some(all) => {
-                    cards::ui(gallery, all, ui, &mut action);
-                    rows::groups(gallery, all, ui, &mut action);
+                    let own = catalogue::own_groups(all);
+                    if !own.is_empty() {
+                        ui.scope(|ui| rows::groups(gallery, &own, ui, &mut action));
+                        ui.add_space(GAP);
+                    }
+                    cards::ui(gallery, all, !own.is_empty(), ui, &mut action);
+                    rows::groups(gallery, &catalogue::groups(all, false), ui, &mut action);
+                    show_internal_choice(search, ui);
+                    if search.with_internal {
+                        rows::groups(gallery, &catalogue::groups(all, true), ui, &mut action);
+                    }
                     ui.add_space(2.0 * GAP);
                 }
             });
@@ -130,11 +141,11 @@ fn show_search(gallery: &Gallery, search: &mut Search, all: &[Listed], ui: &mut 
     // Enter belongs to a button or a card that has the focus.
     let is_typing = has_keyboard && ui.memory(|memory| memory.focused().is_none_or(|focused| focused == id));
     let pressed = |key| is_typing && ui.input_mut(|input| input.consume_key(Modifiers::NONE, key));
-    if pressed(Key::Escape) && std::mem::take(search).text.is_empty() {
+    if pressed(Key::Escape) && std::mem::take(&mut search.text).is_empty() {
         *action = Some(Action::Back);
     }
     if !search.text.trim().is_empty() {
-        let matches = catalogue::search(all, &search.text);
+        let matches = catalogue::search(all, &search.text, search.with_internal);
         let step = isize::from(pressed(Key::ArrowDown)) - isize::from(pressed(Key::ArrowUp));
         search.selected = search.selected.saturating_add_signed(step).min(matches.len().saturating_sub(1));
         if let Some((name, _)) = matches.get(search.selected).filter(|_| pressed(Key::Enter)) {
@@ -160,14 +171,20 @@ fn show_search(gallery: &Gallery, search: &mut Search, all: &[Listed], ui: &mut 
     }
 }
 
-fn show_matches(gallery: &Gallery, search: &Search, all: &[Listed], ui: &mut Ui, action: &mut Option<Action>) {
-    let matches = catalogue::search(all, &search.text);
+fn show_internal_choice(search: &mut Search, ui: &mut Ui) {
+    ui.add_space(GAP);
+    ui.checkbox(&mut search.with_internal, "Show Odradek's own regression and search plans");
+}
+
+fn show_matches(gallery: &Gallery, search: &mut Search, all: &[Listed], ui: &mut Ui, action: &mut Option<Action>) {
+    let matches = catalogue::search(all, &search.text, search.with_internal);
     ui.weak(match matches.len() {
         0 => "No scenario matches.".to_owned(),
         1 => "One scenario matches. Enter runs it.".to_owned(),
         count => format!("{count} scenarios match. Enter runs the marked one."),
     });
     rows::list(gallery, &matches, Some(search.selected), ui, action);
+    show_internal_choice(search, ui);
 }
 
 /// Dims the gallery, and paints `contents` in the middle of the window.

@@ -4,15 +4,15 @@ use egui::text::{LayoutJob, TextWrapping};
 use egui::{Color32, FontId, Key, Pos2, Response, RichText, Sense, Ui, vec2};
 
 use super::{Action, Gallery, cards, variants};
-use crate::run::catalogue::{self, Listed};
+use crate::run::catalogue::{self, Group, Listed};
 
 const PADDING: egui::Vec2 = vec2(12.0, 7.0);
 /// The width reserved for the list of variants, in points.
 const VARIANTS_WIDTH: f32 = 104.0;
 
-/// Paints the scenarios that have no card, by folder.
-pub(super) fn groups(gallery: &Gallery, all: &[Listed], ui: &mut Ui, action: &mut Option<Action>) {
-    for group in catalogue::groups(all) {
+/// Paints each group of scenarios below its title.
+pub(super) fn groups(gallery: &Gallery, groups: &[Group], ui: &mut Ui, action: &mut Option<Action>) {
+    for group in groups {
         ui.add_space(6.0);
         let title = RichText::new(format!("{} ({})", group.title, group.scenarios.len())).size(15.0);
         let header = egui::CollapsingHeader::new(title).id_salt(group.title).default_open(group.is_open_at_first);
