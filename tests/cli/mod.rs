@@ -11,6 +11,7 @@ pub mod outputs;
 mod pages;
 mod screen;
 pub mod serving;
+mod snapshots;
 mod sweeps;
 mod sweeps_guided;
 mod sweeps_missing;

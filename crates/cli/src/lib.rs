@@ -44,6 +44,7 @@ mod regression;
 mod report;
 mod result;
 mod shrinking;
+mod snapshot;
 mod source;
 mod state_listing;
 mod story;
@@ -60,6 +61,10 @@ use sim::Verdict;
 use arguments::Command;
 use error::CliError;
 use kafka::settings_file::SettingsFile;
+
+// The tests of this repository compare their runs through the code of `odradek test`.
+#[doc(hidden)]
+pub use snapshot::check as check_snapshot;
 
 /// The exit status of a command. Scripts rely on these values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -129,6 +134,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
     match command {
         Command::Assess(assess) => commands::assess::assess(&assess),
         Command::Run(run) => commands::run::run(&run),
+        Command::Test(test) => commands::test::test(&test),
         Command::Plan(plan) => commands::plan::plan(&plan),
         Command::Replay(replay) => commands::replay::replay(&replay),
         Command::Sweep(sweep) => commands::sweep::sweep(&sweep),

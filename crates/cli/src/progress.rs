@@ -59,6 +59,14 @@ impl SweepProgress {
         SweepProgress { bar, throttle: LineThrottle::new(), started: Instant::now(), done: 0, total }
     }
 
+    /// Hides the bar while `print` writes to the terminal.
+    pub fn suspend<T>(&self, print: impl FnOnce() -> T) -> T {
+        match &self.bar {
+            Some(bar) => bar.suspend(print),
+            None => print(),
+        }
+    }
+
     /// Counts one finished run. `failed` is the number of failed runs so far.
     pub fn step(&mut self, failed: u64) {
         self.done += 1;

@@ -4,6 +4,7 @@ mod assess;
 mod help;
 mod real;
 mod search_kind;
+mod test;
 mod values;
 
 use std::ops::Range;
@@ -16,6 +17,7 @@ pub use self::assess::{Assess, FailOn};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
 pub use search_kind::SearchKind;
+pub use test::Test;
 use values::{duration, seed, seeds, shard, time};
 
 use crate::kafka::settings_file::SettingsFile;
@@ -36,6 +38,11 @@ pub enum Command {
     Assess(Assess),
     /// Run a scenario with one seed and print the result.
     Run(Run),
+    /// Run all scenarios and compare each run with its snapshot.
+    #[command(
+        after_help = "Exit status: 1 if a run fails or a snapshot is new or changed, 2 if a scenario is invalid."
+    )]
+    Test(Test),
     /// Validate a scenario and print its timeline without running it.
     Plan(Plan),
     /// Run many seeds and group the failures. Repeat the command to resume.

@@ -24,6 +24,7 @@ pub mod show;
 mod show_output;
 pub mod shrink;
 pub mod sweep;
+pub mod test;
 pub mod view;
 
 use std::path::Path;

@@ -306,7 +306,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
 }
 
 /// Suggests commands that open a run directory's trace, at the main violation if there is one.
-fn trace_commands(report: &Report, directory: &str) -> Vec<(&'static str, String)> {
+pub(super) fn trace_commands(report: &Report, directory: &str) -> Vec<(&'static str, String)> {
     let Some((number, violation)) = traced_violation(report) else {
         return vec![("look", format!("view {directory}"))];
     };

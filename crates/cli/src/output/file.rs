@@ -33,6 +33,14 @@ pub fn write(path: &Path, kind: Kind, content: &str) -> Result<(), CliError> {
     written.map_err(|error| CliError::file(path, "write", &error))
 }
 
+/// Removes a file of this kind. Any other file stays.
+pub fn remove(path: &Path, kind: Kind) -> Result<(), CliError> {
+    if !kind.matches(path) {
+        return Ok(());
+    }
+    ensure_no_input(path).and_then(|()| fs::remove_file(path)).map_err(|error| CliError::file(path, "remove", &error))
+}
+
 /// Appends to a file that other programs write as well.
 pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
     refuse_input(path)?;

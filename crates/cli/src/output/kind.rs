@@ -28,6 +28,7 @@ pub enum Kind {
     Export(Format),
     Trace,
     Plan,
+    Snapshot,
     Ledger,
     CorpusEntry,
     AssessedScenario,
@@ -59,6 +60,7 @@ impl Kind {
             Kind::Export(Format::Csv) => "a CSV export",
             Kind::Trace => "a trace",
             Kind::Plan => "a plan",
+            Kind::Snapshot => "a snapshot",
             Kind::Ledger => "a ledger",
             Kind::CorpusEntry => "a corpus entry",
             Kind::AssessedScenario => "a scenario",
@@ -66,12 +68,15 @@ impl Kind {
         }
     }
 
-    fn matches(self, file: &Path) -> bool {
+    pub(super) fn matches(self, file: &Path) -> bool {
         // Git may have changed the line endings of a file that was committed.
         let read = |limit| String::from_utf8_lossy(&peek(file, limit).unwrap_or_default()).replace("\r\n", "\n");
         let start = read(START);
         match self {
-            Kind::Junit => start.starts_with("<?xml") && start.contains("<testsuites name=\"odradek sweep\""),
+            Kind::Junit => {
+                start.starts_with("<?xml")
+                    && ["sweep", "test"].iter().any(|it| start.contains(&format!("<testsuites name=\"odradek {it}\"")))
+            }
             Kind::Html => start.starts_with(HTML_PREFIX),
             Kind::Sarif => serde_json::from_str::<Value>(&read(TEXT_LIMIT))
                 .is_ok_and(|report| report["runs"][0]["tool"]["driver"]["name"] == "Odradek"),
@@ -82,6 +87,7 @@ impl Kind {
             Kind::Export(Format::Csv) => start.lines().next() == Some(csv::HEADER),
             Kind::Trace => File::open(file).is_ok_and(|file| TraceReader::new(file).is_ok()),
             Kind::Plan => Plan::parse("", &read(TEXT_LIMIT)).is_ok(),
+            Kind::Snapshot => crate::snapshot::file::read(file).is_some(),
             Kind::Ledger => ledger::read(file).is_ok(),
             Kind::CorpusEntry => serde_json::from_str::<corpus::Entry>(&read(TEXT_LIMIT)).is_ok(),
             Kind::AssessedScenario => start.starts_with(scenario_folder::MARKER),

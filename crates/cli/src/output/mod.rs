@@ -7,7 +7,7 @@ mod screen;
 use std::io::{self, StdoutLock, Write};
 
 pub use file::{
-    OutputFile, TEMP_PREFIX, append, check, folder_of, is_same_file, is_stream, refuse_input, update, write,
+    OutputFile, TEMP_PREFIX, append, check, folder_of, is_same_file, is_stream, refuse_input, remove, update, write,
 };
 pub use kind::Kind;
 pub use screen::Screen;

@@ -41,11 +41,17 @@ pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary) -> Result<()
         suite.set_system_err(warnings);
     }
     report.add_test_suite(suite);
+    write_report(path, &report)
+}
+
+/// Writes a report to a file.
+pub fn write_report(path: &Path, report: &Report) -> Result<(), CliError> {
     let xml = report.to_string().map_err(|error| CliError::broken(format!("error: JUnit: {error}")))?;
     output::write(path, output::Kind::Junit, &xml)
 }
 
-fn failed_status(kind: NonSuccessKind, message: &str, failure_type: &str, body: &str) -> TestCaseStatus {
+/// Returns the status of a failed case, with its texts escaped.
+pub fn failed_status(kind: NonSuccessKind, message: &str, failure_type: &str, body: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::non_success(kind);
     status.set_message(one_line(message)).set_type(one_line(failure_type)).set_description(printable(body));
     status

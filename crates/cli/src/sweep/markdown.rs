@@ -12,8 +12,13 @@ use crate::{output, table};
 
 /// Appends the summary to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
 pub fn append(summary: &Summary, program: &str, known: &KnownFailures) {
+    append_with(|| text(summary, program, known));
+}
+
+/// Like [`append`], for any text.
+pub fn append_with(text: impl FnOnce() -> String) {
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else { return };
-    if let Err(error) = output::append(Path::new(&path), &text(summary, program, known)) {
+    if let Err(error) = output::append(Path::new(&path), &text()) {
         errln!("{error}\nwarning: the job summary was not written");
     }
 }
@@ -90,7 +95,7 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
 }
 
 /// Escapes text so that it is shown literally and stays within its table cell.
-fn cell(text: &str) -> String {
+pub fn cell(text: &str) -> String {
     let escape = |character| match character {
         '\\' | '|' | '`' | '*' | '_' | '~' | '[' | ']' | '<' | '&' | '$' => format!("\\{character}"),
         other => other.to_string(),
@@ -99,16 +104,21 @@ fn cell(text: &str) -> String {
 }
 
 /// A code span. Markdown has no escapes within one, so the delimiter is longer than any run of backticks in the text.
-fn code(text: &str) -> String {
+pub fn code(text: &str) -> String {
     let (text, delimiter) = (one_line(text), backticks(text, 1));
     let padding = if delimiter.len() > 1 { " " } else { "" };
     format!("{delimiter}{padding}{text}{padding}{delimiter}")
 }
 
 /// A fenced code block.
-fn block(text: &str) -> String {
+pub fn block(text: &str) -> String {
+    fenced("", text)
+}
+
+/// A fenced code block that is highlighted as `language`.
+pub fn fenced(language: &str, text: &str) -> String {
     let fence = backticks(text, 3);
-    format!("{fence}\n{}\n{fence}", text.trim_end_matches('\n'))
+    format!("{fence}{language}\n{}\n{fence}", text.trim_end_matches('\n'))
 }
 
 /// Returns at least `min` backticks, and more than `text` has in a row.

@@ -1,0 +1,87 @@
+//! `odradek test`: runs every scenario and variant once, and compares each run with its snapshot.
+
+mod reports;
+mod result;
+mod runner;
+mod suite;
+mod terminal;
+
+use std::sync::Mutex;
+use std::time::Instant;
+
+use self::result::{Summary, TestResult};
+use self::suite::{Case, InvalidFile, Suite};
+use self::terminal::Answer;
+use crate::arguments::Test;
+use crate::error::CliError;
+use crate::progress::SweepProgress;
+use crate::worker::Worker;
+use crate::worker_pool::{self, WorkerPool};
+use crate::{Status, input, output};
+
+/// Runs the tests, and reports them.
+pub fn test(arguments: &Test) -> Result<Status, CliError> {
+    let started = Instant::now();
+    let Suite { cases, invalid, orphans } = Suite::load(arguments)?;
+    arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
+    input::warn(cases.iter().filter(|case| !case.plan.programs.is_empty()).map(|case| &case.plan));
+    let mut tests: Vec<TestResult> = invalid.iter().map(invalid_result).collect();
+    if !arguments.json {
+        tests.iter().try_for_each(|test| terminal::line(test).print())?;
+    }
+    tests.extend(run_cases(&cases, arguments)?);
+    let wall_seconds = started.elapsed().as_secs_f64();
+    if !arguments.json {
+        show_failures(&mut tests, arguments.review)?;
+    }
+    let summary = Summary::of(&tests, orphans, wall_seconds);
+    reports::append_markdown(&tests, &summary);
+    match arguments.json {
+        true => reports::print_json(&tests, &summary)?,
+        false => terminal::summary(&tests, &summary).print()?,
+    }
+    // Write the file last, so that the summary is printed even if this fails.
+    arguments.junit.as_deref().map(|path| reports::write_junit(path, &tests)).transpose()?;
+    Ok(summary.status)
+}
+
+fn invalid_result(invalid: &InvalidFile) -> TestResult {
+    let mut result = TestResult::new(&invalid.name, &invalid.file);
+    result.set_error(&invalid.error);
+    result
+}
+
+/// Runs the tests in parallel, and prints a line as each one ends.
+fn run_cases(cases: &[Case], arguments: &Test) -> Result<Vec<TestResult>, CliError> {
+    let mut pool = WorkerPool::start(Some(worker_pool::size(arguments.jobs).min(cases.len())))?;
+    let progress = Mutex::new((SweepProgress::new(cases.len() as u64), 0));
+    let run = |worker: &mut Worker, case: &Case| -> Result<TestResult, CliError> {
+        let result = runner::run_case(worker, case, arguments);
+        let (progress, failed) = &mut *progress.lock().expect("the lock is not poisoned");
+        if !arguments.json {
+            progress.suspend(|| terminal::line(&result).print())?;
+        }
+        *failed += u64::from(!result.is_good());
+        progress.step(*failed);
+        Ok(result)
+    };
+    let results = pool.map(cases, run, || {});
+    progress.lock().expect("the lock is not poisoned").0.finish();
+    results
+}
+
+/// Prints the details of the tests that do not pass. With `asks`, a question follows each pending snapshot.
+fn show_failures(tests: &mut [TestResult], mut asks: bool) -> Result<(), CliError> {
+    for test in tests.iter_mut().filter(|test| !test.is_good()) {
+        terminal::details(test).print()?;
+        if asks && test.pending.is_some() {
+            let answer = terminal::ask(test)?;
+            asks = answer != Answer::Quit;
+            if answer == Answer::Yes {
+                test.accept();
+                if test.is_good() { terminal::line(test) } else { terminal::details(test) }.print()?;
+            }
+        }
+    }
+    Ok(())
+}

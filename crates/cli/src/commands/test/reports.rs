@@ -1,0 +1,80 @@
+//! Writes the results of tests for CI: JSON Lines, JUnit XML and the summary of a GitHub job.
+
+use std::io::{self, Write};
+use std::path::Path;
+use std::time::Duration;
+
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+use state::{one_line, printable};
+
+use super::result::{Summary, TestResult};
+use crate::error::CliError;
+use crate::sweep::junit;
+use crate::sweep::markdown::{self, block, cell, code, fenced};
+use crate::{Status, output};
+
+/// GitHub drops a summary above 1 MiB, so no further test is described after this many bytes.
+const MAX_MARKDOWN: usize = 500_000;
+
+/// Prints an object for each test, and one for the summary.
+pub fn print_json(tests: &[TestResult], summary: &Summary) -> io::Result<()> {
+    let mut stdout = output::stdout();
+    for test in tests {
+        writeln!(stdout, "{}", serde_json::to_string(test)?)?;
+    }
+    writeln!(stdout, "{}", serde_json::to_string(summary)?)
+}
+
+/// The lines that follow a test's difference: its programs' output, its warnings and its commands.
+fn notes(test: &TestResult) -> Vec<String> {
+    let warnings = test.warnings.iter().map(|warning| format!("warning: {warning}"));
+    let commands = test.commands().map(|(label, command)| format!("{label}: {command}"));
+    test.output.iter().cloned().chain(warnings).chain(commands).collect()
+}
+
+/// Writes one suite with a case for each test.
+pub fn write_junit(path: &Path, tests: &[TestResult]) -> Result<(), CliError> {
+    let mut suite = TestSuite::new("scenarios");
+    for test in tests {
+        let mut case = TestCase::new(one_line(&test.name), TestCaseStatus::success());
+        if !test.is_good() {
+            let is_failure = test.state.status() == Status::Failed;
+            let kind = if is_failure { NonSuccessKind::Failure } else { NonSuccessKind::Error };
+            let body = [vec![test.message()], test.diff.clone(), notes(test)].concat().join("\n");
+            case.status = junit::failed_status(kind, &test.message(), &test.state.label().to_lowercase(), &body);
+        } else if !test.warnings.is_empty() {
+            case.set_system_err(printable(&notes(test).join("\n")));
+        }
+        case.set_classname(one_line(&test.file)).set_time(Duration::from_secs_f64(test.wall_seconds));
+        suite.add_test_case(case);
+    }
+    suite.set_time(Duration::from_secs_f64(tests.iter().map(|test| test.wall_seconds).sum()));
+    let mut report = Report::new("odradek test");
+    report.add_test_suite(suite);
+    junit::write_report(path, &report)
+}
+
+/// Appends the totals and the differences to the summary of a GitHub job.
+pub fn append_markdown(tests: &[TestResult], summary: &Summary) {
+    markdown::append_with(|| {
+        let verdict = if summary.status == Status::Good { "PASS" } else { "FAIL" };
+        let mut parts = vec![format!("## odradek test: {verdict}"), format!("{}.", summary.line())];
+        parts.extend(summary.help().map(str::to_owned));
+        for test in tests.iter().filter(|test| !(test.is_good() && test.diff.is_empty() && test.warnings.is_empty())) {
+            if parts.iter().map(String::len).sum::<usize>() > MAX_MARKDOWN {
+                parts.push("The job's log has the other tests.".to_owned());
+                break;
+            }
+            parts.push(format!("### {} {}", test.state.label(), code(&test.name)));
+            let message = test.message();
+            parts.push(if message.contains('\n') { block(&printable(&message)) } else { cell(&message) });
+            let blocks = [("diff", test.diff.clone()), ("", notes(test))];
+            let blocks = blocks.iter().filter(|(_, lines)| !lines.is_empty());
+            parts.extend(blocks.map(|(language, lines)| fenced(language, &printable(&lines.join("\n")))));
+        }
+        if !summary.orphans.is_empty() {
+            parts.extend(["No test uses these snapshots:".to_owned(), block(&printable(&summary.orphans.join("\n")))]);
+        }
+        parts.join("\n\n") + "\n\n"
+    });
+}

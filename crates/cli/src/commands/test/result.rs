@@ -1,0 +1,208 @@
+//! Defines the result of one test, and the summary of all.
+
+use std::path::Path;
+
+use serde::Serialize;
+
+use crate::Status;
+use crate::error::CliError;
+use crate::snapshot::file::Comparison;
+
+/// The version of the objects that `--json` prints.
+const SCHEMA: u32 = 1;
+
+/// How a test ended.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum State {
+    /// The run passed, and matches its snapshot if it needs one.
+    Pass,
+    /// The run passed, and its snapshot was stored.
+    Accepted,
+    /// The run passed, and has no snapshot yet.
+    New,
+    /// The run passed, and differs from its snapshot.
+    Changed,
+    /// The verdict is a failure.
+    Fail,
+    /// The scenario or the file of its snapshot cannot be used.
+    Invalid,
+    /// The run has no verdict.
+    Broken,
+}
+
+impl State {
+    pub fn status(self) -> Status {
+        match self {
+            State::Pass | State::Accepted => Status::Good,
+            State::New | State::Changed | State::Fail => Status::Failed,
+            State::Invalid => Status::BadInput,
+            State::Broken => Status::Broken,
+        }
+    }
+
+    pub fn label(self) -> &'static str {
+        match self {
+            State::Pass => "PASS",
+            State::Accepted => "ACCEPTED",
+            State::New => "NEW",
+            State::Changed => "CHANGED",
+            State::Fail => "FAIL",
+            State::Invalid => "INVALID",
+            State::Broken => "BROKEN",
+        }
+    }
+}
+
+/// The result of one test, as `--json` prints it.
+#[derive(Serialize)]
+#[serde(tag = "type", rename = "test")]
+pub struct TestResult {
+    schema: u32,
+    pub name: String,
+    pub file: String,
+    pub variant: Option<String>,
+    pub seed: Option<u64>,
+    #[serde(rename = "status")]
+    pub state: State,
+    /// The verdict's sentence, or the error.
+    pub reason: String,
+    /// The snapshot's file, unless only the verdict counts.
+    pub snapshot: Option<String>,
+    /// The lines of the difference from the snapshot.
+    pub diff: Vec<String>,
+    /// The last lines of the programs of a failing run.
+    pub output: Vec<String>,
+    pub warnings: Vec<String>,
+    /// The run directory, if the run was kept.
+    pub directory: Option<String>,
+    /// The command that repeats the run.
+    pub again: Option<String>,
+    /// The command that opens the kept run in the app.
+    pub view: Option<String>,
+    pub wall_seconds: f64,
+    /// The snapshot that waits to be accepted.
+    #[serde(skip)]
+    pub pending: Option<Comparison>,
+}
+
+impl TestResult {
+    /// Starts the result of a test, which is broken until it has a verdict.
+    pub fn new(name: &str, file: &Path) -> TestResult {
+        TestResult {
+            schema: SCHEMA,
+            name: name.to_owned(),
+            file: file.display().to_string(),
+            variant: None,
+            seed: None,
+            state: State::Broken,
+            reason: String::new(),
+            snapshot: None,
+            diff: Vec::new(),
+            output: Vec::new(),
+            warnings: Vec::new(),
+            directory: None,
+            again: None,
+            view: None,
+            wall_seconds: 0.0,
+            pending: None,
+        }
+    }
+
+    /// Ends the test with an error. A failing verdict stays in the reason.
+    pub fn set_error(&mut self, error: &CliError) {
+        self.reason = if self.state == State::Fail { format!("{}\n{error}", self.reason) } else { error.to_string() };
+        self.state = if error.status() == Status::BadInput { State::Invalid } else { State::Broken };
+    }
+
+    /// Stores the pending snapshot, if there is one. A failing run has none.
+    pub fn accept(&mut self) {
+        match self.pending.take().map(|comparison| comparison.accept()) {
+            Some(Ok(())) => self.state = State::Accepted,
+            Some(Err(error)) => self.set_error(&error),
+            None => {}
+        }
+    }
+
+    pub fn is_good(&self) -> bool {
+        self.state.status() == Status::Good
+    }
+
+    /// Says why the test does not pass, or else what was stored.
+    pub fn message(&self) -> String {
+        let snapshot = self.snapshot.as_deref().unwrap_or_default();
+        match self.state {
+            State::New => format!("The run passes, and {snapshot} does not exist yet."),
+            State::Changed => format!("The run passes, and differs from {snapshot}."),
+            State::Accepted => format!("Stored in {snapshot}."),
+            State::Pass | State::Fail | State::Invalid | State::Broken => self.reason.clone(),
+        }
+    }
+
+    /// The commands that lead to the run, each with its label.
+    pub fn commands(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let commands = [("again", &self.again), ("look", &self.view)];
+        commands.into_iter().filter_map(|(label, command)| Some((label, command.as_deref()?)))
+    }
+}
+
+/// The number of tests in each state, as `--json` prints it.
+#[derive(Serialize)]
+#[serde(tag = "type", rename = "summary")]
+pub struct Summary {
+    schema: u32,
+    tests: usize,
+    passed: usize,
+    accepted: usize,
+    new: usize,
+    changed: usize,
+    failed: usize,
+    invalid: usize,
+    broken: usize,
+    /// The snapshots that no test uses.
+    pub orphans: Vec<String>,
+    pub wall_seconds: f64,
+    #[serde(skip)]
+    pub status: Status,
+}
+
+impl Summary {
+    pub fn of(results: &[TestResult], orphans: Vec<String>, wall_seconds: f64) -> Summary {
+        let count = |state| results.iter().filter(|result| result.state == state).count();
+        Summary {
+            schema: SCHEMA,
+            tests: results.len(),
+            passed: count(State::Pass),
+            accepted: count(State::Accepted),
+            new: count(State::New),
+            changed: count(State::Changed),
+            failed: count(State::Fail),
+            invalid: count(State::Invalid),
+            broken: count(State::Broken),
+            orphans,
+            wall_seconds,
+            status: results.iter().map(|result| result.state.status()).max().unwrap_or(Status::Good),
+        }
+    }
+
+    /// For example `3 tests: 2 passed, 1 changed`.
+    pub fn line(&self) -> String {
+        let counts = [
+            (self.passed, "passed"),
+            (self.accepted, "accepted"),
+            (self.new, "new"),
+            (self.changed, "changed"),
+            (self.failed, "failed"),
+            (self.invalid, "invalid"),
+            (self.broken, "broken"),
+        ];
+        let counts = counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}"));
+        let plural = if self.tests == 1 { "" } else { "s" };
+        format!("{} test{plural}: {}", self.tests, counts.collect::<Vec<_>>().join(", "))
+    }
+
+    /// Says how to store the pending snapshots, if there are any.
+    pub fn help(&self) -> Option<&'static str> {
+        (self.new + self.changed > 0).then_some("If this is intended, run the tests again with --accept or --review.")
+    }
+}

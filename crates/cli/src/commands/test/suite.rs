@@ -1,0 +1,162 @@
+//! Turns the arguments of `odradek test` into its tests, and finds the snapshots that belong to none.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use scenario::Plan;
+
+use crate::arguments::{Changes, Test, Variants};
+use crate::error::CliError;
+use crate::programs::files::shorten;
+use crate::snapshot::project::{self, Project, Subject, VerdictOnly};
+use crate::{input, snapshot, source};
+
+/// A scenario or one of its variants, with its seed.
+pub struct Case {
+    pub name: String,
+    /// The scenario's file, as the command line leads to it.
+    pub file: PathBuf,
+    pub variant: Option<String>,
+    pub plan: Plan,
+    /// `None` if only the verdict counts.
+    pub snapshot: Option<PathBuf>,
+    /// Whether an earlier file has a scenario of the same name, as a saved plan often does.
+    pub name_is_taken: bool,
+}
+
+/// A file that gives no tests.
+pub struct InvalidFile {
+    pub name: String,
+    pub file: PathBuf,
+    pub error: CliError,
+}
+
+/// The selected tests.
+#[derive(Default)]
+pub struct Suite {
+    pub cases: Vec<Case>,
+    pub invalid: Vec<InvalidFile>,
+    /// The snapshots that no test uses.
+    pub orphans: Vec<String>,
+}
+
+impl Suite {
+    /// Loads the scenarios. Fails if no test is selected.
+    pub fn load(arguments: &Test) -> Result<Suite, CliError> {
+        let (paths, folder) = (paths(arguments)?, arguments.snapshots.as_deref());
+        let mut suite = Suite::default();
+        let (mut projects, mut files, mut invalid_files) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        for file in input::scenario_files(&paths)? {
+            let subject = Subject::of(&file)?;
+            if !files.insert(subject.file.clone()) {
+                continue;
+            }
+            match cases(&file, &subject, folder) {
+                Ok(cases) => suite.cases.extend(cases),
+                Err(error) => {
+                    suite.invalid.push(InvalidFile { name: subject.name(None), file, error });
+                    invalid_files.insert(subject.file);
+                }
+            }
+            projects.insert(subject.project);
+        }
+        suite.mark_taken_names();
+        let used = suite.used_snapshots()?;
+        match &arguments.filter {
+            Some(filter) => suite.retain(filter)?,
+            None => {
+                let paths: Vec<PathBuf> = paths.iter().map(|path| project::absolute(path)).collect::<Result<_, _>>()?;
+                // The variants of an invalid file are unknown.
+                let is_covered =
+                    |file: &Path| paths.iter().any(|path| file.starts_with(path)) && !invalid_files.contains(file);
+                suite.orphans = orphans(&projects, folder, &used, is_covered);
+            }
+        }
+        Ok(suite)
+    }
+
+    fn mark_taken_names(&mut self) {
+        let mut first_files = BTreeMap::new();
+        for case in &mut self.cases {
+            let first = first_files.entry(case.plan.name.clone()).or_insert_with(|| case.file.clone());
+            case.name_is_taken = *first != case.file;
+        }
+    }
+
+    /// Returns the snapshots of all tests. Fails if two share one, as the files of two projects can with `--snapshots`.
+    fn used_snapshots(&self) -> Result<BTreeSet<PathBuf>, CliError> {
+        let mut owners = BTreeMap::new();
+        for case in &self.cases {
+            let Some(path) = &case.snapshot else { continue };
+            if let Some(other) = owners.insert(path.clone(), &case.file) {
+                return Err(CliError::input(format!(
+                    "error: {} and {} would share the snapshot {}\nhelp: rename one of them, or omit --snapshots",
+                    other.display(),
+                    case.file.display(),
+                    shorten(path)
+                )));
+            }
+        }
+        Ok(owners.into_keys().collect())
+    }
+
+    fn retain(&mut self, filter: &str) -> Result<(), CliError> {
+        self.cases.retain(|case| case.name.contains(filter));
+        // The filter may name a variant of an invalid file, or its folder and variant. Only a filter that selects other
+        // tests and does not name the file excludes it.
+        let has_cases = !self.cases.is_empty();
+        let is_named = |name: &str| format!("{name}/").contains(filter) || filter.contains(&format!("{name}/"));
+        self.invalid.retain(|file| !has_cases || is_named(&file.name));
+        if !has_cases && self.invalid.is_empty() {
+            return Err(CliError::input(format!(
+                "error: no test has `{filter}` in its name\nhelp: without --filter, all tests are listed as they run"
+            )));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the files and folders that the arguments name.
+fn paths(arguments: &Test) -> Result<Vec<PathBuf>, CliError> {
+    let help = "help: `odradek new NAME` writes scenarios/NAME.toml";
+    if arguments.paths.is_empty() {
+        let missing = || CliError::input(format!("error: no scenario found: there is no folder scenarios/\n{help}"));
+        return Ok(vec![project::default_folder().ok_or_else(missing)?.join("")]);
+    }
+    // A built-in scenario or a stream has no folder for its snapshot.
+    let resolve = |path: &PathBuf| match source::on_disk(path).filter(|file| file.is_file()) {
+        Some(file) => Ok(file),
+        None if path.is_dir() => Ok(path.join("")),
+        None => {
+            Err(CliError::input(format!("error: no scenario found: {} is no file or folder\n{help}", path.display())))
+        }
+    };
+    arguments.paths.iter().map(resolve).collect()
+}
+
+fn cases(file: &Path, subject: &Subject, folder: Option<&Path>) -> Result<Vec<Case>, CliError> {
+    let verdict_only = VerdictOnly::read(&subject.project.snapshots(folder))?;
+    let scenarios = input::variants(file, &Changes::default(), &Variants { variant: None, all_variants: true })?;
+    let case = |scenario: &scenario::Scenario| {
+        let (plan, variant) = (input::resolve(scenario, None, None)?, scenario.variant());
+        let name = subject.name(variant);
+        let has_snapshot = !verdict_only.contains(&name) && !snapshot::has_only_drawn_faults(scenario, &plan);
+        let snapshot = has_snapshot.then(|| subject.snapshot(folder, variant));
+        let variant = variant.map(str::to_owned);
+        Ok(Case { name, file: file.to_owned(), variant, plan, snapshot, name_is_taken: false })
+    };
+    scenarios.iter().map(case).collect()
+}
+
+/// Lists the unused snapshots whose scenario would have been selected.
+fn orphans(
+    projects: &BTreeSet<Project>,
+    folder: Option<&Path>,
+    used: &BTreeSet<PathBuf>,
+    is_covered: impl Fn(&Path) -> bool,
+) -> Vec<String> {
+    let stored = projects.iter().flat_map(|project| project.stored(folder));
+    let unused = stored.filter(|(path, scenario)| !used.contains(path) && is_covered(scenario));
+    let orphans = unused.filter(|(path, _)| snapshot::file::read(path).is_some()).map(|(path, _)| shorten(&path));
+    orphans.collect::<BTreeSet<_>>().into_iter().collect()
+}

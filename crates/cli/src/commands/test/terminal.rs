@@ -1,0 +1,105 @@
+//! Shows the results of tests in the terminal, and asks about pending snapshots.
+
+use std::io::{self, BufRead, Read};
+
+use anstyle::{AnsiColor, Style};
+
+use super::result::{State, Summary, TestResult};
+use crate::output::Screen;
+use crate::{Status, result};
+
+/// The most bytes of an answer that are read.
+const MAX_ANSWER: u64 = 1024;
+
+fn label(state: State) -> (Style, String) {
+    let colour = match state {
+        State::Pass | State::Accepted => AnsiColor::Green,
+        State::New | State::Changed => AnsiColor::Yellow,
+        State::Fail | State::Invalid | State::Broken => AnsiColor::Red,
+    };
+    (colour.on_default().bold(), format!("{:>8}", state.label()))
+}
+
+/// Returns the line of a finished test.
+pub fn line(test: &TestResult) -> Screen {
+    let note = if test.state == State::Pass && test.snapshot.is_none() { " (verdict only)" } else { "" };
+    let mut screen = Screen::default();
+    screen.spans([label(test.state), (Style::new(), format!(" [{:>7.2}s] {}{note}", test.wall_seconds, test.name))]);
+    screen
+}
+
+/// Returns the reason, the difference and the commands of a test.
+pub fn details(test: &TestResult) -> Screen {
+    let mut screen = Screen::default();
+    screen.blank();
+    let (style, _) = label(test.state);
+    screen.spans([(style, format!("--- {}", test.state.label())), (Style::new().bold(), format!(" {}", test.name))]);
+    match test.state {
+        // An error quotes the scenario's lines, which must not be wrapped.
+        State::Invalid | State::Broken => test.message().lines().for_each(|line| screen.line(Style::new(), line)),
+        _ => screen.paragraph(Style::new(), "", &test.message()),
+    }
+    if !test.diff.is_empty() {
+        screen.blank();
+        for line in &test.diff {
+            let style = match line.chars().next() {
+                Some('-') => AnsiColor::Red.on_default(),
+                Some('+') => AnsiColor::Green.on_default(),
+                _ => Style::new(),
+            };
+            screen.line(style, line);
+        }
+        screen.blank();
+    }
+    result::last_lines(&mut screen, "", &test.output);
+    test.warnings.iter().for_each(|it| screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", it));
+    test.commands().for_each(|(label, command)| result::command(&mut screen, label, command));
+    screen
+}
+
+/// Returns the warnings of the tests that pass, the unused snapshots and the totals.
+pub fn summary(tests: &[TestResult], summary: &Summary) -> Screen {
+    let (mut screen, yellow) = (Screen::default(), AnsiColor::Yellow.on_default());
+    screen.blank();
+    for test in tests.iter().filter(|test| test.is_good()) {
+        test.warnings.iter().for_each(|it| screen.paragraph(yellow, "warning: ", &format!("{}: {it}", test.name)));
+    }
+    if !summary.orphans.is_empty() {
+        screen.line(yellow, "warning: no test uses these snapshots; delete them if their scenarios are gone:");
+        summary.orphans.iter().for_each(|path| screen.line(Style::new(), &format!("  {path}")));
+    }
+    let colour = if summary.status == Status::Good { AnsiColor::Green } else { AnsiColor::Red };
+    let totals = format!(" [{:>7.2}s] {}", summary.wall_seconds, summary.line());
+    screen.spans([(colour.on_default().bold(), " Summary".to_owned()), (Style::new(), totals)]);
+    summary.help().iter().for_each(|help| screen.line(Style::new(), help));
+    screen
+}
+
+/// An answer to the question whether to accept a snapshot.
+#[derive(PartialEq, Eq)]
+pub enum Answer {
+    Yes,
+    No,
+    /// No, and ask no further question.
+    Quit,
+}
+
+/// Asks until standard input gives an answer or ends.
+pub fn ask(test: &TestResult) -> io::Result<Answer> {
+    loop {
+        let mut question = Screen::default();
+        question.line(Style::new().bold(), &format!("Accept the snapshot of {}? [y]es, [N]o, [q]uit", test.name));
+        question.print()?;
+        let mut answer = Vec::new();
+        let length = io::stdin().lock().take(MAX_ANSWER).read_until(b'\n', &mut answer).unwrap_or(0);
+        if length == 0 || length as u64 == MAX_ANSWER {
+            return Ok(Answer::Quit);
+        }
+        match answer.trim_ascii().to_ascii_lowercase().as_slice() {
+            b"y" | b"yes" => return Ok(Answer::Yes),
+            b"" | b"n" | b"no" => return Ok(Answer::No),
+            b"q" | b"quit" => return Ok(Answer::Quit),
+            _ => {}
+        }
+    }
+}
