@@ -1,12 +1,14 @@
-//! Checks that every shipped scenario passes with its pinned seeds, and that its digest matches the snapshot.
+//! Checks that every shipped scenario passes with its pinned seeds, and that its run matches the snapshot.
+//!
+//! `snapshots/` is the folder of `odradek test`. The runs that only these tests make have theirs in `tests/snapshots/`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use scenario::Options;
-use sim::Verdict;
+use scenario::{Options, Plan};
+use sim::{Outcome, Verdict};
 
-use crate::support::{file, plan, run, take};
+use crate::support::{assert_signatures_are_listed, file, plan, run, take};
 
 /// The pinned seeds. Without `ODRADEK_ALL_SEEDS`, only the first runs, with its default schedule.
 const SEEDS: [u64; 2] = [1, 2];
@@ -14,7 +16,7 @@ const SEEDS: [u64; 2] = [1, 2];
 const SCHEDULES: [u64; 4] = [101, 102, 103, 104];
 
 /// Scenarios without a snapshot. Their digest depends on the schedule, through exact timing or the choice of
-/// controller; their verdict does not.
+/// controller; their verdict does not. `snapshots/verdict-only.txt` lists them too.
 const SCHEDULE_DEPENDENT: [&str; 7] = [
     "mail-on-three-brokers",
     "exactly-once",
@@ -38,13 +40,17 @@ const RACES: [&str; 6] = [
 
 const QUEUE_CHAOS: [&str; 2] = ["rabbitmq/chaos", "activemq/chaos"];
 
-/// A scenario's variants, or the scenario itself if it has none. A default variant runs without being named.
+/// A scenario's variants, or the scenario itself if it has none.
 fn variants(name: &str) -> Vec<Option<String>> {
     let text = std::fs::read_to_string(file(&format!("scenarios/{name}.toml"))).expect("the scenario can be read");
     let scenario = scenario::Scenario::parse(name, &text).unwrap_or_else(|error| panic!("{error}"));
-    let unless_default = |name: &str| (Some(name) != scenario.default_variant()).then(|| name.to_owned());
-    let variants: Vec<_> = scenario.variants.iter().map(|variant| unless_default(&variant.name)).collect();
+    let variants: Vec<_> = scenario.variants.iter().map(|variant| Some(variant.name.clone())).collect();
     if variants.is_empty() { vec![None] } else { variants }
+}
+
+fn run_variant(plan: &Plan, variant: Option<String>) -> Outcome {
+    let options = sim::RunOptions { variant, ..sim::RunOptions::default() };
+    sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn assert_variants_match_snapshots(name: &str) {
@@ -60,28 +66,28 @@ fn assert_variants_match_snapshots(name: &str) {
 fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedules: impl Iterator<Item = u64>) {
     let run = |seed, schedule| {
         let plan = plan(name, seed, schedule, &Options { variant: variant.clone(), ..Options::default() });
-        let options = sim::RunOptions { variant: variant.clone(), ..sim::RunOptions::default() };
-        sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+        let outcome = run_variant(&plan, variant.clone());
+        (plan, outcome)
     };
     let (is_schedule_dependent, is_race) = (SCHEDULE_DEPENDENT.contains(&name), RACES.contains(&name));
+    let scenario = name;
     let name = variant.as_ref().map_or(name.to_owned(), |variant| format!("{name}/{variant}"));
     // One run of a large cluster costs as much as a hundred others.
     let is_large = name.contains("/thousand-");
     let mut digests = Vec::new();
     for seed in take(SEEDS, 1).take(if is_large { 1 } else { SEEDS.len() }) {
-        let outcome = run(seed, None);
+        let (plan, outcome) = run(seed, None);
         let digest = outcome.digest.render(false);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, seed {seed}: {}\n{digest}", outcome.record.reason);
-        if !is_schedule_dependent {
-            assert_digest_matches_snapshot(&format!("{name}-{seed}"), &digest);
-        }
+        let folder = (seed != SEEDS[0]).then(|| format!("seed-{seed}"));
+        assert_matches_snapshot(scenario, folder.as_deref(), &plan, &outcome);
         digests.push(digest);
     }
     if is_large {
         return;
     }
     for schedule in schedules {
-        let outcome = run(SEEDS[0], Some(schedule));
+        let (_, outcome) = run(SEEDS[0], Some(schedule));
         if is_schedule_dependent || is_race {
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, {schedule}: {}", outcome.record.reason);
             continue;
@@ -91,13 +97,18 @@ fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedul
     }
 }
 
-fn assert_digest_matches_snapshot(name: &str, digest: &str) {
-    assert!(digest.lines().count() <= 40, "{name}: a digest has at most 40 lines\n{digest}");
-    let mut settings = insta::Settings::clone_current();
-    settings.set_snapshot_path(file("snapshots"));
-    settings.set_prepend_module_to_snapshot(false);
-    settings.set_omit_expression(true);
-    settings.bind(|| insta::assert_snapshot!(name.replace('/', "-"), digest));
+/// Compares a run with its snapshot in `snapshots/`, or in this folder of `tests/snapshots/`.
+fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, outcome: &Outcome) {
+    let digest = outcome.digest.render(false);
+    let is_short = digest.lines().count() <= 40;
+    assert!(is_short || SCHEDULE_DEPENDENT.contains(&name), "{name}: a digest has at most 40 lines\n{digest}");
+    let (scenario, folder) =
+        (file(&format!("scenarios/{name}.toml")), folder.map(|it| file("tests/snapshots").join(it)));
+    if let Err(difference) = odradek_cli::check_snapshot(&scenario, folder.as_deref(), plan, outcome) {
+        panic!(
+            "{difference}\nhelp: if this is intended, accept the .snap.new with `cargo insta review --workspace-root .`"
+        );
+    }
 }
 
 /// Scenarios that already use KRaft in at least one variant, or that are about ZooKeeper.
@@ -125,12 +136,12 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
             }
             let label = variant.as_ref().map_or_else(|| (*name).to_owned(), |variant| format!("{name}/{variant}"));
             let set = vec!["cluster.controllers=3".to_owned()];
-            let outcome = run(&plan(name, 1, None, &Options { variant, set, ..Options::default() }));
+            let plan = plan(name, 1, None, &Options { variant: variant.clone(), set, ..Options::default() });
+            let outcome = run_variant(&plan, variant);
+            assert_signatures_are_listed(&plan, &outcome);
             let digest = outcome.digest.render(false);
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{label}: {}\n{digest}", outcome.record.reason);
-            if !SCHEDULE_DEPENDENT.contains(name) {
-                assert_digest_matches_snapshot(&format!("kraft-{label}"), &digest);
-            }
+            assert_matches_snapshot(name, Some("kraft"), &plan, &outcome);
         }
     }
 }
@@ -138,10 +149,11 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
 #[test]
 fn a_scenario_passes_with_combined_brokers_and_controllers() {
     let set = vec![r#"cluster.controllers="combined""#.to_owned()];
-    let outcome = run(&plan("broker-outage-is-invisible", 1, None, &Options { set, ..Options::default() }));
+    let plan = plan("broker-outage-is-invisible", 1, None, &Options { set, ..Options::default() });
+    let outcome = run(&plan);
     let digest = outcome.digest.render(false);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
-    assert_digest_matches_snapshot("combined-broker-outage-is-invisible", &digest);
+    assert_matches_snapshot("broker-outage-is-invisible", Some("combined"), &plan, &outcome);
 }
 
 #[test]

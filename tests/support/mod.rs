@@ -41,6 +41,12 @@ pub fn take<T>(seeds: impl IntoIterator<Item = T>, default: usize) -> impl Itera
 /// Runs a plan with the default options, and asserts that `expect.allow` knows the signatures of its oracles.
 pub fn run(plan: &Plan) -> Outcome {
     let outcome = sim::run_plan(plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}"));
+    assert_signatures_are_listed(plan, &outcome);
+    outcome
+}
+
+/// Asserts that `expect.allow` knows the signatures of a run's oracles.
+pub fn assert_signatures_are_listed(plan: &Plan, outcome: &Outcome) {
     for signature in outcome.record.violations.iter().map(|violation| &violation.signature) {
         let is_of_oracle = signature.split_once('/').is_some_and(|(oracle, _)| plan.oracles().contains(&oracle));
         let is_listed = plan.system.signatures().contains(signature);
@@ -49,7 +55,6 @@ pub fn run(plan: &Plan) -> Outcome {
             "add `{signature}` to crates/plan/src/kafka/signatures.rs or queue/signatures.rs"
         );
     }
-    outcome
 }
 
 /// Runs the program in a folder.
