@@ -73,8 +73,9 @@ fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_
     let file = "scenarios/regressions/orders-lost-write-2.toml";
     let saved = fs::read_to_string(folder.0.join(file)).unwrap();
     assert_eq!(saved.matches("[[fault]]").count(), 1, "{saved}");
-    assert_status(&folder, &format!("run {file} --trace none"), 1);
-    assert_status(&folder, &format!("run {file} --trace none --set producer.shop.config.acks=all"), 0);
+    assert_status(&folder, &format!("test {file} --accept"), 1);
+    fs::write(folder.0.join(file), saved.replace(r#"acks = "1""#, r#"acks = "all""#)).unwrap();
+    assert_status(&folder, &format!("test {file} --accept"), 0);
     assert!(assert_status(&folder, "sweep scenarios/regressions --seeds 1", 2).contains("a sweep skips them: 1"));
 }
 

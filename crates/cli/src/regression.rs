@@ -1,7 +1,6 @@
 //! Saves a failing plan in `scenarios/regressions/`, where `odradek test` runs it.
 
-use std::fs::{self, File};
-use std::io::Write;
+use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use scenario::Plan;
@@ -53,17 +52,9 @@ pub fn save(plan: &Plan, signature: &str, source: &str, name: Option<&str>) -> R
     let (path, text) = (path_of(&name), text_as(&name));
     if !is_saved(&name) {
         Plan::parse(&path.display().to_string(), &text)?;
-        write_new(&path, &text).map_err(|error| CliError::file(&path, "create", &error))?;
+        output::create_new(&path, &text)?;
     }
     Ok(path)
-}
-
-/// Creates the file with its whole content, or fails if it exists.
-fn write_new(path: &Path, text: &str) -> std::io::Result<()> {
-    // `File::create_new` applies the umask; the default of `tempfile` is private.
-    let mut file = tempfile::Builder::new().prefix(output::TEMP_PREFIX).make_in(FOLDER, |it| File::create_new(it))?;
-    file.write_all(text.as_bytes())?;
-    file.persist_noclobber(path).map(drop).map_err(|failed| failed.error)
 }
 
 fn path_of(name: &str) -> PathBuf {

@@ -1,7 +1,7 @@
 //! `odradek scenarios`: lists the user's scenarios and runs, and then the built-in scenarios.
 
 use std::fs;
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::path::Path;
 
 use scenario::Scenario;
@@ -51,7 +51,7 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
         }
     }
     // Scripts and the desktop app read one scenario from each line.
-    let is_terminal = std::io::stdout().is_terminal();
+    let is_terminal = output::is_terminal();
     let sections = [
         ("Your scenarios", own),
         ("Your latest runs", if is_terminal { latest_runs() } else { Vec::new() }),

@@ -41,6 +41,21 @@ pub fn remove(path: &Path, kind: Kind) -> Result<(), CliError> {
     ensure_no_input(path).and_then(|()| fs::remove_file(path)).map_err(|error| CliError::file(path, "remove", &error))
 }
 
+/// Creates a file with its whole content. Fails if the file exists.
+pub fn create_new(path: &Path, content: &str) -> Result<(), CliError> {
+    let create = || -> io::Result<()> {
+        let mut file = temporary_beside(path)?;
+        file.write_all(content.as_bytes())?;
+        file.persist_noclobber(path).map(drop).map_err(|failed| failed.error)
+    };
+    create().map_err(|error| CliError::file(path, "create", &error))
+}
+
+fn temporary_beside(file: &Path) -> io::Result<NamedTempFile> {
+    // `File::create_new` applies the umask; the default of `tempfile` is private.
+    tempfile::Builder::new().prefix(TEMP_PREFIX).make_in(folder_of(file), |it| File::create_new(it))
+}
+
 /// Appends to a file that other programs write as well.
 pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
     refuse_input(path)?;
@@ -175,9 +190,7 @@ impl Replacement {
         kind.ensure_replaceable(file)?;
         // A rename would ignore that the file is read-only.
         let old = file.exists().then(|| OpenOptions::new().append(true).open(file)?.metadata()).transpose()?;
-        // `File::create_new` applies the umask; the default of `tempfile` is private.
-        let sibling = tempfile::Builder::new().prefix(TEMP_PREFIX).make_in(folder_of(file), |it| File::create_new(it));
-        let temporary = match (sibling, old) {
+        let temporary = match (temporary_beside(file), old) {
             (Ok(temporary), Some(old)) => {
                 // Some file systems have no permissions to set.
                 let _ = temporary.as_file().set_permissions(old.permissions());

@@ -4,10 +4,11 @@ mod file;
 mod kind;
 mod screen;
 
-use std::io::{self, StdoutLock, Write};
+use std::io::{self, IsTerminal, StdoutLock, Write};
 
 pub use file::{
-    OutputFile, TEMP_PREFIX, append, check, folder_of, is_same_file, is_stream, refuse_input, remove, update, write,
+    OutputFile, TEMP_PREFIX, append, check, create_new, folder_of, is_same_file, is_stream, refuse_input, remove,
+    update, write,
 };
 pub use kind::Kind;
 pub use screen::Screen;
@@ -21,6 +22,11 @@ pub fn stdout() -> Printable<IgnoreBrokenPipe<StdoutLock<'static>>> {
 /// Returns standard output for a command that only prints, and so stops at a closed pipe.
 pub fn listing() -> Printable<StdoutLock<'static>> {
     Printable::new(io::stdout().lock())
+}
+
+/// Whether standard output is a terminal.
+pub fn is_terminal() -> bool {
+    io::stdout().is_terminal()
 }
 
 /// Escapes control characters and commands of CI runners, line by line: see [`state::printable`].
