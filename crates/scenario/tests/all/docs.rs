@@ -21,6 +21,67 @@ const REFERENCE_PAGES: [&str; 7] =
 /// The catalogues whose common rows are listed once, as `common NAME`, and left out of each system's table.
 const SPLIT_CATALOGUES: [&str; 4] = ["producer", "consumer", "selectors", "conditions"];
 
+/// First names of the terms that the glossary's page omits: labels of the output, and words that other pages define.
+const TERMS_WITHOUT_ROW: &[&str] = &[
+    "schedule seed",
+    "before any fault",
+    "healed",
+    "warmup",
+    "chaos",
+    "settle",
+    "acked-all",
+    "after-election",
+    "after-truncation",
+    "after-metadata-loss",
+    "note",
+    "world",
+    "new",
+    "covered",
+    "guided",
+    "corpus",
+    "ledger",
+    "repeated",
+    "again",
+    "KAFKA_DIR",
+    "placeholder",
+    "crash loop",
+    "never-connected",
+    "sent",
+    "unreadable",
+    "aborted",
+    "TRANSACTION_ABORTED",
+    "expired",
+    "processed",
+    "duplicated",
+    "done twice",
+    "still unread",
+    "deleted unread",
+    "replaced by a newer value of their key",
+    "skipped",
+    "skipped after failing",
+    "never read",
+    "committed and never processed",
+    "deleted with their topic",
+    "acknowledged and never processed",
+    "send to ack",
+    "p50",
+    "NO_CONNECTION",
+    "network hops",
+    "cleaned",
+    "resigned",
+    "ZooKeeper session expired",
+    "ZooKeeper leader",
+    "commits",
+    "mirrored queue",
+    "virtual topic",
+    "accepted",
+    "AMQP",
+    "JMS",
+    "OpenWire",
+    "checks",
+    "without owner",
+];
+
 fn pages() -> Vec<String> {
     let chapters = System::ALL.iter().flat_map(|it| ["keys", "oracles"].map(|page| format!("{}/{page}.md", it.name())));
     REFERENCE_PAGES.iter().map(|page| format!("reference/{page}.md")).chain(chapters).collect()
@@ -81,6 +142,14 @@ fn entry_table(name: &str, entries: impl Iterator<Item = Entry>) -> String {
     let rows: Vec<[String; 2]> = entries.map(|it| [it.example, it.meaning.into()]).collect();
     assert!(!rows.is_empty(), "the manual lists `{name}`, which the grammar does not have");
     table(head, rows.into_iter())
+}
+
+/// The keys of the table `name` that differ from `others`, and then the names of those that are as in `place`.
+fn table_of_differences(system: System, name: &str, others: &[Entry], place: &str) -> String {
+    let keys = entries(system, name).into_iter().filter(|it| !is_common(name, it));
+    let (shared, own): (Vec<_>, Vec<_>) = keys.partition(|it| it.is_in(others));
+    let shared = code_list(shared.iter().map(|it| it.name));
+    format!("{}\nThese keys are as {place}: {shared}.\n", entry_table(name, own.into_iter()))
 }
 
 /// Generates the text between `<!-- NAME -->` and `<!-- end -->`.
@@ -152,15 +221,15 @@ fn generate_table(name: &str) -> String {
         "glossary" => {
             let row = |it: &scenario::Term| [it.names.join(", "), it.meaning.into()];
             let section = |(title, terms): &(&str, &[scenario::Term])| {
-                format!("## {title}\n\n{}", table(["term", "meaning"], terms.iter().map(row)))
+                let listed = terms.iter().filter(|it| !TERMS_WITHOUT_ROW.contains(&it.names[0]));
+                format!("## {title}\n\n{}", table(["term", "meaning"], listed.map(row)))
             };
             scenario::GLOSSARY.iter().map(section).collect::<Vec<_>>().join("\n")
         }
-        "processor" => {
-            let consumer = entries(system, "consumer");
-            let (shared, own): (Vec<_>, Vec<_>) = entries(system, name).into_iter().partition(|it| it.is_in(&consumer));
-            let shared = code_list(shared.iter().map(|it| it.name));
-            format!("{}\nThese keys are as in a `[[consumer]]`: {shared}.\n", entry_table(name, own.into_iter()))
+        "processor" => table_of_differences(system, name, &entries(system, "consumer"), "in a `[[consumer]]`"),
+        "producer" | "consumer" if system == System::ActiveMq => {
+            let place = format!("[on RabbitMQ](../rabbitmq/keys.md#{name}s)");
+            table_of_differences(system, name, &entries(System::RabbitMq, name), &place)
         }
         _ => entry_table(name, entries(system, name).into_iter().filter(|it| !is_common(name, it))),
     }
