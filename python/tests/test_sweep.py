@@ -1,4 +1,4 @@
-"""Tests `sweep` with built-in services, and with the Python service of examples/programs."""
+"""Tests `sweep` and `test` with built-in services, and with the Python service of examples/programs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from odradek import OdradekError, ScenarioFailed, sweep
+from odradek import OdradekError, ScenarioFailed, sweep, test
 
 BILLING = Path(__file__).parents[2] / "examples/programs/python/scenario.toml"
 
@@ -66,6 +66,27 @@ def test_bad_input_is_an_error_and_not_a_failed_scenario() -> None:
     for seeds in (0, range(4, 4), range(0, 10, 2)):
         with pytest.raises(ValueError, match="seeds must be"):
             sweep("orders.toml", seeds)
+
+
+def test_a_snapshot_fails_until_it_is_accepted_and_again_when_it_changes() -> None:
+    with pytest.raises(ScenarioFailed, match="orders"):
+        test("orders.toml", snapshots=Path("my snapshots"))
+    test(Path("orders.toml"), snapshots="my snapshots", accept=True)
+    test(".", snapshots="my snapshots", filter="orders", jobs=1)
+    Path("orders.toml").write_text(ORDERS.replace('for = "15s"', 'for = "1s"'))
+    with pytest.raises(ScenarioFailed, match="isolate"):
+        test("orders.toml", snapshots="my snapshots")
+
+
+def test_no_scenario_to_test_is_an_error() -> None:
+    with pytest.raises(OdradekError, match="scenario"):
+        test()
+
+
+def test_pytest_does_not_collect_the_imported_function() -> None:
+    Path("test_import.py").write_text("from odradek import test\ndef test_own(): pass\n")
+    collected = subprocess.run([sys.executable, "-m", "pytest", "--collect-only", "-q"], capture_output=True, text=True).stdout
+    assert [line for line in collected.splitlines() if "::" in line] == ["test_import.py::test_own"]
 
 
 @runs_programs

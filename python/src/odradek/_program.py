@@ -1,13 +1,15 @@
-"""Finds the program `odradek`."""
+"""Finds and runs the program `odradek`."""
 
 from __future__ import annotations
 
 import os
 import shutil
+import subprocess
 import sysconfig
+import warnings
 from pathlib import Path
 
-from ._errors import OdradekError
+from ._errors import OdradekError, ScenarioFailed
 
 
 def find_program() -> str:
@@ -18,3 +20,17 @@ def find_program() -> str:
     if not found:
         raise OdradekError("the program odradek is not installed; set ODRADEK to its path")
     return found
+
+
+def run_scenarios(arguments: list[str], heading: str = "") -> None:
+    """Runs a command that judges scenarios, and turns its exit status and its warnings into those of Python."""
+    __tracebackhide__ = True
+    command = [find_program(), *arguments]
+    result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
+    output = f"{heading}\n{result.stderr}{result.stdout}".rstrip()
+    if result.returncode == 1:
+        raise ScenarioFailed(output)
+    if result.returncode != 0:
+        raise OdradekError(output)
+    if "\nwarning:" in output:
+        warnings.warn(output, stacklevel=3)

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 import os
-import subprocess
 import tempfile
-import warnings
 from collections.abc import Mapping
 
-from ._errors import OdradekError, ScenarioFailed
-from ._program import find_program
+from ._program import run_scenarios
 
 
 def sweep(
@@ -33,12 +30,5 @@ def sweep(
     options += [f"--{name}={value}" for name, value in (("variant", variant), ("jobs", jobs)) if value is not None]
     # A new folder keeps the sweep from resuming an earlier one.
     with tempfile.TemporaryDirectory() as results:
-        command = [find_program(), "sweep", *options, f"--out={results}", f"--ledger={results}/ledger.jsonl", "--", os.fspath(scenario)]
-        swept = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
-    output = f"{os.fspath(scenario)}\n{swept.stderr}{swept.stdout}".rstrip()
-    if swept.returncode == 1:
-        raise ScenarioFailed(output)
-    if swept.returncode != 0:
-        raise OdradekError(output)
-    if "\nwarning:" in output:
-        warnings.warn(output, stacklevel=2)
+        options += [f"--out={results}", f"--ledger={results}/ledger.jsonl"]
+        run_scenarios(["sweep", *options, "--", os.fspath(scenario)], heading=os.fspath(scenario))
