@@ -105,9 +105,7 @@ fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, outcom
     let (scenario, folder) =
         (file(&format!("scenarios/{name}.toml")), folder.map(|it| file("tests/snapshots").join(it)));
     if let Err(difference) = odradek_cli::check_snapshot(&scenario, folder.as_deref(), plan, outcome) {
-        panic!(
-            "{difference}\nhelp: if this is intended, accept the .snap.new with `cargo insta review --workspace-root .`"
-        );
+        panic!("{difference}\nhelp: if this is intended, see \"Snapshots\" in tests/README.md");
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub mod diff;
 pub mod file;
+mod programs;
 pub mod project;
 pub mod text;
 
