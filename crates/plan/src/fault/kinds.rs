@@ -110,7 +110,7 @@ declare_faults! {
             node: Selector => "node", Selector, "The nodes whose disk is replaced.";
             down: Option<Duration> => "down", Duration, "How long the node stays down; default: until settle.";
         }
-        BitRot("bit-rot", "brown", "Bits of a partition's log flip silently, and stay flipped until they are overwritten. Heals after `for`.", lasts) {
+        BitRot("bit-rot", "brown", "Bits of a partition's log flip silently, and stay flipped until they are overwritten or the fault heals after `for`.", lasts) {
             node: Selector => "node", Selector, "The nodes whose disk is affected.";
             topic: String, partition: u32 => "partition", Text, "The partition, written TOPIC/PARTITION.";
             count: u32 = 1 => "count", Count, "The number of bits; default: 1.";
