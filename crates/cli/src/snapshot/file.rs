@@ -48,7 +48,7 @@ impl Comparison {
         let stored = read(path);
         if stored.is_none() && path.symlink_metadata().is_ok() {
             return Err(CliError::input(format!(
-                "error: {} is not a readable snapshot of `odradek test`, so it is not replaced\nhelp: move or delete it",
+                "error: {} is not a readable snapshot of `odradek test`, so it stays\nhelp: move or delete it",
                 programs::files::shorten(path)
             )));
         }

@@ -30,7 +30,7 @@ pub fn has_only_drawn_faults(scenario: &Scenario, plan: &Plan) -> bool {
 pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, outcome: &Outcome) -> Result<(), String> {
     let compare = || -> Result<Option<String>, CliError> {
         let subject = Subject::of(file)?;
-        if VerdictOnly::read(&subject.project.snapshots(None))?.contains(&subject.name(None)) {
+        if VerdictOnly::read(&subject.project.snapshots(None))?.contains(&subject, outcome.record.variant.as_deref()) {
             return Ok(None);
         }
         let path = subject.snapshot(folder, outcome.record.variant.as_deref());

@@ -133,8 +133,10 @@ impl VerdictOnly {
         Ok(VerdictOnly(names.filter(|name| !name.is_empty()).map(str::to_owned).collect()))
     }
 
-    pub fn contains(&self, test: &str) -> bool {
-        self.0.iter().any(|name| Path::new(test).starts_with(name))
+    /// Whether the list names this test. A file outside `scenarios/` is named without its folder.
+    pub fn contains(&self, subject: &Subject, variant: Option<&str>) -> bool {
+        let test = Path::new(&subject.stem).join(variant.unwrap_or_default());
+        self.0.iter().any(|name| test.starts_with(name))
     }
 }
 

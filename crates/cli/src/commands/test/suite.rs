@@ -102,8 +102,7 @@ impl Suite {
 
     fn retain(&mut self, filter: &str) -> Result<(), CliError> {
         self.cases.retain(|case| case.name.contains(filter));
-        // The filter may name a variant of an invalid file, or its folder and variant. Only a filter that selects other
-        // tests and does not name the file excludes it.
+        // The variants of an invalid file are unknown, so it stays unless the filter selects only other files.
         let has_cases = !self.cases.is_empty();
         let is_named = |name: &str| format!("{name}/").contains(filter) || filter.contains(&format!("{name}/"));
         self.invalid.retain(|file| !has_cases || is_named(&file.name));
@@ -140,7 +139,8 @@ fn cases(file: &Path, subject: &Subject, folder: Option<&Path>) -> Result<Vec<Ca
     let case = |scenario: &scenario::Scenario| {
         let (plan, variant) = (input::resolve(scenario, None, None)?, scenario.variant());
         let name = subject.name(variant);
-        let has_snapshot = !verdict_only.contains(&name) && !snapshot::has_only_drawn_faults(scenario, &plan);
+        let has_snapshot =
+            !verdict_only.contains(subject, variant) && !snapshot::has_only_drawn_faults(scenario, &plan);
         let snapshot = has_snapshot.then(|| subject.snapshot(folder, variant));
         let variant = variant.map(str::to_owned);
         Ok(Case { name, file: file.to_owned(), variant, plan, snapshot, name_is_taken: false })
