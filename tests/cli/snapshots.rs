@@ -108,6 +108,14 @@ fn invalid_scenarios_and_foreign_files_are_reported_and_the_other_tests_still_ru
 }
 
 #[test]
+fn a_filter_for_a_variant_reports_a_broken_scenario_which_may_have_that_variant() {
+    let with_variants = format!("{TINY}{VARIANTS}");
+    let folder = project("snapshot-filter", &[("scenarios/good.toml", &*with_variants), ("scenarios/bad.toml", "=")]);
+    assert!(assert_status(&folder, "test --accept --filter x", 2).contains("bad.toml:1:"));
+    assert_status(&folder, "test --filter good/x", 0);
+}
+
+#[test]
 fn no_selected_test_is_bad_input() {
     let folder = project("snapshot-none", &[]);
     for arguments in ["test", "test .", "test mail", "test -"] {

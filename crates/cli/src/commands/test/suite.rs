@@ -104,8 +104,10 @@ impl Suite {
         self.cases.retain(|case| case.name.contains(filter));
         // The variants of an invalid file are unknown, so it stays unless the filter selects only other files.
         let has_cases = !self.cases.is_empty();
+        let names_files =
+            filter.contains('/') || self.cases.iter().any(|case| case.file.to_string_lossy().contains(filter));
         let is_named = |name: &str| format!("{name}/").contains(filter) || filter.contains(&format!("{name}/"));
-        self.invalid.retain(|file| !has_cases || is_named(&file.name));
+        self.invalid.retain(|file| !has_cases || !names_files || is_named(&file.name));
         if !has_cases && self.invalid.is_empty() {
             return Err(CliError::input(format!(
                 "error: no test has `{filter}` in its name\nhelp: without --filter, all tests are listed as they run"
