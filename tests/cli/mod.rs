@@ -7,6 +7,7 @@ mod evidence;
 mod folders;
 mod hostile_traces;
 mod input_sizes;
+mod links;
 pub mod outputs;
 mod pages;
 mod screen;

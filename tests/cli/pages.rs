@@ -1,28 +1,18 @@
-//! Checks the repository's Markdown pages: sample output must match the program's, and links must resolve.
+//! Checks the repository's Markdown pages: sample output must match the program's.
 //!
 //! All `console` blocks of a page run in order in one empty folder. A line that begins with `$ ` is a command, and the lines below it are its
 //! standard output and error, where a line `...` matches any lines and `[..]` any text. A `toml` block whose first line is `# NAME.toml` is
 //! written to that file first.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use super::links::pages;
 use crate::support::{Folder, root};
 
 const TIMEOUT: Duration = Duration::from_secs(300);
-
-fn pages(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).unwrap().map(Result::unwrap);
-    let is_source = |name: &str| !name.starts_with('.') && !["target", "runs", "dist", "node_modules"].contains(&name);
-    let found =
-        entries.filter(|entry| is_source(&entry.file_name().to_string_lossy())).flat_map(|entry| match entry.path() {
-            path if entry.file_type().unwrap().is_dir() => pages(&path),
-            path => Vec::from_iter((path.extension() == Some("md".as_ref())).then_some(path)),
-        });
-    found.collect()
-}
 
 /// The language and the text of each fenced block.
 fn blocks(page: &str) -> impl Iterator<Item = (&str, &str)> {
@@ -110,38 +100,8 @@ fn a_sample_matches_only_output_with_its_lines_in_order() {
 
 #[test]
 fn the_sample_output_of_every_page_matches_the_program() {
-    let stale: Vec<String> = pages(root()).iter().flat_map(|page| stale_samples(page)).collect();
+    let stale: Vec<String> = pages().iter().flat_map(|page| stale_samples(page)).collect();
     assert!(stale.is_empty(), "{}", stale.join("\n"));
-}
-
-#[test]
-fn every_link_and_every_shipped_scenario_that_a_page_names_exists() {
-    let mut missing = Vec::new();
-    for page in pages(root()) {
-        let text = fs::read_to_string(&page).unwrap();
-        let prose: String = text.split("```").step_by(2).collect();
-        let links = prose
-            .split("](")
-            .skip(1)
-            .filter_map(|rest| rest.split([')', '#']).next())
-            .filter(|link| !link.contains("://"));
-        let mut paths: Vec<PathBuf> = links.map(|link| page.with_file_name("").join(link)).collect();
-        let is_name = |name: &str| {
-            !name.is_empty() && name.chars().all(|it| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-')
-        };
-        for word in text.split(|it: char| it.is_whitespace() || "`|,()".contains(it)) {
-            let name = word.trim_start_matches("scenarios/").trim_end_matches(".toml");
-            if name.split_once('/').is_some_and(|(folder, name)| {
-                ["chaos", "flaws", "hazards", "rabbitmq", "activemq"].contains(&folder) && is_name(name)
-            }) {
-                paths.push(root().join(format!("scenarios/{name}.toml")));
-            }
-        }
-        missing.extend(
-            paths.iter().filter(|path| !path.exists()).map(|path| format!("{}: {}", page.display(), path.display())),
-        );
-    }
-    assert!(missing.is_empty(), "{}", missing.join("\n"));
 }
 
 #[test]
