@@ -1,9 +1,12 @@
 name: Odradek
-description: Sweep scenarios for Kafka, RabbitMQ or ActiveMQ under seeded faults, with a job summary and the failing runs as an artifact.
+description: Test or sweep scenarios for Kafka, RabbitMQ or ActiveMQ under seeded faults, with a job summary and the failing runs as an artifact.
 
 inputs:
+  test:
+    description: Scenario files, folders or patterns for `odradek test`, one per line. With this input the action does not sweep.
+    default: ""
   scenarios:
-    description: Scenario files, patterns or names of built-in scenarios, one per line.
+    description: Scenario files, folders, patterns or names of built-in scenarios, one per line.
     default: scenarios/*.toml
   seeds:
     description: The seeds, such as 100 or 500..700. The default is 200 seeds derived from the commit.
@@ -18,7 +21,7 @@ inputs:
     description: Settings as PATH=VALUE, one per line.
     default: ""
   artifact:
-    description: The name of the artifact and of its folder in runs/. A shard appends -I-of-N.
+    description: The name of the artifact and of its folder in runs/. A shard appends -I-of-N, and a test appends -test.
     default: odradek
   program:
     description: The path of an odradek program to use. The default is to build the action's own source.
@@ -30,10 +33,10 @@ inputs:
 outputs:
   seeds:
     description: The seeds of the sweep.
-    value: ${{ steps.sweep.outputs.seeds }}
+    value: ${{ steps.run.outputs.seeds }}
   results:
-    description: The folder with results.jsonl, junit.xml and the failing runs.
-    value: ${{ steps.sweep.outputs.results }}
+    description: The folder with junit.xml, the failing runs and a sweep's results.jsonl.
+    value: ${{ steps.run.outputs.results }}
 
 # Inputs reach the scripts only through `env`, so the shell never reads them as code. The scripts also run in macOS's bash 3.2.
 runs:
@@ -103,11 +106,12 @@ runs:
         path: ${{ steps.source.outputs.root }}
         key: ${{ steps.source.outputs.key }}
 
-    - name: Sweep
-      id: sweep
+    - name: Test or sweep
+      id: run
       if: inputs.install-only == 'false'
       shell: bash
       env:
+        TEST: ${{ inputs.test }}
         SCENARIOS: ${{ inputs.scenarios }}
         SEEDS: ${{ inputs.seeds }}
         BUDGET: ${{ inputs.budget }}
@@ -118,6 +122,11 @@ runs:
         COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
       run: |
         fail() { echo "::error::$*"; exit 2; }
+        if [ -n "$TEST" ]; then
+          [[ -z $SEEDS$SHARD$SETTINGS && $SCENARIOS == 'scenarios/*.toml' ]] ||
+            fail "scenarios, seeds, shard and set apply to a sweep; use the action once with test, and once with them"
+          SCENARIOS=$TEST
+        fi
         if [ -z "$SEEDS" ]; then
           first=$(( 0x${COMMIT:0:8} * 1000 ))
           SEEDS=$first..$(( first + 200 ))
@@ -147,6 +156,10 @@ runs:
         unset IFS
         [ ${#scenarios[@]} -gt 0 ] || fail "scenarios is empty; name at least one file"
 
+        if [ -n "$TEST" ]; then
+          printf '%s\n' "results=runs" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
+          exec odradek test --junit runs/junit.xml -- "${scenarios[@]}"
+        fi
         out=runs/$ARTIFACT
         printf '%s\n' "seeds=$SEEDS" "results=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"
         odradek check --seeds 0..2 "${settings[@]}" -- "${scenarios[0]}"
@@ -154,9 +167,9 @@ runs:
         odradek sweep "${options[@]}" "${settings[@]}" --out "$out" --junit "$out/junit.xml" --ledger "$out/ledger.jsonl" -- "${scenarios[@]}"
 
     - name: Upload the results
-      if: ${{ !cancelled() && steps.sweep.outputs.results != '' }}
+      if: ${{ !cancelled() && steps.run.outputs.results != '' }}
       uses: actions/upload-artifact@v7
       with:
-        name: ${{ steps.sweep.outputs.artifact }}
-        path: ${{ steps.sweep.outputs.results }}
+        name: ${{ steps.run.outputs.artifact }}
+        path: ${{ steps.run.outputs.results }}
         if-no-files-found: ignore

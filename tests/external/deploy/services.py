@@ -165,7 +165,10 @@ class GitHub(Service):
                 inputs = {name: spec["default"] for name, spec in action["inputs"].items()} | inputs
                 inner = {key: value for key, value in context.items() if key.startswith("github.")}
                 inner |= {f"inputs.{name}": value for name, value in inputs.items()}
+                # Within a composite action, success() looks only at the action's own steps.
+                had_failed, job.failed = job.failed, False
                 self.run_steps(job, action["runs"]["steps"], inner, {"GITHUB_ACTION_PATH": str(job.workspace / uses)})
+                job.failed |= had_failed
                 job.outputs = self.expand({name: spec["value"] for name, spec in action["outputs"].items()}, inner, job)
         return {}
 

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from dataclasses import replace
 
 import yaml
 from services import GitHub, GitLab
@@ -49,6 +50,8 @@ class Repository(Case):
         self.repository = self.folder / "my project"
         self.scenario = self.repository / "scenarios/my orders.toml"
         write_scenario(self.scenario)
+        (self.repository / ".gitignore").write_text("runs\n")
+        self.shell('"$ODRADEK" test --accept')
         self.commit()
         self.shell(example("Add Odradek to your repository"), ODRADEK_URL=str(upstream))
         self.commit()
@@ -97,6 +100,14 @@ class Pipeline:
         self.commit()
         self.assert_job(self.pull_request(), False, "4 of 4 runs: 4 passed")
 
+    def test_changed_snapshot_fails_the_pull_request_until_it_is_accepted(self):
+        self.scenario.write_text(self.scenario.read_text() + '\n[[fault]]\nat = "1s"\nkind = "pause"\nnode = "broker-3"\nfor = "100ms"\n')
+        self.commit()
+        self.assert_job(self.pull_request(), False, "pause")
+        self.shell('"$ODRADEK" test --accept')
+        self.commit()
+        self.assert_job(self.pull_request(), True, "4 of 4 runs: 4 passed")
+
     def test_failing_sweep_fails_the_pull_request_and_uploads_its_runs(self):
         self.break_scenario()
         self.assert_job(self.pull_request(), False, "4x lost-write/")
@@ -124,7 +135,10 @@ class GitHubExample(Pipeline, Repository):
         self.pipeline = yaml.safe_load(shortened("GitHub Actions"))
 
     def pull_request(self, **inputs):
-        self.pipeline["jobs"]["pull-request"]["steps"][1]["with"] = {"seeds": "4"} | inputs
+        steps = self.pipeline["jobs"]["pull-request"]["steps"]
+        steps[2]["with"] = {"seeds": "4"} | inputs
+        if "program" in inputs:
+            steps[1]["with"]["program"] = inputs["program"]
         return self.service.run(self.pipeline, "pull_request")["pull-request"][0]
 
     def artifact(self):
@@ -143,6 +157,17 @@ class GitHubExample(Pipeline, Repository):
         self.assertIn("`odradek run 'scenarios/my orders.toml' --seed", job.summary)
         self.assertEqual(self.builds(), [])
 
+    def test_failing_test_is_in_the_summary_and_in_its_own_artifact(self):
+        self.break_scenario()
+        job = self.pull_request()
+        self.assertIn("odradek test", job.summary)
+        self.assertIn(" --save", job.summary)
+        self.assertIn("<failure", (self.service.artifacts["odradek-test"] / "junit.xml").read_text())
+        self.assertTrue(list(self.service.artifacts["odradek-test"].glob("**/plan.toml")))
+
+    def test_inputs_of_a_sweep_are_refused_with_test(self):
+        self.assert_job(self.pull_request(test="scenarios"), False, "apply to a sweep")
+
     def test_scenarios_are_patterns_files_and_built_in_names(self):
         job = self.pull_request(scenarios="**/my o*.toml\n\n  acks-all-loses-nothing \n", seeds="2")
         self.assert_job(job, True, "4 of 4 runs: 4 passed")
@@ -152,9 +177,10 @@ class GitHubExample(Pipeline, Repository):
         self.assert_job(self.pull_request(scenarios="scenarios/*.toml\nnone/*.toml"), False, "none/*.toml")
 
     def test_shell_syntax_in_inputs_is_refused_and_not_executed(self):
-        for name in ["scenarios", "seeds", "budget", "shard", "set", "artifact", "program", "install-only"]:
+        for name in ["test", "scenarios", "seeds", "budget", "shard", "set", "artifact", "program", "install-only"]:
             with self.subTest(name):
-                job = self.pull_request(**{name: '$(touch "$HOME/ran")"; touch "$HOME/ran'})
+                others = {"seeds": "", "artifact": "second"} if name == "test" else {}
+                job = self.pull_request(**others | {name: '$(touch "$HOME/ran")"; touch "$HOME/ran'})
                 self.assertTrue(job.failed, job.log)
                 self.assertFalse((self.folder / "ran").exists())
 
@@ -170,7 +196,8 @@ class GitLabExample(Pipeline, Repository):
     def pull_request(self):
         jobs = self.service.run(self.pipeline, "merge_request_event")
         self.assertFalse(jobs["odradek-build"][0].failed, jobs["odradek-build"][0].log)
-        return jobs["odradek-merge-request"][0]
+        test, sweep = jobs["odradek-test"][0], jobs["odradek-merge-request"][0]
+        return replace(sweep, failed=test.failed or sweep.failed, log=test.log + sweep.log)
 
     def artifact(self):
         return dict(self.service.artifacts["odradek-merge-request"])["runs"] / "sweep"
