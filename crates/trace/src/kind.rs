@@ -58,6 +58,8 @@ pub enum Protocol {
     Store,
     /// HTTP/1.1, between a program and a stub.
     Http,
+    /// A stream of bytes in any protocol, to a program, a server or a stub. Each write is one frame.
+    Tcp,
 }
 
 /// The metadata of a frame (one request or response) that is known without decoding its body.
@@ -1907,6 +1909,49 @@ pub enum EventKind {
         subject: Name,
         /// The effect, with the limit's value.
         text: Box<str>,
+    },
+
+    // ---- servers and callers
+    /// A program began to accept connections.
+    ProgramListening {
+        /// The TCP port.
+        port: u16,
+    },
+    /// A server has started or recovered, and responds to requests.
+    ServerReady,
+    /// A query of the final read succeeded. Its rows follow as facts.
+    QueryRan {
+        /// The query's name in the scenario.
+        query: Name,
+        /// The number of rows.
+        rows: u64,
+    },
+    /// A caller began an attempt of an HTTP request.
+    CallSent {
+        /// The request's number at its caller, from 0.
+        call: u64,
+        /// The attempt's number, from 1.
+        attempt: u32,
+        /// The request's method.
+        method: Name,
+        /// The request's URL.
+        url: Box<str>,
+    },
+    /// An attempt of a caller ended.
+    CallEnded {
+        /// The request's number at its caller, from 0.
+        call: u64,
+        /// The status code of the response, or 0 without one.
+        status: u16,
+        /// The reason why there is no response, such as `timed out`; empty if there is one.
+        error: Name,
+    },
+    /// A fact may or may not hold, since its request was sent and got no response or a server's error.
+    MayHaveDone {
+        /// The action, as in `Did`.
+        what: Name,
+        /// The object of the action, as in `Did`.
+        id: Box<str>,
     },
 }
 

@@ -160,6 +160,7 @@ impl Value for Protocol {
             "distribution" => Protocol::Distribution,
             "store" => Protocol::Store,
             "http" => Protocol::Http,
+            "tcp" => Protocol::Tcp,
             _ => return None,
         })
     }

@@ -41,6 +41,10 @@ pub fn is_rare(kind: &EventKind) -> bool {
         | K::Did { .. }
         | K::ProgramPrinted { .. }
         | K::HttpRequested { .. }
+        | K::QueryRan { .. }
+        | K::CallSent { .. }
+        | K::CallEnded { .. }
+        | K::MayHaveDone { .. }
         | K::FaultWithoutEffect { .. }
         | K::NoteShown { .. }
         | K::Violation { .. }

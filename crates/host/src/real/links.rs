@@ -20,7 +20,7 @@ use crate::sim::{Latency, LatencyTable, WorldOptions};
 pub(super) fn user_timeout(protocol: Protocol) -> Duration {
     let options = match protocol {
         Protocol::Amqp | Protocol::Distribution | Protocol::Store => WorldOptions::default().with_linux_tcp_timeouts(),
-        Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Http | Protocol::Other => {
+        Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Http | Protocol::Tcp | Protocol::Other => {
             WorldOptions::default()
         }
     };

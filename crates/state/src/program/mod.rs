@@ -22,6 +22,17 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::HttpRequested { client, method, path, status } => {
             format!("responds {status} to {method} {} of {client}", truncate_text(path))
         }
+        K::ProgramListening { port } => format!("listens on port {port}"),
+        K::ServerReady => "is ready".to_owned(),
+        K::QueryRan { query, rows: 1 } => format!("returns 1 row for the query {query}"),
+        K::QueryRan { query, rows } => format!("returns {rows} rows for the query {query}"),
+        K::CallSent { call, attempt: 1, method, url } => {
+            format!("sends request {call}: {method} {}", truncate_text(url))
+        }
+        K::CallSent { call, attempt, .. } => format!("sends request {call} again, attempt {attempt}"),
+        K::CallEnded { call, status: 0, error } => format!("gets no response to request {call}: {error}"),
+        K::CallEnded { call, status, .. } => format!("gets status {status} for request {call}"),
+        K::MayHaveDone { what, id } => format!("may have {what} {}", truncate_text(id)),
         other => unreachable!("{} is no event of a program", other.name()),
     }
 }

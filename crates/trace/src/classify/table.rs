@@ -45,6 +45,12 @@ define_kinds! {
         ProgramWarned:                      Node,        Warning,   Anything, false;
         ProgramFailed:                      Node,        Error,     Anything, false;
         HttpRequested:                      Service,     Normal,    Anything, false;
+        ProgramListening:                   Node,        Notice,    Anything, false;
+        ServerReady:                        Node,        Notice,    Anything, false;
+        QueryRan:                           Service,     Notice,    Anything, false;
+        CallSent:                           Service,     Normal,    Anything, false;
+        CallEnded:                          Service,     Normal,    Anything, false;
+        MayHaveDone:                        Service,     Warning,   Anything, false;
     }
 
     /// A pattern that matches the kinds of event of Kafka's nodes and clients, except the protocol steps.
