@@ -32,6 +32,14 @@ impl Overlay {
         match self.0 {}
     }
 
+    pub fn import_image(&self, _: &Path, _: &str) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn export_image(&self, _: &str, _: &Path) -> io::Result<()> {
+        match self.0 {}
+    }
+
     pub fn working_directory(&self) -> io::Result<PathBuf> {
         match self.0 {}
     }

@@ -5,6 +5,7 @@
 //! the canonical one with [`WORKING_DIRECTORY`](crate::WORKING_DIRECTORY) in place of the working directory.
 
 mod copy;
+mod image;
 mod resolve;
 mod tree;
 

@@ -136,7 +136,7 @@ impl Tree {
         subfolders.try_for_each(|entry| self.look_up(folder.path.join(entry.name)).map(drop))
     }
 
-    fn stored(&self, path: &Path) -> PathBuf {
+    pub(super) fn stored(&self, path: &Path) -> PathBuf {
         let storage = self.storage.as_ref().expect("a private folder has a storage folder");
         rebase(path, "/", storage).expect("a canonical path is absolute")
     }
