@@ -48,9 +48,9 @@ pub use plan::{
     OracleId, Output, Parameter, Payload, Phases, Plan, Problem, Producer, Program, Publisher, QUEUE_ALLOWANCES,
     QUEUE_ORACLES, Queue, QueueOracleId, QueueType, Queueing, Range, Rate, Ratio, Reaction, Receiver, RedeliveryPolicy,
     Releases, Rendered, Renderer, Reseed, RetryStage, SCHEMA, SEED_LIMIT, SELECTORS, SHARE_STATE_TOPIC, STORE_NODE,
-    ScenarioError, Scope, Selector, SelectorForm, Setting, Size, Source, Stub, StubRoute, Subscriber, Subscription,
-    System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic, Transactions, Trigger, Unit, Until,
-    Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle, setting,
+    ScenarioError, Scope, Selector, SelectorForm, Setting, Size, Source, Stub, StubPreset, StubRoute, Subscriber,
+    Subscription, System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic, Transactions, Trigger,
+    Unit, Until, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle, setting,
 };
 // `self` imports the module without the function of the same name.
 #[rustfmt::skip]

@@ -1,12 +1,14 @@
 //! Models the user's own programs, the HTTP stubs that they call, and the flows by which their work is judged.
 
 pub mod placeholders;
+mod stub_preset;
 mod write;
 
 use std::fmt;
 
 use indexmap::IndexMap;
 
+pub use self::stub_preset::StubPreset;
 use crate::{Allowance, Duration};
 
 /// An unmodified program that runs in place of a built-in producer, consumer or processor.
@@ -41,12 +43,14 @@ pub struct Stub {
     pub port: u16,
     /// The responses. The first route that matches a request applies.
     pub routes: Vec<StubRoute>,
+    /// The built-in server that responds in place of routes.
+    pub preset: Option<StubPreset>,
 }
 
 impl Stub {
     #[doc(hidden)]
     pub fn new(name: String, port: u16, routes: Vec<StubRoute>) -> Stub {
-        Stub { name, port, routes }
+        Stub { name, port, routes, preset: None }
     }
 }
 

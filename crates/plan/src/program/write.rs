@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use crate::write::{Writer, inline_table, key, quoted, string_array, text};
-use crate::{Flow, Program, Stub, StubRoute};
+use crate::{Flow, Program, Stub, StubPreset, StubRoute};
 
 impl Writer {
     /// Writes the keys that follow the description of a program's service.
@@ -28,7 +28,14 @@ impl Writer {
         self.header("[[stub]]");
         self.key("name", text(&stub.name));
         self.key("port", stub.port);
-        self.key("routes", rows(stub.routes.iter().map(route)));
+        self.optional("preset", stub.preset.as_ref().map(|preset| text(preset.name())));
+        match &stub.preset {
+            None => self.key("routes", rows(stub.routes.iter().map(route))),
+            Some(StubPreset::Smtp { fact, latency }) => {
+                self.key("fact", text(fact));
+                self.key("latency", quoted(latency));
+            }
+        }
     }
 
     pub(crate) fn flows(&mut self, flows: &[Flow]) {

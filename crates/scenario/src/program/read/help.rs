@@ -25,7 +25,7 @@ pub(crate) fn key_help(table: &str, entry: &Entry) -> Option<&'static str> {
         }
         ("", _) if has_command() => Some("a program is a [[consumer]] or a [[producer]] with `command`"),
         ("", "flows" | "flow") => Some("write flows = [{ ... }] in [expect]"),
-        ("stub", "method" | "path" | "status" | "body" | "latency" | "fact") => {
+        ("stub", "method" | "path" | "status" | "body") => {
             Some("it belongs to a route: write routes = [{ path = \"/charge\", status = 200 }]")
         }
         _ if !SERVICE_TABLES.contains(&table) => None,

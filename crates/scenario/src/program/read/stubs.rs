@@ -3,8 +3,9 @@
 use super::limit;
 use crate::read::Reader;
 use crate::read::clients::{check_name, check_selectable, delay};
+use crate::read::faults::one_of;
 use crate::table::{Spanned, Table};
-use crate::{Duration, Problem, Stub, StubRoute, limits};
+use crate::{Duration, Problem, Stub, StubPreset, StubRoute, limits};
 
 const DEFAULT_PORT: u16 = 80;
 const DEFAULT_STATUS: u16 = 200;
@@ -24,16 +25,62 @@ fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
         value
     });
     let name = name.unwrap_or_default();
-    let port = number(reader, &mut table, "port", (1, u16::MAX.into()), DEFAULT_PORT);
-    let tables = table.tables("routes", &mut reader.report);
-    let tables = limit(reader, tables, "routes", limits::ROUTES);
-    let mut routes: Vec<StubRoute> = tables.into_iter().map(|table| route(reader, table, &name)).collect();
-    if !table.has("routes") {
-        routes.push(default_route(&name));
+    let preset = preset(reader, &mut table, &name);
+    let default_port = preset.as_ref().map_or(DEFAULT_PORT, StubPreset::default_port);
+    let port = number(reader, &mut table, "port", (1, u16::MAX.into()), default_port);
+    let routes = routes(reader, &mut table, &name);
+    let mut stub = Stub::new(name, port, routes);
+    stub.preset = preset;
+    reader.names.facts.extend(stub.facts().map(str::to_owned));
+    if !matches!(stub.preset, Some(StubPreset::Smtp { .. })) {
+        reject_smtp_keys(reader, &mut table);
     }
-    reader.names.facts.extend(routes.iter().map(|route| route.fact.clone()));
     table.finish(&mut reader.report);
-    Stub::new(name, port, routes)
+    stub
+}
+
+/// Reads a preset's own keys, given the stub's name.
+type ReadPreset = fn(&mut Reader, &mut Table<'_>, &str) -> StubPreset;
+
+const PRESETS: &[(&str, ReadPreset)] = &[("smtp", smtp)];
+
+fn preset(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> Option<StubPreset> {
+    let read = one_of(&table.entry("preset")?.item, "preset", PRESETS, &mut reader.report)?;
+    Some(read(reader, table, stub))
+}
+
+fn smtp(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> StubPreset {
+    StubPreset::Smtp {
+        fact: text(reader, table, "fact", check_name).unwrap_or_else(|| stub.to_owned()),
+        latency: delay(reader, table, "latency").unwrap_or(Duration::ZERO),
+    }
+}
+
+fn reject_smtp_keys(reader: &mut Reader, table: &mut Table<'_>) {
+    for key in ["fact", "latency"] {
+        if table.entry(key).is_some() {
+            let help = "for HTTP, it belongs to a route: write routes = [{ path = \"/charge\", status = 200 }]";
+            let problem = Problem::with_help(format!("`{key}` of a stub requires preset = \"smtp\""), help);
+            reader.report.error(table.key_span(key), problem);
+        }
+    }
+}
+
+fn routes(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> Vec<StubRoute> {
+    let tables = table.tables("routes", &mut reader.report);
+    match (table.has("preset"), table.has("routes")) {
+        (false, false) => vec![default_route(stub)],
+        (false, true) => {
+            let tables = limit(reader, tables, "routes", limits::ROUTES);
+            tables.into_iter().map(|table| route(reader, table, stub)).collect()
+        }
+        (true, false) => Vec::new(),
+        (true, true) => {
+            let problem = Problem::with_help("a stub with `preset` has no `routes`", "remove one of the two");
+            reader.report.error(table.key_span("routes"), problem);
+            Vec::new()
+        }
+    }
 }
 
 fn check_host_name(reader: &Reader, name: &str) -> Result<(), Problem> {
