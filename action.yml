@@ -20,6 +20,9 @@ inputs:
   set:
     description: Settings as PATH=VALUE, one per line.
     default: ""
+  variant:
+    description: The variant to sweep, such as search. The default is each scenario's default variant, or else all.
+    default: ""
   artifact:
     description: The name of the artifact and of its folder in runs/. A shard appends -I-of-N, and a test appends -test.
     default: odradek
@@ -117,14 +120,15 @@ runs:
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
         SETTINGS: ${{ inputs.set }}
+        VARIANT: ${{ inputs.variant }}
         ARTIFACT: ${{ inputs.artifact }}
         # On a pull request github.sha is a merge commit, which changes with the target branch.
         COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
       run: |
         fail() { echo "::error::$*"; exit 2; }
         if [ -n "$TEST" ]; then
-          [[ -z $SEEDS$SHARD$SETTINGS && $SCENARIOS == 'scenarios/*.toml' ]] ||
-            fail "scenarios, seeds, shard and set apply to a sweep; use the action once with test, and once with them"
+          [[ -z $SEEDS$SHARD$SETTINGS$VARIANT && $SCENARIOS == 'scenarios/*.toml' ]] ||
+            fail "scenarios, seeds, shard, set and variant apply to a sweep; use the action once with test, and once with them"
           SCENARIOS=$TEST
         fi
         if [ -z "$SEEDS" ]; then
@@ -141,6 +145,7 @@ runs:
           ARTIFACT=$ARTIFACT-${SHARD%/*}-of-${SHARD#*/}
         fi
         settings=()
+        [ -z "$VARIANT" ] || settings+=("--variant=$VARIANT")
         while read -r setting; do
           [ -z "$setting" ] || settings+=("--set=$setting")
         done <<<"$SETTINGS"

@@ -157,6 +157,9 @@ class GitHubExample(Pipeline, Repository):
         self.assertIn("`odradek run 'scenarios/my orders.toml' --seed", job.summary)
         self.assertEqual(self.builds(), [])
 
+    def test_unknown_variant_is_refused_by_name(self):
+        self.assert_job(self.pull_request(variant="no-such-variant", program=str(ODRADEK)), False, "no-such-variant")
+
     def test_failing_test_is_in_the_summary_and_in_its_own_artifact(self):
         self.break_scenario()
         job = self.pull_request()
