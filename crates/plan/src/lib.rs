@@ -18,6 +18,7 @@ pub mod failures;
 pub mod fault;
 mod functions;
 mod grammar;
+pub mod input;
 pub mod kafka;
 pub mod limits;
 pub mod link;

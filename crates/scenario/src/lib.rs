@@ -15,6 +15,8 @@ mod explain;
 mod foreign;
 mod glossary;
 mod grammar;
+#[allow(dead_code)]
+mod input;
 mod kafka;
 mod link;
 mod memory;

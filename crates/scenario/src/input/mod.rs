@@ -1,0 +1,3 @@
+//! Reads the content that built-in clients send.
+
+pub(crate) mod fields;
