@@ -40,6 +40,8 @@ pub const FACTS: usize = 100;
 pub const PATTERN_BYTES: usize = 1_000;
 /// Stubs in a scenario.
 pub const STUBS: usize = 100;
+/// Servers in a scenario.
+pub const SERVERS: usize = 20;
 /// Routes of one stub.
 pub const ROUTES: usize = 1_000;
 /// Entries of `expect.flows`.
@@ -100,6 +102,8 @@ pub fn table() -> Vec<(String, String)> {
         row("bytes of a regular expression", &PATTERN_BYTES),
         row("stubs", &STUBS),
         row("`routes` of a stub", &ROUTES),
+        row("servers", &SERVERS),
+        row("`queries` or `checks` of a server", &FACTS),
         row("`flows`", &FLOWS),
         row("`retries` of a consumer", &RETRIES),
         row("partitions of a `[[topic]]`", &PARTITIONS),

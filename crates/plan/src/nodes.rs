@@ -41,7 +41,7 @@ impl Plan {
         groups.dedup_by_key(|group| group.stem);
         let clients = self.clients().flat_map(|(name, count)| client_nodes(name, count));
         let stubs = self.stubs.iter().map(|stub| stub.name.clone());
-        groups.iter().flat_map(NodeGroup::nodes).chain(clients).chain(stubs).collect()
+        groups.iter().flat_map(NodeGroup::nodes).chain(clients).chain(stubs).chain(self.server_nodes()).collect()
     }
 
     /// The nodes of one of [`Plan::node_groups`], of `clients`, or of a client or a stub; `None` if there is no such group.
@@ -53,9 +53,15 @@ impl Plan {
             // Every plan has these two groups, even without such nodes.
             "brokers" | "zookeepers" => Some(Vec::new()),
             "clients" => Some(self.clients().flat_map(|(name, count)| client_nodes(name, count)).collect()),
+            crate::Server::GROUP if !self.servers.is_empty() => Some(self.server_nodes().collect()),
+            _ if self.server(name).is_some() => Some(vec![name.to_owned()]),
             _ if self.stub(name).is_some() => Some(vec![name.to_owned()]),
             _ => self.clients().find(|(client, _)| *client == name).map(|(name, count)| client_nodes(name, count)),
         }
+    }
+
+    fn server_nodes(&self) -> impl Iterator<Item = String> {
+        self.servers.iter().map(|server| server.name.clone())
     }
 
     /// The nodes of a client that start with the run, without those that faults add later.

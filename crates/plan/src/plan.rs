@@ -56,6 +56,8 @@ pub struct Plan {
     pub programs: Vec<crate::Program>,
     /// The HTTP servers that programs can call.
     pub stubs: Vec<crate::Stub>,
+    /// The real servers that programs can use, such as databases.
+    pub servers: Vec<crate::Server>,
     /// The entries of `expect.flows`.
     pub flows: Vec<crate::Flow>,
     /// The default properties of links.

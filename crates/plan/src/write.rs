@@ -25,6 +25,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
     }
     (plan.system.catalogue().write_deployment)(&mut out, plan);
     plan.stubs.iter().for_each(|stub| out.stub(stub));
+    plan.servers.iter().for_each(|server| out.server(server));
     out.header("[network]");
     out.key("latency", latency(&plan.network.latency));
     if let Some(bandwidth) = plan.network.bandwidth {

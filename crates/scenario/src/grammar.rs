@@ -32,6 +32,7 @@ pub static TABLES: &[TableForm] = &[
     table("program", "a service with `command`", "Your own program, which runs unmodified in place of a built-in service. The service's groups, topics and queues describe what the program does, and configure nothing. Its other keys are errors."),
     table("stub", "[[stub]]", "An HTTP or mail server that programs can call. A stub is a node, so faults can name it."),
     table("stub.routes", "routes = [{ ... }]", "A response of a stub. The first route that matches a request applies."),
+    table("server", "[[server]]", "A real server, such as a database, which runs unmodified on a node of its own. It starts before the cluster and the services. Faults can name it, or all as `servers`."),
     table("network", "[network]", "The properties of all links, unless a fault overrides them."),
     table("disk", "[disk]", "The properties of all disks, unless a fault overrides them."),
     table("phases", "[phases]", "The duration of each phase of a run."),
@@ -167,7 +168,7 @@ static KEYS: &[Key] = &[
 
 /// Every key of every table of a Kafka scenario.
 pub fn keys() -> impl Iterator<Item = &'static Key> {
-    KEYS.iter().chain(SERVICE_KEYS)
+    KEYS.iter().chain(SERVICE_KEYS).chain(crate::server::grammar::KEYS)
 }
 
 /// The keys of one table of a Kafka scenario, by its path.
@@ -211,5 +212,6 @@ pub(crate) fn has_table(system: System, path: &str) -> bool {
 pub(crate) fn has_key(system: System, path: &str, name: &str) -> bool {
     let changes = dialect::of_system(system).grammar();
     let is_in = |keys: &[Key]| keys.iter().any(|key| key.name == name && key.table == path);
-    ((is_in(KEYS) || is_in(SERVICE_KEYS)) && !changes.removed.contains(&path)) || is_in(changes.keys)
+    ((is_in(KEYS) || is_in(SERVICE_KEYS) || is_in(crate::server::grammar::KEYS)) && !changes.removed.contains(&path))
+        || is_in(changes.keys)
 }

@@ -31,6 +31,7 @@ mod rabbitmq;
 mod read;
 mod report;
 mod scenario;
+mod server;
 mod services;
 mod table;
 mod variants;
@@ -54,6 +55,7 @@ pub use plan::{
     Subscription, System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic, Transactions, Trigger,
     Unit, Until, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle, setting,
 };
+pub use plan::{Query, Server, ServerInit, ServerPreset, ServerReady};
 // `self` imports the module without the function of the same name.
 #[rustfmt::skip]
 use plan::settings::{self};

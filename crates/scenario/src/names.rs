@@ -52,6 +52,9 @@ pub(crate) struct Names {
     /// The clients that have a `command`.
     pub(crate) programs: Set<String>,
     pub(crate) stubs: Set<String>,
+    pub(crate) servers: Set<String>,
+    /// The `checks` of all servers.
+    pub(crate) checks: Set<String>,
     /// The facts that programs and stubs report.
     pub(crate) facts: Set<String>,
 }
@@ -165,6 +168,10 @@ impl Names {
         let (first, count) = match stem {
             "broker" => (1, self.brokers),
             _ if let Some(count) = self.dialect.machine_count(self, name, stem)? => (1, count),
+            _ if self.servers.contains(stem) => {
+                let help = format!("a server is one node: write `{stem}`");
+                return Err(Problem::with_help(format!("unknown node `{name}`"), help));
+            }
             _ if self.stubs.contains(stem) => {
                 return Err(Problem::with_help(
                     format!("unknown node `{name}`"),
@@ -189,6 +196,11 @@ impl Names {
     /// The selectors for groups of nodes: machines, clients and stubs.
     pub(crate) fn node_group_names(&self) -> Vec<&str> {
         let groups = self.dialect.machine_groups(self).into_iter().chain(["clients"]);
+        let servers = self.servers.iter().map(String::as_str);
+        let groups = groups
+            .chain((!self.servers.is_empty()).then_some(crate::Server::GROUP))
+            .map(|it| it as &str)
+            .chain(servers);
         groups.chain(self.clients.keys().chain(&self.stubs).map(String::as_str)).collect()
     }
 

@@ -8,7 +8,7 @@ use crate::document::{Entry, Item, Node};
 use crate::report::Span;
 
 /// The arrays of tables in the grammar. The next segment of a path names an element.
-const ARRAY_TABLES: [&str; 13] = [
+const ARRAY_TABLES: [&str; 14] = [
     "topic",
     "queue",
     "exchange",
@@ -18,6 +18,7 @@ const ARRAY_TABLES: [&str; 13] = [
     "processor",
     "group",
     "stub",
+    "server",
     "fault",
     "note",
     "variant",

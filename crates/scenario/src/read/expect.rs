@@ -10,6 +10,7 @@ use crate::foreign::Section;
 use crate::names::check_mark;
 use crate::overrides::flatten;
 use crate::program::read::expect::{check_allowance, not_an_oracle};
+use crate::server::queries::{check_signature, names_checks};
 use crate::table::{Spanned, Table};
 use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant};
 
@@ -29,6 +30,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         true => Ok(()),
         false => Err(Problem::with_help("the scenario has no valid flow", "add one to `flows`, or remove this entry")),
     };
+    let checks: Vec<String> = reader.names.checks.iter().cloned().collect();
     let system = reader.names.system;
     let catalogue = system.catalogue();
     let check_oracle = |slug: &str| check_oracle(system, slug);
@@ -57,6 +59,9 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         if stem == Flow::SLUG {
             return check_has_flows().and_then(|()| check_allowance(slug, &flows));
         }
+        if names_checks(slug) {
+            return check_signature(slug, &checks);
+        }
         if catalogue.allowances.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
             // A stored plan must still open, so it gets a warning instead.
             return if is_plan { Ok(()) } else { check_suffix(system, slug) };
@@ -72,7 +77,11 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
         expect.eventually.extend(self::eventually(reader, eventually, phases));
     }
-    let check_expected = |slug: &str| if slug == Flow::SLUG { check_has_flows() } else { check_oracle(slug) };
+    let check_expected = |slug: &str| match slug {
+        Flow::SLUG => check_has_flows(),
+        _ if names_checks(slug) => check_signature(slug, &checks),
+        _ => check_oracle(slug),
+    };
     expect.violation = slugs(reader, &mut table, "violation", "oracle", &check_expected);
     for slug in &expect.violation {
         let problem = if expect.allow.contains(slug) {

@@ -284,9 +284,11 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
 
     size::check_faults(document, &mut reader.report)?;
     faults::declare_ids(reader, &mut table);
+    crate::server::read::declare(reader, document);
     let stubs = program::read::stubs::stubs(reader, &mut table);
     let Deployment { cluster, topics, queueing, producers, consumers } =
         dialect.deployment(reader, &mut table, seed.is_some());
+    let servers = crate::server::read::servers(reader, &mut table);
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
     let (phases, core) = cluster::phases(reader, &mut table, &cluster);
@@ -322,6 +324,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         groups: std::mem::take(&mut reader.groups),
         programs: std::mem::take(&mut reader.programs),
         stubs,
+        servers,
         flows,
         network,
         disk,

@@ -11,6 +11,7 @@ pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
         Flow::SLUG | "flows" => {
             "each entry of `flows` is checked, whatever `always` says; violation = [\"flow\"] expects one to fail"
         }
+        crate::Query::SLUG => "each of a server's `checks` is judged, whatever `always` says",
         Program::SLUG => "a program that does not keep running ends the run, which cannot be expected or allowed",
         _ => return None,
     };

@@ -94,7 +94,7 @@ fn reject_built_in_keys(reader: &mut Reader, table: &Table<'_>) {
     }
 }
 
-fn command(reader: &mut Reader, item: &Item) -> Option<Vec<String>> {
+pub(crate) fn command(reader: &mut Reader, item: &Item) -> Option<Vec<String>> {
     let example = || vec!["python".to_owned(), "billing.py".to_owned()];
     let write = |words: Vec<String>| format!("write command = {}", string_array(&words));
     let Node::Array(items) = &item.node else {
@@ -134,7 +134,7 @@ fn quoted_text(value: &Item, label: &str) -> Result<String, Problem> {
 }
 
 /// Checks a text that is passed to a process.
-fn check_text(reader: &Reader, text: &str) -> Result<(), Problem> {
+pub(crate) fn check_text(reader: &Reader, text: &str) -> Result<(), Problem> {
     if text.contains('\0') {
         return Err(Problem::new("a text for a program cannot contain the character NUL"));
     }
@@ -155,7 +155,12 @@ fn check_text(reader: &Reader, text: &str) -> Result<(), Problem> {
 type Check = fn(&Reader, &str, &str) -> Result<(), Problem>;
 
 /// Reads a table of texts, in the order of the file. An invalid entry keeps its name, so that its users get no errors.
-fn texts(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, check: Check) -> IndexMap<String, String> {
+pub(crate) fn texts(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    key: &'static str,
+    check: Check,
+) -> IndexMap<String, String> {
     let Some(Entry { item, .. }) = table.entry(key) else { return IndexMap::new() };
     let Some(entries) = item.entries() else {
         let message = format!("`{key}` must be a table, not {}", item.type_name());
@@ -170,14 +175,14 @@ fn texts(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, check: C
     entries.iter().map(read).collect()
 }
 
-fn check_variable(reader: &Reader, name: &str, value: &str) -> Result<(), Problem> {
+pub(crate) fn check_variable(reader: &Reader, name: &str, value: &str) -> Result<(), Problem> {
     if name.is_empty() || name.contains(['=', '\0']) {
         return Err(Problem::new("the name of an environment variable cannot be empty, or contain `=` or NUL"));
     }
     check_text(reader, value)
 }
 
-fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Problem> {
+pub(crate) fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Problem> {
     check_name(name)?;
     if pattern.len() > limits::PATTERN_BYTES {
         return Err(Problem::new(format!("a regular expression must have at most {} bytes", limits::PATTERN_BYTES)));
@@ -195,7 +200,7 @@ fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Problem> {
     }
 }
 
-fn dir(reader: &mut Reader, table: &mut Table<'_>) -> String {
+pub(crate) fn dir(reader: &mut Reader, table: &mut Table<'_>) -> String {
     let Some(Spanned { value, span }) = table.optional::<Spanned<String>>("dir", &mut reader.report) else {
         return ".".into();
     };
@@ -206,7 +211,7 @@ fn dir(reader: &mut Reader, table: &mut Table<'_>) -> String {
     value
 }
 
-fn restart(reader: &mut Reader, table: &mut Table<'_>) -> Duration {
+pub(crate) fn restart(reader: &mut Reader, table: &mut Table<'_>) -> Duration {
     let Some(Entry { item, .. }) = table.entry("restart") else { return Program::RESTART };
     if item.text() == Some("never") {
         let problem = Problem::with_help("a program is always restarted", "write a delay that is longer than the run");
@@ -217,7 +222,7 @@ fn restart(reader: &mut Reader, table: &mut Table<'_>) -> Duration {
 }
 
 /// Reports the first of the tables that is beyond the limit, and drops the rest.
-fn limit<'d>(reader: &mut Reader, mut tables: Vec<Table<'d>>, label: &str, limit: usize) -> Vec<Table<'d>> {
+pub(crate) fn limit<'d>(reader: &mut Reader, mut tables: Vec<Table<'d>>, label: &str, limit: usize) -> Vec<Table<'d>> {
     if let Some(span) = tables.get(limit).map(|table| table.span) {
         reader
             .report

@@ -1,0 +1,5 @@
+//! Reads and checks `[[server]]`.
+
+pub(crate) mod grammar;
+pub(crate) mod queries;
+pub(crate) mod read;

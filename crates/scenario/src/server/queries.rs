@@ -1,0 +1,72 @@
+//! Reads a server's `queries` and `checks`, and checks the entries of `[expect]` that name them.
+
+use indexmap::IndexMap;
+
+use crate::diagnostic::unknown;
+use crate::document::{Entry, Item, Node};
+use crate::program::read::{check_text, command};
+use crate::read::Reader;
+use crate::read::clients::check_name;
+use crate::table::Table;
+use crate::{Problem, Query, limits};
+
+/// Reads the table of queries under `key`, and declares their names as facts or as checks.
+pub(super) fn queries(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> IndexMap<String, Query> {
+    let has_preset = table.has("preset");
+    let Some(Entry { item, .. }) = table.entry(key) else { return IndexMap::new() };
+    let Some(entries) = item.entries() else {
+        let message = format!("`{key}` must be a table, not {}", item.type_name());
+        reader
+            .report
+            .error(item.span, Problem::with_help(message, format!("write {key} = {{ NAME = \"select ...\" }}")));
+        return IndexMap::new();
+    };
+    if entries.len() > limits::FACTS {
+        reader.report.error(item.span, Problem::new(format!("a server can have at most {} `{key}`", limits::FACTS)));
+    }
+    let read = |Entry { key: name, span, item }: &Entry| {
+        reader.report.check(*span, check_name(name));
+        if key == "queries" {
+            reader.names.facts.insert(name.clone());
+        } else if !reader.names.checks.insert(name.clone()) {
+            reader.report.error(*span, Problem::new(format!("another server has a check `{name}` too")));
+        }
+        Some((name.clone(), query(reader, item, has_preset)?))
+    };
+    entries.iter().take(limits::FACTS).filter_map(read).collect()
+}
+
+fn query(reader: &mut Reader, item: &Item, has_preset: bool) -> Option<Query> {
+    let result = match &item.node {
+        Node::Array(_) => return command(reader, item).map(Query::Command),
+        Node::Text(_) if !has_preset => Err(Problem::with_help(
+            "a server without a `preset` has no query language",
+            "write a command that prints one line for each row, such as [\"python\", \"dump.py\"]",
+        )),
+        Node::Text(text) if text.trim().is_empty() => Err(Problem::new("the query is empty")),
+        Node::Text(text) => check_text(reader, text).map(|()| Query::Text(text.clone())),
+        _ => Err(Problem::with_help(
+            format!("a query must be a text or a command, not {}", item.type_name()),
+            "write the statement in quotes",
+        )),
+    };
+    reader.report.check(item.span, result)
+}
+
+/// Checks an entry of `allow` or `violation` that is `query` or `query/NAME`.
+pub(crate) fn check_signature(slug: &str, checks: &[String]) -> Result<(), Problem> {
+    match slug.split_once('/') {
+        _ if checks.is_empty() => {
+            Err(Problem::with_help("no server has `checks`", "add one to a [[server]], or remove this entry"))
+        }
+        Some((_, name)) if !checks.iter().any(|check| check == name) => {
+            Err(unknown("check", name, checks.iter().map(String::as_str)))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Whether an entry of `[expect]` is about the checks of servers.
+pub(crate) fn names_checks(slug: &str) -> bool {
+    slug.split('/').next() == Some(Query::SLUG)
+}

@@ -1,0 +1,232 @@
+//! Reads the keys of `[[server]]`.
+
+use indexmap::IndexMap;
+
+use super::queries::queries;
+use crate::document::{Entry, Item, Node};
+use crate::program::read::{check_fact, check_text, check_variable, command, dir, limit, restart, texts};
+use crate::read::Reader;
+use crate::read::clients::{check_name, check_selectable, delay};
+use crate::read::faults::one_of;
+use crate::table::{Spanned, Table};
+use crate::{Problem, Program, Server, ServerInit, ServerPreset, ServerReady, limits, overrides};
+
+/// The keys that have a meaning only with `preset`.
+const PRESET_KEYS: [&str; 5] = ["path", "user", "password", "database", "settings"];
+
+/// Declares the names of the servers, which the placeholders of any table may use. [`servers`] reports their errors.
+pub(crate) fn declare(reader: &mut Reader, document: &Item) {
+    let names = document.elements("server").iter().filter_map(|server| server.get("name")?.text());
+    reader.names.servers.extend(names.map(str::to_owned));
+}
+
+/// Reads the servers, after the services and stubs whose names they must not have.
+pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Server> {
+    let tables = root.tables("server", &mut reader.report);
+    let mut servers: Vec<Server> = Vec::new();
+    for mut table in limit(reader, tables, "servers", limits::SERVERS) {
+        let name = table.required::<Spanned<String>>("name", &mut reader.report).map(|Spanned { value, span }| {
+            let result = check_host_name(reader, &value, &servers);
+            reader.report.check(span, result);
+            reader.record_location(format!("server.{value}"), span);
+            value
+        });
+        servers.push(server(reader, &mut table, name.unwrap_or_default()));
+        table.finish(&mut reader.report);
+    }
+    servers
+}
+
+fn check_host_name(reader: &Reader, name: &str, earlier: &[Server]) -> Result<(), Problem> {
+    check_name(name)?;
+    check_selectable(reader.names.dialect, name)?;
+    let is_taken = |name: &str| reader.names.stubs.contains(name) || reader.names.clients.contains_key(name);
+    if name == "localhost" || name == Server::GROUP || !name.starts_with(|c: char| c.is_ascii_alphabetic()) {
+        Err(Problem::with_help(format!("a server cannot be named `{name}`"), "choose a name such as \"db\""))
+    } else if name.contains(|c: char| c.is_ascii_uppercase()) {
+        let help = format!("write \"{}\"", name.to_ascii_lowercase());
+        Err(Problem::with_help("a server's name is a host name, and must be in lower case", help))
+    } else if earlier.iter().any(|server| server.name == name) {
+        Err(Problem::new(format!("duplicate server `{name}`")))
+    } else if is_taken(name) {
+        Err(Problem::new(format!("`{name}` is the name of a service or a stub too")))
+    } else if is_taken(Server::GROUP) {
+        Err(Problem::with_help("`servers` selects all servers", "rename the service or the stub that has this name"))
+    } else {
+        Ok(())
+    }
+}
+
+fn server(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Server {
+    let preset = preset(reader, table);
+    let port = crate::queue::read::clients::integer(reader, table, "port", (1, u16::MAX.into()));
+    if table.has("command") && !table.has("port") && !table.has("preset") {
+        let problem =
+            Problem::with_help("`port` is missing in [[server]]", "write the port on which the server listens");
+        reader.report.error(table.span, problem);
+    }
+    let port = port.map(|port| port as u16).or(preset.map(ServerPreset::port)).unwrap_or_default();
+    let mut server = Server::new(program(reader, table, name), preset, port);
+    server.aliases = table.optional("aliases", &mut reader.report).unwrap_or_default();
+    server.ready = table.entry("ready").and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
+    server.path = text(reader, table, "path");
+    server.settings = settings(reader, table);
+    account(reader, table, &mut server);
+    server.init = init(reader, table);
+    server.queries = queries(reader, table, "queries");
+    server.checks = queries(reader, table, "checks");
+    server
+}
+
+fn preset(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerPreset> {
+    let Some(Entry { item, .. }) = table.entry("preset") else {
+        if !table.has("command") {
+            let help =
+                "write preset = \"postgres\", \"mysql\", \"redis\" or \"mongodb\", or the `command` of any server";
+            reader.report.error(table.span, Problem::with_help("a server needs `preset` or `command`", help));
+            return None;
+        }
+        for key in PRESET_KEYS.into_iter().filter(|key| table.has(key)) {
+            let help = "a server with a `command` gets its configuration from its arguments or from `env`";
+            reader.report.error(table.key_span(key), Problem::with_help(format!("`{key}` requires `preset`"), help));
+        }
+        return None;
+    };
+    if table.has("command") {
+        let help = "remove one; `path` selects the installation of a preset, and `settings` configures it";
+        reader
+            .report
+            .error(table.key_span("command"), Problem::with_help("`preset` and `command` exclude each other", help));
+    }
+    let synonym = match item.text() {
+        Some("postgresql") => "postgres",
+        Some("mariadb") => "mysql",
+        Some("valkey") => "redis",
+        Some("mongo") => "mongodb",
+        _ => return one_of(item, "preset", &ServerPreset::NAMES, &mut reader.report),
+    };
+    let message = format!("unknown preset `{}`", item.text().unwrap_or_default());
+    reader.report.check(item.span, Err(Problem::with_help(message, format!("write \"{synonym}\", which runs it"))))
+}
+
+fn program(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Program {
+    let words = table.entry("command").and_then(|entry| command(reader, &entry.item));
+    let mut program = Program::new(name, words.unwrap_or_default());
+    program.env = texts(reader, table, "env", check_variable);
+    program.dir = dir(reader, table);
+    program.facts = texts(reader, table, "facts", check_fact);
+    program.restart = restart(reader, table);
+    program.grace = delay(reader, table, "grace").unwrap_or(Program::GRACE);
+    program.hashes = texts(reader, table, "hashes", |_, _, _| Ok(()));
+    if program.facts.len() > limits::FACTS {
+        let message = format!("a server can have at most {} `facts`", limits::FACTS);
+        reader.report.error(table.key_span("facts"), Problem::new(message));
+    }
+    reader.names.facts.extend(program.facts.keys().cloned());
+    program
+}
+
+fn ready(item: &Item) -> Result<ServerReady, Problem> {
+    let help = "write a port such as 4222, or a regular expression for a line of output, such as 'Server is ready'";
+    match &item.node {
+        Node::Integer(port @ 1..=0xffff) => Ok(ServerReady::Port(*port as u16)),
+        Node::Text(pattern) if pattern.len() > limits::PATTERN_BYTES => {
+            Err(Problem::new(format!("a regular expression must have at most {} bytes", limits::PATTERN_BYTES)))
+        }
+        Node::Text(pattern) if !pattern.is_empty() => match regex_lite::Regex::new(pattern) {
+            Ok(_) => Ok(ServerReady::Output(pattern.clone())),
+            Err(error) => Err(Problem::with_help(format!("the regular expression is invalid: {error}"), help)),
+        },
+        _ => Err(Problem::with_help("`ready` is neither a port nor a regular expression", help)),
+    }
+}
+
+/// A text on one line. An empty one is the same as none.
+fn text(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Option<String> {
+    let Spanned { value, span } = table.optional::<Spanned<String>>(key, &mut reader.report)?;
+    reader.report.check(span, check_line(key, &value));
+    Some(value).filter(|value| !value.is_empty())
+}
+
+fn check_line(key: &str, text: &str) -> Result<(), Problem> {
+    if text.contains(char::is_control) {
+        Err(Problem::new(format!("`{key}` cannot contain a line break or another control character")))
+    } else if text.len() > limits::ARGUMENT_BYTES {
+        Err(Problem::new(format!("`{key}` must have at most {} bytes", limits::ARGUMENT_BYTES)))
+    } else {
+        Ok(())
+    }
+}
+
+fn account(reader: &mut Reader, table: &mut Table<'_>, server: &mut Server) {
+    let [user, password, database] = ["user", "password", "database"].map(|key| text(reader, table, key));
+    let Some(preset) = server.preset else { return };
+    server.user = user.unwrap_or_else(|| preset.user().to_owned());
+    server.password = password.unwrap_or_default();
+    server.database = database.unwrap_or_else(|| preset.database(&server.user).to_owned());
+    let (key, message) = match preset {
+        ServerPreset::Redis if server.database.parse::<u16>().is_err() => {
+            ("database", "a database of Redis is a number, such as \"0\"")
+        }
+        ServerPreset::MongoDb if server.user.is_empty() != server.password.is_empty() => {
+            ("user", "MongoDB needs both `user` and `password`, or neither")
+        }
+        _ => return,
+    };
+    reader.report.error(table.value_span(key), Problem::new(message));
+}
+
+fn settings(reader: &mut Reader, table: &mut Table<'_>) -> IndexMap<String, String> {
+    let Some(settings) = table.table("settings", &mut reader.report) else { return IndexMap::new() };
+    let read = |(name, span, item): (String, _, &Item)| {
+        let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
+        if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_name) {
+            let help = "write the name as in the server's configuration file, without leading dashes";
+            reader.report.error(span, Problem::with_help(format!("`{name}` is not the name of a setting"), help));
+        }
+        let value = match &item.node {
+            Node::Text(text) => check_line(&name, text).map(|()| text.clone()),
+            Node::Array(_) | Node::Table(_) | Node::Datetime => {
+                Err(Problem::new(format!("`{name}` must be a text, a number or a boolean, not {}", item.type_name())))
+            }
+            _ => Ok(crate::document::to_toml(item)),
+        };
+        Some((name, reader.report.check(item.span, value)?))
+    };
+    overrides::flatten(settings.all()).into_iter().filter_map(read).collect()
+}
+
+fn init(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerInit> {
+    let Entry { item, .. } = table.entry("init")?;
+    let help = "write a list of files, such as [\"schema.sql\"], or { command = [\"alembic\", \"upgrade\", \"head\"] }";
+    let problem = match &item.node {
+        Node::Table(_) => return init_command(reader, item),
+        Node::Array(files) if files.is_empty() => return None,
+        Node::Array(_) if table.has("preset") => {
+            let files = table.optional::<Vec<Spanned<String>>>("init", &mut reader.report)?;
+            for Spanned { value, span } in &files {
+                let result =
+                    if value.is_empty() { Err(Problem::new("the path is empty")) } else { check_text(reader, value) };
+                reader.report.check(*span, result);
+            }
+            return Some(ServerInit::Files(files.into_iter().map(|file| file.value).collect()));
+        }
+        Node::Array(_) => Problem::with_help(
+            "a server without a `preset` cannot run files",
+            "write init = { command = [...] } with a program that connects to the server",
+        ),
+        _ => Problem::with_help(format!("`init` must be a list or a table, not {}", item.type_name()), help),
+    };
+    reader.report.check(item.span, Err(problem))
+}
+
+fn init_command(reader: &mut Reader, item: &Item) -> Option<ServerInit> {
+    let mut table = Table::open(item, "`init`", &mut reader.report)?;
+    let words = match table.entry("command") {
+        Some(entry) => command(reader, &entry.item),
+        None => reader.report.check(table.span, Err(Problem::new("`command` is missing in `init`"))),
+    };
+    let env = texts(reader, &mut table, "env", check_variable);
+    table.finish(&mut reader.report);
+    Some(ServerInit::Command { command: words?, env })
+}
