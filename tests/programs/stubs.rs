@@ -36,3 +36,15 @@ fn a_flow_that_counts_refused_requests_gets_a_warning() {
     let run = charge("refused", "path = '/charge/{id}/card', status = 503");
     run.assert_ends(0, &["warning: pay responded with status 503 to 1 of the requests"]);
 }
+
+#[test]
+fn a_flow_matches_a_mail_by_a_header_and_starttls_gets_a_warning() {
+    let script = r"./client produce o-7
+        printf '%s\r\n' 'EHLO app' STARTTLS 'MAIL FROM:<shop@example.com>' 'RCPT TO:<a@example.com>' DATA \
+            'X-Order-Id: o-7' '' Thanks . QUIT | ./client send mail 25";
+    let stub = "[[stub]]\nname = 'mail'\npreset = 'smtp'\nfact = 'mailed'\nlatency = '20ms'";
+    let flow = "[expect]\nflows = [{ from = 'fact(ordered)', to = 'fact(mailed)', by = 'headers.x-order-id' }]";
+    let scenario = format!("{PRODUCER}facts = {{ ordered = 'ordered (.+)' }}\n{stub}\n{flow}");
+    let run = run("smtp", &format!("echo ordered o-7; {script}"), &scenario);
+    run.assert_ends(0, &["1 input, 1 output", "mail refused TLS to app-0", "Switch off STARTTLS"]);
+}

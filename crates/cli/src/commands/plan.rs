@@ -114,7 +114,9 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         let route = |it: &scenario::StubRoute| {
             format!("{} {} -> {} as fact({})", it.method.as_deref().unwrap_or("any"), it.path, it.status, it.fact)
         };
-        let routes: Vec<String> = stub.routes.iter().map(route).collect();
+        let facts = stub.facts().map(|fact| format!(" as fact({fact})"));
+        let preset = stub.preset.as_ref().map(|preset| preset.name().to_owned() + &facts.collect::<String>());
+        let routes: Vec<String> = stub.routes.iter().map(route).chain(preset).collect();
         writeln!(out, "stub      {}:{}: {}", stub.name, stub.port, state::one_line(&routes.join("; ")))?;
     }
     for flow in &plan.flows {

@@ -19,7 +19,7 @@ pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
         let index = ServiceIndex::all(plan).find(|index| index.name(plan) == program.service);
         Rc::new(ProgramService { index: index.expect("a program is a service"), program: program.clone() }) as _
     });
-    programs.chain(plan.stubs.iter().map(|stub| Rc::new(HttpStub(Rc::new(stub.clone()))) as _))
+    programs.chain(plan.stubs.iter().map(stub_component))
 }
 
 /// A service whose nodes run the user's program.
@@ -56,6 +56,10 @@ impl Component for ProgramService {
     fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
         Box::pin(async move { start_service(run, self.index, cause) })
     }
+}
+
+fn stub_component(stub: &Stub) -> Rc<dyn Component> {
+    stub::smtp::component(stub).unwrap_or_else(|| Rc::new(HttpStub(Rc::new(stub.clone()))))
 }
 
 /// One node that responds to HTTP requests as its routes say.

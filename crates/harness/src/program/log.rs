@@ -47,7 +47,8 @@ pub struct ProgramWarning {
     /// The node of the program or the stub.
     pub node: String,
     /// The kind of problem: `address-refused`, `unreachable`, `unknown-call`, `bad-protocol`, `writes-outside`,
-    /// `old-temporary-file`, `output-omitted`, `killed-after-grace` or, for a stub, `unknown-route` or `bad-request`.
+    /// `old-temporary-file`, `output-omitted`, `killed-after-grace` or, for a stub, `unknown-route`, `bad-request`,
+    /// `bad-mail` or `mail-over-tls`.
     pub problem: String,
     /// The address, system call, file, duration or request.
     pub subject: String,

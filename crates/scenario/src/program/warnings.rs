@@ -66,7 +66,7 @@ fn no_flows(plan: &Plan, program: &Program) -> Problem {
     let output = consumer.and_then(|it| it.output.as_ref()).map(|output| &output.to);
     let (to, item) = match plan.has_cluster() {
         true => (output.or(producer.map(|it| &it.topic)).cloned(), Terms::of(plan.system).record),
-        false => (plan.stubs.iter().flat_map(|it| &it.routes).next().map(|it| format!("fact({})", it.fact)), "task"),
+        false => (plan.stubs.iter().flat_map(|it| it.facts()).next().map(|it| format!("fact({it})")), "task"),
     };
     let to = to.unwrap_or_else(|| fact("handled"));
     Problem::with_help(

@@ -49,6 +49,8 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
         "bad-protocol" => format!("sent {subject}"),
         "bad-request" => format!("got a malformed or oversized request from {subject}, and responded 400"),
+        "bad-mail" => format!("refused a command of {subject}"),
+        "mail-over-tls" => format!("refused TLS to {subject}"),
         "old-temporary-file" => format!("continues from a temporary file that is older than the run: {subject}"),
         "writes-outside" => format!("writes outside its working folder, to {subject}"),
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
@@ -84,6 +86,10 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         "old-temporary-file" => "Each node changes its own copy. If the file is left from an earlier start, delete it.",
         "writes-outside" => {
             "Such a file outlives the run, so a seed may not repeat. Use a relative path, or one below $TMPDIR."
+        }
+        "mail-over-tls" => {
+            "Switch off STARTTLS and SSL in the mail client's settings, such as `mail.smtp.starttls.enable` or \
+             `EMAIL_USE_TLS`."
         }
         "output-omitted" => "Lower the program's log level.",
         "killed-after-grace" => "Let the program exit on SIGTERM, or raise `grace`.",

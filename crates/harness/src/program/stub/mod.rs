@@ -2,6 +2,7 @@
 
 mod http;
 mod routes;
+pub mod smtp;
 
 use std::borrow::Cow;
 use std::rc::Rc;
