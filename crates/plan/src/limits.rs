@@ -42,6 +42,8 @@ pub const PATTERN_BYTES: usize = 1_000;
 pub const STUBS: usize = 100;
 /// Servers in a scenario.
 pub const SERVERS: usize = 20;
+/// The aliases of one program, server, stub or cluster.
+pub const ALIASES: usize = 32;
 /// Routes of one stub.
 pub const ROUTES: usize = 1_000;
 /// Entries of `expect.flows`.
@@ -101,6 +103,7 @@ pub fn table() -> Vec<(String, String)> {
         row("`facts` of a program", &FACTS),
         row("bytes of a regular expression", &PATTERN_BYTES),
         row("stubs", &STUBS),
+        row("`aliases` of one program, server, stub or cluster", &ALIASES),
         row("`routes` of a stub", &ROUTES),
         row("servers", &SERVERS),
         row("`queries` or `checks` of a server", &FACTS),

@@ -81,14 +81,15 @@ impl Plan {
     }
 
     /// The name and node count of each client, including nodes that faults add: producers, then consumers and
-    /// processors.
+    /// processors, then services.
     pub fn clients(&self) -> impl Iterator<Item = (&str, u32)> {
         let producers = self.producers.iter().map(|client| (client.name.as_str(), client.count));
         let consumers = self
             .consumers
             .iter()
             .map(|client| (client.name.as_str(), client.count + self.added_node_count(&client.name)));
-        producers.chain(consumers)
+        let services = self.services.iter().map(|service| (service.name.as_str(), service.count));
+        producers.chain(consumers).chain(services)
     }
 }
 

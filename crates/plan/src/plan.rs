@@ -54,6 +54,10 @@ pub struct Plan {
     pub groups: Vec<crate::Group>,
     /// The user's programs that run in place of some of the producers and consumers.
     pub programs: Vec<crate::Program>,
+    /// The programs that are neither producers nor consumers. Each has an entry in `programs`.
+    pub services: Vec<crate::Service>,
+    /// The host names that lead to the brokers as `localhost` does.
+    pub cluster_aliases: Vec<crate::Alias>,
     /// The HTTP servers that programs can call.
     pub stubs: Vec<crate::Stub>,
     /// The real servers that programs can use, such as databases.

@@ -24,6 +24,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
         out.cluster(plan);
     }
     (plan.system.catalogue().write_deployment)(&mut out, plan);
+    plan.services.iter().for_each(|service| out.service(plan, service));
     plan.stubs.iter().for_each(|stub| out.stub(stub));
     plan.servers.iter().for_each(|server| out.server(server));
     out.header("[network]");
@@ -114,6 +115,7 @@ impl Writer {
         }
         self.key("brokers", cluster.brokers);
         (plan.system.catalogue().write_cluster_keys)(self, plan);
+        self.aliases(&plan.cluster_aliases);
         // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {
             self.key("flaws", string_array(&cluster.flaws));

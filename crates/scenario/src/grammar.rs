@@ -16,7 +16,7 @@ pub(crate) const fn key(table: &'static str, name: &'static str, example: &'stat
 /// The name under which the grammar lists the keys of a program. They are written in one of [`SERVICE_TABLES`].
 pub(crate) const PROGRAM_TABLE: &str = "program";
 /// The tables that describe a service.
-pub(crate) const SERVICE_TABLES: [&str; 3] = ["producer", "consumer", "processor"];
+pub(crate) const SERVICE_TABLES: [&str; 4] = ["producer", "consumer", "processor", "service"];
 
 /// Every table of a Kafka scenario, in the usual order of a scenario file.
 #[rustfmt::skip] // one row per line
@@ -29,6 +29,7 @@ pub static TABLES: &[TableForm] = &[
     table("consumer", "[[consumer]]", "A service that reads records."),
     table("processor", "[[processor]]", "A service that reads, transforms and writes records."),
     table("group", "[[group]]", "The settings of a share group, or of a group with the consumer protocol. They are applied before the clients start."),
+    table("service", "[[service]]", "Your own program, which declares no topics or queues. It may listen on a port, and need not use a broker. It has the keys of a service with `command`."),
     table("program", "a service with `command`", "Your own program, which runs unmodified in place of a built-in service. The service's groups, topics and queues describe what the program does, and configure nothing. Its other keys are errors."),
     table("stub", "[[stub]]", "An HTTP or mail server that programs can call. A stub is a node, so faults can name it."),
     table("stub.routes", "routes = [{ ... }]", "A response of a stub. The first route that matches a request applies."),
@@ -62,6 +63,7 @@ static KEYS: &[Key] = &[
     key("cluster", "zookeepers", "3", "The number of members of the ZooKeeper ensemble: zk-1, zk-2 and so on."),
     key("cluster", "controllers", "3", "The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer. 0 selects ZooKeeper."),
     key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, for example because its previous session has not expired; or \"never\". Default: 2s."),
+    key("cluster", "aliases", "[\"kafka:29092\"]", "Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does."),
     key("cluster", "config", "{ replica.lag.time.max.ms = \"10s\" }", "Settings of all brokers and of the ensemble."),
     key("cluster", "flaws", "[\"hw-truncation-loss\"]", "Historical bugs that are switched on."),
     key("cluster", "broker", "[{ id = 1, rack = \"a\" }, { id = 2, rack = \"b\" }, { id = 3, rack = \"c\" }]", "The racks and settings of single brokers; also written [[cluster.broker]]."),
@@ -93,18 +95,23 @@ static KEYS: &[Key] = &[
     key("processor", "producer", "{ transaction.timeout.ms = \"10s\" }", "Settings of the processor's producer. `transactional.id` defaults to the node's name."),
     key("group", "name", "\"mail\"", "The group's id, as in a service's `group` or `share_group`."),
     key("group", "config", "{ consumer.session.timeout.ms = \"50s\" }", "The group-level settings. Most default to the brokers' setting with `group.` before the name."),
+    key("service", "name", "\"api\"", "The service's name, which is the host name that its nodes share. Its nodes are NAME-0, NAME-1 and so on."),
+    key("service", "count", "2", "The number of nodes, which take the connections to the service's name in turn; default: 1."),
     key("program", "command", "[\"python\", \"billing.py\"]", "The program and its arguments, which may contain the placeholders of `env`. No shell reads them."),
-    key("program", "env", "{ KAFKA_BOOTSTRAP = \"{bootstrap}\" }", "Environment variables. `{bootstrap}` is the brokers as a list of HOST:PORT, `{url}` the AMQP URL of broker-1, `{urls}` those of all brokers, `{url:STUB}` a stub's URL, `{node}` the node's name and `{instance}` its number, from 0."),
+    key("program", "env", "{ KAFKA_BOOTSTRAP = \"{bootstrap}\" }", "Environment variables. `{bootstrap}` is the brokers as a list of HOST:PORT, `{url}` the AMQP URL of broker-1, `{urls}` those of all brokers, `{url:NAME}`, `{host:NAME}` and `{port:NAME}` the address of a program, server or stub, `{jdbc:NAME}` an SQL server's JDBC URL, `{node}` the node's name and `{instance}` its number, from 0."),
     key("program", "dir", "\"../billing\"", "The folder with the program's files, relative to the scenario's file; default: the scenario's folder."),
     key("program", "facts", "{ invoiced = 'invoiced (\\S+)' }", "A regular expression for each kind of fact. Each line of output that matches is a fact, whose id is the first group."),
     key("program", "restart", "\"5s\"", "The delay before a program that exited is started again; default: 2s."),
     key("program", "grace", "\"30s\"", "The time between SIGTERM and SIGKILL when a fault shuts the program down; default: 10s."),
+    key("program", "port", "8080", "The TCP port on which the program must listen. `{url:NAME}` and `{port:NAME}` name it, and `localhost` with this port leads to the program unless another has the same port."),
+    key("program", "aliases", "[\"billing.internal\"]", "Further host names of the service. In HOST:PORT, that port leads to `port`."),
     key("program", "hashes", "{ \"billing.py\" = \"9f86d081884c7d65\" }", "In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a change."),
     key("stub", "name", "\"payments\"", "The name of the node, which is also its host name."),
     key("stub", "port", "8080", "The TCP port; default: 80, or that of the preset. `localhost` with this port leads to the stub too, unless another stub has the same port."),
     key("stub", "preset", "\"smtp\"", "A built-in server in place of `routes`. \"smtp\" accepts every mail, on port 25."),
     key("stub", "fact", "\"mailed\"", "With \"smtp\": the name of the fact that each mail reports; default: the stub's name."),
     key("stub", "latency", "\"20ms\"", "With \"smtp\": the time between the end of a mail and the reply; default: 0s."),
+    key("stub", "aliases", "[\"api.payments.example\"]", "Further host names of the stub. In HOST:PORT, that port leads to `port`."),
     key("stub", "routes", "[{ method = \"POST\", path = \"/charge\", fact = \"charged\" }]", "The responses; default: status 200 for every request. A request that matches no route gets 404."),
     key("stub.routes", "method", "\"POST\"", "The request's method; default: any."),
     key("stub.routes", "path", "\"/orders/*\"", "The request's path without its query, in which `*` matches any text and `{id}` one segment; default: any."),

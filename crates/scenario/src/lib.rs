@@ -41,7 +41,7 @@ mod warnings;
 pub use plan::Keepers;
 pub use plan::settings::all as settings;
 pub use plan::{
-    ALLOWANCES, APIS, Ack, Allowance, AllowanceRule, Argument, BUGGIFY, Bandwidth, Binding, Bound, Bounds,
+    ALLOWANCES, APIS, Ack, Alias, Allowance, AllowanceRule, Argument, BUGGIFY, Bandwidth, Binding, Bound, Bounds,
     BrokerOverride, Buggify, Burst, Catalogue, ClientKind, ClientLibrary, Cluster, ClusterView, Commit, CommitOffset,
     Comparison, Condition, Config, Consumer, ConsumerOptions, Core, DEAD_LETTER_QUEUE, Diagnostic, Direction, Disk,
     Distribution, Draw, Duration, Effect, EventForm, Eventually, Exchange, ExchangeType, Expect, FAULTS, FLAWS,
@@ -51,9 +51,10 @@ pub use plan::{
     OracleId, Output, Parameter, Payload, Phases, Plan, Problem, Producer, Program, Publisher, QUEUE_ALLOWANCES,
     QUEUE_ORACLES, Queue, QueueOracleId, QueueType, Queueing, Range, Rate, Ratio, Reaction, Receiver, RedeliveryPolicy,
     Releases, Rendered, Renderer, Reseed, RetryStage, SCHEMA, SEED_LIMIT, SELECTORS, SHARE_STATE_TOPIC, STORE_NODE,
-    ScenarioError, Scope, Selector, SelectorForm, Setting, Size, Source, Stub, StubPreset, StubRoute, Subscriber,
-    Subscription, System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic, Transactions, Trigger,
-    Unit, Until, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle, setting,
+    ScenarioError, Scope, Selector, SelectorForm, Service, Setting, Size, Source, Stub, StubPreset, StubRoute,
+    Subscriber, Subscription, System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic, Transactions,
+    Trigger, Unit, Until, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle,
+    setting,
 };
 pub use plan::{Query, Server, ServerInit, ServerPreset, ServerReady};
 // `self` imports the module without the function of the same name.

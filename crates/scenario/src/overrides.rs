@@ -16,6 +16,7 @@ const ARRAY_TABLES: [&str; 14] = [
     "producer",
     "consumer",
     "processor",
+    "service",
     "group",
     "stub",
     "server",

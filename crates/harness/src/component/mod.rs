@@ -96,6 +96,8 @@ pub enum StartOrder {
     Cluster,
     /// A built-in service or a program, in the order of the plan.
     Service(ServiceIndex),
+    /// A `[[service]]`.
+    Program,
     /// The node that creates the topics or queues.
     Setup,
 }

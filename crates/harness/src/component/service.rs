@@ -20,7 +20,7 @@ pub enum ServiceIndex {
 }
 
 impl ServiceIndex {
-    /// All services of the plan, in order.
+    /// All producers and consumers of the plan, in order.
     pub(crate) fn all(plan: &Plan) -> impl Iterator<Item = ServiceIndex> {
         let producers = (0..plan.producers.len()).map(ServiceIndex::Producer);
         producers.chain((0..plan.consumers.len()).map(ServiceIndex::Consumer))
@@ -61,13 +61,13 @@ impl Component for BuiltInService {
     }
 
     fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
-        Box::pin(async move { start_service(run, self.index, cause) })
+        Box::pin(async move { start_service(run, self.index.name(&run.plan), cause) })
     }
 }
 
 /// Starts a service's nodes, except those that a fault adds later.
-pub(crate) fn start_service(RunContext { world, plan, .. }: &RunContext, index: ServiceIndex, cause: EventId) {
-    for node in plan.first_nodes(index.name(plan)) {
+pub(crate) fn start_service(RunContext { world, plan, .. }: &RunContext, service: &str, cause: EventId) {
+    for node in plan.first_nodes(service) {
         world.start(&node, cause);
     }
 }

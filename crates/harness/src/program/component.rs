@@ -17,14 +17,15 @@ use crate::run_state::RunContext;
 pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
     let programs = plan.programs.iter().map(|program| {
         let index = ServiceIndex::all(plan).find(|index| index.name(plan) == program.service);
-        Rc::new(ProgramService { index: index.expect("a program is a service"), program: program.clone() }) as _
+        Rc::new(ProgramService { index, program: program.clone() }) as _
     });
     programs.chain(plan.stubs.iter().map(stub_component))
 }
 
 /// A service whose nodes run the user's program.
 struct ProgramService {
-    index: ServiceIndex,
+    /// `None` for a `[[service]]`.
+    index: Option<ServiceIndex>,
     program: Program,
 }
 
@@ -40,7 +41,7 @@ impl Component for ProgramService {
     }
 
     fn add_nodes(&self, run: &RunContext) {
-        let is_producer = matches!(self.index, ServiceIndex::Producer(_));
+        let is_producer = matches!(self.index, Some(ServiceIndex::Producer(_)));
         for (instance, name) in self.nodes(&run.plan).into_iter().enumerate() {
             let node = Rc::new(Node::new(name, instance, &self.program, is_producer));
             run.state.programs.nodes.borrow_mut().insert(name, node.clone());
@@ -50,11 +51,11 @@ impl Component for ProgramService {
     }
 
     fn start_order(&self) -> StartOrder {
-        StartOrder::Service(self.index)
+        self.index.map_or(StartOrder::Program, StartOrder::Service)
     }
 
     fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
-        Box::pin(async move { start_service(run, self.index, cause) })
+        Box::pin(async move { start_service(run, &self.program.service, cause) })
     }
 }
 

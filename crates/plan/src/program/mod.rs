@@ -1,5 +1,6 @@
 //! Models the user's own programs, the HTTP stubs that they call, and the flows by which their work is judged.
 
+mod endpoints;
 pub mod placeholders;
 mod stub_preset;
 mod write;
@@ -8,14 +9,15 @@ use std::fmt;
 
 use indexmap::IndexMap;
 
+pub use self::endpoints::{Alias, Endpoint};
 pub use self::stub_preset::StubPreset;
 use crate::{Allowance, Duration};
 
-/// An unmodified program that runs in place of a built-in producer, consumer or processor.
+/// An unmodified program that is a [`Service`], or runs in place of a built-in producer, consumer or processor.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Program {
-    /// The name of its entry in the plan's producers or consumers.
+    /// The name of its entry in the plan's producers, consumers or services.
     pub service: String,
     /// The program and its arguments, with placeholders.
     pub command: Vec<String>,
@@ -31,6 +33,27 @@ pub struct Program {
     pub grace: Duration,
     /// The hash of each of the program's files at the time of a run, by path. Only the plan in a run's folder has them.
     pub hashes: IndexMap<String, String>,
+    /// The TCP port on which the program must listen.
+    pub port: Option<u16>,
+    /// The host names besides those of its service and its nodes.
+    pub aliases: Vec<Alias>,
+}
+
+/// The nodes of a [`Program`] that declares no topics or queues, and need not use a broker.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Service {
+    /// The name, which is also the host name that its nodes share.
+    pub name: String,
+    /// The number of nodes.
+    pub count: u32,
+}
+
+impl Service {
+    #[doc(hidden)]
+    pub fn new(name: String, count: u32) -> Service {
+        Service { name, count }
+    }
 }
 
 /// An HTTP server with fixed responses, which is a node of its own.
@@ -43,6 +66,8 @@ pub struct Stub {
     pub port: u16,
     /// The responses. The first route that matches a request applies.
     pub routes: Vec<StubRoute>,
+    /// The other host names.
+    pub aliases: Vec<Alias>,
     /// The built-in server that responds in place of routes.
     pub preset: Option<StubPreset>,
 }
@@ -50,7 +75,7 @@ pub struct Stub {
 impl Stub {
     #[doc(hidden)]
     pub fn new(name: String, port: u16, routes: Vec<StubRoute>) -> Stub {
-        Stub { name, port, routes, preset: None }
+        Stub { name, port, routes, aliases: Vec::new(), preset: None }
     }
 }
 
@@ -155,6 +180,8 @@ impl Program {
             restart: Program::RESTART,
             grace: Program::GRACE,
             hashes,
+            port: None,
+            aliases: Vec::new(),
         }
     }
 }
@@ -227,7 +254,12 @@ impl crate::Plan {
         self.stubs.iter().find(|stub| stub.name == name)
     }
 
-    /// The program that runs in place of this producer or consumer, if any.
+    /// The `[[service]]` with this name, if any.
+    pub fn service(&self, name: &str) -> Option<&Service> {
+        self.services.iter().find(|service| service.name == name)
+    }
+
+    /// The program of this service, producer or consumer, if any.
     pub fn program(&self, service: &str) -> Option<&Program> {
         self.programs.iter().find(|program| program.service == service)
     }

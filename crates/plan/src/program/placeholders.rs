@@ -1,11 +1,14 @@
 //! Replaces the placeholders in a program's `command` and `env`.
 
+use super::Endpoint;
 use crate::Plan;
 
 /// The placeholders without an argument.
 pub const NAMES: [&str; 5] = ["bootstrap", "url", "urls", "node", "instance"];
 /// The beginning of the placeholder for a stub's URL.
 pub const STUB_URL: &str = "url:";
+/// The placeholders whose argument is the name of an endpoint, as in `{url:db}`.
+const PARTS: [&str; 4] = ["url", "host", "port", "jdbc"];
 
 impl Plan {
     /// Replaces the placeholders in an argument or an environment variable of a program's node, such as `billing-0`.
@@ -30,8 +33,24 @@ impl Plan {
             "urls" => Some(addresses.map(url).collect::<Option<Vec<_>>>()?.join(",")),
             "node" => Some(node.to_owned()),
             "instance" => node.rsplit_once('-').map(|(_, number)| number.to_owned()),
-            _ => self.stub(name.strip_prefix(STUB_URL)?).map(|stub| format!("http://{}:{}", stub.name, stub.port)),
+            _ => split(name).and_then(|(part, name)| part_of(&self.endpoint(name)?, part)),
         }
+    }
+}
+
+/// The part and the endpoint's name of a placeholder such as `url:db`.
+pub fn split(placeholder: &str) -> Option<(&str, &str)> {
+    placeholder.split_once(':').filter(|(part, _)| PARTS.contains(part))
+}
+
+/// The value of `{PART:NAME}` for this endpoint, if it has one.
+pub fn part_of(endpoint: &Endpoint, part: &str) -> Option<String> {
+    match part {
+        "url" => endpoint.url.clone(),
+        "host" => Some(endpoint.name.clone()),
+        "port" => endpoint.port.map(|port| port.to_string()),
+        "jdbc" => endpoint.jdbc.clone(),
+        _ => None,
     }
 }
 

@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use crate::write::{Writer, inline_table, key, quoted, string_array, text};
-use crate::{Flow, Program, Stub, StubPreset, StubRoute};
+use crate::{Alias, Flow, Plan, Program, Service, Stub, StubPreset, StubRoute};
 
 impl Writer {
     /// Writes the keys that follow the description of a program's service.
@@ -14,9 +14,23 @@ impl Writer {
         self.texts("facts", &program.facts);
         self.key("restart", quoted(program.restart));
         self.key("grace", quoted(program.grace));
+        self.optional("port", program.port);
+        self.aliases(&program.aliases);
         for (path, hash) in &program.hashes {
             self.key(&format!("hashes.{}", key(path)), text(hash));
         }
+    }
+
+    pub(crate) fn service(&mut self, plan: &Plan, service: &Service) {
+        self.header("[[service]]");
+        self.key("name", text(&service.name));
+        self.key("count", service.count);
+        self.program(plan.program(&service.name).expect("every service has a program"));
+    }
+
+    pub(crate) fn aliases(&mut self, aliases: &[Alias]) {
+        let texts: Vec<String> = aliases.iter().map(Alias::to_string).collect();
+        self.optional("aliases", (!texts.is_empty()).then(|| string_array(&texts)));
     }
 
     fn texts(&mut self, name: &str, texts: &IndexMap<String, String>) {
@@ -28,6 +42,7 @@ impl Writer {
         self.header("[[stub]]");
         self.key("name", text(&stub.name));
         self.key("port", stub.port);
+        self.aliases(&stub.aliases);
         self.optional("preset", stub.preset.as_ref().map(|preset| text(preset.name())));
         match &stub.preset {
             None => self.key("routes", rows(stub.routes.iter().map(route))),

@@ -23,6 +23,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("cluster", "system", "\"activemq\"", "The kind of broker."),
     key("cluster", "brokers", "2", "The number of brokers: broker-1, broker-2 and so on. One is the primary, and the others are standbys."),
     key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, or \"never\"; default: 2s."),
+    key("cluster", "aliases", "[\"activemq:61616\"]", "Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does."),
     key("cluster", "config", "{ lockAcquireSleepInterval = \"2s\" }", "Settings of all brokers."),
     key("cluster", "flaws", "[\"no-producer-audit\"]", "Historical bugs that are switched on."),
     key("cluster", "broker", "[{ id = 2, config = { maxPageSize = 400 } }]", "The settings of single brokers; also written [[cluster.broker]]."),

@@ -11,7 +11,7 @@ use crate::{FaultGroup, FaultType, System, foreign};
 #[rustfmt::skip]
 const ROOT_KEYS: &[&str] = &[
     "schema", "name", "intent", "seed", "schedule_seed", "producer", "consumer", "stub", "network", "phases", "fault", "note",
-    "expect", "variant", "control", "chaos", "reseed", "server",
+    "expect", "variant", "control", "chaos", "reseed", "server", "service",
 ];
 const SERVICE_KEYS: &[&str] = &["name", "count"];
 const EXPECT_KEYS: &[&str] = &["always", "never", "allow", "eventually", "violation", "flows"];
@@ -22,7 +22,7 @@ const BROKER_PLACEHOLDERS: [&str; 3] = ["bootstrap", "url", "urls"];
 
 pub(super) fn check(document: &Item, report: &mut Report) {
     check_keys(document, "", ROOT_KEYS, report);
-    for table in ["producer", "consumer"] {
+    for table in ["producer", "consumer", "service"] {
         document.elements(table).iter().for_each(|service| check_service(service, table, report));
     }
     if let Some(settle) = document.get("phases").and_then(|phases| phases.get("settle")) {
@@ -58,7 +58,7 @@ fn refuse_key(entry: &Entry, report: &mut Report) {
 }
 
 fn check_service(service: &Item, table: &str, report: &mut Report) {
-    if service.entries().is_some() && service.get("command").is_none() {
+    if table != "service" && service.entries().is_some() && service.get("command").is_none() {
         let span = service.get("name").unwrap_or(service).span;
         return report.error(span, needs_cluster("a built-in service", "give this service a `command`"));
     }
@@ -69,7 +69,7 @@ fn check_service(service: &Item, table: &str, report: &mut Report) {
     for item in service.elements("command").iter().chain(variables) {
         let names = placeholders::find(item.text().unwrap_or_default()).map(|(_, name)| name);
         for name in names.filter(|name| BROKER_PLACEHOLDERS.contains(name)) {
-            let alternative = "write `{url:STUB}` for the URL of a stub";
+            let alternative = "write `{url:NAME}` for the URL of a service, a server or a stub";
             report.error(item.span, needs_cluster(format_args!("the placeholder `{{{name}}}`"), alternative));
         }
     }

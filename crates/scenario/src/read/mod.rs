@@ -34,6 +34,7 @@ pub(crate) struct Reader {
     pub(crate) locations: BTreeMap<String, Location>,
     /// The programs of the services that have been read.
     pub(crate) programs: Vec<Program>,
+    pub(crate) mentions: program::read::endpoints::Mentions,
     pub(crate) producer_delays: BTreeMap<String, Duration>,
     pub(crate) bursts: BTreeMap<String, Vec<crate::Burst>>,
     pub(crate) timestamp_ages: BTreeMap<String, Duration>,
@@ -61,6 +62,7 @@ impl Reader {
             names,
             locations,
             programs,
+            mentions: Default::default(),
             producer_delays,
             bursts: BTreeMap::new(),
             timestamp_ages: BTreeMap::new(),
@@ -286,6 +288,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     faults::declare_ids(reader, &mut table);
     crate::server::read::declare(reader, document);
     let stubs = program::read::stubs::stubs(reader, &mut table);
+    let services = program::read::services::services(reader, &mut table);
     let Deployment { cluster, topics, queueing, producers, consumers } =
         dialect.deployment(reader, &mut table, seed.is_some());
     let servers = crate::server::read::servers(reader, &mut table);
@@ -323,6 +326,8 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         failure_policies: std::mem::take(&mut reader.failure_policies),
         groups: std::mem::take(&mut reader.groups),
         programs: std::mem::take(&mut reader.programs),
+        services,
+        cluster_aliases: std::mem::take(&mut reader.mentions.cluster_aliases),
         stubs,
         servers,
         flows,
@@ -338,6 +343,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         origin: Origin::default(),
     };
     draft.derive_routes();
+    program::read::endpoints::check(&draft, &reader.mentions, &mut reader.report);
     size::check_volume(document, &draft, &mut reader.report)?;
     Some(Scenario { seed, schedule_seed, chaos, variants, draft, layout: Layout::default(), source: Source::default() })
 }

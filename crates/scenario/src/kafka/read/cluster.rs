@@ -59,6 +59,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
     reader.record_location("cluster.zookeepers", table.value_span("zookeepers"));
     cluster.config = config(&mut table, "config", Scope::Cluster, &mut reader.report);
+    crate::program::read::endpoints::cluster_aliases(reader, &mut table);
     reader.record_config_locations("cluster", &table, "config", &cluster.config);
     cluster.restart = restart(reader, &mut table, Cluster::RESTART);
     version::resolve(reader, &mut table, &mut cluster, is_plan);

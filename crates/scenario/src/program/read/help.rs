@@ -23,7 +23,9 @@ pub(crate) fn key_help(table: &str, entry: &Entry) -> Option<&'static str> {
         ("", "processor") if has_command() => {
             Some("a program is a [[consumer]] with `queues`, and may publish to any queue as well")
         }
-        ("", _) if has_command() => Some("a program is a [[consumer]] or a [[producer]] with `command`"),
+        ("", _) if has_command() => {
+            Some("a program is a [[service]], or a [[consumer]] or [[producer]] with `command`")
+        }
         ("", "flows" | "flow") => Some("write flows = [{ ... }] in [expect]"),
         ("stub", "method" | "path" | "status" | "body") => {
             Some("it belongs to a route: write routes = [{ path = \"/charge\", status = 200 }]")

@@ -1,14 +1,15 @@
 //! Reads the keys that make a service a program.
 
+pub(crate) mod endpoints;
 pub(crate) mod expect;
 pub(crate) mod flows;
 pub(crate) mod help;
+pub(crate) mod services;
 pub(crate) mod stubs;
 
 use indexmap::IndexMap;
 
-use super::{placeholders, split_command};
-use crate::diagnostic::unknown;
+use super::split_command;
 use crate::document::{Entry, Item, Node};
 use crate::read::Reader;
 use crate::read::clients::{check_name, delay};
@@ -17,7 +18,7 @@ use crate::write::{string_array, text};
 use crate::{Duration, Problem, Program, limits};
 
 /// The keys that only a program has, besides `command`.
-const PROGRAM_KEYS: [&str; 5] = ["env", "dir", "facts", "grace", "hashes"];
+const PROGRAM_KEYS: [&str; 7] = ["env", "dir", "facts", "grace", "hashes", "port", "aliases"];
 
 /// The keys of a built-in service that a program may have too. All others configure the built-in client.
 const SHARED_KEYS: [&str; 17] = [
@@ -57,6 +58,8 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
     program.restart = restart(reader, table);
     program.grace = delay(reader, table, "grace").unwrap_or(Program::GRACE);
     program.hashes = texts(reader, table, "hashes", |_, _, _| Ok(()));
+    program.port = endpoints::port(reader, table);
+    program.aliases = endpoints::aliases(reader, table, service);
     if program.facts.len() > limits::FACTS {
         let message = format!("a program can have at most {} `facts`", limits::FACTS);
         reader.report.error(table.key_span("facts"), Problem::new(message));
@@ -118,7 +121,8 @@ pub(crate) fn command(reader: &mut Reader, item: &Item) -> Option<Vec<String>> {
 }
 
 fn argument(reader: &mut Reader, item: &Item) -> Option<String> {
-    let result = quoted_text(item, "an argument").and_then(|word| check_text(reader, &word).map(|()| word));
+    let result = quoted_text(item, "an argument").and_then(|word| check_text(&word).map(|()| word));
+    endpoints::note_placeholders(reader, item.text().unwrap_or_default(), item.span);
     reader.report.check(item.span, result)
 }
 
@@ -134,21 +138,14 @@ fn quoted_text(value: &Item, label: &str) -> Result<String, Problem> {
 }
 
 /// Checks a text that is passed to a process.
-pub(crate) fn check_text(reader: &Reader, text: &str) -> Result<(), Problem> {
+pub(crate) fn check_text(text: &str) -> Result<(), Problem> {
     if text.contains('\0') {
         return Err(Problem::new("a text for a program cannot contain the character NUL"));
     }
     if text.len() > limits::ARGUMENT_BYTES {
         return Err(Problem::new(format!("a text for a program must have at most {} bytes", limits::ARGUMENT_BYTES)));
     }
-    let mut stubs = placeholders::find(text).filter_map(|(_, name)| name.strip_prefix(placeholders::STUB_URL));
-    match stubs.find(|stub| crate::read::clients::is_valid_name(stub) && !reader.names.stubs.contains(*stub)) {
-        None => Ok(()),
-        Some(stub) => {
-            let problem = unknown("stub", stub, reader.names.stubs.iter().map(String::as_str));
-            Err(Problem { help: problem.help.or_else(|| Some(format!("add a [[stub]] named \"{stub}\""))), ..problem })
-        }
-    }
+    Ok(())
 }
 
 /// Checks the name and the value of a table's entry.
@@ -170,16 +167,19 @@ pub(crate) fn texts(
     let read = |Entry { key: name, item, .. }: &Entry| {
         let value = quoted_text(item, &format!("`{name}` in `{key}`"));
         let value = value.and_then(|value| check(reader, name, &value).map(|()| value));
+        if key == "env" {
+            endpoints::note_placeholders(reader, item.text().unwrap_or_default(), item.span);
+        }
         (name.clone(), reader.report.check(item.span, value).unwrap_or_default())
     };
     entries.iter().map(read).collect()
 }
 
-pub(crate) fn check_variable(reader: &Reader, name: &str, value: &str) -> Result<(), Problem> {
+pub(crate) fn check_variable(_: &Reader, name: &str, value: &str) -> Result<(), Problem> {
     if name.is_empty() || name.contains(['=', '\0']) {
         return Err(Problem::new("the name of an environment variable cannot be empty, or contain `=` or NUL"));
     }
-    check_text(reader, value)
+    check_text(value)
 }
 
 pub(crate) fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Problem> {

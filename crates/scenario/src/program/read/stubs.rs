@@ -31,6 +31,7 @@ fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
     let routes = routes(reader, &mut table, &name);
     let mut stub = Stub::new(name, port, routes);
     stub.preset = preset;
+    stub.aliases = super::endpoints::aliases(reader, &mut table, &stub.name);
     reader.names.facts.extend(stub.facts().map(str::to_owned));
     if !matches!(stub.preset, Some(StubPreset::Smtp { .. })) {
         reject_smtp_keys(reader, &mut table);

@@ -35,6 +35,7 @@ pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers
         restart: restart(reader, &mut table, Cluster::RESTART),
         overrides: Vec::new(),
     };
+    crate::program::read::endpoints::cluster_aliases(reader, &mut table);
     reader.record_config_locations("cluster", &table, "config", &cluster.config);
     for mut broker in table.tables("broker", &mut reader.report) {
         let id = broker.required::<Spanned<u32>>("id", &mut reader.report);

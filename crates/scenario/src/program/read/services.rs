@@ -1,0 +1,23 @@
+//! Reads `[[service]]`: a program that declares no topics or queues.
+
+use crate::read::Reader;
+use crate::read::clients::client;
+use crate::table::Table;
+use crate::{Problem, Service};
+
+/// Reads and declares the services. Their programs are added to the reader's.
+pub(crate) fn services(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Service> {
+    let tables = root.tables("service", &mut reader.report);
+    tables.into_iter().filter_map(|table| service(reader, table)).collect()
+}
+
+fn service(reader: &mut Reader, mut table: Table<'_>) -> Option<Service> {
+    if !table.has("command") {
+        let help = "add the command that starts your program, such as command = [\"python\", \"api.py\"]";
+        reader.report.error(table.span, Problem::with_help("`command` is missing in [[service]]", help));
+        return None;
+    }
+    let (name, count) = client(reader, &mut table);
+    table.finish(&mut reader.report);
+    Some(Service::new(name, count))
+}
