@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::Plan;
+use crate::{Plan, StubPreset};
 
 /// A second host name of a program, a server, a stub or the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,7 +60,10 @@ impl Plan {
     pub fn endpoints(&self) -> Vec<Endpoint> {
         let mut endpoints = Vec::new();
         for stub in &self.stubs {
-            endpoints.push(Endpoint::http(&stub.name, &stub.aliases, Some(stub.port), vec![stub.name.clone()]));
+            let endpoint = Endpoint::http(&stub.name, &stub.aliases, Some(stub.port), vec![stub.name.clone()]);
+            let is_smtp = matches!(stub.preset, Some(StubPreset::Smtp { .. }));
+            let url = if is_smtp { Some(format!("smtp://{}:{}", stub.name, stub.port)) } else { endpoint.url };
+            endpoints.push(Endpoint { url, ..endpoint });
         }
         for program in &self.programs {
             let nodes = self.group(&program.service).unwrap_or_default();
