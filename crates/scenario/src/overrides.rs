@@ -8,7 +8,7 @@ use crate::document::{Entry, Item, Node};
 use crate::report::Span;
 
 /// The arrays of tables in the grammar. The next segment of a path names an element.
-const ARRAY_TABLES: [&str; 14] = [
+const ARRAY_TABLES: &[&str] = &[
     "topic",
     "queue",
     "exchange",

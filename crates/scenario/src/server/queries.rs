@@ -44,7 +44,7 @@ fn query(reader: &mut Reader, item: &Item, has_preset: bool) -> Option<Query> {
             "write a command that prints one line for each row, such as [\"python\", \"dump.py\"]",
         )),
         Node::Text(text) if text.trim().is_empty() => Err(Problem::new("the query is empty")),
-        Node::Text(text) => check_text(reader, text).map(|()| Query::Text(text.clone())),
+        Node::Text(text) => check_text(text).map(|()| Query::Text(text.clone())),
         _ => Err(Problem::with_help(
             format!("a query must be a text or a command, not {}", item.type_name()),
             "write the statement in quotes",

@@ -205,8 +205,7 @@ fn init(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerInit> {
         Node::Array(_) if table.has("preset") => {
             let files = table.optional::<Vec<Spanned<String>>>("init", &mut reader.report)?;
             for Spanned { value, span } in &files {
-                let result =
-                    if value.is_empty() { Err(Problem::new("the path is empty")) } else { check_text(reader, value) };
+                let result = if value.is_empty() { Err(Problem::new("the path is empty")) } else { check_text(value) };
                 reader.report.check(*span, result);
             }
             return Some(ServerInit::Files(files.into_iter().map(|file| file.value).collect()));
