@@ -65,6 +65,14 @@ impl Program {
         match overlay.0 {}
     }
 
+    /// Cannot be called, because no overlay exists.
+    ///
+    /// # Errors
+    /// None.
+    pub fn start_as_ordinary_user(_: &Options, overlay: &Overlay) -> Result<Program, Error> {
+        match overlay.0 {}
+    }
+
     /// Cannot be called, because no program exists.
     pub fn input(&mut self, _: Input) {
         match self.0 {}

@@ -94,6 +94,7 @@ impl Program {
         process.descriptors.retain(|fd, _| !is_closed(*fd));
         process.listings.retain(|fd, _| !is_closed(*fd));
         process.timer_descriptors.retain(|fd, _| !is_closed(*fd));
+        process.signal_descriptors.retain(|fd, _| !is_closed(*fd));
         self.network.expect_close();
     }
 

@@ -19,7 +19,7 @@ const HARMLESS: &[Sysno] = &[
     // signals
     rt_sigaction, rt_sigprocmask, rt_sigpending, rt_sigreturn, sigaltstack,
     // the process
-    arch_prctl, set_robust_list, getrlimit, setrlimit, prlimit64, getuid, geteuid, getresuid, getgid, getegid, getresgid,
+    arch_prctl, set_robust_list, getuid, geteuid, getresuid, getgid, getegid, getresgid,
     getgroups, capget, sched_get_priority_max, sched_get_priority_min,
 ];
 
@@ -39,7 +39,8 @@ const NUMBER: u32 = 0;
 const ARCHITECTURE: u32 = 4;
 const ARGUMENTS: u32 = 16;
 
-pub fn filter() -> Vec<sock_filter> {
+/// The filter also stops at the calls in `stopped`.
+pub fn filter(stopped: &[Sysno]) -> Vec<sock_filter> {
     let instruction = |code: u32, k, jt, jf| sock_filter { code: code as u16, jt, jf, k };
     let load = |offset| instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, offset, 0, 0);
     let finish = |action| instruction(libc::BPF_RET | libc::BPF_K, action, 0, 0);
@@ -53,6 +54,9 @@ pub fn filter() -> Vec<sock_filter> {
         finish(libc::SECCOMP_RET_KILL_PROCESS),
         load(NUMBER),
     ];
+    for call in stopped {
+        program.extend([skip_unless(libc::BPF_JEQ, call.id() as u32, 1), stop]);
+    }
     for (call, argument, flag) in HARMLESS_WITH_FLAG {
         program.extend([skip_unless(libc::BPF_JEQ, call.id() as u32, 4), load(ARGUMENTS + 8 * argument)]);
         program.extend([skip_unless(libc::BPF_JSET, *flag as u32, 1), allow, stop]);

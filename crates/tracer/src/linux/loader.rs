@@ -12,6 +12,7 @@ use super::Program;
 use super::initial_stack::{InitialStack, Value};
 use super::inject::{STUB_CODE, checked, unexpected};
 use super::layout::{EXECUTABLE, HEAP, INTERPRETER, MAPPINGS, MEMORY_FD, SHARED, SHARED_SIZE, STACK_SIZE, STACK_TOP};
+use super::machine::USER_ID;
 use super::sys::core::ARCH_SET_CPUID;
 use super::sys::wait::Stop;
 use super::thread::{AddressSpace, Id};
@@ -75,6 +76,12 @@ impl Program {
         stack.set(libc::AT_RANDOM, Value::Bytes(random));
         stack.set(libc::AT_SYSINFO_EHDR, Value::Number(SHARED));
 
+        if self.has_ordinary_user {
+            for key in [libc::AT_UID, libc::AT_EUID, libc::AT_GID, libc::AT_EGID] {
+                stack.set(key, Value::Number(USER_ID.into()));
+            }
+        }
+
         let image = stack.image(STACK_TOP);
         let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_GROWSDOWN | libc::MAP_FIXED_NOREPLACE;
         let protection = (libc::PROT_READ | libc::PROT_WRITE) as u64;
@@ -87,7 +94,7 @@ impl Program {
 
         let auxiliary_vector = image.auxiliary_vector;
         self.process_of(id).memory =
-            AddressSpace { heap_end: HEAP, next_mapping: MAPPINGS.start, auxiliary_vector, getpid_code: None };
+            AddressSpace { heap_end: HEAP, next_mapping: MAPPINGS.start, auxiliary_vector, ..AddressSpace::default() };
         let thread = self.thread(id);
         (thread.registers.rip, thread.registers.rsp, thread.exit_futex) = (registers.rip - shift, image.pointer, 0);
         thread.complete(0);

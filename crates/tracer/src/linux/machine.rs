@@ -2,8 +2,11 @@
 
 use super::clock::SECOND;
 use super::memory::words;
+use crate::WORKING_DIRECTORY;
 
 pub const PROCESSORS: u32 = 2;
+/// The id of the ordinary user and of its group.
+pub const USER_ID: u32 = 1000;
 const MEMORY_KIB: u64 = 4 << 20;
 const FREE_MEMORY_KIB: u64 = 3 << 20;
 
@@ -19,11 +22,15 @@ pub enum Replacement {
 }
 
 /// Returns the replacement for a file that would describe the real machine, or `None` if the real file is used.
-pub fn replacement(path: &str) -> Option<Replacement> {
+pub fn replacement(path: &str, has_ordinary_user: bool) -> Option<Replacement> {
     let for_each_processor = |line: fn(u32) -> String| (0..PROCESSORS).map(line).collect::<String>();
     let content = match path {
         "/etc/hosts" => return Some(Replacement::Hosts),
         "/proc/self/auxv" => return Some(Replacement::AuxiliaryVector),
+        "/etc/passwd" if has_ordinary_user => {
+            format!("root:x:0:0::/root:/bin/sh\nodradek:x:{USER_ID}:{USER_ID}::{WORKING_DIRECTORY}:/bin/sh\n")
+        }
+        "/etc/group" if has_ordinary_user => format!("root:x:0:\nodradek:x:{USER_ID}:\n"),
         "/etc/nsswitch.conf" => "hosts: files dns\npasswd: files\ngroup: files\n".to_owned(),
         // With `use-vc`, queries use TCP.
         "/etc/resolv.conf" => "nameserver 127.0.0.53\noptions use-vc\n".to_owned(),

@@ -30,6 +30,7 @@ use std::rc::Rc;
 
 use rand_chacha::ChaCha8Rng;
 
+use self::calls::shared_memory::Segments;
 use self::clock::{SimulatedClock, UPTIME_NS};
 use self::network::Network;
 pub use self::overlay::Overlay;
@@ -60,6 +61,9 @@ pub struct Program {
     /// The source of the program's random bytes.
     random: ChaCha8Rng,
     futex_waits: u64,
+    segments: Segments,
+    /// Whether the program sees [`machine::USER_ID`] in place of the real user.
+    has_ordinary_user: bool,
     network: Network,
     overlay: Overlay,
     /// The tracer's end of the socket for copies of descriptors.

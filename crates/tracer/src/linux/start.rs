@@ -16,6 +16,8 @@ use rustix::fs::{Access, MemfdFlags, fstat, memfd_create};
 use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
 use rustix::pipe::{PipeFlags, pipe_with};
 
+use super::calls::shared_memory::Segments;
+use super::calls::user::USER_CALLS;
 use super::clock::SimulatedClock;
 use super::executable::Executable;
 use super::inject::{STUB_CODE, unexpected};
@@ -26,7 +28,7 @@ use super::sys::core::Core;
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
 use super::sys::wait::{Group, Stop};
-use super::thread::{AddressSpace, FIRST_ID, Process, Thread};
+use super::thread::{FIRST_ID, Process, Thread};
 use super::watchdog::Watchdog;
 use super::{Program, filter, vdso};
 use crate::{Error, Exit, Options, Stream};
@@ -45,13 +47,26 @@ impl Program {
     /// # Errors
     /// As for [`Program::start`].
     pub fn start_in(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
+        Program::start_with(options, overlay, false)
+    }
+
+    /// Like [`Program::start_in`], but the program sees the ordinary user `odradek` as itself and as the owner of all
+    /// files, whether or not the real user is root.
+    ///
+    /// # Errors
+    /// As for [`Program::start`].
+    pub fn start_as_ordinary_user(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
+        Program::start_with(options, overlay, true)
+    }
+
+    fn start_with(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<Program, Error> {
         let dir = overlay.tree().dir.clone();
         let resolve = |path: &Path| overlay.tree().resolve(None, &dir, path, LastLink::Follow);
         let name = options.command.first().map_or(OsStr::new(""), |name| name);
         let path = find_program(name, options, resolve).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
         let executable = Executable::find(&path, resolve)
             .map_err(|source| Error::NotExecutable { program: name.display().to_string(), source })?;
-        let mut program = Program::fork(&executable.real, options, overlay)?;
+        let mut program = Program::fork(&executable.real, options, overlay, has_ordinary_user)?;
         program.report_read(dir.join(path));
         program.watchdog.begin_turn(program.group.leader());
         match run_until_executed(&mut program.group)? {
@@ -62,7 +77,7 @@ impl Program {
         Ok(program)
     }
 
-    fn fork(path: &Path, options: &Options, overlay: &Overlay) -> io::Result<Program> {
+    fn fork(path: &Path, options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> io::Result<Program> {
         let memory = shared_memory()?;
         let page = SharedPage::map(memory.as_fd(), CLOCK_PAGE - SHARED)?;
         let (control, their_control) = socketpair(AddressFamily::UNIX, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
@@ -77,7 +92,7 @@ impl Program {
             streams: [stdin.as_fd(), stdout.1.as_fd(), stderr.1.as_fd()],
             control: their_control.as_fd(),
             memory: memory.as_fd(),
-            filter: filter::filter(),
+            filter: filter::filter(if has_ordinary_user { USER_CALLS } else { &[] }),
         };
         // The child inherits the core.
         let core = Core::of_this_thread();
@@ -99,6 +114,8 @@ impl Program {
             schedule: random_stream(0),
             random: random_stream(1),
             futex_waits: 0,
+            segments: Segments::default(),
+            has_ordinary_user,
             network: Network::new(&options.host_name, &options.hosts),
             overlay: overlay.clone(),
             control,
@@ -115,7 +132,7 @@ impl Program {
     fn adopt_first_process(&mut self, executable: Executable) -> io::Result<()> {
         let leader = self.group.leader();
         self.threads.insert(FIRST_ID, Thread::new(leader, FIRST_ID)?);
-        self.processes.insert(FIRST_ID, Process::new(leader, 1, AddressSpace::default()));
+        self.processes.insert(FIRST_ID, Process::first(leader));
         self.thread(FIRST_ID).attempt.executable = Some(executable);
         self.load(FIRST_ID)
     }

@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use rustix::event::PollFlags;
 
+use super::calls::signals::Origin;
 use super::calls::timers::Timer;
 use super::descriptors::Descriptor;
 use super::executable::Executable;
@@ -20,6 +21,8 @@ pub type Id = i32;
 
 /// The id of the first thread. It is above the kernel's limit, so a simulated id never names a real process.
 pub const FIRST_ID: Id = 5_000_000;
+/// The parent of the first process, and of each process whose own parent has ended.
+pub const INIT_ID: Id = 1;
 
 pub struct Thread {
     pub tracee: Tracee,
@@ -132,10 +135,15 @@ impl Thread {
     }
 }
 
+#[derive(Default)]
 pub struct Process {
     /// The first thread, whose real id is that of the process.
     pub leader: Tracee,
     pub parent: Id,
+    pub group: Id,
+    pub session: Id,
+    /// The soft and hard limits that have been set, by resource.
+    pub limits: BTreeMap<u32, [u64; 2]>,
     /// Set when the process has ended. The entry stays until its parent has waited for it.
     pub exit: Option<Exit>,
     pub memory: AddressSpace,
@@ -147,14 +155,29 @@ pub struct Process {
     pub outdated: Vec<(i32, OwnedFd)>,
     /// The timers of `timerfd_create`, by descriptor, with the tracer's copy.
     pub timer_descriptors: BTreeMap<i32, (Timer, Rc<OwnedFd>)>,
+    /// The masks of `signalfd`, by descriptor, with the tracer's copy.
+    pub signal_descriptors: BTreeMap<i32, (u64, Rc<OwnedFd>)>,
+    /// The origin of the latest signal of each number that the tracer has sent.
+    pub signal_origins: BTreeMap<i32, Origin>,
     /// The timer of `alarm` and `setitimer`.
     pub alarm: Timer,
 }
 
 impl Process {
-    pub fn new(leader: Tracee, parent: Id, memory: AddressSpace) -> Process {
-        let (descriptors, listings, outdated, timer_descriptors, alarm) = Default::default();
-        Process { leader, parent, exit: None, memory, descriptors, listings, outdated, timer_descriptors, alarm }
+    pub fn first(leader: Tracee) -> Process {
+        Process { leader, parent: INIT_ID, group: FIRST_ID, session: FIRST_ID, ..Process::default() }
+    }
+
+    /// A new child of this process, whose id is `parent`.
+    pub fn fork(&self, leader: Tracee, parent: Id) -> Process {
+        let (Process { group, session, .. }, limits, memory) = (self, self.limits.clone(), self.memory.clone());
+        Process { leader, parent, group: *group, session: *session, limits, memory, ..Process::default() }
+    }
+
+    /// Drops all that a parent cannot wait for.
+    pub fn end(&mut self, exit: Exit) {
+        let Process { leader, parent, group, session, .. } = *self;
+        *self = Process { leader, parent, group, session, exit: Some(exit), ..Process::default() };
     }
 }
 
@@ -167,6 +190,8 @@ pub struct AddressSpace {
     pub next_mapping: u64,
     /// The auxiliary vector that the program was started with.
     pub auxiliary_vector: Vec<u8>,
+    /// The ids of the attached System V segments, by address.
+    pub segments: BTreeMap<u64, i32>,
     /// The address and the original code of the C library's `getpid`, if it has been replaced.
     pub getpid_code: Option<(u64, [u8; 8])>,
 }

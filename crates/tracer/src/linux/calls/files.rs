@@ -23,7 +23,7 @@ impl Program {
         let passed = self.read_operand(call, operands(call)[0])?;
         let flags = if call.is(Sysno::creat) { 0 } else { call.int(passed.operand.index + 1) };
         let path = passed.base.join(&passed.path);
-        let content = match machine::replacement(&path.to_string_lossy()) {
+        let content = match machine::replacement(&path.to_string_lossy(), self.has_ordinary_user) {
             None => {
                 self.report_read(path);
                 return self.use_passed(call, &[passed]);

@@ -7,7 +7,7 @@ use syscalls::Sysno::*;
 use super::{Call, Response, SUCCESS};
 use crate::linux::Program;
 use crate::linux::machine::{self, PROCESSORS};
-use crate::linux::thread::{FIRST_ID, Id};
+use crate::linux::thread::Id;
 
 /// The option of `prctl` that returns the auxiliary vector.
 const PR_GET_AUXV: i32 = 0x4155_5856;
@@ -30,11 +30,7 @@ impl Program {
                 self.inject(call.thread, name, &[first])?;
                 Response::Return(call.thread.into())
             }
-            // All processes stay in one group, so that they can be killed together.
-            getpgrp | getpgid | getsid | setsid => Response::Return(FIRST_ID.into()),
-            setpgid | setpriority | sched_setaffinity | sched_setparam | sched_setscheduler | sched_getscheduler => {
-                SUCCESS
-            }
+            setpriority | sched_setaffinity | sched_setparam | sched_setscheduler | sched_getscheduler => SUCCESS,
             // The kernel returns 20 minus the nice value.
             getpriority => Response::Return(20),
             sched_getparam => store(second, &[0; 4])?,

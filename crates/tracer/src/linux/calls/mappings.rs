@@ -30,12 +30,12 @@ impl Program {
     }
 
     /// Runs `mmap` at an address, unless that is in use.
-    fn map_at(&mut self, id: Id, address: u64, mut arguments: [u64; 6]) -> io::Result<i64> {
+    pub(super) fn map_at(&mut self, id: Id, address: u64, mut arguments: [u64; 6]) -> io::Result<i64> {
         (arguments[0], arguments[3]) = (address, arguments[3] | libc::MAP_FIXED_NOREPLACE as u64);
         self.inject(id, Sysno::mmap, &arguments)
     }
 
-    fn map_anywhere(&mut self, id: Id, arguments: [u64; 6]) -> io::Result<i64> {
+    pub(super) fn map_anywhere(&mut self, id: Id, arguments: [u64; 6]) -> io::Result<i64> {
         let mut address = self.process_of(id).memory.next_mapping;
         while arguments[1] < MAPPINGS.end.saturating_sub(address) {
             let result = self.map_at(id, address, arguments)?;

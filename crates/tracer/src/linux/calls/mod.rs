@@ -3,7 +3,9 @@
 mod changes;
 mod files;
 mod futex;
+mod groups;
 mod identity;
+mod limits;
 mod listing;
 mod mappings;
 mod operands;
@@ -11,11 +13,14 @@ mod paths;
 mod poll;
 mod processes;
 mod reopen;
-mod signals;
+pub mod shared_memory;
+mod signal_descriptors;
+pub mod signals;
 mod sockets;
 mod time;
 pub mod timers;
 mod transfer;
+pub mod user;
 
 use std::io;
 
@@ -94,6 +99,8 @@ impl Program {
             }
             Some(mmap | mremap | brk | close | fcntl | ioctl | fsync | fdatasync | getrandom) => false,
             Some(getcwd | getdents | getdents64 | flock | fchmod | fchown | fsetxattr) => false,
+            Some(getrlimit | setrlimit | prlimit64) => false,
+            Some(name) if user::USER_CALLS.contains(&name) => false,
             Some(execve | execveat) => true,
             _ => operands(call).is_empty(),
         })
@@ -101,10 +108,18 @@ impl Program {
 
     pub(super) fn respond(&mut self, call: Call) -> io::Result<Response> {
         self.reopen_outdated(call)?;
-        match self.dispatch(call) {
+        match if self.has_ordinary_user { self.dispatch_as_user(call) } else { self.dispatch(call) } {
             // The program has passed an invalid pointer.
             Err(error) if error.raw_os_error() == Some(libc::EFAULT) => Ok(failure(libc::EFAULT)),
             other => other,
+        }
+    }
+
+    /// Like [`Program::dispatch`], but the kernel runs the call at once, with the arguments in `call`.
+    fn dispatch_now(&mut self, call: Call) -> io::Result<Response> {
+        match (self.dispatch(call)?, call.name) {
+            (Response::Execute, Some(name)) => self.inject(call.thread, name, &call.arguments).map(Response::Return),
+            (other, _) => Ok(other),
         }
     }
 
@@ -112,6 +127,7 @@ impl Program {
         let Some(name) = call.name else { return Ok(self.unknown(format!("number {}", call.number))) };
         match name {
             futex => self.futex(call),
+            read if self.is_signal_descriptor(call.thread, call.int(0)) => self.read_signals(call),
             read | readv | recvfrom | recvmsg => self.read(call),
             write | writev | sendto | sendmsg => self.write(call),
             poll | ppoll => self.poll(call),
@@ -128,9 +144,11 @@ impl Program {
             mmap => self.map(call),
             mremap => self.remap(call),
             brk => self.set_heap_end(call),
+            shmget | shmat | shmdt | shmctl => self.use_segment(call),
 
             open | openat | creat => or_failure(self.open(call)),
             readlink | readlinkat => or_failure(self.read_link(call)),
+            fstat => Ok(Response::Execute),
             getcwd => or_failure(self.current_directory(call)),
             getdents | getdents64 => or_failure(self.list_directory(call)),
             flock if call.int(1) & libc::LOCK_EX == 0 => or_failure(self.lock_shared(call)),
@@ -152,10 +170,13 @@ impl Program {
             kill | tkill | tgkill => self.kill(call),
             pause | rt_sigsuspend => self.suspend(call),
             rt_sigtimedwait => self.wait_for_signal(call),
+            signalfd | signalfd4 => self.create_signal_descriptor(call),
+            getpgrp | getpgid | setpgid | getsid | setsid => Ok(self.use_group(call)),
+            getrlimit | setrlimit | prlimit64 => self.use_limit(call),
 
             // C libraries and runtimes probe for these, and work without them.
             rseq | clone3 | openat2 | io_uring_setup | pidfd_open | pidfd_send_signal | splice | get_mempolicy
-            | mseal | fchmodat2 | sched_getattr | map_shadow_stack => Ok(failure(libc::ENOSYS)),
+            | mseal | fchmodat2 | sched_getattr | map_shadow_stack | io_setup | sendmmsg => Ok(failure(libc::ENOSYS)),
             _ if !operands(call).is_empty() => or_failure(self.use_paths(call)),
             _ => Ok(self.describe_self(call)?.unwrap_or_else(|| self.unknown(name.name().to_owned()))),
         }

@@ -12,7 +12,7 @@ use crate::linux::executable::Executable;
 use crate::linux::inject::unexpected;
 use crate::linux::overlay::LastLink;
 use crate::linux::sys::wait::Stop;
-use crate::linux::thread::{FIRST_ID, Id, Process, State, Thread, Wait};
+use crate::linux::thread::{FIRST_ID, INIT_ID, Id, Process, State, Thread, Wait};
 
 impl Program {
     pub(super) fn create_thread(&mut self, call: Call) -> io::Result<Response> {
@@ -47,11 +47,11 @@ impl Program {
         if has(libc::CLONE_CHILD_CLEARTID) {
             child.exit_futex = child_id_address;
         }
-        if child.process == id {
-            let memory = self.process_of(call.thread).memory.clone();
-            self.processes.insert(id, Process::new(tracee, parent, memory));
-        }
         self.threads.insert(id, child);
+        if !has(libc::CLONE_THREAD) {
+            self.processes.insert(id, self.processes[&parent].fork(tracee, parent));
+            self.inherit_signal_descriptors(parent, id)?;
+        }
         if is_vfork {
             self.thread(call.thread).state = State::InVfork(id);
         } else {
@@ -154,15 +154,17 @@ impl Program {
             Stop::Ended(exit) => exit,
             other => return Err(unexpected(other)),
         };
-        self.processes.insert(id, Process { exit: Some(exit), ..Process::new(leader, parent, Default::default()) });
+        self.processes.get_mut(&id).expect("the process was alive").end(exit);
+        self.processes.values_mut().filter(|child| child.parent == id).for_each(|child| child.parent = INIT_ID);
+        // `init` waits for its children at once.
+        self.processes.retain(|_, process| process.parent != INIT_ID || process.exit.is_none());
         self.network.expect_close();
         if id == FIRST_ID {
             self.exit = Some(exit);
         }
         self.release_vfork_parent(id)?;
         // The kernel has sent SIGCHLD, and a thread may be in `wait4`.
-        self.check_signals(parent);
-        Ok(())
+        self.check_signals(parent)
     }
 
     /// Waits for the end of a process's threads, except `spared`.
@@ -177,13 +179,15 @@ impl Program {
     pub(super) fn wait_for_child(&mut self, call: Call) -> io::Result<Response> {
         let is_wait4 = call.is(Sysno::wait4);
         let options = call.int(if is_wait4 { 2 } else { 3 });
-        let wanted = match is_wait4 {
-            true => Some(call.int(0)).filter(|id| *id > 0),
-            false => Some(call.int(1)).filter(|_| call.int(0) == libc::P_PID as i32),
+        let target = match call.int(0) as libc::idtype_t {
+            _ if is_wait4 => call.int(0),
+            libc::P_PID => call.int(1),
+            libc::P_PGID => call.int(1).wrapping_neg(),
+            _ => -1,
         };
         let parent = self.thread(call.thread).process;
-        let is_wanted =
-            |(id, child): &(&Id, &Process)| child.parent == parent && wanted.is_none_or(|wanted| wanted == **id);
+        let selected = self.select_processes(parent, target);
+        let is_wanted = |(id, child): &(&Id, &Process)| child.parent == parent && selected.contains(id);
         let children = || self.processes.iter().filter(is_wanted);
         let Some((id, leader, exit)) = children().find_map(|(id, child)| Some((*id, child.leader, child.exit?))) else {
             return Ok(match children().next() {

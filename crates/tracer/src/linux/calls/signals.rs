@@ -9,9 +9,9 @@ use syscalls::Sysno::{self, *};
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::layout::SCRATCH;
-use crate::linux::memory::Fraction;
-use crate::linux::sys::tracee::Tracee;
-use crate::linux::thread::{Id, Wait};
+use crate::linux::memory::{Fraction, words};
+use crate::linux::sys::tracee::{SignalInfo, Tracee};
+use crate::linux::thread::{Id, Thread, Wait};
 
 const fn bit(signal: i32) -> u64 {
     1 << (signal - 1)
@@ -29,14 +29,30 @@ const RESTARTABLE: &[Sysno] =
 const CODE: usize = 8;
 const SENDER: usize = 16;
 
-/// Returns the lowest pending signal that would run a handler or end the process, from the text of `/proc/TID/status`.
+/// The fields of a `siginfo_t` that tell where a signal is from. The kernel's would name the tracer.
+#[derive(Clone, Copy)]
+pub struct Origin {
+    pub code: i32,
+    /// The process or the timer.
+    pub sender: i32,
+    pub value: u64,
+}
+
+/// Reads a set of signals from the text of `/proc/TID/status`.
+fn signal_set(status: &str, name: &str) -> u64 {
+    let text = status.lines().find_map(|line| line.strip_prefix(name));
+    text.and_then(|text| u64::from_str_radix(text.trim(), 16).ok()).unwrap_or(0)
+}
+
+pub fn pending_signals(status: &str) -> u64 {
+    signal_set(status, "SigPnd:") | signal_set(status, "ShdPnd:")
+}
+
+/// Returns the lowest pending signal that would run a handler or end the process.
 fn deliverable_signal(status: &str, blocked: Option<u64>) -> Option<i32> {
-    let set = |name| {
-        let text = status.lines().find_map(|line| line.strip_prefix(name));
-        text.and_then(|text| u64::from_str_radix(text.trim(), 16).ok()).unwrap_or(0)
-    };
+    let set = |name| signal_set(status, name);
     let has_effect = set("SigCgt:") | !(set("SigIgn:") | IGNORED_BY_DEFAULT);
-    let signals = (set("SigPnd:") | set("ShdPnd:")) & !blocked.unwrap_or_else(|| set("SigBlk:")) & has_effect;
+    let signals = pending_signals(status) & !blocked.unwrap_or_else(|| set("SigBlk:")) & has_effect;
     (signals != 0).then(|| signals.trailing_zeros() as i32 + 1)
 }
 
@@ -45,9 +61,10 @@ impl Program {
     pub(super) fn kill(&mut self, call: Call) -> io::Result<Response> {
         let index = usize::from(call.is(tgkill));
         let (target, signal) = (call.int(index), call.int(index + 1));
+        let sender = self.thread(call.thread).process;
         let processes: Vec<Id> = match self.threads.get(&target) {
             Some(thread) => vec![thread.process],
-            None if call.is(kill) => self.processes.keys().copied().filter(|id| target <= 0 || *id == target).collect(),
+            None if call.is(kill) => self.select_processes(sender, target),
             None => Vec::new(),
         };
         if processes.is_empty() || !(0..=64).contains(&signal) {
@@ -55,6 +72,10 @@ impl Program {
         }
         if signal == 0 || bit(signal) & STOP_SIGNALS != 0 {
             return Ok(SUCCESS);
+        }
+        let origin = Origin { code: if call.is(kill) { libc::SI_USER } else { libc::SI_TKILL }, sender, value: 0 };
+        for (_, process) in self.processes.iter_mut().filter(|(id, _)| processes.contains(id)) {
+            process.signal_origins.insert(signal, origin);
         }
         // The signal may end the caller.
         self.thread(call.thread).complete(0);
@@ -79,38 +100,55 @@ impl Program {
         let accepts = |tracee: Tracee| tracee.signal_mask().is_ok_and(|mask| mask & bit(signal) == 0);
         match self.threads.iter().find(|(_, thread)| thread.process == id && accepts(thread.tracee)) {
             Some((thread, _)) => self.signal_thread(*thread, signal),
-            None => leader.signal_process(signal).map(|()| self.check_signals(id)),
+            None => leader.signal_process(signal).and_then(|()| self.check_signals(id)),
         }
     }
 
-    fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
+    pub(super) fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
         let thread = self.thread(id);
         thread.may_have_signal = true;
         thread.retry();
-        thread.tracee.signal_thread(signal)
+        thread.tracee.signal_thread(signal)?;
+        self.update_signal_descriptors(self.threads[&id].process)
     }
 
     /// Makes all threads of a process look for a pending signal.
-    pub(super) fn check_signals(&mut self, process: Id) {
+    pub(super) fn check_signals(&mut self, process: Id) -> io::Result<()> {
         for thread in self.threads.values_mut().filter(|thread| thread.process == process) {
             thread.may_have_signal = true;
             thread.retry();
         }
+        self.update_signal_descriptors(process)
     }
 
     /// Returns the signal to deliver for one at which a thread has stopped, and replaces the real id of its sender.
     pub(in crate::linux) fn prepare_signal(&mut self, id: Id, signal: i32) -> io::Result<i32> {
-        let (tracee, own_process) = (self.thread(id).tracee, self.thread(id).process);
+        let Thread { tracee, process, .. } = *self.thread(id);
         let mut info = tracee.signal_info()?;
-        let field =
-            |offset: usize| i32::from_le_bytes(*info[offset..].first_chunk().expect("the field is in the structure"));
-        if signal == libc::SIGCHLD || field(CODE) <= 0 {
-            let sender = self.processes.iter().find(|(_, process)| process.leader.0 == field(SENDER));
-            let sender = sender.map_or(own_process, |(id, _)| *id);
-            info[SENDER..SENDER + 4].copy_from_slice(&sender.to_le_bytes());
-            tracee.set_signal_info(&info)?;
-        }
+        self.show_origin(id, &mut info);
+        tracee.set_signal_info(&info)?;
+        self.update_signal_descriptors(process)?;
         Ok(if bit(signal) & STOP_SIGNALS == 0 { signal } else { 0 })
+    }
+
+    /// Replaces the real ids and times in the description of a signal that a thread receives.
+    pub(super) fn show_origin(&mut self, id: Id, info: &mut SignalInfo) {
+        let field = |offset: usize| i32::from_le_bytes(*info[offset..].first_chunk().expect("the field exists"));
+        let (signal, code, own_process) = (field(0), field(CODE), self.thread(id).process);
+        let origin = if code <= 0 {
+            let recorded = self.process_of(id).signal_origins.remove(&signal);
+            recorded.unwrap_or(Origin { code, sender: own_process, value: 0 })
+        } else if signal == libc::SIGCHLD {
+            let child = self.processes.iter().find(|(_, process)| process.leader.0 == field(SENDER));
+            Origin { code, sender: child.map_or(own_process, |(id, _)| *id), value: field(SENDER + 8) as u64 }
+        } else {
+            return;
+        };
+        // A timer's signal has the number of overruns in place of the user.
+        let user = if origin.code == libc::SI_TIMER { 0 } else { self.shown_ids()[0] };
+        let fields = words(&[origin.code as u32 as u64, origin.sender as u64 | u64::from(user) << 32, origin.value]);
+        info[CODE..].fill(0);
+        info[CODE..][..fields.len()].copy_from_slice(&fields);
     }
 
     /// Ends a call that is about to wait, if a signal is pending. Returns whether it did.
@@ -118,8 +156,7 @@ impl Program {
         if !std::mem::take(&mut self.thread(call.thread).may_have_signal) && wait.signal_mask.is_none() {
             return Ok(false);
         }
-        let status = std::fs::read(format!("/proc/{}/status", call.tracee.0))?;
-        let Some(signal) = deliverable_signal(&String::from_utf8_lossy(&status), wait.signal_mask) else {
+        let Some(signal) = deliverable_signal(&call.tracee.status()?, wait.signal_mask) else {
             return Ok(false);
         };
         if wait.signal_mask.is_some() {
@@ -156,17 +193,13 @@ impl Program {
     }
 
     pub(super) fn wait_for_signal(&mut self, call: Call) -> io::Result<Response> {
-        let [set, info, timeout, size, ..] = call.arguments;
-        call.tracee.write(SCRATCH, &[0; size_of::<libc::timespec>()])?;
-        let result = self.inject(call.thread, rt_sigtimedwait, &[set, info, SCRATCH, size])?;
-        if result != -i64::from(libc::EAGAIN) {
-            if result > 0 && info != 0 {
-                call.tracee.write(info + SENDER as u64, &self.thread(call.thread).process.to_le_bytes())?;
-            }
-            return Ok(Response::Return(result));
+        let [set, address, timeout, ..] = call.arguments;
+        if let Some(info) = self.take_signal(call, call.tracee.read_words::<1>(set)?[0])? {
+            self.update_signal_descriptors(self.threads[&call.thread].process)?;
+            return call.tracee.write_optional(address, &info).map(|()| Response::Return(info[0].into()));
         }
         let deadline = self.deadline(call, call.tracee.read_timeout(timeout, Fraction::Nanoseconds)?);
-        Ok(self.wait_or(Wait::until(deadline), result))
+        Ok(self.wait_or(Wait::until(deadline), -i64::from(libc::EAGAIN)))
     }
 }
 

@@ -12,7 +12,7 @@ pub type Registers = libc::user_regs_struct;
 pub type SignalInfo = [u8; 128];
 
 /// A traced thread, identified by its real id. Only the thread that started the program may use it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Tracee(pub i32);
 
 impl Tracee {
@@ -84,6 +84,14 @@ impl Tracee {
 
     pub fn set_signal_mask(self, mask: u64) -> io::Result<()> {
         self.set(PTRACE_SETSIGMASK, 8, &mask)
+    }
+
+    /// The text of `/proc/TID/status`.
+    pub fn status(self) -> io::Result<String> {
+        // With this capacity, one call reads the file.
+        let mut bytes = Vec::with_capacity(4096);
+        io::Read::read_to_end(&mut std::fs::File::open(format!("/proc/{}/status", self.0))?, &mut bytes)?;
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
     /// Describes the signal at which the thread has stopped.

@@ -1,0 +1,79 @@
+//! Shows a program one ordinary user, whoever runs it. Servers such as PostgreSQL refuse to run as root.
+//!
+//! The real user does not change, so the kernel still decides which files the program may open.
+
+use std::io;
+
+use syscalls::Sysno::{self, *};
+
+use super::{Call, Response, SUCCESS, failure};
+use crate::linux::Program;
+use crate::linux::machine::USER_ID;
+
+/// The calls that report the user or a file's owner, and that the filter lets through for other programs.
+pub const USER_CALLS: &[Sysno] =
+    &[getuid, geteuid, getresuid, getgid, getegid, getresgid, getgroups, capget, fstat, newfstatat, statx];
+/// The id with which a call leaves a user or a group as it is.
+const UNCHANGED: i32 = -1;
+
+/// Whether these arguments name no other user or group.
+fn keeps_ids(call: Call, mut indexes: std::ops::Range<usize>) -> bool {
+    indexes.all(|index| [UNCHANGED, USER_ID as i32].contains(&call.int(index)))
+}
+
+impl Program {
+    /// The user and the group that the program sees as its own.
+    pub(super) fn shown_ids(&self) -> [u32; 2] {
+        match self.has_ordinary_user {
+            true => [USER_ID; 2],
+            false => [rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()],
+        }
+    }
+
+    /// Responds to any call of a program that sees the ordinary user.
+    pub(super) fn dispatch_as_user(&mut self, call: Call) -> io::Result<Response> {
+        let (tracee, [first, second, third, _, fifth, _]) = (call.tracee, call.arguments);
+        let permit = |is_permitted| Ok(if is_permitted { SUCCESS } else { failure(libc::EPERM) });
+        match call.name {
+            Some(getuid | geteuid | getgid | getegid | setfsuid | setfsgid) => Ok(Response::Return(USER_ID.into())),
+            Some(getresuid | getresgid) => {
+                [first, second, third].into_iter().try_for_each(|to| tracee.write(to, &USER_ID.to_le_bytes()))?;
+                Ok(SUCCESS)
+            }
+            Some(getgroups) => Ok(Response::Return(0)),
+            Some(capget) if second == 0 => Ok(Response::Execute),
+            // Two sets of three masks.
+            Some(capget) => tracee.write(second, &[0; 24]).map(|()| SUCCESS),
+            Some(setuid | setgid) => permit(keeps_ids(call, 0..1)),
+            Some(setreuid | setregid) => permit(keeps_ids(call, 0..2)),
+            Some(setresuid | setresgid) => permit(keeps_ids(call, 0..3)),
+            Some(setgroups) => permit(false),
+            Some(chown | lchown | fchown) => self.change_owner(call, 1),
+            Some(fchownat) => self.change_owner(call, 2),
+            Some(stat | lstat | fstat) => self.show_owner(call, second, std::mem::offset_of!(libc::stat, st_uid)),
+            Some(newfstatat) => self.show_owner(call, third, std::mem::offset_of!(libc::stat, st_uid)),
+            // The offset of `stx_uid`.
+            Some(statx) => self.show_owner(call, fifth, 20),
+            _ => self.dispatch(call),
+        }
+    }
+
+    /// Runs a call of the `stat` family, and makes the user the owner. Root's own files cannot be told from the
+    /// system's, so every file has this owner.
+    fn show_owner(&mut self, call: Call, buffer: u64, offset: usize) -> io::Result<Response> {
+        let response = self.dispatch_now(call)?;
+        if matches!(response, Response::Return(0)) {
+            call.tracee.write(buffer + offset as u64, [USER_ID.to_le_bytes(); 2].as_flattened())?;
+        }
+        Ok(response)
+    }
+
+    /// Handles a call of the `chown` family, whose user is the argument with this index.
+    fn change_owner(&mut self, mut call: Call, index: usize) -> io::Result<Response> {
+        if !keeps_ids(call, index..index + 2) {
+            return Ok(failure(libc::EPERM));
+        }
+        call.arguments[index..index + 2].fill(UNCHANGED as u64);
+        self.dispatch_now(call)
+    }
+}
