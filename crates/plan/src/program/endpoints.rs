@@ -65,6 +65,7 @@ impl Plan {
             let url = if is_smtp { Some(format!("smtp://{}:{}", stub.name, stub.port)) } else { endpoint.url };
             endpoints.push(Endpoint { url, ..endpoint });
         }
+        endpoints.extend(self.servers.iter().map(crate::Server::endpoint));
         for program in &self.programs {
             let nodes = self.group(&program.service).unwrap_or_default();
             endpoints.push(Endpoint::http(&program.service, &program.aliases, program.port, nodes));

@@ -6,7 +6,8 @@ use std::fmt::{self, Write};
 
 use indexmap::IndexMap;
 
-use crate::{Plan, Program};
+use crate::program::Endpoint;
+use crate::{Alias, Plan, Program};
 
 /// An unmodified server on one node, which starts before the cluster and stops after the final read.
 #[derive(Clone, Debug, PartialEq)]
@@ -22,8 +23,8 @@ pub struct Server {
     pub path: Option<String>,
     /// The TCP port.
     pub port: u16,
-    /// Further host names, each as `HOST` or `HOST:PORT`.
-    pub aliases: Vec<String>,
+    /// The other host names.
+    pub aliases: Vec<Alias>,
     /// The sign that the server responds to requests. `None` for the preset's own, or else for `port`.
     pub ready: Option<ServerReady>,
     /// The account that a preset creates. Empty for none.
@@ -171,8 +172,13 @@ impl Server {
         }
     }
 
+    pub(crate) fn endpoint(&self) -> Endpoint {
+        let endpoint = Endpoint::http(&self.name, &self.aliases, Some(self.port), vec![self.name.clone()]);
+        Endpoint { url: Some(self.url()), jdbc: self.jdbc_url(), ..endpoint }
+    }
+
     /// The value of `{url:NAME}`: with a preset, the URL that its client libraries take.
-    pub fn url(&self) -> String {
+    fn url(&self) -> String {
         let Server { name, port, .. } = self;
         let Some(preset) = self.preset else { return format!("http://{name}:{port}") };
         let account = match (percent_encode(&self.user), percent_encode(&self.password)) {
@@ -184,7 +190,7 @@ impl Server {
     }
 
     /// The value of `{jdbc:NAME}`, if the server speaks SQL.
-    pub fn jdbc_url(&self) -> Option<String> {
+    fn jdbc_url(&self) -> Option<String> {
         let preset = self.preset.filter(|it| matches!(it, ServerPreset::Postgres | ServerPreset::MySql))?;
         let [user, password, database] = [&self.user, &self.password, &self.database].map(|it| percent_encode(it));
         let password = if password.is_empty() { password } else { format!("&password={password}") };

@@ -14,7 +14,7 @@ impl Writer {
         self.optional("command", server.preset.is_none().then(|| string_array(&program.command)));
         self.optional("path", server.path.as_deref().map(text));
         self.key("port", server.port);
-        self.optional("aliases", (!server.aliases.is_empty()).then(|| string_array(&server.aliases)));
+        self.aliases(&server.aliases);
         self.optional("ready", server.ready.as_ref().map(ready));
         for (name, value) in [("user", &server.user), ("password", &server.password), ("database", &server.database)] {
             self.optional(name, (!value.is_empty()).then(|| text(value)));

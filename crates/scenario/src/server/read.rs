@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 
 use super::queries::queries;
 use crate::document::{Entry, Item, Node};
-use crate::program::read::{check_fact, check_text, check_variable, command, dir, limit, restart, texts};
+use crate::program::read::{check_fact, check_text, check_variable, command, dir, endpoints, limit, restart, texts};
 use crate::read::Reader;
 use crate::read::clients::{check_name, check_selectable, delay};
 use crate::read::faults::one_of;
@@ -59,15 +59,15 @@ fn check_host_name(reader: &Reader, name: &str, earlier: &[Server]) -> Result<()
 
 fn server(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Server {
     let preset = preset(reader, table);
-    let port = crate::queue::read::clients::integer(reader, table, "port", (1, u16::MAX.into()));
+    let port = endpoints::port(reader, table);
     if table.has("command") && !table.has("port") && !table.has("preset") {
         let problem =
             Problem::with_help("`port` is missing in [[server]]", "write the port on which the server listens");
         reader.report.error(table.span, problem);
     }
-    let port = port.map(|port| port as u16).or(preset.map(ServerPreset::port)).unwrap_or_default();
+    let port = port.or(preset.map(ServerPreset::port)).unwrap_or_default();
     let mut server = Server::new(program(reader, table, name), preset, port);
-    server.aliases = table.optional("aliases", &mut reader.report).unwrap_or_default();
+    server.aliases = endpoints::aliases(reader, table, &server.name);
     server.ready = table.entry("ready").and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
     server.path = text(reader, table, "path");
     server.settings = settings(reader, table);
@@ -181,7 +181,7 @@ fn settings(reader: &mut Reader, table: &mut Table<'_>) -> IndexMap<String, Stri
     let read = |(name, span, item): (String, _, &Item)| {
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
         if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_name) {
-            let help = "write the name as in the server's configuration file, without leading dashes";
+            let help = "write the name of the server's option without its leading dashes";
             reader.report.error(span, Problem::with_help(format!("`{name}` is not the name of a setting"), help));
         }
         let value = match &item.node {
