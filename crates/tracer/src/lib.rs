@@ -7,6 +7,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![deny(unsafe_code, clippy::undocumented_unsafe_blocks)]
 
+mod device;
 mod error;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod linux;
@@ -14,6 +15,7 @@ mod types;
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 mod unsupported;
 
+pub use device::{Device, Keep, Losses};
 pub use error::Error;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use linux::{Overlay, Program};

@@ -40,6 +40,18 @@ impl Overlay {
         match self.0 {}
     }
 
+    pub fn set_device(&self, _: std::rc::Rc<dyn crate::Device>) {
+        match self.0 {}
+    }
+
+    pub fn lose_power(&self, _: u64, _: crate::Keep) -> io::Result<crate::Losses> {
+        match self.0 {}
+    }
+
+    pub fn replace_disk(&self) -> io::Result<()> {
+        match self.0 {}
+    }
+
     pub fn working_directory(&self) -> io::Result<PathBuf> {
         match self.0 {}
     }

@@ -90,6 +90,8 @@ impl Program {
 
     /// Drops the tracer's state of descriptors that are about to be closed. A copy would keep them open.
     pub(super) fn forget_descriptors(&mut self, id: Id, is_closed: impl Fn(i32) -> bool) {
+        let process = self.thread(id).process;
+        self.close_files(process, &is_closed);
         let process = self.process_of(id);
         process.descriptors.retain(|fd, _| !is_closed(*fd));
         process.listings.retain(|fd, _| !is_closed(*fd));

@@ -8,10 +8,10 @@ use syscalls::Sysno::{self, *};
 #[rustfmt::skip]
 const HARMLESS: &[Sysno] = &[
     // memory
-    mprotect, munmap, madvise, mincore, msync, mlock, mlock2, munlock, mlockall, munlockall, membarrier, memfd_create,
+    mprotect, munmap, madvise, mincore, mlock, mlock2, munlock, mlockall, munlockall, membarrier, memfd_create,
     pkey_alloc, pkey_free, pkey_mprotect,
     // open files
-    fstat, fstatfs, fchdir, lseek, pread64, pwrite64, preadv, pwritev, ftruncate, fallocate, fadvise64,
+    fchdir, lseek, pread64, preadv, fadvise64,
     readahead, umask, fgetxattr, flistxattr,
     // new descriptors, which are examined at their first use
     dup, pipe, pipe2, socketpair, eventfd, eventfd2, epoll_create, epoll_create1, epoll_ctl, inotify_init, inotify_init1,
@@ -24,14 +24,8 @@ const HARMLESS: &[Sysno] = &[
 ];
 
 /// Calls that are harmless if the argument with this index has this flag.
-const HARMLESS_WITH_FLAG: &[(Sysno, u32, i32)] = &[
-    (recvfrom, 3, libc::MSG_DONTWAIT),
-    (recvmsg, 2, libc::MSG_DONTWAIT),
-    (mmap, 3, libc::MAP_FIXED),
-    // C libraries implement `fstat` with these.
-    (newfstatat, 3, libc::AT_EMPTY_PATH),
-    (statx, 2, libc::AT_EMPTY_PATH),
-];
+const HARMLESS_WITH_FLAG: &[(Sysno, u32, i32)] =
+    &[(recvfrom, 3, libc::MSG_DONTWAIT), (recvmsg, 2, libc::MSG_DONTWAIT), (mmap, 3, libc::MAP_FIXED)];
 
 const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 /// Offsets in `struct seccomp_data`.
@@ -57,6 +51,9 @@ pub fn filter(stopped: &[Sysno]) -> Vec<sock_filter> {
     for call in stopped {
         program.extend([skip_unless(libc::BPF_JEQ, call.id() as u32, 1), stop]);
     }
+    // The disk's model must know of every shared mapping, even one at a fixed address.
+    program.extend([skip_unless(libc::BPF_JEQ, mmap.id() as u32, 4), load(ARGUMENTS + 8 * 3)]);
+    program.extend([skip_unless(libc::BPF_JSET, libc::MAP_SHARED as u32, 1), stop, load(NUMBER)]);
     for (call, argument, flag) in HARMLESS_WITH_FLAG {
         program.extend([skip_unless(libc::BPF_JEQ, call.id() as u32, 4), load(ARGUMENTS + 8 * argument)]);
         program.extend([skip_unless(libc::BPF_JSET, *flag as u32, 1), allow, stop]);

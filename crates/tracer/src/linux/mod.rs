@@ -3,6 +3,7 @@
 mod calls;
 mod clock;
 mod descriptors;
+mod disk;
 mod executable;
 mod filter;
 mod initial_stack;

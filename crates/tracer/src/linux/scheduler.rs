@@ -209,7 +209,7 @@ impl Program {
                 self.clock.advance(call_time(level));
                 return Ok(true);
             }
-            Response::Wait(wait) if self.interrupt(call, &wait)? => {}
+            Response::Wait(wait) if !wait.is_uninterruptible && self.interrupt(call, &wait)? => {}
             Response::Wait(wait) => {
                 let thread = self.thread(id);
                 (thread.attempt.is_retry, thread.empty_polls, thread.calls_without_wait) = (true, 0, 0);

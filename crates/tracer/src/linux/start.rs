@@ -60,6 +60,7 @@ impl Program {
     }
 
     fn start_with(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<Program, Error> {
+        overlay.tree().disk.on_program_started();
         let dir = overlay.tree().dir.clone();
         let resolve = |path: &Path| overlay.tree().resolve(None, &dir, path, LastLink::Follow);
         let name = options.command.first().map_or(OsStr::new(""), |name| name);

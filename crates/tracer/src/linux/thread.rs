@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use rustix::event::PollFlags;
 
+use super::calls::durability::OpenFile;
 use super::calls::signals::Origin;
 use super::calls::timers::Timer;
 use super::descriptors::Descriptor;
@@ -80,6 +81,8 @@ pub struct Wait {
     pub futex: Option<FutexWait>,
     /// The signal mask that the call sets while it waits.
     pub signal_mask: Option<u64>,
+    /// Whether signals stay pending until the call returns, as in a wait for the disk.
+    pub is_uninterruptible: bool,
 }
 
 impl Wait {
@@ -149,6 +152,8 @@ pub struct Process {
     pub memory: AddressSpace,
     /// The descriptors that have been used in a stopped call.
     pub descriptors: BTreeMap<i32, Descriptor>,
+    /// The descriptors that the disk's model has examined. `None` stands for a file outside the storage folder.
+    pub open_files: BTreeMap<i32, Option<OpenFile>>,
     /// The listings of the private folders that are being read, by descriptor.
     pub listings: BTreeMap<i32, Vec<Listed>>,
     /// The descriptors of originals that were copied since the latest call, each with a handle of the copy.

@@ -9,7 +9,7 @@ use super::operands::Effect;
 use super::paths::Passed;
 use super::{Call, Response, SUCCESS};
 use crate::linux::Program;
-use crate::linux::overlay::{Content, Entry, Kind, Tree, discard, errno, reversed_names};
+use crate::linux::overlay::{Content, Entry, Kind, Tree, errno, reversed_names};
 
 /// A copy that is removed again if its call fails.
 struct Copied {
@@ -32,16 +32,30 @@ impl Program {
                 return if paths.len() == 1 { Ok(SUCCESS) } else { errno(libc::ENOENT) };
             }
         }
-        check(&self.overlay.tree(), call, &entries)?;
+        check(&mut self.overlay.tree(), call, &entries)?;
         if matches!(&entries[..], [(_, from), (_, to)] if from.path == to.path) {
             return Ok(SUCCESS);
         }
-        let mut copies = Vec::new();
-        let result = self.copy_originals(&mut entries, &mut copies).and_then(|()| self.inject_on(call, &entries));
+        self.check_device_for(call, &entries)?;
+        let (mut copies, mut before) = (Vec::new(), Vec::new());
+        let result = self.copy_originals(&mut entries, &mut copies).and_then(|()| {
+            let was_original = |entry: &Entry| copies.iter().any(|it| it.copy == entry.real);
+            before.extend(entries.iter().map(|(passed, it)| self.before_change(passed, it, was_original(it))));
+            self.inject_on(call, &entries)
+        });
         let result = match result {
-            Err(error) => return copies.iter().try_for_each(|it| discard(&it.copy)).and(Err(error)),
+            Err(error) => {
+                self.after_failure(before);
+                return copies.iter().try_for_each(|it| self.overlay.tree().discard(&it.copy)).and(Err(error));
+            }
             Ok(result) => result,
         };
+        self.after_change(call, &entries, before, result)?;
+        if entries.is_empty()
+            && let Some(file) = self.open_file(call, paths[0].operand.directory)?
+        {
+            self.after_attribute_change(call, file.number)?;
+        }
         self.record_changes(call, &entries);
         for Copied { original, copy, effect } in &copies {
             let other = entries.iter().map(|(_, entry)| &entry.real).find(|real| *real != copy);
@@ -83,7 +97,7 @@ impl Program {
 }
 
 /// Returns the errors that the kernel cannot find, because it sees neither the passed paths nor the originals.
-fn check(tree: &Tree, call: Call, entries: &[(&Passed, Entry)]) -> io::Result<()> {
+fn check(tree: &mut Tree, call: Call, entries: &[(&Passed, Entry)]) -> io::Result<()> {
     let removes_directory = match entries {
         [(_, from), _] if from.kind == Kind::Missing => return errno(libc::ENOENT),
         [(_, from), (_, to)] => from.kind == Kind::Directory && from.path != to.path,

@@ -16,6 +16,8 @@ use crate::linux::machine::{self, Replacement};
 const INTERFACE_REQUESTS: std::ops::RangeInclusive<u32> = 0x8910..=0x89ff;
 /// `FS_IOC_SETFLAGS` and `FS_IOC_FSSETXATTR`, the requests of `ioctl` with which `chattr` changes a file.
 const ATTRIBUTE_REQUESTS: [u32; 2] = [0x4008_6602, 0x401c_5820];
+/// `FICLONE` and `FICLONERANGE`, which only some file systems support.
+const CLONE_REQUESTS: [u32; 2] = [0x4004_9409, 0x4020_940d];
 const LOCK_COMMANDS: [i32; 4] = [libc::F_SETLK, libc::F_SETLKW, libc::F_OFD_SETLK, libc::F_OFD_SETLKW];
 
 impl Program {
@@ -77,6 +79,12 @@ impl Program {
         if call.is(Sysno::fcntl) && LOCK_COMMANDS.contains(&call.int(1)) {
             return self.lock_shared(call);
         }
+        if call.is(Sysno::fcntl) && call.int(1) == libc::F_SETFL {
+            return self.set_flags(call);
+        }
+        if call.is(Sysno::ioctl) && CLONE_REQUESTS.contains(&request) {
+            return Ok(failure(libc::EOPNOTSUPP));
+        }
         if call.is(Sysno::ioctl) && ATTRIBUTE_REQUESTS.contains(&request) {
             return self.change_open_file(call);
         }
@@ -96,6 +104,11 @@ impl Program {
                 return Ok(failure(libc::EINVAL));
             }
         }
-        Ok(Response::Execute)
+        if call.is(Sysno::sendfile) {
+            return self.write_file(call);
+        }
+        // The kernel's result would depend on the file system of the storage folder.
+        let is_private = self.open_file(call, call.int(0))?.or(self.open_file(call, call.int(2))?).is_some();
+        Ok(if is_private { failure(libc::EXDEV) } else { Response::Execute })
     }
 }

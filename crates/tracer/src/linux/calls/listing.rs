@@ -2,7 +2,6 @@
 
 use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::MetadataExt;
 
 use syscalls::Sysno;
 
@@ -28,7 +27,7 @@ impl Program {
             let folder = self.overlay.tree().find(&path)?;
             let mut listing = Vec::new();
             for name in [".", ".."] {
-                let inode = folder.real.join(name).metadata()?.ino();
+                let inode = self.disk().number(&folder.real.join(name).metadata()?);
                 listing.push(Listed { name: name.into(), kind: Kind::Directory, inode });
             }
             listing.extend(self.overlay.tree().list(&folder)?);

@@ -16,7 +16,8 @@ const IN_USE: i64 = -libc::EEXIST as i64;
 impl Program {
     pub(super) fn map(&mut self, call: Call) -> io::Result<Response> {
         let [hint, length, ..] = call.arguments;
-        if call.int(3) & (libc::MAP_FIXED_NOREPLACE | libc::MAP_32BIT) != 0 {
+        self.before_mapping(call)?;
+        if call.int(3) & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE | libc::MAP_32BIT) != 0 {
             return Ok(Response::Execute);
         }
         let hint = hint - hint % PAGE_SIZE;

@@ -1,10 +1,12 @@
 //! Decides the response to each system call that the filter stops.
 
 mod changes;
+pub mod durability;
 mod files;
 mod futex;
 mod groups;
 mod identity;
+mod journaling;
 mod limits;
 mod listing;
 mod mappings;
@@ -17,6 +19,7 @@ pub mod shared_memory;
 mod signal_descriptors;
 pub mod signals;
 mod sockets;
+mod status;
 mod time;
 pub mod timers;
 mod transfer;
@@ -101,6 +104,7 @@ impl Program {
             Some(getcwd | getdents | getdents64 | flock | fchmod | fchown | fsetxattr) => false,
             Some(getrlimit | setrlimit | prlimit64) => false,
             Some(name) if user::USER_CALLS.contains(&name) => false,
+            Some(fstat | fstatfs | pwrite64 | pwritev | ftruncate | fallocate | msync) => false,
             Some(execve | execveat) => true,
             _ => operands(call).is_empty(),
         })
@@ -148,16 +152,21 @@ impl Program {
 
             open | openat | creat => or_failure(self.open(call)),
             readlink | readlinkat => or_failure(self.read_link(call)),
-            fstat => Ok(Response::Execute),
             getcwd => or_failure(self.current_directory(call)),
             getdents | getdents64 => or_failure(self.list_directory(call)),
             flock if call.int(1) & libc::LOCK_EX == 0 => or_failure(self.lock_shared(call)),
             flock | fchmod | fchown | fsetxattr => or_failure(self.change_open_file(call)),
             close | close_range | dup2 | dup3 => self.close(call),
             fcntl | ioctl => or_failure(self.control(call)),
-            sendfile | copy_file_range => self.copy_file(call),
-            // A kill does not lose the page cache, and the loss of power is not simulated.
-            fsync | fdatasync | sync | syncfs | sync_file_range => Ok(SUCCESS),
+            sendfile | copy_file_range => or_failure(self.copy_file(call)),
+            fstat => or_failure(self.status_of_descriptor(call, call.int(0).max(-1))),
+            fstatfs => or_failure(self.file_system_of_descriptor(call)),
+            pwrite64 | pwritev => or_failure(self.write_file(call)),
+            ftruncate | fallocate => or_failure(self.resize_file(call)),
+            fsync | fdatasync => or_failure(self.sync_file(call)),
+            sync | syncfs | msync => or_failure(self.sync_files(call)),
+            // This call starts a writeback, and makes nothing durable.
+            sync_file_range => Ok(SUCCESS),
 
             socket => self.create_socket(call),
             connect | bind | listen | accept | accept4 | shutdown | getsockname | getpeername | getsockopt

@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 use syscalls::Sysno::*;
 
 use super::operands::{Effect, Operand, operands};
-use super::{Call, Response, failure};
+use super::status::reads_status;
+use super::{Call, Response, SUCCESS, failure};
 use crate::WORKING_DIRECTORY;
 use crate::linux::Program;
 use crate::linux::inject::checked;
@@ -97,14 +98,23 @@ impl Program {
         if passed.operand.effect != Effect::Read {
             return self.change_paths(call, paths);
         }
-        if passed.is_empty() {
+        if passed.is_empty() && reads_status(call) {
+            return self.status_of_descriptor(call, passed.operand.directory);
+        } else if passed.is_empty() {
             return Ok(Response::Execute);
         }
         let entry = self.resolve(call, passed)?;
         // The call must not fail for a folder that the program has made unreadable. Other errors recur at a lookup.
         let _ = self.overlay.tree().mirror_subfolders(&entry);
+        let is_private = self.overlay.is_private(&entry.path);
         match entry {
             Entry { kind: Kind::Missing, .. } => errno(libc::ENOENT),
+            Entry { path, .. } if is_private && call.is(statfs) => self.describe_file_system(call, &path),
+            Entry { is_original: false, .. } if is_private && reads_status(call) => {
+                let status = entry.real.symlink_metadata()?;
+                self.inject_on(call, &[(passed, entry)])?;
+                self.replace_status(call, &status).map(|()| SUCCESS)
+            }
             Entry { real, .. } if real.as_os_str() == passed.path.as_os_str() => Ok(Response::Execute),
             entry => self.inject_on(call, &[(passed, entry)]).map(Response::Return),
         }
@@ -115,6 +125,10 @@ impl Program {
         for (slot, (passed, entry)) in (0..).zip(entries) {
             assert!(passed.operand.effect == Effect::Read || !entry.is_original, "an original is only read");
             call.arguments[passed.operand.index] = call.tracee.write_path(slot, &entry.real)?;
+            // The rules of O_DIRECT depend on the real file system.
+            if (call.is(open) || call.is(openat)) && self.overlay.is_private(&entry.path) {
+                call.arguments[passed.operand.index + 1] &= !(libc::O_DIRECT as u64);
+            }
         }
         checked(self.inject(call.thread, call.name.expect("only known calls have paths"), &call.arguments)?)
     }

@@ -154,6 +154,7 @@ impl Program {
             Stop::Ended(exit) => exit,
             other => return Err(unexpected(other)),
         };
+        self.close_files(id, |_| true);
         self.processes.get_mut(&id).expect("the process was alive").end(exit);
         self.processes.values_mut().filter(|child| child.parent == id).for_each(|child| child.parent = INIT_ID);
         // `init` waits for its children at once.

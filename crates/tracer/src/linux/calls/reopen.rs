@@ -64,6 +64,7 @@ impl Program {
 
     pub(super) fn reopen_outdated(&mut self, call: Call) -> io::Result<()> {
         while let Some((fd, copy)) = self.process_of(call.thread).outdated.pop() {
+            self.process_of(call.thread).open_files.remove(&fd);
             let path = fs::read_link(format!("/proc/self/fd/{}", copy.as_raw_fd()))?;
             let (fd, path) = (fd as u64, call.tracee.write_path(0, &path)?);
             let mut run = |name, arguments: &[u64]| self.inject(call.thread, name, arguments);

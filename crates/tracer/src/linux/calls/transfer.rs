@@ -22,13 +22,13 @@ const MAX_CHUNK: u64 = 1 << 20;
 const WOULD_BLOCK: i64 = -libc::EAGAIN as i64;
 
 /// The buffers of a call, as pairs of an address and a length.
-struct Buffers(Vec<(u64, u64)>);
+pub struct Buffers(Vec<(u64, u64)>);
 
 impl Buffers {
-    fn of(call: Call) -> io::Result<Buffers> {
+    pub fn of(call: Call) -> io::Result<Buffers> {
         let [_, address, length, ..] = call.arguments;
         Ok(Buffers(match call.name {
-            Some(Sysno::readv | Sysno::writev) => call.tracee.read_buffers(address, length)?,
+            Some(Sysno::readv | Sysno::writev | Sysno::pwritev) => call.tracee.read_buffers(address, length)?,
             Some(Sysno::recvmsg | Sysno::sendmsg) => {
                 let [_, _, buffers, count] = call.tracee.read_words(address)?;
                 call.tracee.read_buffers(buffers, count)?
@@ -37,7 +37,7 @@ impl Buffers {
         }))
     }
 
-    fn length(&self) -> u64 {
+    pub fn length(&self) -> u64 {
         self.0.iter().fold(0, |sum, (_, length)| sum.saturating_add(*length))
     }
 
@@ -103,6 +103,9 @@ impl Program {
             }
             Some(Descriptor::Socket(id, copy)) => self.write_to_socket(call, id, copy),
             Some(Descriptor::Waitable(copy)) if may_wait(call, &copy)? => self.write_blocking(call, copy),
+            Some(Descriptor::File) if call.is(Sysno::write) || call.is(Sysno::writev) => {
+                super::paths::or_failure(self.write_file(call))
+            }
             _ => Ok(Response::Execute),
         }
     }

@@ -10,9 +10,8 @@ use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::machine::USER_ID;
 
-/// The calls that report the user or a file's owner, and that the filter lets through for other programs.
-pub const USER_CALLS: &[Sysno] =
-    &[getuid, geteuid, getresuid, getgid, getegid, getresgid, getgroups, capget, fstat, newfstatat, statx];
+/// The calls that report the user, and that the filter lets through for other programs.
+pub const USER_CALLS: &[Sysno] = &[getuid, geteuid, getresuid, getgid, getegid, getresgid, getgroups, capget];
 /// The id with which a call leaves a user or a group as it is.
 const UNCHANGED: i32 = -1;
 

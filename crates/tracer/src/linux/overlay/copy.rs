@@ -27,13 +27,8 @@ pub fn copy(original: &Path, to: &Path, content: Content) -> io::Result<()> {
     })
 }
 
-/// Removes the copy of a file or link, so that its original is visible again.
-pub fn discard(copy: &Path) -> io::Result<()> {
-    preserving_parent(copy, || fs::remove_file(copy))
-}
-
 /// Runs `change` while the parent of `path` is writable. The parent keeps its mode and its time of modification.
-fn preserving_parent(path: &Path, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+pub fn preserving_parent(path: &Path, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
     let parent = path.parent().expect("a copy is in the storage folder");
     let before = fs::metadata(parent)?;
     let is_restricted = before.mode() & OWNER != OWNER;

@@ -17,7 +17,7 @@ impl Overlay {
     pub fn import_image(&self, image: &Path, name: &str) -> io::Result<()> {
         let mut tree = self.tree();
         let path = tree.in_working_directory(name)?;
-        tree.import(image, &path)
+        tree.import(image, &path).map(|()| tree.images.push((image.to_owned(), path)))
     }
 
     /// Copies the folder `name` of the working directory, as a program sees it, to the new folder `image`. Sockets and
@@ -43,7 +43,7 @@ impl Tree {
         }
     }
 
-    fn import(&mut self, image: &Path, path: &Path) -> io::Result<()> {
+    pub(super) fn import(&mut self, image: &Path, path: &Path) -> io::Result<()> {
         let dir = self.dir.clone();
         self.find(&dir)?;
         copy_all(image, &self.stored(path))

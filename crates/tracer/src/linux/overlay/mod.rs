@@ -6,6 +6,7 @@
 
 mod copy;
 mod image;
+mod power;
 mod resolve;
 mod tree;
 
@@ -14,7 +15,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-pub use self::copy::{Content, discard};
+pub use self::copy::Content;
 pub use self::resolve::{LastLink, reversed_names};
 pub use self::tree::{Entry, Kind, Listed, Tree};
 

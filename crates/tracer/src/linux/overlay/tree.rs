@@ -7,12 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, FileType};
 use std::io;
-use std::os::unix::fs::DirEntryExt;
+use std::os::unix::fs::{DirEntryExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use super::copy::{Content, copy};
+use super::copy::{Content, copy, preserving_parent};
 use super::rebase;
 use crate::WORKING_DIRECTORY;
+use crate::linux::clock::SECOND;
+use crate::linux::disk::Disk;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
@@ -51,7 +53,7 @@ pub struct Listed {
 
 /// A folder in the storage folder that also shows the entries of an original.
 #[derive(Default)]
-struct Mirror {
+pub(super) struct Mirror {
     original: PathBuf,
     /// The original's entries that have been removed or renamed.
     removed: BTreeSet<OsString>,
@@ -77,6 +79,12 @@ pub struct Tree {
     pub(super) copied: BTreeSet<PathBuf>,
     /// A cache of the canonical paths that are folders.
     pub(super) directories: BTreeSet<OsString>,
+    /// The model of the file system that holds the copies.
+    pub disk: Disk,
+    /// The imported images, each with its canonical path.
+    pub(super) images: Vec<(PathBuf, PathBuf)>,
+    /// The number of files that have been moved or linked out of the programs' sight.
+    pub(super) hidden_files: u64,
 }
 
 /// Whether the path names a device or the kernel's state, which cannot be copied.
@@ -86,9 +94,9 @@ fn is_virtual(path: &Path) -> bool {
 
 impl Tree {
     pub(super) fn new(dir: PathBuf, storage: Option<PathBuf>, is_left_out: Filter) -> Tree {
-        let (roots, unlisted, copied, directories) = Default::default();
+        let (roots, unlisted, copied, directories, disk, images) = Default::default();
         let mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
-        Tree { dir, storage, is_left_out, roots, mirrors, unlisted, copied, directories }
+        Tree { dir, storage, is_left_out, roots, mirrors, unlisted, copied, directories, disk, images, hidden_files: 0 }
     }
 
     pub fn is_private(&self, path: &Path) -> bool {
@@ -111,11 +119,22 @@ impl Tree {
         if self.storage.is_none() || self.is_private(&root) || is_virtual(&root) {
             return Ok(());
         }
-        let parents: Vec<&Path> = root.ancestors().skip(1).filter(|it| !self.mirrors.contains_key(*it)).collect();
-        parents.into_iter().rev().try_for_each(|parent| self.add_mirror(parent, parent.to_owned()))?;
+        self.mirror_parents(&root)?;
         self.roots.push(root);
         self.directories.clear();
         Ok(())
+    }
+
+    fn mirror_parents(&mut self, root: &Path) -> io::Result<()> {
+        let parents: Vec<&Path> = root.ancestors().skip(1).filter(|it| !self.mirrors.contains_key(*it)).collect();
+        parents.into_iter().rev().try_for_each(|parent| self.add_mirror(parent, parent.to_owned()))
+    }
+
+    /// Shows the originals again, after the storage folder has been emptied.
+    pub(super) fn forget_changes(&mut self) -> io::Result<()> {
+        self.mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
+        self.directories.clear();
+        self.roots.clone().iter().try_for_each(|root| self.mirror_parents(root))
     }
 
     fn add_mirror(&mut self, path: &Path, original: PathBuf) -> io::Result<()> {
@@ -201,21 +220,23 @@ impl Tree {
     }
 
     /// Lists a private folder by name, because the order of a file system can differ between runs.
-    pub fn list(&self, folder: &Entry) -> io::Result<Vec<Listed>> {
+    pub fn list(&mut self, folder: &Entry) -> io::Result<Vec<Listed>> {
         let mut entries = BTreeMap::new();
         if let Some(mirror) = self.mirrors.get(&folder.path).filter(|it| !self.unlisted.contains(&it.original)) {
             for entry in fs::read_dir(&mirror.original).into_iter().flatten() {
                 let entry = entry?;
                 if self.is_visible(mirror, &entry.file_name(), entry.file_type()?) {
-                    entries.insert(entry.file_name(), entry);
+                    entries.insert(entry.file_name(), (entry, false));
                 }
             }
         }
         for entry in fs::read_dir(&folder.real)? {
-            entry.map(|entry| entries.insert(entry.file_name(), entry))?;
+            entry.map(|entry| entries.insert(entry.file_name(), (entry, true)))?;
         }
-        let describe = |(name, entry): (OsString, fs::DirEntry)| {
-            Ok(Listed { name, kind: Kind::of(entry.file_type()?), inode: entry.ino() })
+        let describe = |(name, (entry, is_stored)): (OsString, (fs::DirEntry, bool))| {
+            let status = is_stored.then(|| entry.metadata().ok()).flatten();
+            let inode = status.map_or(entry.ino(), |status| self.disk.number(&status));
+            Ok(Listed { name, kind: Kind::of(entry.file_type()?), inode })
         };
         entries.into_iter().map(describe).collect()
     }
@@ -224,11 +245,21 @@ impl Tree {
     pub fn copy(&mut self, entry: &mut Entry, content: Content) -> io::Result<PathBuf> {
         let stored = self.stored(&entry.path);
         copy(&entry.real, &stored, content)?;
+        let original = entry.real.symlink_metadata()?;
+        let modified = original.mtime().saturating_mul(SECOND).saturating_add(original.mtime_nsec());
+        self.disk.add(&stored.symlink_metadata()?, modified);
         if content == Content::Original {
             self.copied.insert(entry.real.clone());
         }
         entry.is_original = false;
         Ok(std::mem::replace(&mut entry.real, stored))
+    }
+
+    /// Removes the copy of a file or link, so that its original is visible again.
+    pub fn discard(&mut self, copy: &Path) -> io::Result<()> {
+        let number = self.disk.number(&copy.symlink_metadata()?);
+        self.disk.inode(number).is_removed = true;
+        preserving_parent(copy, || fs::remove_file(copy))
     }
 
     /// Records that the kernel has removed an entry, so that its original does not appear in its place.
@@ -253,7 +284,7 @@ impl Tree {
     }
 
     /// Forgets the folders at and below a path, and returns their mirrors.
-    fn take_mirrors(&mut self, path: &Path) -> Vec<(PathBuf, Mirror)> {
+    pub(super) fn take_mirrors(&mut self, path: &Path) -> Vec<(PathBuf, Mirror)> {
         if self.directories.contains(path.as_os_str()) {
             self.directories.clear();
         }
