@@ -40,6 +40,7 @@ pub(crate) fn find(plan: &Plan, cluster: Option<&dyn Cluster>, run_data: &RunDat
         found.extend(transactions(plan, run_data, summary));
         found.extend(services(run_data));
         let idle = evidence::idle_programs(plan, cluster, summary).into_iter();
+        let idle = idle.filter(|(service, _)| !run_data.program_log.indirect.contains(*service));
         found.extend(idle.map(|(service, reason)| Vacuity::of(&format!("service {service}"), &reason)));
     }
     found.extend(flows(run_data));

@@ -86,6 +86,14 @@ impl Listener {
             ListenerKind::Real(listener) => listener.accept().await,
         }
     }
+
+    /// Sets the number of connections that may wait for [`Listener::accept`]. Further SYNs are dropped. A real socket
+    /// keeps its backlog.
+    pub fn set_backlog(&self, limit: usize) {
+        if let ListenerKind::Simulated(listener) = &self.0 {
+            listener.set_backlog(limit);
+        }
+    }
 }
 
 /// An open connection. Dropping both halves closes it.
@@ -134,6 +142,14 @@ impl FrameSender {
         match &self.0 {
             SenderKind::Simulated(end) => end.close(),
             SenderKind::Real(sender) => sender.close(),
+        }
+    }
+
+    /// Makes dropping the connection send RST instead of FIN, like `SO_LINGER` with a time of zero. A real socket is
+    /// closed as usual.
+    pub fn reset_on_close(&self) {
+        if let SenderKind::Simulated(end) = &self.0 {
+            end.reset_on_close();
         }
     }
 

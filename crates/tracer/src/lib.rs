@@ -19,7 +19,9 @@ pub use device::{Device, Keep, Losses};
 pub use error::Error;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use linux::{Overlay, Program};
-pub use types::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Options, Output, Step, Stream};
+pub use types::{
+    Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output, SocketReport, Step, Stream,
+};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 pub use unsupported::{Overlay, Program};
 

@@ -14,9 +14,10 @@ pub struct Options {
     pub env: Vec<(OsString, OsString)>,
     /// The working directory, which the program sees as [`WORKING_DIRECTORY`](crate::WORKING_DIRECTORY).
     pub dir: PathBuf,
-    /// The name of the machine that the program sees.
+    /// The name of the machine that the program sees. Its address is 127.0.0.1, unless `hosts` lists it.
     pub host_name: String,
-    /// The names to list in `/etc/hosts`. Other names resolve too, but only with resolvers that honour `options use-vc`.
+    /// The names to list in `/etc/hosts`, whose order gives their addresses. Other names resolve too, but only with
+    /// resolvers that honour `options use-vc`.
     pub hosts: Vec<String>,
     /// Decides the order of threads and all random bytes.
     pub seed: u64,
@@ -65,6 +66,31 @@ pub enum Input {
     Terminate,
 }
 
+/// A TCP port on which a program listens.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct ListeningPort {
+    /// The port's number.
+    pub port: u16,
+    /// False if the program has bound the port only to loopback addresses, which other machines cannot reach.
+    pub is_reachable: bool,
+    /// The number of further connections that fit into the backlog.
+    pub room: usize,
+}
+
+/// The state of a program's sockets after a step.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct SocketReport {
+    /// The ports on which the program listens, each once.
+    pub listening: Vec<ListeningPort>,
+    /// The connections whose receive buffer is full. The caller should hold back further [`Input::Received`].
+    pub full: Vec<ConnectionId>,
+    /// The connections since the last report whose [`Output::Closed`] stands for RST: they had unread bytes, had not
+    /// been accepted, or had `SO_LINGER` with a time of zero.
+    pub aborted: Vec<ConnectionId>,
+}
+
 /// One of the two output streams.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Stream {
@@ -83,7 +109,7 @@ pub enum Output {
     Connect {
         /// The new connection.
         id: ConnectionId,
-        /// The name that the program resolved, in lower case; `localhost` for its own machine; otherwise an IP address.
+        /// The name that the program resolved, in lower case; `localhost` for a loopback address; otherwise an IP address.
         host: String,
         /// The TCP port.
         port: u16,

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::{Clock, Error, Input, Options, Output, Step};
+use crate::{Clock, ConnectionId, Error, Input, Options, Output, SocketReport, Step};
 
 /// The files of one machine. This system cannot create an overlay, so only `new` can be called.
 #[derive(Clone)]
@@ -87,6 +87,16 @@ impl Program {
 
     /// Cannot be called, because no program exists.
     pub fn input(&mut self, _: Input) {
+        match self.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
+    pub fn connect_from(&mut self, _: &str, _: u16) -> Option<ConnectionId> {
+        match self.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
+    pub fn report_sockets(&mut self) -> SocketReport {
         match self.0 {}
     }
 

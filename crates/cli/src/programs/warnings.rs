@@ -71,6 +71,9 @@ mod tests {
         };
         let paragraphs = merge(&mut (1..=9));
         assert_eq!(paragraphs, merge(&mut (1..=9).rev()));
-        assert!(paragraphs[0].contains("to db:1, db:2, db:3, db:4, db:5 and more. Only the brokers"), "{paragraphs:?}");
+        assert!(
+            paragraphs[0].contains("to db:1, db:2, db:3, db:4, db:5 and more. Only the scenario"),
+            "{paragraphs:?}"
+        );
     }
 }

@@ -8,7 +8,7 @@ use plan::{Plan, Program, Stub};
 use trace::{EventId, Name};
 
 use super::node::Node;
-use super::{process, stub};
+use super::{listeners, process, stub};
 use crate::component::{Component, Listener, ServiceIndex, StartOrder, start_service};
 use crate::judge::Judge;
 use crate::run_state::RunContext;
@@ -55,6 +55,9 @@ impl Component for ProgramService {
     }
 
     fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        if self.program.port.is_some() {
+            run.world.spawn(listeners::watch_start(run.clone(), self.program.service.clone()));
+        }
         Box::pin(async move { start_service(run, &self.program.service, cause) })
     }
 }

@@ -11,9 +11,10 @@ use bytes::Bytes;
 use host::{CloseReason, ConnectFailure, Connection, Framing, Host, LocalBoxFuture};
 use sorted::Map;
 use trace::{EventId, Protocol};
-use tracer::{ConnectError, ConnectionId, Input};
+use tracer::{ConnectError, ConnectionId, Input, SocketReport};
 
 use super::frames::FrameBuffer;
+use super::listeners::tcp_framing;
 use super::routes::Route;
 use crate::component::Observer;
 
@@ -34,13 +35,15 @@ struct Shared {
     /// The event of the latest input, which counts as the cause of the program's actions.
     cause: EventId,
     has_reached_broker: bool,
+    /// The connections whose frames stay in the network, because the program does not read them.
+    full: Vec<ConnectionId>,
 }
 
 struct Socket {
     /// The address as the program named it.
     address: String,
     framing: Framing,
-    listener: usize,
+    listener: Option<usize>,
     state: State,
 }
 
@@ -73,7 +76,7 @@ pub enum CloseKind {
 
 impl Connections {
     pub fn new(observers: Vec<Option<Box<dyn Observer>>>, cause: EventId) -> Connections {
-        let shared = Shared { observers, inputs: Vec::new(), cause, has_reached_broker: false };
+        let shared = Shared { observers, inputs: Vec::new(), cause, has_reached_broker: false, full: Vec::new() };
         Connections { sockets: Map::new(), shared }
     }
 
@@ -109,6 +112,23 @@ impl Connections {
         let Route { framing, listener, .. } = route;
         let state = State::Connecting(Box::pin(route.connect(host.clone(), self.cause())));
         self.sockets.insert(id, Socket { address, framing, listener, state });
+    }
+
+    /// Adds a connection that another node has opened.
+    pub fn add_accepted(&mut self, id: ConnectionId, connection: Connection) {
+        let (address, framing) = (connection.peer.to_string(), tcp_framing());
+        let state = State::Open(Box::new(Open::new(connection, framing, None, &mut self.shared)));
+        self.sockets.insert(id, Socket { address, framing, listener: None, state });
+    }
+
+    /// Takes over the state of the program's sockets after a step.
+    pub fn update(&mut self, report: &mut SocketReport) {
+        self.shared.full = std::mem::take(&mut report.full);
+        for id in &report.aborted {
+            if let Some(Socket { state: State::Open(open), .. }) = self.sockets.get(id) {
+                open.connection.sender.reset_on_close();
+            }
+        }
     }
 
     /// Queues bytes for sending.
@@ -195,8 +215,8 @@ impl Socket {
 }
 
 impl Open {
-    fn new(connection: Connection, framing: Framing, listener: usize, shared: &mut Shared) -> Open {
-        let observed_listener = shared.observers[listener].is_some().then_some(listener);
+    fn new(connection: Connection, framing: Framing, listener: Option<usize>, shared: &mut Shared) -> Open {
+        let observed_listener = listener.filter(|index| shared.observers[*index].is_some());
         shared.cause = connection.receiver.last_event();
         if let Some(observer) = observer_of(&mut shared.observers, observed_listener) {
             shared.cause = observer.on_opened(connection.id, connection.peer, shared.cause);
@@ -242,7 +262,7 @@ impl Open {
     }
 
     fn receive(&mut self, id: ConnectionId, shared: &mut Shared, cx: &mut Context<'_>) -> Result<(), CloseReason> {
-        while !self.has_peer_closed {
+        while !self.has_peer_closed && !shared.full.contains(&id) {
             let Poll::Ready(received) = pin!(self.connection.receiver.next()).poll(cx) else { break };
             shared.cause = self.connection.receiver.last_event();
             match received {

@@ -67,6 +67,9 @@ impl Usage<'_> {
     /// The reason why the run says nothing about the program, if it does not.
     fn idleness(&self, plan: &Plan) -> Option<String> {
         let Terms { record, acknowledged, .. } = Terms::of(plan.system);
+        if plan.service(self.service).is_some() {
+            return None;
+        }
         if self.is_producer {
             return self.written.is_empty().then(|| format!("none of its {record}s was {acknowledged}"));
         }

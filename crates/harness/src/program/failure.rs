@@ -3,6 +3,8 @@
 use std::io;
 use std::path::Path;
 
+use tracer::ListeningPort;
+
 use super::launch::SPIN_VARIABLE;
 use super::lines::truncate;
 use super::log::ProgramLog;
@@ -92,6 +94,28 @@ impl Failure {
         Failure::Run { problem: "crash-loop", verdict: Verdict::Fail, message }
     }
 
+    /// `ports` are those on which the node's program listens instead.
+    pub(super) fn never_listened(
+        node: &str,
+        (port, seconds): (u16, u64),
+        ports: &[ListeningPort],
+        log: &ProgramLog,
+    ) -> Failure {
+        let others: Vec<String> = ports.iter().filter(|it| it.is_reachable).map(|it| it.port.to_string()).collect();
+        let problem = if ports.iter().any(|it| it.port == port) {
+            format!("listens on port {port} only at 127.0.0.1, which other nodes cannot reach. Let it bind to 0.0.0.0")
+        } else if others.is_empty() {
+            format!(
+                "has not listened on port {port} within {seconds} s{}. If it needs longer, raise `warmup`",
+                describe_obstacles(log, node)
+            )
+        } else {
+            format!("listens on port {}, not on {port}. Correct its `port`", others.join(" and "))
+        };
+        let message = format!("{node} {problem}{}", quote_last_lines(log, node, 0));
+        Failure::Run { problem: "never-listened", verdict: Verdict::Fail, message }
+    }
+
     /// `address` is the placeholder for the brokers' address.
     pub(super) fn never_connected(
         service: &str,
@@ -112,7 +136,8 @@ impl Failure {
 /// Describes the first warning of each kind that may explain why a program does not work, as a suffix for a sentence.
 fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
     let kinds = [
-        ("address-refused", "it was refused at", ", which is neither a broker nor a [[stub]]"),
+        ("address-refused", "it was refused at", ", which no node of the scenario has"),
+        ("loopback-only", "it was refused at", ", which listens only at 127.0.0.1"),
         ("bad-protocol", "it sent", ""),
         ("unknown-call", "it made the system call", ", which is not simulated"),
     ];

@@ -15,7 +15,7 @@ pub struct FrameBuffer {
 
 impl FrameBuffer {
     pub fn new(framing: Framing) -> FrameBuffer {
-        FrameBuffer { framing, bytes: BytesMut::new(), is_recognised: false }
+        FrameBuffer { framing, bytes: BytesMut::new(), is_recognised: framing.protocol == Protocol::Tcp }
     }
 
     pub fn push(&mut self, bytes: &[u8]) {

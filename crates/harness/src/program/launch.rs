@@ -49,7 +49,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
         dir: folder.source.clone(),
         host_name: node.name.to_string(),
-        hosts: run.listeners.iter().flat_map(|listener| &listener.nodes).map(|node| node.to_string()).collect(),
+        hosts: run.state.programs.directory(run).hosts.clone(),
         seed: host.entropy("program").below(u64::MAX),
         spin_limit: spin_limit()?,
     };

@@ -46,7 +46,8 @@ pub struct NodeOutput {
 pub struct ProgramWarning {
     /// The node of the program or the stub.
     pub node: String,
-    /// The kind of problem: `address-refused`, `unreachable`, `unknown-call`, `bad-protocol`, `writes-outside`,
+    /// The kind of problem: `address-refused`, `loopback-only`, `unreachable`,
+    /// `unknown-call`, `bad-protocol`, `writes-outside`,
     /// `old-temporary-file`, `output-omitted`, `killed-after-grace` or, for a stub, `unknown-route`, `bad-request`,
     /// `bad-mail` or `mail-over-tls`.
     pub problem: String,
@@ -67,6 +68,10 @@ pub struct ProgramLog {
     /// For each service, its own files that it executed or read, as paths relative to its `dir` or as in its command.
     /// Virtual environments and `node_modules` are left out.
     pub files: BTreeMap<String, BTreeSet<String>>,
+    /// The services that connected to another program in a run with flows. Such a service may leave the use of the
+    /// brokers to that program, and the flows have their own test of evidence.
+    #[serde(skip)]
+    pub(crate) indirect: BTreeSet<String>,
 }
 
 impl ProgramLog {

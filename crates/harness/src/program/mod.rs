@@ -12,6 +12,7 @@ mod folder;
 mod frames;
 mod launch;
 mod lines;
+mod listeners;
 mod log;
 mod node;
 mod process;
@@ -35,6 +36,8 @@ use self::failure::ORACLE;
 use self::folder::Root;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 use self::node::Node;
+pub use self::routes::connect;
+use self::routes::{Directory, Route};
 use crate::outcome::Verdict;
 use crate::run_state::{RunContext, RunState};
 use crate::user_services::UserServices;
@@ -49,6 +52,7 @@ const MAX_SUBJECT_BYTES: usize = 200;
 pub(crate) struct Programs {
     nodes: RefCell<Map<Name, Rc<Node>>>,
     root: OnceCell<Root>,
+    directory: OnceCell<Directory>,
     /// The first failure, with its node and its event.
     failure: SetOnce<(Name, EventId, Failure)>,
     pub log: RefCell<ProgramLog>,
@@ -69,6 +73,18 @@ impl Programs {
         match self.root.get() {
             Some(root) => Ok(root),
             None => Root::create(&std::env::temp_dir()).map(|root| self.root.get_or_init(|| root)),
+        }
+    }
+
+    fn directory(&self, run: &RunContext) -> &Directory {
+        self.directory.get_or_init(|| Directory::new(&run.plan))
+    }
+
+    /// Notes that a node's program connects along this route.
+    fn note_route(&self, run: &RunContext, node: &Node, route: &Route) {
+        let target = crate::service_rows::service_of(route.first_node());
+        if target != node.program.service && run.plan.program(target).is_some() && !run.plan.flows.is_empty() {
+            self.log.borrow_mut().indirect.insert(node.program.service.clone());
         }
     }
 
@@ -157,6 +173,7 @@ pub(crate) async fn stop_all(run: &RunContext, cause: EventId) {
     let nodes = run.state.programs.all_nodes();
     let Some(grace) = nodes.iter().map(|node| node.program.grace.nanos()).max() else { return };
     nodes.iter().filter(|node| !node.is_producer).for_each(|node| node.check_recovery(run));
+    run.plan.programs.iter().for_each(|program| listeners::check_start(run, &program.service, cause));
     check_connections(run, &nodes, cause);
     if !run.state.programs.has_failed() {
         run.state.services_stopped.set(true);
@@ -166,13 +183,20 @@ pub(crate) async fn stop_all(run: &RunContext, cause: EventId) {
     }
 }
 
-/// Fails the run if a service has never reached a broker. Its instances replace each other, so one that has is enough.
+/// Fails the run if a producer or consumer has never reached a broker, directly or through another program. Its
+/// instances replace each other, so one that has is enough.
 fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
     let required = run.listeners.iter().find_map(|listener| Some((listener.required_address?, listener.port)));
     let Some(address) = required else { return };
     let works =
         |service: &str| nodes.iter().any(|node| node.program.service == service && node.has_reached_broker.get());
-    if let Some(node) = nodes.iter().find(|node| node.has_run() && !works(&node.program.service)) {
+    let is_exempt = |service: &str| {
+        run.plan.program(service).is_none()
+            || run.plan.service(service).is_some()
+            || run.state.programs.log.borrow().indirect.contains(service)
+    };
+    let is_idle = |service: &str| !works(service) && !is_exempt(service);
+    if let Some(node) = nodes.iter().find(|node| node.has_run() && is_idle(&node.program.service)) {
         let failure = Failure::never_connected(
             &node.program.service,
             node.name.as_str(),

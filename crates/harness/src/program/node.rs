@@ -6,7 +6,7 @@ use std::rc::Rc;
 use host::{Host, Notify};
 use plan::{Core, Program};
 use trace::{EventId, EventKind, Name};
-use tracer::Exit;
+use tracer::{Exit, ListeningPort};
 
 use super::Programs;
 use super::exits::Exits;
@@ -22,10 +22,12 @@ pub struct Node {
     pub facts: FactPatterns,
     /// Counts the connections to `localhost`. Instances begin at different brokers.
     pub balancer_turn: Cell<usize>,
-    /// Whether a process has tried to connect to a broker or a stub.
+    /// Whether a process has tried to connect to another node, or has listened.
     pub has_used_network: Cell<bool>,
     /// Whether a process has sent a frame to a broker.
     pub has_reached_broker: Cell<bool>,
+    /// Whether a process has listened on the program's `port`, at an address that other nodes reach.
+    pub has_listened: Cell<bool>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
     /// Notified when SIGTERM is sent.
@@ -64,6 +66,7 @@ impl Node {
             balancer_turn: Cell::new(instance),
             has_used_network: Cell::default(),
             has_reached_broker: Cell::default(),
+            has_listened: Cell::default(),
             launched_at: Cell::default(),
             signalled: Notify::new(),
             host: RefCell::default(),
@@ -77,6 +80,13 @@ impl Node {
 
     pub fn on_started(&self, host: &Host) {
         self.host.replace(Some(host.clone()));
+    }
+
+    pub fn on_listening(&self, ports: &[ListeningPort]) {
+        for port in ports.iter().filter(|it| it.is_reachable).map(|it| it.port) {
+            self.has_used_network.set(true);
+            self.has_listened.set(self.has_listened.get() || self.program.port == Some(port));
+        }
     }
 
     /// The working folder, which the first call creates.
@@ -153,8 +163,10 @@ impl Node {
         if self.exits.borrow().is_loop(has_used_network, programs.has_had_faults.get()) {
             let circumstance = match run.components.cluster() {
                 _ if has_used_network => "before any fault",
+                _ if self.program.port.is_some() => "without listening",
+                _ if run.plan.service(&self.program.service).is_some() => "without connecting to another node",
                 Some(_) => "without connecting to a broker",
-                None => "without connecting to a stub",
+                None => "without connecting to another node",
             };
             return self.report_crash_loop(run, circumstance);
         }

@@ -9,12 +9,13 @@ use std::time::Duration;
 
 use host::{Host, Time};
 use trace::{EventId, EventKind};
-use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, Next, Output, Stream};
+use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
 
 use super::connections::{CloseKind, Connections};
 use super::failure::Failure;
 use super::folder::Folder;
 use super::lines::{self, LineBuffer};
+use super::listeners::Listeners;
 use super::log::OutputLine;
 use super::node::Node;
 use super::routes::Route;
@@ -29,6 +30,7 @@ const LINGER: Duration = Duration::from_secs(1);
 /// The main function of a program's node.
 pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     node.on_started(&host);
+    run.state.programs.directory(&run).set_ports(node.name, Vec::new());
     while run.state.topics_ready.get().is_none() && !node.is_stopping() {
         host.sleep(SETUP_INTERVAL).await;
     }
@@ -44,8 +46,18 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     };
     let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(&run, &host)));
     let connections = Connections::new(observers.collect(), host.started());
-    let lines = Default::default();
-    let mut process = Process { host: &host, run: &run, node: &node, folder, connections, lines, has_sigterm: false };
+    let (listeners, ports, lines) = Default::default();
+    let mut process = Process {
+        host: &host,
+        run: &run,
+        node: &node,
+        folder,
+        connections,
+        listeners,
+        ports,
+        lines,
+        has_sigterm: false,
+    };
     node.launched_at.set(run.world.now_ns());
     let result = process.drive(program).await;
     process.finish_lines();
@@ -70,6 +82,9 @@ struct Process<'a> {
     node: &'a Node,
     folder: &'a Folder,
     connections: Connections,
+    listeners: Listeners,
+    /// The program's ports when one was last opened or closed.
+    ports: Vec<ListeningPort>,
     /// Standard output and standard error.
     lines: [LineBuffer; 2],
     has_sigterm: bool,
@@ -87,6 +102,11 @@ impl<'a> Process<'a> {
     async fn drive(&mut self, mut program: tracer::Program) -> Result<Exit, tracer::Error> {
         let mut offset_ms = None;
         loop {
+            for (port, connection) in self.listeners.arrived.drain(..) {
+                if let Some(id) = program.connect_from(connection.peer.as_str(), port) {
+                    self.connections.add_accepted(id, connection);
+                }
+            }
             self.connections.take_inputs().into_iter().for_each(|input| program.input(input));
             let now = self.host.now();
             let wall_offset_ns = follow_offset(&mut offset_ms, self.host.wall() - now.as_millis() as i64);
@@ -94,6 +114,9 @@ impl<'a> Process<'a> {
             let step =
                 step.inspect_err(|_| program.take_outputs().into_iter().for_each(|output| self.apply(output)))?;
             step.outputs.into_iter().for_each(|output| self.apply(output));
+            let mut report = program.report_sockets();
+            self.connections.update(&mut report);
+            self.listen(report.listening);
             let deadline = match step.next {
                 Next::Exited(exit) => return Ok(exit),
                 Next::At(deadline) => Some(Time::from_nanos(deadline)),
@@ -107,6 +130,17 @@ impl<'a> Process<'a> {
         }
     }
 
+    /// Lets other nodes reach exactly these ports.
+    fn listen(&mut self, ports: Vec<ListeningPort>) {
+        self.listeners.update(self.host, &ports, self.connections.cause());
+        let address = |it: &ListeningPort| (it.port, it.is_reachable);
+        if !ports.iter().map(address).eq(self.ports.iter().map(address)) {
+            self.node.on_listening(&ports);
+            self.programs().directory(self.run).set_ports(self.node.name, ports.clone());
+            self.ports = ports;
+        }
+    }
+
     /// Moves frames until the deadline passes or the program has an input.
     async fn wait(&mut self, deadline: Option<Time>) {
         let (host, node) = (self.host, self.node);
@@ -114,6 +148,7 @@ impl<'a> Process<'a> {
         let mut signalled = pin!(node.signalled.notified());
         poll_fn(|cx| {
             self.connections.poll(cx);
+            self.listeners.poll(cx);
             node.has_reached_broker.set(node.has_reached_broker.get() || self.connections.has_reached_broker());
             if !self.has_sigterm
                 && let Some(cause) = node.sigterm()
@@ -122,6 +157,7 @@ impl<'a> Process<'a> {
                 self.connections.add_input(Input::Terminate, cause);
             }
             let is_due = self.connections.has_inputs()
+                || !self.listeners.arrived.is_empty()
                 || timer.as_mut().as_pin_mut().is_some_and(|timer| timer.poll(cx).is_ready())
                 || signalled.as_mut().poll(cx).is_ready();
             if is_due { Poll::Ready(()) } else { Poll::Pending }
@@ -130,6 +166,7 @@ impl<'a> Process<'a> {
     }
 
     async fn linger(&mut self) {
+        self.listeners = Listeners::default();
         self.connections.close_all();
         let flushed = poll_fn(|cx| {
             self.connections.poll(cx);
@@ -163,9 +200,13 @@ impl<'a> Process<'a> {
 
     fn connect(&mut self, id: ConnectionId, host: &str, port: u16) {
         let address = format!("{host}:{port}");
-        match Route::find(self.run, (host, port), &self.node.balancer_turn) {
+        match Route::find(self.run, self.node.name, (host, port), &self.node.balancer_turn) {
             Some(route) => {
+                if let Some(problem) = route.problem {
+                    self.warn(problem, address.clone());
+                }
                 self.node.has_used_network.set(true);
+                self.programs().note_route(self.run, self.node, &route);
                 self.connections.connect(id, address, route, self.host);
             }
             None => {

@@ -45,6 +45,7 @@ fn describe_exit(status: &str, was_requested: bool) -> String {
 pub fn describe_program_warning(problem: &str, subject: &str) -> String {
     match problem {
         "address-refused" => format!("was refused a connection to {subject}"),
+        "loopback-only" => format!("was refused a connection to {subject}, which listens only at 127.0.0.1"),
         "unreachable" => format!("cannot reach {subject}"),
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
         "bad-protocol" => format!("sent {subject}"),
@@ -66,9 +67,10 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
 pub fn program_warning_help(problem: &str) -> Option<&'static str> {
     Some(match problem {
         "address-refused" => {
-            "Only the brokers and stubs exist. Pass the brokers' address in `env`, as {bootstrap} or {url}. For an HTTP \
-             service, add a [[stub]] and pass {url:NAME}. Replace a database with SQLite, or switch it off."
+            "Only the scenario's nodes exist. Add a [[server]], a [[service]] or a [[stub]], and pass {url:NAME} in `env`. \
+             If the node exists under another name or port, add HOST:PORT to its `aliases`, or to those of [cluster]."
         }
+        "loopback-only" => "Other nodes cannot reach a loopback address. Let the program bind to 0.0.0.0.",
         "unreachable" => {
             "UDP and Unix sockets lead nowhere. That is harmless for metrics and logs; otherwise use a [[stub]]."
         }

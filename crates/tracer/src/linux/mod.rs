@@ -39,7 +39,7 @@ use self::sys::core::Core;
 use self::sys::wait::{Group, Stop};
 use self::thread::{FIRST_ID, Id, Process, Thread};
 use self::watchdog::Watchdog;
-use crate::{Clock, Error, Exit, Input, Next, Output, Step, Stream};
+use crate::{Clock, ConnectionId, Error, Exit, Input, Next, Output, SocketReport, Step, Stream};
 
 /// A program with all its threads and processes, which run only during [`Program::run`]. Dropping it kills them, and so does
 /// the end of the thread that started it.
@@ -87,6 +87,17 @@ impl Program {
     /// Queues an event, which the program notices in its next step.
     pub fn input(&mut self, input: Input) {
         self.inputs.push(input);
+    }
+
+    /// Queues an established connection from the machine `host`, which the program can accept in its next step. Inputs
+    /// for it may follow at once. Returns `None` unless the port is [reachable](crate::ListeningPort::is_reachable).
+    pub fn connect_from(&mut self, host: &str, port: u16) -> Option<ConnectionId> {
+        self.network.connect_from(host, port)
+    }
+
+    /// Describes the sockets as the latest step has left them.
+    pub fn report_sockets(&mut self) -> SocketReport {
+        self.network.report()
     }
 
     /// Runs the program until all its threads wait, or for about 1 ms of simulated time.

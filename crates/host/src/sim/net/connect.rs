@@ -1,6 +1,6 @@
 //! Simulates listening ports, and the TCP handshake as far as processes can observe it.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::io;
@@ -22,7 +22,7 @@ use crate::{Address, Connection, Framing};
 const SYN_RETRANSMITS: [u64; 3] = [1_000_000_000, 3_000_000_000, 7_000_000_000];
 /// The time after which a connection attempt fails, in nanoseconds.
 const SYN_TIMEOUT: u64 = 10_000_000_000;
-/// The maximum number of connections that wait to be accepted. Further SYNs are dropped.
+/// The default number of connections that wait to be accepted. Further SYNs are dropped.
 const BACKLOG: usize = 1024;
 
 /// The kernel's state of a listening port.
@@ -31,6 +31,7 @@ pub(crate) struct ListenSocket {
     port: u16,
     framing: Framing,
     backlog: RefCell<VecDeque<End>>,
+    backlog_limit: Cell<usize>,
     acceptor: RefCell<Option<Waker>>,
 }
 
@@ -48,10 +49,15 @@ impl Listener {
             port,
             framing,
             backlog: RefCell::default(),
+            backlog_limit: Cell::new(BACKLOG),
             acceptor: RefCell::default(),
         });
         listeners.insert(port, socket.clone());
         Ok(Listener(socket))
+    }
+
+    pub fn set_backlog(&self, limit: usize) {
+        self.0.backlog_limit.set(limit);
     }
 
     pub async fn accept(&self) -> Connection {
@@ -153,7 +159,7 @@ impl Attempt {
         }
         let listeners = self.node.listeners.borrow();
         let accepted = match listeners.get(&self.to.port) {
-            Some(socket) if socket.backlog.borrow().len() >= BACKLOG => return,
+            Some(socket) if socket.backlog.borrow().len() >= socket.backlog_limit.get() => return,
             socket => socket.is_some(),
         };
         match self.back.transmit_segment(&world.net, world.heap.now()) {

@@ -42,11 +42,19 @@ impl Program {
             (libc::AF_UNIX, _) => Kind::Unix,
             _ => return Ok(failure(libc::EAFNOSUPPORT)),
         };
-        Ok(self.open_socket(call, kind, flags)?.map_or_else(Response::Return, |(fd, _)| Response::Return(fd.into())))
+        Ok(self
+            .open_socket(call, kind, flags, None)?
+            .map_or_else(Response::Return, |(fd, _)| Response::Return(fd.into())))
     }
 
-    /// Gives the program a new socket. The inner error is the kernel's result, such as `-EMFILE`.
-    fn open_socket(&mut self, call: Call, kind: Kind, flags: i32) -> io::Result<Result<(i32, ConnectionId), i64>> {
+    /// Gives the program a new socket, with `id` if the caller knows it already. The inner error is the kernel's result, such as `-EMFILE`.
+    fn open_socket(
+        &mut self,
+        call: Call,
+        kind: Kind,
+        flags: i32,
+        id: Option<ConnectionId>,
+    ) -> io::Result<Result<(i32, ConnectionId), i64>> {
         let arguments = [libc::AF_UNIX as u64, (libc::SOCK_STREAM | flags) as u64, 0, SCRATCH];
         if let error @ ..0 = self.inject(call.thread, Sysno::socketpair, &arguments)? {
             return Ok(Err(error));
@@ -55,7 +63,8 @@ impl Program {
         let (program_end, tracer_end) =
             (self.copy_descriptor(call.thread, fd)?, self.copy_descriptor(call.thread, other)?);
         self.inject(call.thread, Sysno::close, &[other as u64])?;
-        let id = self.network.add(kind, &program_end, tracer_end)?;
+        let id = id.unwrap_or_else(|| self.network.new_id());
+        self.network.add(id, kind, &program_end, tracer_end)?;
         self.process_of(call.thread).descriptors.insert(fd, Descriptor::Socket(id, Rc::new(program_end)));
         Ok(Ok((fd, id)))
     }
@@ -69,14 +78,18 @@ impl Program {
         let socket = self.network.socket(id);
         match call.name.expect("the call is known") {
             Sysno::connect => self.connect(call, id, copy),
-            // A program may listen, but only the program itself can connect.
+            Sysno::bind if socket.kind == Kind::Tcp => self.bind(call, id),
             Sysno::bind if socket.kind != Kind::Unix => read_address(call, call.arguments[1]).map(|address| {
                 socket.bind(address);
                 SUCCESS
             }),
             Sysno::bind => Ok(SUCCESS),
             Sysno::listen => {
-                socket.is_listening = socket.kind == Kind::Tcp;
+                match (socket.kind, socket.state) {
+                    (Kind::Tcp, SocketState::New) => self.network.listen(id, call.int(1)),
+                    (Kind::Tcp, _) => return Ok(failure(libc::EINVAL)),
+                    _ => {}
+                }
                 Ok(SUCCESS)
             }
             Sysno::accept | Sysno::accept4 => self.accept(call, id, copy),
@@ -95,12 +108,27 @@ impl Program {
                 socket.set_option(call.int(1), call.int(2), value);
                 Ok(SUCCESS)
             }
+            _ if (call.int(1), call.int(2)) == (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => {
+                let value = i32::from(self.network.is_listening(id)).to_le_bytes();
+                call.tracee.write_sized(call.arguments[3], call.arguments[4], &value).map(|()| SUCCESS)
+            }
             _ => {
                 let size = (call.tracee.read_int(call.arguments[4])? as usize).min(MAX_OPTION);
                 let value = socket.option(call.int(1), call.int(2)).unwrap_or_else(|| vec![0; size]);
                 call.tracee.write_sized(call.arguments[3], call.arguments[4], &value).map(|()| SUCCESS)
             }
         }
+    }
+
+    fn bind(&mut self, call: Call, id: ConnectionId) -> io::Result<Response> {
+        let address = read_address(call, call.arguments[1])?;
+        // The port's last listener may have been closed in this turn.
+        self.network.remove_closed(&mut self.outputs)?;
+        if self.network.is_in_use(id, address) {
+            return Ok(failure(libc::EADDRINUSE));
+        }
+        self.network.socket(id).bind(address);
+        Ok(SUCCESS)
     }
 
     fn accept(&mut self, call: Call, listener: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
@@ -114,11 +142,12 @@ impl Program {
             });
         }
         let flags = if call.name == Some(Sysno::accept4) { call.int(3) } else { 0 };
-        let (fd, id) = match self.open_socket(call, Kind::Tcp, flags)? {
+        let (fd, id) = match self.open_socket(call, Kind::Tcp, flags, self.network.id_of_next(listener))? {
             Ok(socket) => socket,
             Err(error) => return Ok(Response::Return(error)),
         };
         // The byte that announced this connection.
+        self.network.socket(listener).deliver()?;
         recv(&copy, &mut [0; 1], RecvFlags::DONTWAIT)?;
         let client = self.network.accept(listener, id)?;
         if call.arguments[1] != 0 {
@@ -128,6 +157,9 @@ impl Program {
     }
 
     fn connect(&mut self, call: Call, id: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
+        if self.network.is_listening(id) {
+            return Ok(failure(libc::EISCONN));
+        }
         let was_new = self.network.socket(id).state == SocketState::New;
         if self.network.socket(id).kind == Kind::Unix {
             let path = call.tracee.read_bytes(call.arguments[1] + 2, (call.int(2) - 2).clamp(0, 108) as usize)?;

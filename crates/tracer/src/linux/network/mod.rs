@@ -1,6 +1,7 @@
 //! Connects a program's sockets with the caller's inputs and outputs.
 
 mod dns;
+mod listeners;
 mod loopback;
 mod names;
 mod socket;
@@ -10,13 +11,18 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::OwnedFd;
 
-use self::loopback::Unaccepted;
+use rustix::event::PollFlags;
+
+use self::listeners::Unaccepted;
 use self::names::Names;
 pub use self::socket::{Kind, Socket, SocketState, Writability};
-use crate::{ConnectError, ConnectionId, Input, Output};
+use super::descriptors::poll_now;
+use crate::{ConnectError, ConnectionId, Input, Output, SocketReport};
 
 /// The name server in the program's `/etc/resolv.conf`, which the tracer simulates.
 const NAME_SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 53), 53);
+/// The number of received bytes beyond those in its pair at which a socket is reported as full.
+const RECEIVE_LIMIT: usize = 256 << 10;
 
 pub struct Network {
     pub names: Names,
@@ -25,7 +31,11 @@ pub struct Network {
     broken: BTreeMap<ConnectionId, Socket>,
     /// The unanswered bytes of each connection to the name server.
     queries: BTreeMap<ConnectionId, Vec<u8>>,
-    /// The connections to the program's own listeners that wait for `accept`, oldest first.
+    /// The sockets that listen for TCP connections, each with the number of those that may wait for `accept`.
+    listeners: BTreeMap<ConnectionId, usize>,
+    /// The connections for [`SocketReport::aborted`].
+    aborted: Vec<ConnectionId>,
+    /// The connections that wait for `accept`, oldest first.
     backlog: Vec<Unaccepted>,
     /// The other end of each accepted connection within the program.
     peers: BTreeMap<ConnectionId, ConnectionId>,
@@ -36,16 +46,30 @@ pub struct Network {
 
 impl Network {
     pub fn new(own_name: &str, hosts: &[String]) -> Network {
-        let (sockets, broken, queries, backlog, peers) = Default::default();
+        let (listeners, aborted, sockets, broken, queries, backlog, peers) = Default::default();
         let names = Names::new(own_name, hosts);
-        Network { names, sockets, broken, queries, backlog, peers, next_id: 0, expects_close: false }
+        Network {
+            listeners,
+            aborted,
+            names,
+            sockets,
+            broken,
+            queries,
+            backlog,
+            peers,
+            next_id: 0,
+            expects_close: false,
+        }
     }
 
-    pub fn add(&mut self, kind: Kind, program_end: &OwnedFd, tracer_end: OwnedFd) -> io::Result<ConnectionId> {
-        let id = ConnectionId(self.next_id);
+    pub fn new_id(&mut self) -> ConnectionId {
         self.next_id += 1;
+        ConnectionId(self.next_id - 1)
+    }
+
+    pub fn add(&mut self, id: ConnectionId, kind: Kind, program_end: &OwnedFd, tracer_end: OwnedFd) -> io::Result<()> {
         self.sockets.insert(id, Socket::new(id, kind, program_end, tracer_end)?);
-        Ok(id)
+        Ok(())
     }
 
     /// Finds a socket by its inode, which all descriptors for it share.
@@ -61,8 +85,9 @@ impl Network {
 
     pub fn connect(&mut self, id: ConnectionId, to: SocketAddrV4, outputs: &mut Vec<Output>) -> io::Result<()> {
         let host = self.names.name_of(*to.ip());
+        let own_address = self.names.own_address();
         let socket = self.socket(id);
-        socket.begin_connecting(to);
+        socket.begin_connecting(if host == "localhost" { Ipv4Addr::LOCALHOST } else { own_address }, to);
         if socket.kind == Kind::Udp {
             return socket.open();
         }
@@ -70,7 +95,7 @@ impl Network {
             self.queries.insert(id, Vec::new());
             return self.socket(id).open();
         }
-        if host == "localhost" && self.connect_to_listener(id, to)? {
+        if (host == "localhost" || *to.ip() == own_address) && self.connect_to_listener(id, to)? {
             return Ok(());
         }
         self.socket(id).is_bridged = true;
@@ -95,6 +120,9 @@ impl Network {
 
     /// Simulates `shutdown`. The kernel's would look like a close at the tracer's end.
     pub fn shut_down(&mut self, id: ConnectionId, how: i32, outputs: &mut Vec<Output>) {
+        if how != libc::SHUT_WR {
+            self.stop_listening(id, outputs);
+        }
         let socket = self.socket(id);
         if matches!(how, libc::SHUT_RD | libc::SHUT_RDWR) {
             socket.receive_end();
@@ -115,7 +143,10 @@ impl Network {
         else {
             return Ok(());
         };
-        let Some(socket) = self.sockets.get_mut(&id).filter(|socket| socket.is_bridged) else { return Ok(()) };
+        let Some(socket) = self.sockets.get_mut(&id).filter(|socket| socket.is_bridged) else {
+            self.apply_to_unaccepted(id, input);
+            return Ok(());
+        };
         match input {
             Input::Connected(_) => socket.open()?,
             Input::ConnectFailed(_, ConnectError::Refused) => socket.fail(libc::ECONNREFUSED)?,
@@ -138,13 +169,38 @@ impl Network {
     /// Passes received bytes to the program, and reports the connections that it has closed.
     pub fn update(&mut self, outputs: &mut Vec<Output>) -> io::Result<()> {
         if std::mem::take(&mut self.expects_close) {
-            let closed: Vec<_> = self.sockets.extract_if(.., |_, socket| socket.is_closed()).collect();
-            for (id, socket) in closed {
-                self.queries.remove(&id);
-                self.close_loopback(id);
-                outputs.extend(socket.is_bridged.then_some(Output::Closed(id)));
-            }
+            self.remove_closed(outputs)?;
         }
         self.sockets.values_mut().try_for_each(Socket::deliver)
+    }
+
+    /// Removes the sockets for which no process has a descriptor any more.
+    pub fn remove_closed(&mut self, outputs: &mut Vec<Output>) -> io::Result<()> {
+        let entries = self.sockets.iter().filter_map(|(id, socket)| Some((*id, socket.poll_entry()?)));
+        let (ids, mut entries): (Vec<_>, Vec<_>) = entries.unzip();
+        if entries.is_empty() || poll_now(&mut entries)? == 0 {
+            return Ok(());
+        }
+        let events: Vec<PollFlags> = entries.iter().map(|entry| entry.revents()).collect();
+        for (id, events) in ids.into_iter().zip(events).filter(|(_, events)| events.contains(PollFlags::HUP)) {
+            let socket = self.sockets.remove(&id).expect("the socket was polled");
+            self.queries.remove(&id);
+            self.end_stream_of_peer(id);
+            self.peers.remove(&id);
+            self.stop_listening(id, outputs);
+            if socket.is_bridged {
+                let has_unread = events.contains(PollFlags::ERR) || socket.undelivered() > 0;
+                self.aborted.extend((has_unread || socket.aborts_on_close()).then_some(id));
+                outputs.push(Output::Closed(id));
+            }
+        }
+        Ok(())
+    }
+
+    pub fn report(&mut self) -> SocketReport {
+        let waiting = self.backlog.iter().map(|connection| (connection.client, connection.written.len()));
+        let unread = self.sockets.iter().map(|(id, socket)| (*id, socket.undelivered())).chain(waiting);
+        let full = unread.filter(|(_, bytes)| *bytes >= RECEIVE_LIMIT).map(|(id, _)| id).collect();
+        SocketReport { listening: self.listening_ports(), full, aborted: std::mem::take(&mut self.aborted) }
     }
 }

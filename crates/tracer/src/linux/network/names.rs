@@ -3,12 +3,13 @@
 use std::fmt::Write;
 use std::net::Ipv4Addr;
 
-/// The address of the first name. The addresses are on the loopback network, although no packet is ever sent to them.
-const FIRST_ADDRESS: u32 = Ipv4Addr::new(127, 77, 0, 1).to_bits();
+/// The address of the first name. The range is private, not loopback, because a server may trust its loopback peers.
+const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 77, 0, 1).to_bits();
 const MAX_NAMES: usize = 60_000;
 
 pub struct Names {
     own_name: String,
+    own_address: Ipv4Addr,
     /// The names in the order of their addresses, in lower case.
     names: Vec<String>,
     /// The number of names that `/etc/hosts` lists.
@@ -18,15 +19,25 @@ pub struct Names {
 impl Names {
     pub fn new(own_name: &str, hosts: &[String]) -> Names {
         let names: Vec<String> = hosts.iter().map(|name| name.to_ascii_lowercase()).collect();
-        Names { own_name: own_name.to_owned(), listed: names.len(), names }
+        let own_index = names.iter().position(|name| name.eq_ignore_ascii_case(own_name));
+        let own_address = own_index.map_or(Ipv4Addr::LOCALHOST, |it| Ipv4Addr::from_bits(FIRST_ADDRESS + it as u32));
+        Names { own_address, own_name: own_name.to_owned(), listed: names.len(), names }
     }
 
     pub fn own_name(&self) -> &str {
         &self.own_name
     }
 
+    /// The machine's address, which is 127.0.0.1 unless its name is listed.
+    pub fn own_address(&self) -> Ipv4Addr {
+        self.own_address
+    }
+
     pub fn hosts_file(&self) -> String {
-        let mut text = format!("127.0.0.1 localhost {}\n", self.own_name);
+        let mut text = match self.own_address.is_loopback() {
+            true => format!("127.0.0.1 localhost {}\n", self.own_name),
+            false => "127.0.0.1 localhost\n".to_owned(),
+        };
         for (name, address) in self.names[..self.listed].iter().zip(FIRST_ADDRESS..) {
             writeln!(text, "{} {name}", Ipv4Addr::from_bits(address)).expect("a string accepts all text");
         }

@@ -11,14 +11,13 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::OwnedFd;
 
-use rustix::event::PollFlags;
+use rustix::event::{PollFd, PollFlags};
 use rustix::fs::fstat;
 use rustix::io::Errno;
 use rustix::net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown, sockopt};
 
 use crate::ConnectionId;
 use crate::linux::clock::SECOND;
-use crate::linux::descriptors::ready_events;
 use crate::linux::memory::parse_words;
 
 /// The number of written bytes that the caller has not taken, at which a socket is full.
@@ -28,6 +27,11 @@ const RECEIVE_BUFFER: usize = 106_496;
 /// A Unix socket is unwritable while a quarter of its buffer is in use. The program's end has a buffer of twice this size.
 const FILLER: [u8; 8192] = [0; 8192];
 const FIRST_LOCAL_PORT: u32 = 32_768;
+
+/// The local port of a socket that has not been bound to one.
+pub fn ephemeral_port(id: ConnectionId) -> u16 {
+    (FIRST_LOCAL_PORT + id.0 % 28_000) as u16
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
@@ -65,8 +69,6 @@ pub struct Socket {
     pub peer: Option<SocketAddrV4>,
     /// Whether the caller knows the connection.
     pub is_bridged: bool,
-    /// Whether the socket takes TCP connections from the program itself.
-    pub is_listening: bool,
     /// `None` once the socket is broken.
     tracer_end: Option<OwnedFd>,
     is_filled: bool,
@@ -77,7 +79,7 @@ pub struct Socket {
     /// Whether the end of the stream follows `undelivered`.
     is_end_pending: bool,
     error: Option<i32>,
-    options: BTreeMap<(i32, i32), Vec<u8>>,
+    pub options: BTreeMap<(i32, i32), Vec<u8>>,
 }
 
 impl Socket {
@@ -88,10 +90,9 @@ impl Socket {
             kind,
             state: SocketState::New,
             inode: fstat(program_end)?.st_ino,
-            local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, (FIRST_LOCAL_PORT + id.0 % 28_000) as u16),
+            local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, ephemeral_port(id)),
             peer: None,
             is_bridged: false,
-            is_listening: false,
             tracer_end: Some(tracer_end),
             is_filled: false,
             has_stopped_writing: false,
@@ -131,9 +132,9 @@ impl Socket {
             SocketAddrV4::new(*address.ip(), if address.port() == 0 { self.local.port() } else { address.port() });
     }
 
-    pub fn begin_connecting(&mut self, to: SocketAddrV4) {
+    pub fn begin_connecting(&mut self, from: Ipv4Addr, to: SocketAddrV4) {
         (self.state, self.peer) = (SocketState::Connecting, Some(to));
-        self.local.set_ip(Ipv4Addr::LOCALHOST);
+        self.local.set_ip(from);
     }
 
     pub fn open(&mut self) -> io::Result<()> {
@@ -204,11 +205,26 @@ impl Socket {
         Ok(())
     }
 
-    /// Whether no process has a descriptor for the socket any more. Unknown, and false, for a broken socket.
-    pub fn is_closed(&self) -> bool {
-        let has_hung_up =
-            |end| ready_events(end, PollFlags::empty()).is_ok_and(|events| events.contains(PollFlags::HUP));
-        self.tracer_end.as_ref().is_some_and(has_hung_up)
+    /// An entry for `poll`, which reports `HUP` once no process has a descriptor for the socket, and with it `ERR` if
+    /// bytes in the pair were unread. `None` for a broken socket.
+    pub fn poll_entry(&self) -> Option<PollFd<'_>> {
+        self.tracer_end.as_ref().map(|end| PollFd::new(end, PollFlags::empty()))
+    }
+
+    /// The number of received bytes that do not fit into the pair yet.
+    pub fn undelivered(&self) -> usize {
+        self.undelivered.len()
+    }
+
+    /// Whether `SO_LINGER` is on with a time of zero, so that closing sends RST.
+    pub fn aborts_on_close(&self) -> bool {
+        let linger = self.options.get(&(libc::SOL_SOCKET, libc::SO_LINGER));
+        self.has_flag(libc::SO_LINGER) && linger.is_some_and(|value| value.ends_with(&[0; 4]))
+    }
+
+    /// Whether an option of the level `SOL_SOCKET` is on.
+    pub fn has_flag(&self, name: i32) -> bool {
+        self.options.get(&(libc::SOL_SOCKET, name)).is_some_and(|value| value.iter().take(4).any(|byte| *byte != 0))
     }
 
     pub fn set_option(&mut self, level: i32, name: i32, value: Vec<u8>) {
@@ -223,6 +239,7 @@ impl Socket {
             (libc::SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
             (libc::SOL_SOCKET, libc::SO_DOMAIN) if self.kind == Kind::Unix => libc::AF_UNIX,
             (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
+            (libc::SOL_SOCKET, libc::SO_PROTOCOL) if self.kind == Kind::Tcp => libc::IPPROTO_TCP,
             (libc::SOL_SOCKET, libc::SO_SNDBUF | libc::SO_RCVBUF) => 2 * RECEIVE_BUFFER as i32,
             _ => return self.options.get(&(level, name)).cloned(),
         };

@@ -71,7 +71,7 @@ impl Connection {
         if state.ends[side].discarded.is_some() {
             return;
         }
-        if unread.is_empty() {
+        if unread.is_empty() && !state.ends[side].resets_on_close {
             self.send_fin(world, state, side, closed);
         } else {
             // RFC 2525 2.17: closing a socket with unread data sends RST, not FIN.

@@ -52,6 +52,8 @@ struct EndState {
     closed: Option<EventId>,
     /// Whether a FIN was sent or queued.
     fin_sent: bool,
+    /// Whether closing sends RST even if all data has been read.
+    resets_on_close: bool,
     /// The cause of the peer's FIN, once it has arrived.
     fin_received: Option<EventId>,
     /// The reason and the cause, if the connection was reset or timed out.
@@ -80,6 +82,7 @@ impl EndState {
             last_event: opened,
             closed: None,
             fin_sent: false,
+            resets_on_close: false,
             user_timeout_ns: None,
             fin_received: None,
             broken: None,
