@@ -190,9 +190,11 @@ fn remove_unobservable_checks(plan: &mut Plan) -> Vec<Obstacle> {
     expect.violation.retain(|slug| is_judged(slug) || ["never", "eventually"].contains(&slug.as_str()));
     expect.sometimes.clear();
     expect.allow.retain(|entry| entry.split('/').next() != Some(Flow::SLUG));
-    obstacles.extend(plan.flows.drain(..).map(|flow| {
-        Obstacle::new(format!("flow {} to {}", flow.from, flow.to), "it needs events from inside the brokers")
-    }));
+    obstacles.extend(
+        plan.flows
+            .drain(..)
+            .map(|flow| Obstacle::new(format!("flow {}", flow.name()), "it needs events from inside the brokers")),
+    );
     plan.notes.clear();
     obstacles
 }

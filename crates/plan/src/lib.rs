@@ -79,6 +79,8 @@ pub use nodes::NodeGroup;
 pub use options::Options;
 pub use oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
 pub use plan::{Origin, Plan, SEED_LIMIT};
+#[doc(hidden)]
+pub use program::matching;
 pub use program::{Alias, Flow, FlowEnd, FlowKey, Program, Service, Stub, StubPreset, StubRoute, Times};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
 pub use queue::{

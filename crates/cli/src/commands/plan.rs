@@ -120,7 +120,9 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         writeln!(out, "stub      {}:{}: {}", stub.name, stub.port, state::one_line(&routes.join("; ")))?;
     }
     for flow in &plan.flows {
-        let line = format!("{} -> {} by {}, {}", flow.from, flow.to, flow.by, flow.times);
+        let by = if flow.parts.is_empty() { flow.by.to_string() } else { flow.by_to_toml() };
+        let filters = flow.where_to_toml().map(|filters| format!(" where {filters}")).unwrap_or_default();
+        let line = format!("{}{filters} -> {} by {by}, {}", flow.from, flow.join_destinations(" or "), flow.times);
         writeln!(out, "flow      {}", state::one_line(&line))?;
     }
     Ok(())

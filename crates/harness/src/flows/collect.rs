@@ -10,6 +10,7 @@ use trace::Name;
 use super::contents::Contents;
 use super::history::History;
 use super::item::{End, Item, Location, Progress, Stamp};
+use super::part::IdReader;
 use crate::component::Fold;
 use crate::failing::FailingRecords;
 use crate::user_services::Fact;
@@ -46,23 +47,47 @@ pub enum Side {
 /// The consumers whose commits or acknowledgements show that an input is finished. Empty if the outputs come from a service further on.
 pub fn workers<'a>(plan: &'a Plan, flow: &Flow) -> Vec<&'a Consumer> {
     let FlowEnd::Messages(from) = &flow.from else { return Vec::new() };
-    let is_declared_writer = |consumer: &&Consumer| match &flow.to {
-        FlowEnd::Messages(to) => consumer.output.as_ref().is_some_and(|output| output.to == *to),
-        FlowEnd::Facts(name) => plan.program(&consumer.name).is_some_and(|it| it.facts.contains_key(name)),
+    let is_declared_writer = |consumer: &&Consumer| {
+        flow.destinations().any(|to| match to {
+            FlowEnd::Messages(to) => consumer.output.as_ref().is_some_and(|output| output.to == *to),
+            FlowEnd::Facts(name) => plan.program(&consumer.name).is_some_and(|it| it.facts.contains_key(name)),
+        })
     };
     let readers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(from));
     if plan.consumers.iter().any(|consumer| is_declared_writer(&consumer)) {
         return readers.filter(is_declared_writer).collect();
     }
     let programs: Vec<_> = readers.clone().filter(|consumer| plan.program(&consumer.name).is_some()).collect();
-    if programs.is_empty() { readers.collect() } else { programs }
+    if programs.is_empty() && undeclared_readers(plan).next().is_none() { readers.collect() } else { programs }
+}
+
+/// The programs that may read any topic or queue, since the scenario does not say which.
+pub fn undeclared_readers(plan: &Plan) -> impl Iterator<Item = &str> {
+    let is_declared = |name: &&str| {
+        plan.producers.iter().any(|it| it.name == *name)
+            || plan.consumers.iter().any(|it| it.name == *name && !it.topics.is_empty())
+    };
+    plan.programs.iter().map(|program| program.service.as_str()).filter(move |name| !is_declared(name))
 }
 
 impl Sources<'_> {
-    /// The items at one end of the flow.
-    pub(super) fn end(&self, flow: &Flow, side: Side) -> End {
-        let mut end = match if side == Side::Input { &flow.from } else { &flow.to } {
-            FlowEnd::Facts(name) => self.facts(name),
+    /// The items of each of the flow's destinations.
+    pub(super) fn outputs(&self, flow: &Flow) -> Vec<End> {
+        flow.destinations().map(|to| self.end(flow, to, Side::Output)).collect()
+    }
+
+    /// The items of the flow's `from`, before `where` is applied.
+    pub(super) fn inputs(&self, flow: &Flow) -> End {
+        let mut end = self.end(flow, &flow.from, Side::Input);
+        if self.is_query(&flow.from) {
+            self.add_origins(&flow.from, &mut end.items);
+        }
+        end
+    }
+
+    fn end(&self, flow: &Flow, place: &FlowEnd, side: Side) -> End {
+        let mut end = match place {
+            FlowEnd::Facts(name) => self.facts(name, side, &IdReader::new(flow.part(0))),
             FlowEnd::Messages(name) => {
                 let end = self.folds.iter().find_map(|fold| fold.flow_end(self, Name::new(name), flow, side));
                 end.expect("only a scenario with a cluster can name a topic or a queue")
@@ -70,26 +95,70 @@ impl Sources<'_> {
         };
         // The final read reaches the topics at different times, so it may have an item's output and not the item.
         if let Some(verify) = self.history.verify.filter(|_| self.services_keep_running) {
-            end.items.retain(|item| item.stored < verify);
+            let is_late = |item: &Item| item.stored >= verify && !item.location.is_row();
+            // A query also returns the rows that programs wrote while they shut down.
+            if !flow.ends().any(|end| self.is_query(end)) {
+                end.items.retain(|item| !is_late(item));
+            }
+            end.items.iter_mut().filter(|item| is_late(item)).for_each(|item| item.progress = Progress::Optional);
         }
         sorted::sort_by_key(&mut end.items, |item| item.stored);
         end
     }
 
-    fn facts(&self, name: &str) -> End {
+    pub(super) fn is_query(&self, end: &FlowEnd) -> bool {
+        matches!(end, FlowEnd::Facts(name) if self.history.queries.iter().any(|(query, _)| query.as_str() == name))
+    }
+
+    fn facts(&self, name: &str, side: Side, input_id: &IdReader) -> End {
+        let (calls, requests) = (&self.history.calls, self.contents.requests.borrow());
+        let mut items = calls.items(name);
+        let callers =
+            items.iter().filter_map(|it| if let Location::Request(node) = it.location { Some(node) } else { None });
+        let mut unreported = Some(calls.count_open(&callers.collect()));
+        items.retain(|item| side == Side::Input || item.progress != Progress::Optional);
+        let server = self.history.queries.iter().find(|(query, _)| query.as_str() == name).map(|(_, server)| *server);
         let mut seen = BTreeSet::new();
-        let mut end = End::default();
-        for fact in self.facts.iter().filter(|fact| fact.what.as_str() == name) {
-            let id = Some(Bytes::from(fact.id.clone()));
-            end.items.push(Item {
+        for fact in self.facts.iter().filter(|fact| fact.what.as_str() == name && !calls.is_caller(fact.node)) {
+            let server = server.filter(|_| self.history.verify.is_some_and(|verify| fact.event > verify.event));
+            // A write may be stored although its service failed or died before it could report the fact.
+            unreported = unreported.filter(|_| server.is_some());
+            let (id, envelope) = (Some(Bytes::from(fact.id.clone())), requests.get(&fact.event));
+            let mut item = Item {
                 key: id.clone(),
                 value: id,
-                location: Location::Fact(fact.node),
+                envelope: envelope.cloned().unwrap_or_default(),
+                location: server
+                    .map_or(Location::Fact(fact.node), |server| Location::Row { server, has_origin: false }),
                 stored: Stamp { event: fact.event, at: fact.at },
-                progress: if seen.insert(&fact.id) { Progress::Unknown } else { Progress::Optional },
-            });
+                progress: Progress::Unknown,
+            };
+            // Equal rows are separate inputs, but a program may print or send the same fact again.
+            if server.is_none() && !seen.insert((&fact.id, input_id.envelope_ids(&item))) {
+                item.progress = Progress::Optional;
+            }
+            items.push(item);
         }
-        end
+        End { items, gap: None, unreported }
+    }
+
+    /// Gives each row the stamp of its input in a flow that leads to the query, since a row has no time of its own.
+    fn add_origins(&self, query: &FlowEnd, rows: &mut [Item]) {
+        for flow in self.plan.flows.iter().filter(|flow| !self.is_query(&flow.from)) {
+            let Some(index) = flow.destinations().position(|to| to == query) else { continue };
+            let (input_id, row_id) = (IdReader::new(flow.part(0)), IdReader::new(flow.part(1 + index)));
+            let mut origins = BTreeMap::new();
+            for input in self.end(flow, &flow.from, Side::Input).items {
+                input_id.ids(&input).into_iter().flatten().for_each(|id| _ = origins.entry(id).or_insert(input.stored));
+            }
+            for row in rows.iter_mut() {
+                let origin = row_id.ids(row).into_iter().flatten().find_map(|id| origins.get(&id));
+                if let (Some(origin), Location::Row { has_origin, .. }) = (origin, &mut row.location) {
+                    (row.stored, *has_origin) = (*origin, true);
+                }
+            }
+        }
+        sorted::sort_by_key(rows, |row| row.stored);
     }
 
     /// Returns a function that finds, by its hash, an input that a worker has dead-lettered, at once or after retry stages.

@@ -1,12 +1,14 @@
 //! Matches the outputs of a flow with its inputs. Several inputs may share an id, so each id's counts are compared.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use plan::{FlowKey, Times};
 use trace::{DeadLetter, RemovalReason};
 
-use super::item::{Item, NoId, Progress};
+use super::item::{Item, Location, Progress};
+use super::part::{IdReader, NoId, fields};
 
 /// A service may take this long between a commit and its output, or between two outputs, in nanoseconds.
 const WORK_TIME: u64 = 2_000_000_000;
@@ -59,30 +61,34 @@ pub struct Case<'a> {
     pub item: &'a Item,
 }
 
-/// The items of a flow, grouped by id.
+/// An item with the reader of its ids.
+pub type Entry<'a> = (&'a Item, &'a IdReader);
+
+/// The items of a flow, grouped by id. An item with several ids is in several groups, and counts once for each.
 #[derive(Default)]
 pub struct Comparison<'a> {
     pub groups: BTreeMap<Bytes, Group<'a>>,
-    pub inputs_without_id: Vec<(&'a Item, NoId)>,
-    pub outputs_without_id: Vec<(&'a Item, NoId)>,
+    pub inputs_without_id: Vec<(Entry<'a>, NoId)>,
+    pub outputs_without_id: Vec<(Entry<'a>, NoId)>,
 }
 
 impl<'a> Comparison<'a> {
-    pub fn new(inputs: &'a [Item], outputs: &'a [Item], by: &FlowKey) -> Comparison<'a> {
-        let mut comparison = Comparison::default();
-        for input in inputs {
-            match input.id(by) {
-                Ok(id) => comparison.groups.entry(id).or_default().inputs.push(input),
-                Err(reason) => comparison.inputs_without_id.push((input, reason)),
+    /// Both lists are ordered by time.
+    pub fn new(inputs: &[Entry<'a>], outputs: &[Entry<'a>]) -> Comparison<'a> {
+        let mut it = Comparison::default();
+        for &(input, reader) in inputs {
+            match reader.ids(input) {
+                Ok(ids) => ids.into_iter().for_each(|id| it.groups.entry(id).or_default().inputs.push(input)),
+                Err(reason) => it.inputs_without_id.push(((input, reader), reason)),
             }
         }
-        for output in outputs {
-            match output.id(by) {
-                Ok(id) => comparison.groups.entry(id).or_default().outputs.push(output),
-                Err(reason) => comparison.outputs_without_id.push((output, reason)),
+        for &(output, reader) in outputs {
+            match reader.ids(output) {
+                Ok(ids) => ids.into_iter().for_each(|id| it.groups.entry(id).or_default().outputs.push(output)),
+                Err(reason) => it.outputs_without_id.push(((output, reader), reason)),
             }
         }
-        comparison
+        it
     }
 
     /// The number of ids that both ends have.
@@ -90,9 +96,10 @@ impl<'a> Comparison<'a> {
         self.groups.values().filter(|group| !group.inputs.is_empty() && !group.outputs.is_empty()).count()
     }
 
-    /// Finds all anomalies, ordered by kind and then by time. `end` is the time at which the services' work ended.
-    pub fn cases(&self, times: Times, end: u64) -> Vec<Case<'a>> {
-        let (mut cases, frontier) = (Vec::new(), self.frontier(end));
+    /// Finds all anomalies, ordered by kind and then by time. `end` is the time at which the services' work ended, and
+    /// `last_work` that of the last sign of work besides the items.
+    pub fn cases(&self, times: Times, end: u64, last_work: Option<u64>) -> Vec<Case<'a>> {
+        let (mut cases, frontier) = (Vec::new(), self.frontier(end, last_work));
         for (id, group) in &self.groups {
             let case = |anomaly, item| Case { anomaly, id: id.clone(), item };
             if group.inputs.is_empty() {
@@ -112,11 +119,13 @@ impl<'a> Comparison<'a> {
     }
 
     /// If items still arrived at the end, the time of the latest input that certainly has an output.
-    fn frontier(&self, end: u64) -> Option<u64> {
-        let mut items = self.groups.values().flat_map(|group| group.inputs.iter().chain(&group.outputs));
+    fn frontier(&self, end: u64, last_work: Option<u64>) -> Option<u64> {
+        let items = self.groups.values().flat_map(|group| group.inputs.iter().chain(&group.outputs));
+        let has_time = |item: &&&Item| !matches!(item.location, Location::Row { has_origin: false, .. });
+        let mut times = items.filter(has_time).map(|item| item.stored.at).chain(last_work);
         let complete = self.groups.values().filter(|group| group.outputs.len() >= group.required().count());
         let latest = complete.filter_map(|group| group.required().last()).map(|input| input.stored.at).max();
-        items.any(|item| item.stored.at + WORK_TIME > end).then(|| latest.unwrap_or(0))
+        times.any(|at| at + WORK_TIME > end).then(|| latest.unwrap_or(0))
     }
 }
 
@@ -128,7 +137,7 @@ fn explain(input: &Item, frontier: Option<u64>, end: u64) -> Anomaly {
         Progress::Unknown if frontier.is_some() => Anomaly::Unfinished,
         Progress::Done(_) | Progress::Unknown => Anomaly::Missing,
         Progress::Skipped(_) => Anomaly::Skipped,
-        Progress::Pending => Anomaly::Unfinished,
+        Progress::Pending | Progress::Unread => Anomaly::Unfinished,
         Progress::Removed(RemovalReason::Acked, ..) | Progress::Optional => unreachable!("{input:?} needs no reason"),
         Progress::Removed(_, DeadLetter::No, _) => Anomaly::Dropped,
         Progress::Removed(..) | Progress::DeadLettered(..) => Anomaly::DeadLettered,
@@ -146,7 +155,7 @@ impl<'a> Group<'a> {
     fn inputs_without_output(&self) -> Vec<&'a Item> {
         let (done, mut others): (Vec<&Item>, Vec<&Item>) =
             self.required().partition(|input| matches!(input.progress, Progress::Done(_) | Progress::Unknown));
-        sorted::sort_by_key(&mut others, |input| input.progress != Progress::Pending);
+        sorted::sort_by_key(&mut others, |input| !matches!(input.progress, Progress::Pending | Progress::Unread));
         let mut found = pair_by_time(&done, &self.outputs).0;
         found.truncate(done.len().saturating_sub(self.outputs.len()));
         found.extend(others.into_iter().skip(self.outputs.len().saturating_sub(done.len())));
@@ -174,13 +183,22 @@ fn pair_by_time<'a>(inputs: &[&'a Item], outputs: &[&'a Item]) -> (Vec<&'a Item>
     (waiting, unpaired)
 }
 
-/// Finds the `by` with which the most ids match, if any does.
-pub fn best_by(inputs: &[Item], outputs: &[Item]) -> Option<FlowKey> {
+/// Finds the parts of the inputs and of the outputs with which the most ids match, if any do. Prefers one part for both.
+pub fn best_by(inputs: &[Entry<'_>], outputs: &[Entry<'_>]) -> Option<(FlowKey, FlowKey)> {
     /// Limits the time for values with very many fields.
     const MAX_FIELDS: usize = 32;
-    let fields = [inputs, outputs].into_iter().filter_map(<[Item]>::first);
-    let fields = fields.flat_map(|item| item.fields().into_iter().take(MAX_FIELDS));
-    let candidates = std::iter::once(FlowKey::Key).chain(fields).chain([FlowKey::Value]);
-    let scored = candidates.map(|by| (Comparison::new(inputs, outputs, &by).matched_ids(), by));
-    scored.filter(|(score, _)| *score > 0).min_by_key(|(score, _)| std::cmp::Reverse(*score)).map(|(_, by)| by)
+    let fields = [inputs, outputs].into_iter().filter_map(<[Entry]>::first);
+    let fields = fields.flat_map(|(item, _)| self::fields(item).into_iter().take(MAX_FIELDS));
+    let candidates: Vec<FlowKey> = std::iter::once(FlowKey::Key).chain(fields).chain([FlowKey::Value]).collect();
+    let [inputs, outputs] = [inputs, outputs].map(|items| {
+        let ids = |by: &FlowKey| {
+            let reader = IdReader::new(by.clone().into());
+            items.iter().flat_map(|(item, _)| reader.ids(item)).flatten().collect::<BTreeSet<Bytes>>()
+        };
+        candidates.iter().map(ids).collect::<Vec<_>>()
+    });
+    let pairs = (0..candidates.len()).flat_map(|from| (0..candidates.len()).map(move |to| (from, to)));
+    let scored = pairs.map(|(from, to)| (inputs[from].intersection(&outputs[to]).count(), from, to));
+    let best = scored.filter(|it| it.0 > 0).min_by_key(|&(score, from, to)| (Reverse(score), from != to));
+    best.map(|(_, from, to)| (candidates[from].clone(), candidates[to].clone()))
 }

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use plan::Plan;
-use trace::{Name, Partition};
+use trace::{EventId, Name, Partition};
+
+use super::item::{Envelope, Headers};
 
 /// One attempt of a client to publish a message on a queue broker.
 #[derive(Clone, Debug)]
@@ -20,6 +22,8 @@ pub struct Publish {
     pub message_id: Option<Bytes>,
     /// The property `correlation-id`.
     pub correlation_id: Option<Bytes>,
+    /// The headers, or in AMQP 1.0 the application properties.
+    pub headers: Headers,
     /// The message's body.
     pub body: Bytes,
 }
@@ -36,6 +40,8 @@ pub struct StoredRecord {
     pub key: Option<Bytes>,
     /// `None` for a tombstone.
     pub value: Option<Bytes>,
+    /// The headers that have a value.
+    pub headers: Headers,
 }
 
 /// The committed records of one partition.
@@ -53,6 +59,8 @@ pub struct Contents {
     pub publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
     /// The records of the final read.
     pub partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
+    /// The headers and paths of the requests to stubs, by the event of their fact.
+    pub(crate) requests: RefCell<BTreeMap<EventId, Envelope>>,
 }
 
 impl Contents {

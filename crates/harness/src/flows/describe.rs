@@ -1,11 +1,13 @@
 //! Words the results of a flow, and selects the events that prove them.
 
+use plan::matching::{Field, Part};
 use plan::{Flow, FlowEnd, FlowKey, Times};
 use trace::{DeadLetter, RemovalReason, StopReason};
 
-use super::compare::{Anomaly, Case, Comparison, Group, best_by};
-use super::history::Stop;
-use super::item::{Item, Location, NoId, Progress, Stamp};
+use super::compare::{Anomaly, Case, Comparison, Entry, Group, best_by};
+use super::history::{FaultSpan, Stop};
+use super::item::{Item, Location, Progress, Stamp};
+use super::part::NoId;
 
 /// The maximum number of characters of a key or value in a sentence.
 const MAX_QUOTED: usize = 60;
@@ -15,39 +17,53 @@ const MAX_STOP_DISTANCE: u64 = 30_000_000_000;
 /// A flow with its items.
 pub struct Description<'a> {
     pub flow: &'a Flow,
-    pub inputs: &'a [Item],
-    pub outputs: &'a [Item],
+    /// The inputs that `where` selects.
+    pub inputs: &'a [Entry<'a>],
+    /// The other inputs.
+    pub excluded: &'a [Entry<'a>],
+    pub outputs: &'a [Entry<'a>],
     pub comparison: &'a Comparison<'a>,
     /// The names of the services that read the inputs and write the outputs.
     pub service: String,
-    /// The stops of those services.
-    pub stops: Vec<Stop>,
-}
-
-/// The flow's name, such as `orders to invoices`.
-pub fn name(flow: &Flow) -> String {
-    format!("{} to {}", flow.from, flow.to)
+    /// The stops of those services, and of servers.
+    pub stops: &'a [Stop],
+    pub faults: &'a [FaultSpan],
+    /// The flow's ends that are queries.
+    pub queries: &'a [&'a FlowEnd],
 }
 
 impl Description<'_> {
     /// The number of inputs that need an output.
     pub fn input_count(&self) -> usize {
-        self.inputs.iter().filter(|input| input.progress != Progress::Optional).count()
+        let unmatched = self.comparison.inputs_without_id.iter().filter(|it| it.0.0.progress != Progress::Optional);
+        self.comparison.groups.values().map(|group| group.required().count()).sum::<usize>() + unmatched.count()
+    }
+
+    fn output_count(&self) -> usize {
+        self.outputs.iter().flat_map(|(output, reader)| reader.ids(output)).map(|ids| ids.len()).sum::<usize>()
+            + self.comparison.outputs_without_id.len()
     }
 
     /// States a flow that holds, with its counts. `allowed` has the anomalies that the scenario permits.
     pub fn success(&self, allowed: &[(Anomaly, usize)]) -> String {
-        let (inputs, outputs) = (self.input_count(), self.outputs.len());
+        let (inputs, outputs) = (self.input_count(), self.output_count());
         let mut parts = vec![count(inputs, "input"), count(outputs, "output")];
-        if self.inputs.len() > inputs {
-            parts.push(format!("{} repeated or unconfirmed", count(self.inputs.len() - inputs, "more input")));
+        let optional = self.inputs.iter().filter(|(input, _)| input.progress == Progress::Optional);
+        let (requests, others): (Vec<&Entry>, _) =
+            optional.partition(|it| matches!(it.0.location, Location::Request(_)));
+        for (items, noun, state) in [
+            (others.len(), "more input", "repeated or unconfirmed"),
+            (requests.len(), "more request", "with an unknown outcome"),
+            (self.excluded.len(), "more input", "excluded by `where`"),
+        ] {
+            parts.extend((items > 0).then(|| format!("{} {state}", count(items, noun))));
         }
         parts.extend(allowed.iter().map(|(anomaly, count)| format!("{count} {} as `allow` permits", anomaly.slug())));
         let ids = self.comparison.groups.values().filter(|group| group.required().next().is_some()).count();
         if ids < inputs {
             parts.push(format!("compared by the counts of {}", count(ids, "distinct id")));
         }
-        format!("{} {} ({})", name(self.flow), self.flow.times.to_string().replace('-', " "), parts.join(", "))
+        format!("{} {} ({})", self.flow.name(), self.flow.times.to_string().replace('-', " "), parts.join(", "))
     }
 
     /// Describes the cases of one anomaly by the first of them. The latest of the returned events is the cause.
@@ -56,12 +72,12 @@ impl Description<'_> {
         let group = &self.comparison.groups[&first.id];
         let (headline, (detail, mut evidence)) = match first.anomaly {
             Anomaly::Duplicate => (
-                format!("{total} of {} {} too many", count(self.outputs.len(), "output"), verb(total, "is", "are")),
+                format!("{total} of {} {} too many", count(self.output_count(), "output"), verb(total, "is", "are")),
                 self.duplicate(first, group),
             ),
             Anomaly::Unexpected => (
-                format!("{total} of {} {} no input", count(self.outputs.len(), "output"), verb(total, "has", "have")),
-                (format!("The first, with {}, {}", self.id(&first.id), stored(first.item)), Vec::new()),
+                format!("{total} of {} {} no input", count(self.output_count(), "output"), verb(total, "has", "have")),
+                self.unexpected(first),
             ),
             anomaly => {
                 let inputs = count(self.input_count(), "input");
@@ -74,7 +90,17 @@ impl Description<'_> {
         evidence.push(first.item.stored);
         sorted::sort(&mut evidence);
         evidence.dedup();
-        (format!("{}: {headline}. {detail}", name(self.flow)), evidence)
+        (format!("{}: {headline}. {detail}", self.flow.name()), evidence)
+    }
+
+    fn unexpected(&self, case: &Case<'_>) -> (String, Vec<Stamp>) {
+        let text = format!("The first, with {}, {}", self.id(&case.id), stored(case.item));
+        match self.excluded.iter().find(|(input, reader)| reader.ids(input).is_ok_and(|ids| ids.contains(&case.id))) {
+            Some((input, _)) => {
+                (format!("{text}; `where` excludes its input, which {}", stored(input)), vec![input.stored])
+            }
+            None => (text, Vec::new()),
+        }
     }
 
     fn input(&self, case: &Case<'_>, group: &Group<'_>) -> String {
@@ -95,6 +121,7 @@ impl Description<'_> {
         let advice = "If the service is only slow, make `settle` longer";
         match (anomaly, item.progress) {
             (Anomaly::Unfinished, Progress::Pending) => (format!("{service} had not {finished} it. {advice}"), vec![]),
+            (Anomaly::Unfinished, Progress::Unread) => (format!("{service} never read it"), vec![]),
             (Anomaly::Unfinished, _) => (format!("{service} was still at work. {advice}"), vec![]),
             (_, Progress::Done(commit)) => {
                 self.with_stop(format!("{service} {finished} it at {commit}"), item.stored, commit)
@@ -115,8 +142,39 @@ impl Description<'_> {
                 (format!("{service} dead-lettered it to {to} at {copy}"), vec![copy])
             }
             (_, Progress::Lost) => ("the broker confirmed it and then lost it".to_owned(), vec![]),
-            _ => self.with_stop("the flow was idle at the end of the run".to_owned(), item.stored, item.stored),
+            _ => self.idle(item),
         }
+    }
+
+    /// Explains a missing output without a commit, by the stop and the fault that are nearest to the input.
+    fn idle(&self, input: &Item) -> (String, Vec<Stamp>) {
+        let text = "the flow was idle at the end of the run".to_owned();
+        let (mut text, mut evidence) = match (input.location, self.stops) {
+            (Location::Row { has_origin: false, .. }, [stop]) => {
+                (format!("{text}, and {}", stopped(stop)), vec![stop.stamp])
+            }
+            (Location::Row { has_origin: false, .. }, _) => (text, Vec::new()),
+            _ => self.with_stop(text, input.stored, input.stored),
+        };
+        if let Some(FaultSpan { id, kind, target, began, .. }) = self.fault_near(input) {
+            text.push_str(&format!(". The nearest fault is {id} ({kind} {target}), which began at {began}"));
+            evidence.push(*began);
+        }
+        (text, evidence)
+    }
+
+    /// The fault that was active at a request or at the origin of a row, or else began soonest after it.
+    fn fault_near(&self, input: &Item) -> Option<&FaultSpan> {
+        if !matches!(input.location, Location::Request(_) | Location::Row { has_origin: true, .. }) {
+            return None;
+        }
+        let at = input.stored.at;
+        let later = self.faults.iter().filter(|it| it.ended.is_none_or(|ended| ended >= at));
+        // A fault without an end, such as a kill, counts by its beginning.
+        let distance = |it: &&FaultSpan| {
+            if it.ended.is_some() { it.began.at.saturating_sub(at) } else { it.began.at.abs_diff(at) }
+        };
+        later.filter(|it| distance(it) <= MAX_STOP_DISTANCE).min_by_key(distance)
     }
 
     /// Adds the stop after the input's arrival that is nearest to its commit, if there is one.
@@ -132,6 +190,8 @@ impl Description<'_> {
     fn empty_end_advice(&self) -> String {
         match &self.flow.to {
             _ if !self.outputs.is_empty() => String::new(),
+            _ if !self.flow.alternatives.is_empty() => ". None of the alternatives has any output".to_owned(),
+            to if self.queries.contains(&to) => format!(". The query of {to} returned no row"),
             FlowEnd::Facts(name) => format!(". No fact `{name}` was reported at all: check its pattern or its route"),
             FlowEnd::Messages(name) => format!(". Nothing at all was written to {name}"),
         }
@@ -140,11 +200,16 @@ impl Description<'_> {
     fn duplicate(&self, case: &Case<'_>, group: &Group<'_>) -> (String, Vec<Stamp>) {
         let before = |items: &[&Item]| items.iter().map(|it| it.stored).rfind(|it| *it < case.item.stored);
         let (input, earlier) = (before(&group.inputs), before(&group.outputs));
-        let stop = self.stops.iter().rfind(|stop| Some(stop.stamp) > input && stop.stamp < case.item.stored);
+        let mut stops = self.stops.iter().filter(|stop| Some(stop.stamp) > input && stop.stamp < case.item.stored);
+        let is_near = |stop: &&Stop| input.is_some_and(|input| stop.stamp.at - input.at <= MAX_STOP_DISTANCE);
+        let is_row = case.item.location.is_row();
+        let stop = if is_row { stops.find(is_near) } else { stops.next_back() };
+        let earlier = earlier.filter(|_| !is_row);
         let (inputs, outputs) = (count(group.inputs.len(), "input"), count(group.outputs.len(), "output"));
         let (id, stored) = (self.id(&case.id), stored(case.item));
         let mut text = match earlier.filter(|_| group.inputs.len() == 1) {
             Some(earlier) => format!("The input with {id} has {outputs}: one at {earlier}, and another {stored}"),
+            None if is_row => format!("There are {inputs} and {outputs} with {id}. The extra one {stored}"),
             None => format!("There are {inputs} and {outputs} with {id}. The first extra one probably {stored}"),
         };
         text.extend(stop.map(|stop| format!(", after {}", stopped(stop))));
@@ -154,6 +219,20 @@ impl Description<'_> {
     /// Explains that the flow has no inputs.
     pub fn no_inputs(&self) -> String {
         match &self.flow.from {
+            from if !self.excluded.is_empty() && self.inputs.is_empty() => {
+                let first = quote(self.excluded[0].0.value.as_deref().unwrap_or_default());
+                format!(
+                    "`where` selects none of {} of {from}. The first is {first}",
+                    count(self.excluded.len(), "input")
+                )
+            }
+            from if self.inputs.iter().any(|(input, _)| input.progress != Progress::Optional) => {
+                format!("the arrays at `{}` are empty in all inputs of {from}", self.flow.part(0).field)
+            }
+            from if self.inputs.iter().any(|(input, _)| matches!(input.location, Location::Request(_))) => {
+                format!("no request of {from} got a response with a status of 2xx")
+            }
+            from if self.queries.contains(&from) => format!("the query of {from} returned no row"),
             FlowEnd::Facts(name) => format!("no fact `{name}` was reported; check its pattern or its route"),
             FlowEnd::Messages(name) => format!("{name} has no inputs"),
         }
@@ -161,15 +240,17 @@ impl Description<'_> {
 
     /// Explains that a flow which needs no outputs has none.
     pub fn no_outputs(&self) -> Option<String> {
-        let is_idle = self.flow.times == Times::AtMostOnce && self.outputs.is_empty();
-        is_idle.then(|| format!("{} has no outputs, so none could be repeated", self.flow.to))
+        let is_idle = self.flow.times == Times::AtMostOnce && self.output_count() == 0;
+        is_idle.then(|| format!("{} has no outputs, so none could be repeated", self.flow.join_destinations(" or ")))
     }
 
     /// Explains that no output matches any input, if both ends have ids and that is so.
     pub fn no_match(&self) -> Option<String> {
-        let first_id = |items: &[Item]| items.iter().find_map(|item| item.id(&self.flow.by).ok());
+        let first_id = |items: &[Entry]| {
+            items.iter().find_map(|(item, reader)| Some(labelled(&reader.part, reader.ids(item).ok()?.first()?)))
+        };
         let (input, output) = (first_id(self.inputs)?, first_id(self.outputs)?);
-        let (input, output, outputs) = (self.id(&input), self.id(&output), count(self.outputs.len(), "output"));
+        let outputs = count(self.output_count(), "output");
         (self.comparison.matched_ids() == 0).then(|| {
             let advice = self.by_advice();
             format!(
@@ -179,8 +260,9 @@ impl Description<'_> {
     }
 
     /// Explains that some of the `total` items of one end lack the part that the flow compares, if any do.
-    pub fn no_id(&self, items: &[(&Item, NoId)], total: usize, noun: &str) -> Option<String> {
-        let (item, reason) = items.first()?;
+    pub fn no_id(&self, items: &[(Entry<'_>, NoId)], total: usize, noun: &str) -> Option<String> {
+        let ((item, reader), reason) = items.first()?;
+        let Part { field, pattern } = &reader.part;
         let value = quote(item.value.as_deref().unwrap_or_default());
         let problem = match reason {
             NoId::NoKey if matches!(item.location, Location::Message(_)) => {
@@ -189,7 +271,9 @@ impl Description<'_> {
             NoId::NoKey => "has no key".to_owned(),
             NoId::NoValue => "has no value".to_owned(),
             NoId::NotJson => format!("is not JSON: {value}"),
-            NoId::NoField => format!("has no field `{}`: {value}", self.flow.by),
+            NoId::NoField => format!("has no field `{field}`: {value}"),
+            NoId::NoHeader | NoId::NoSegment => format!("has no {field}"),
+            NoId::NoMatch => format!("has no `{}` in `{field}`: {value}", pattern.as_deref().unwrap_or_default()),
         };
         let (affected, total, stored) = (items.len(), count(total, noun), stored(item));
         Some(format!(
@@ -199,11 +283,15 @@ impl Description<'_> {
     }
 
     fn by_advice(&self) -> String {
-        let is_path = |it: &Item| {
+        let is_path = |(it, _): &Entry| {
             matches!(it.location, Location::Fact(_)) && it.key.as_ref().is_some_and(|id| id.starts_with(b"/"))
         };
-        match best_by(self.inputs, self.outputs).filter(|by| *by != self.flow.by) {
-            Some(by) => format!("Try by = \"{by}\""),
+        let is_new = |(from, to): &(FlowKey, FlowKey)| {
+            (self.flow.part(0), self.flow.part(1)) != (from.clone().into(), to.clone().into())
+        };
+        match best_by(self.inputs, self.outputs).filter(is_new) {
+            Some((from, to)) if from == to => format!("Try by = \"{from}\""),
+            Some((from, to)) => format!("Try by = {{ from = \"{from}\", to = \"{to}\" }}"),
             None if self.outputs.first().is_some_and(is_path) => {
                 "Mark the id in the stub's route, as in path = \"/charge/{id}\"".to_owned()
             }
@@ -211,12 +299,17 @@ impl Description<'_> {
         }
     }
 
-    /// For example ``key `customer-3` ``.
     fn id(&self, id: &[u8]) -> String {
-        match &self.flow.by {
-            FlowKey::Field(path) => format!("{} {}", path.join("."), quote(id)),
-            by => format!("{by} {}", quote(id)),
-        }
+        labelled(&self.flow.part(0), id)
+    }
+}
+
+/// For example ``key `customer-3` ``.
+fn labelled(part: &Part, id: &[u8]) -> String {
+    match &part.field {
+        _ if part.pattern.is_some() => format!("id {}", quote(id)),
+        Field::Content(FlowKey::Field(path)) => format!("{} {}", path.join("."), quote(id)),
+        field => format!("{field} {}", quote(id)),
     }
 }
 
@@ -226,6 +319,9 @@ fn stored(item: &Item) -> String {
         Location::Record(partition, offset) => format!("reached {partition} offset {offset} at {}", item.stored),
         Location::Message(queue) => format!("entered {queue} at {}", item.stored),
         Location::Fact(node) => format!("was reported by {node} at {}", item.stored),
+        Location::Request(node) => format!("was requested by {node} at {}", item.stored),
+        Location::Row { server, has_origin: true } => format!("is a row in {server} for an input at {}", item.stored),
+        Location::Row { server, has_origin: false } => format!("is a row in {server}"),
     }
 }
 

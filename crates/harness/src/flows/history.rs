@@ -1,9 +1,11 @@
-//! Folds the events that flows need on any cluster: the stops of services, and their dead letters.
+//! Folds the events that flows need on any cluster: faults, the stops of services, dead letters, requests and queries.
 
 use std::collections::BTreeMap;
 
-use trace::{Abandonment, Event, EventKind, Name, Phase, StopReason};
+use sorted::{Map, Set};
+use trace::{Abandonment, Event, EventKind, Name, Partition, Phase, RemovalReason, StopReason};
 
+use super::calls::Calls;
 use super::item::Stamp;
 use crate::failing::RecordId;
 use crate::service_rows::service_of;
@@ -17,6 +19,29 @@ pub struct History {
     pub(super) stops: Vec<Stop>,
     /// The destination of each record that a consumer has dead-lettered, by service and [`RecordId::hash`].
     pub(super) dead_letters: BTreeMap<(&'static str, u64), (Name, Stamp)>,
+    /// The faults in the order of their beginning.
+    pub(super) faults: Vec<FaultSpan>,
+    /// The requests of callers.
+    pub(super) calls: Calls,
+    /// The queries that ran, with their servers.
+    pub(super) queries: Set<(Name, Name)>,
+    /// The nodes of servers.
+    pub(super) servers: Set<Name>,
+    /// The time of the last acknowledgement or new commit before the final read, in nanoseconds.
+    pub(super) last_consumed: Option<u64>,
+    /// The highest commits, by group.
+    commits: Map<(Name, Partition), i64>,
+}
+
+/// A fault and its time.
+#[derive(Clone, Copy)]
+pub struct FaultSpan {
+    pub id: Name,
+    pub kind: Name,
+    pub target: Name,
+    pub began: Stamp,
+    /// In nanoseconds.
+    pub ended: Option<u64>,
 }
 
 /// The end of a node's process.
@@ -31,7 +56,25 @@ impl History {
     /// Folds in an event.
     pub fn observe(&mut self, event: &Event) {
         let stamp = Stamp::of(event);
+        self.calls.observe(event);
         match event.kind {
+            EventKind::FaultBegan { fault: id, kind, target } => {
+                self.faults.push(FaultSpan { id, kind, target, began: stamp, ended: None });
+            }
+            EventKind::FaultEnded { fault } => {
+                self.faults.iter_mut().filter(|it| it.id == fault).for_each(|it| _ = it.ended.get_or_insert(event.at));
+            }
+            EventKind::ServerReady => _ = self.servers.insert(event.node),
+            EventKind::QueryRan { query, .. } => _ = self.queries.insert((query, event.node)),
+            EventKind::OffsetCommitted { group, partition, offset, .. } if self.verify.is_none() => {
+                let highest = self.commits.entry((group, partition)).or_default();
+                if offset > *highest {
+                    (*highest, self.last_consumed) = (offset, Some(event.at));
+                }
+            }
+            EventKind::MessageRemoved { reason: RemovalReason::Acked, .. } if self.verify.is_none() => {
+                self.last_consumed = Some(event.at);
+            }
             EventKind::PhaseBegan { phase: Phase::Verify } => self.verify = Some(stamp),
             EventKind::NodeStopped { reason } if self.verify.is_none() => {
                 self.stops.push(Stop { node: event.node, reason, stamp });

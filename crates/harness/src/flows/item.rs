@@ -1,10 +1,8 @@
-//! Defines the items at the ends of a flow, and extracts the part by which they are matched.
+//! Defines the items at the ends of a flow.
 
 use std::fmt;
 
 use bytes::Bytes;
-use plan::FlowKey;
-use serde_json::Value;
 use trace::{DeadLetter, Event, EventId, Name, Partition, RemovalReason};
 
 /// An event and its time.
@@ -38,6 +36,15 @@ pub enum Location {
     Message(Name),
     /// The node that reported the fact.
     Fact(Name),
+    /// The caller that sent the request.
+    Request(Name),
+    /// The server whose query returned the row at the end of the run. If the row's origin is known, the item has its stamp.
+    Row {
+        /// The server's node.
+        server: Name,
+        /// Whether another flow has the input from which the row was written.
+        has_origin: bool,
+    },
 }
 
 /// The state of an input at the end of the run, which explains it if it has no output.
@@ -49,6 +56,8 @@ pub enum Progress {
     Skipped(Stamp),
     /// The service had not committed or acknowledged the input.
     Pending,
+    /// No service had fetched the input.
+    Unread,
     /// No commit or acknowledgement can show how far the service got.
     Unknown,
     /// The queue removed the input for another reason than an acknowledgement.
@@ -57,8 +66,33 @@ pub enum Progress {
     DeadLettered(Name, Stamp),
     /// The broker confirmed the input and lost it.
     Lost,
-    /// The input permits an output but needs none: it repeats another input, or was lost before its producer had a confirm.
+    /// The input permits an output but needs none: it repeats another input, was lost before its producer had a
+    /// confirm, or is a request without a response.
     Optional,
+}
+
+/// The names and values of the headers of a record, a message or a request.
+pub type Headers = Vec<(String, Bytes)>;
+
+/// The parts of an item besides its key and value.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Envelope {
+    /// The headers in their order.
+    pub headers: Headers,
+    /// The URL or the path of an HTTP request.
+    pub url: Option<String>,
+}
+
+impl Location {
+    /// Whether the item is a fact of any kind.
+    pub(super) fn is_fact(self) -> bool {
+        !matches!(self, Location::Record(..) | Location::Message(_))
+    }
+
+    /// Whether the item is a row, whose stamp does not say when it was written.
+    pub(super) fn is_row(self) -> bool {
+        matches!(self, Location::Row { .. })
+    }
 }
 
 /// A record, a message or a fact.
@@ -68,6 +102,8 @@ pub struct Item {
     pub key: Option<Bytes>,
     /// A record's value, a message's body, or a fact's id.
     pub value: Option<Bytes>,
+    /// The headers and the URL.
+    pub envelope: Envelope,
     /// The partition, queue or node that has the item.
     pub location: Location,
     /// The append, the enqueue or the report.
@@ -77,59 +113,18 @@ pub struct Item {
 }
 
 /// The items at one end of a flow, oldest first.
-#[derive(Default)]
 pub struct End {
     /// The items that are known.
     pub items: Vec<Item>,
     /// The reason why there may have been more items, as a sentence without its full stop.
     pub gap: Option<String>,
+    /// The number of inputs that may exist without being known, such as requests of a caller that was killed. `None` if
+    /// there is no bound, since a program may have died before it printed a fact.
+    pub unreported: Option<usize>,
 }
 
-/// The reason why an item cannot be matched.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum NoId {
-    NoKey,
-    NoValue,
-    NotJson,
-    NoField,
-}
-
-impl Item {
-    /// The part of the item that `by` selects. A JSON string is compared without its quotes, so `"17"` matches `17`.
-    ///
-    /// # Errors
-    /// If the item has no such part.
-    pub fn id(&self, by: &FlowKey) -> Result<Bytes, NoId> {
-        let path = match by {
-            FlowKey::Key => return self.key.clone().ok_or(NoId::NoKey),
-            FlowKey::Value => return self.value.clone().ok_or(NoId::NoValue),
-            FlowKey::Field(path) => path,
-        };
-        let value = self.value.as_ref().ok_or(NoId::NoValue)?;
-        let json = serde_json::from_slice::<Value>(value);
-        if matches!(self.location, Location::Fact(_)) && !json.as_ref().is_ok_and(Value::is_object) {
-            return Ok(value.clone());
-        }
-        let json = json.map_err(|_| NoId::NotJson)?;
-        match path.iter().try_fold(&json, |object, name| object.get(name)) {
-            None | Some(Value::Null) => Err(NoId::NoField),
-            Some(Value::String(text)) => Ok(text.clone().into()),
-            Some(other) => Ok(other.to_string().into()),
-        }
-    }
-
-    /// Every `by` that selects a field of the item's value.
-    pub(crate) fn fields(&self) -> Vec<FlowKey> {
-        let json = self.value.as_ref().and_then(|value| serde_json::from_slice::<Value>(value).ok());
-        let mut fields = Vec::new();
-        json.iter().for_each(|json| add_fields(json, &[], &mut fields));
-        fields
-    }
-}
-
-fn add_fields(json: &Value, path: &[String], fields: &mut Vec<FlowKey>) {
-    for (name, value) in json.as_object().into_iter().flatten() {
-        let path = [path, std::slice::from_ref(name)].concat();
-        if value.is_object() { add_fields(value, &path, fields) } else { fields.push(FlowKey::Field(path)) }
+impl Default for End {
+    fn default() -> End {
+        End { items: Vec::new(), gap: None, unreported: Some(0) }
     }
 }

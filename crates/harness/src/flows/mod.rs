@@ -1,14 +1,16 @@
 //! Checks `expect.flows`: that each item of one topic, queue or kind of fact appears in another.
 //!
 //! During the run, `history` and the cluster's fold follow the events, and `contents` keeps keys and values. At its end, `collect`
-//! gathers the items, `compare` matches them, and `describe` words the result.
+//! gathers the items, `part` finds their ids, `compare` matches them, and `describe` words the result.
 
+mod calls;
 mod collect;
 mod compare;
 mod contents;
 mod describe;
 mod history;
 mod item;
+mod part;
 #[cfg(test)]
 mod tests;
 
@@ -20,13 +22,15 @@ use plan::{Flow, FlowEnd, Plan};
 use sorted::Set;
 use trace::{EventId, Name};
 
-pub use self::collect::{Side, Sources, workers};
-use self::compare::{Anomaly, Comparison};
+pub use self::collect::{Side, Sources, undeclared_readers, workers};
+use self::compare::{Anomaly, Comparison, Entry};
 pub use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
 use self::describe::Description;
 pub use self::history::History;
-use self::history::Stop;
-pub use self::item::{End, Item, Location, Progress, Stamp};
+use self::history::{FaultSpan, Stop};
+pub use self::item::{End, Envelope, Headers, Item, Location, Progress, Stamp};
+pub use self::part::IdReader;
+use self::part::{NoId, Selection};
 use crate::service_rows::service_of;
 
 const SLUG: &str = Flow::SLUG;
@@ -55,6 +59,11 @@ struct Circumstances<'a> {
     /// The names of the flow's `workers`.
     services: Vec<&'a str>,
     stops: Vec<Stop>,
+    faults: &'a [FaultSpan],
+    /// The flow's ends that are queries.
+    queries: Vec<&'a FlowEnd>,
+    /// The time of the last commit or acknowledgement, if the outputs are rows, which do not show when they were written.
+    last_work: Option<u64>,
     /// The ids of the inputs of other flows that lead to the same end.
     other_inputs: BTreeSet<Bytes>,
     /// `expect.allow`.
@@ -63,50 +72,87 @@ struct Circumstances<'a> {
 
 /// Judges the plan's flows after the final read.
 pub fn check(sources: &Sources<'_>) -> Vec<FlowResult> {
-    let check_flow = |flow| {
-        let (inputs, outputs) = (sources.end(flow, Side::Input), sources.end(flow, Side::Output));
-        judge(flow, &inputs, &outputs, &circumstances(sources, flow))
-    };
+    let check_flow = |flow| judge(flow, &sources.inputs(flow), &sources.outputs(flow), &circumstances(sources, flow));
     sources.plan.flows.iter().map(check_flow).collect()
 }
 
-fn circumstances<'a>(sources: &Sources<'a>, flow: &Flow) -> Circumstances<'a> {
+fn circumstances<'a>(sources: &Sources<'a>, flow: &'a Flow) -> Circumstances<'a> {
     let Sources { plan, history, .. } = *sources;
     let services: Vec<&str> = workers(plan, flow).iter().map(|consumer| consumer.name.as_str()).collect();
     let is_involved = |service: &str| match services.is_empty() {
         true => plan.program(service).is_some() || plan.consumers.iter().any(|consumer| consumer.name == service),
         false => services.contains(&service),
     };
-    let stops = history.stops.iter().filter(|stop| is_involved(service_of(stop.node))).copied().collect();
-    let others = plan.flows.iter().filter(|other| other.to == flow.to && other.from != flow.from);
-    let other_inputs = others.flat_map(|other| sources.end(other, Side::Input).items);
+    let is_relevant = |stop: &&Stop| is_involved(service_of(stop.node)) || history.servers.contains(&stop.node);
     Circumstances {
         end: history.verify.map_or(0, |verify| verify.at),
-        stops,
+        stops: history.stops.iter().filter(is_relevant).copied().collect(),
+        faults: &history.faults,
+        queries: flow.ends().filter(|end| sources.is_query(end)).collect(),
+        last_work: history.last_consumed.filter(|_| flow.destinations().any(|to| sources.is_query(to))),
         services,
-        other_inputs: other_inputs.filter_map(|input| input.id(&flow.by).ok()).collect(),
+        other_inputs: other_inputs(sources, flow),
         allow: &plan.expect.allow,
     }
 }
 
+/// The ids of the inputs that other flows lead to one of this flow's destinations.
+fn other_inputs(sources: &Sources<'_>, flow: &Flow) -> BTreeSet<Bytes> {
+    let mut ids = BTreeSet::new();
+    for other in sources.plan.flows.iter().filter(|other| (&other.from, &other.filters) != (&flow.from, &flow.filters))
+    {
+        let shared = |(index, to)| Some((index, other.destinations().position(|it| it == to)?));
+        let Some((ours, theirs)) = flow.destinations().enumerate().find_map(shared) else { continue };
+        // The other flow's ids mean nothing here if it reads them from another part of the outputs.
+        let reader = IdReader::new(if flow.part(1 + ours) == other.part(1 + theirs) { other } else { flow }.part(0));
+        let (inputs, selection) = (sources.inputs(other).items, Selection::new(&other.filters));
+        let selected = inputs.iter().filter(|input| selection.selects(input) == Ok(true));
+        ids.extend(selected.flat_map(|input| reader.ids(input)).flatten());
+    }
+    ids
+}
+
 /// Decides one flow. An anomaly that unknown items could explain is not reported; the flow is vacuous instead.
-fn judge(flow: &Flow, inputs: &End, outputs: &End, run: &Circumstances<'_>) -> FlowResult {
-    let mut comparison = Comparison::new(&inputs.items, &outputs.items, &flow.by);
+/// `outputs` has the items of each destination.
+fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) -> FlowResult {
+    let readers: Vec<IdReader> = (0..=outputs.len()).map(|end| IdReader::new(flow.part(end))).collect();
+    let (selection, mut selected, mut excluded) = (Selection::new(&flow.filters), Vec::new(), Vec::new());
+    let mut unreadable = Vec::new();
+    for input in inputs.items.iter().map(|input| (input, &readers[0])) {
+        match selection.selects(input.0) {
+            Ok(true) => selected.push(input),
+            Ok(false) => excluded.push(input),
+            Err(reason) => unreadable.push((input, reason)),
+        }
+    }
+    let entries = outputs.iter().zip(&readers[1..]).flat_map(|(end, id)| end.items.iter().map(move |it| (it, id)));
+    let mut entries: Vec<Entry> = entries.collect();
+    sorted::sort_by_key(&mut entries, |(output, _)| output.stored);
+    let mut comparison = Comparison::new(&selected, &entries);
     comparison.groups.retain(|id, group| !group.inputs.is_empty() || !run.other_inputs.contains(id));
+    comparison.inputs_without_id.append(&mut unreadable);
+    // An output without the pattern is of another kind, such as a mail on another subject, unless all are.
+    if comparison.outputs_without_id.len() < entries.len() {
+        comparison.outputs_without_id.retain(|(_, reason)| *reason != NoId::NoMatch);
+    }
     let description = Description {
         flow,
-        inputs: &inputs.items,
-        outputs: &outputs.items,
+        inputs: &selected,
+        excluded: &excluded,
+        outputs: &entries,
         comparison: &comparison,
         service: if run.services.is_empty() { "the service".to_owned() } else { run.services.join(" or ") },
-        stops: run.stops.clone(),
+        stops: &run.stops,
+        faults: run.faults,
+        queries: &run.queries,
     };
-    let no_input_id = description.no_id(&comparison.inputs_without_id, inputs.items.len(), "input");
-    let no_output_id = description.no_id(&comparison.outputs_without_id, outputs.items.len(), "output");
+    let no_input_id = description.no_id(&comparison.inputs_without_id, inputs.items.len() - excluded.len(), "input");
+    let no_output_id = description.no_id(&comparison.outputs_without_id, entries.len(), "output");
     let has_outputs_without_id = no_output_id.is_some();
-    let (input_gap, output_gap) = (inputs.gap.clone().or(no_input_id), outputs.gap.clone().or(no_output_id));
+    let input_gap = inputs.gap.clone().or(no_input_id);
+    let output_gap = outputs.iter().find_map(|end| end.gap.clone()).or(no_output_id);
     let (has_input_gap, has_output_gap) = (input_gap.is_some(), output_gap.is_some());
-    let mut result = FlowResult { name: describe::name(flow), vacuity: input_gap.or(output_gap), ..Default::default() };
+    let mut result = FlowResult { name: flow.name(), vacuity: input_gap.or(output_gap), ..Default::default() };
     let is_other_flows = comparison.groups.values().all(|group| group.outputs.is_empty());
     let obstacle = match description.input_count() {
         0 => Some(description.no_inputs()),
@@ -115,17 +161,20 @@ fn judge(flow: &Flow, inputs: &End, outputs: &End, run: &Circumstances<'_>) -> F
     if obstacle.is_some() {
         return FlowResult { vacuity: result.vacuity.or(obstacle), ..result };
     }
-    let mut cases = comparison.cases(flow.times, run.end);
+    let mut cases = comparison.cases(flow.times, run.end, run.last_work);
+    let unknown_ids = comparison.groups.iter().filter(|(_, group)| group.inputs.is_empty()).map(|(id, _)| id);
+    let excluded_ids = Comparison::new(&excluded, &[]).groups;
+    let unknown_ids = unknown_ids.filter(|id| !excluded_ids.contains_key(*id)).count();
+    let may_be_unreported = inputs.unreported.is_none_or(|unreported| unknown_ids <= unreported);
     cases.retain(|case| match case.anomaly {
         Anomaly::Unfinished => !has_outputs_without_id,
-        // A write may be stored although its service failed or died before it could report the fact.
-        Anomaly::Unexpected if matches!(flow.from, FlowEnd::Facts(_)) => false,
+        Anomaly::Unexpected if may_be_unreported && !excluded_ids.contains_key(&case.id) => false,
         anomaly if anomaly.is_surplus() => !has_input_gap,
         _ => !has_output_gap,
     });
     let mut allowed = Vec::new();
     for cases in cases.chunk_by(|one, next| one.anomaly == next.anomaly) {
-        let signature = format!("{SLUG}/{}/{}/{}", cases[0].anomaly.slug(), flow.from, flow.to);
+        let signature = format!("{SLUG}/{}/{}", cases[0].anomaly.slug(), flow.signature_suffix());
         if run.allow.iter().any(|prefix| format!("{signature}/").starts_with(&format!("{prefix}/"))) {
             allowed.push((cases[0].anomaly, cases.len()));
             result.allowed += cases.len() as u64;
@@ -158,7 +207,7 @@ pub(crate) fn is_unfinished(finding: &Finding) -> bool {
 
 /// The topics or queues at which a flow begins or ends.
 pub fn ends(plan: &Plan) -> Set<Name> {
-    let ends = plan.flows.iter().flat_map(|flow| [&flow.from, &flow.to]).filter_map(|end| match end {
+    let ends = plan.flows.iter().flat_map(Flow::ends).filter_map(|end| match end {
         FlowEnd::Messages(name) => Some(Name::new(name)),
         FlowEnd::Facts(_) => None,
     });

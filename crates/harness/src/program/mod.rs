@@ -17,7 +17,7 @@ mod log;
 mod node;
 mod process;
 mod routes;
-mod stub;
+pub(crate) mod stub;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::io;

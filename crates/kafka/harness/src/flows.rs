@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness::failing::RecordId;
-use harness::flows::{self, End, Item, Location, Progress, Sources, Stamp, StoredRecord, workers};
+use harness::flows::{
+    self, End, Envelope, IdReader, Item, Location, Progress, Sources, Stamp, StoredRecord, undeclared_readers, workers,
+};
 use harness::service_rows::service_of;
 use plan::{Consumer, Flow, Plan};
 use sorted::{Map, Set};
@@ -58,17 +60,26 @@ impl TopicHistory {
             end.gap = Some(format!("the final read did not include {topic}; declare it as a [[topic]]"));
         }
         sorted::sort_by_key(&mut records, |(stored, ..)| *stored);
+        let input_id = IdReader::new(flow.part(0));
         let mut seen = BTreeSet::new();
-        for (stored, partition, StoredRecord { offset, key, value, origin, .. }) in records {
+        for (stored, partition, StoredRecord { offset, key, value, headers, origin, .. }) in records {
             // A processor gives a record a new number each time it writes it.
             let number = is_built_in_producer(sources.plan, origin.0).then_some(origin);
-            let progress = match seen.insert((number, key, value)) {
-                true => dead_letter_of(RecordId::of(origin.0, origin.1).hash)
-                    .unwrap_or_else(|| self.commit_of(sources.plan, partition, *offset, &workers)),
-                false => Progress::Optional,
+            let (location, envelope) =
+                (Location::Record(partition, *offset), Envelope { headers: headers.clone(), url: None });
+            let mut item = Item {
+                key: key.clone(),
+                value: value.clone(),
+                envelope,
+                location,
+                stored,
+                progress: Progress::Optional,
             };
-            let location = Location::Record(partition, *offset);
-            end.items.push(Item { key: key.clone(), value: value.clone(), location, stored, progress });
+            if seen.insert((number, key, value, input_id.envelope_ids(&item))) {
+                item.progress = dead_letter_of(RecordId::of(origin.0, origin.1).hash)
+                    .unwrap_or_else(|| self.commit_of(sources.plan, partition, *offset, &workers));
+            }
+            end.items.push(item);
         }
         end
     }
@@ -84,7 +95,9 @@ impl TopicHistory {
         // A share group commits no offsets.
         let is_committing = |group: &&String| !plan.is_share_group(group);
         let groups: Option<Vec<&String>> = workers.iter().map(|it| it.group.as_ref().filter(is_committing)).collect();
-        let Some(groups) = groups.filter(|groups| !groups.is_empty()) else { return Progress::Unknown };
+        let Some(groups) = groups.filter(|groups| !groups.is_empty()) else {
+            return self.partitions.get(&partition).map_or(Progress::Unknown, |it| it.observed_progress(plan, offset));
+        };
         let Some(history) = self.partitions.get(&partition) else { return Progress::Pending };
         let commit = |group: &String| {
             let commits = history.commits.get(&Name::new(group))?;
@@ -105,6 +118,23 @@ fn is_built_in_producer(plan: &Plan, node: Name) -> bool {
 }
 
 impl PartitionHistory {
+    /// The progress of a record whose readers or groups the scenario does not declare, as far as fetches and commits show it.
+    fn observed_progress(&self, plan: &Plan, offset: i64) -> Progress {
+        if undeclared_readers(plan).next().is_none() {
+            return Progress::Unknown;
+        }
+        let consumers = plan.consumers.iter().map(|it| it.name.as_str()).filter(|it| plan.program(it).is_none());
+        let programs = plan.programs.iter().map(|it| it.service.as_str());
+        let is_served = programs.chain(consumers).any(|service| self.was_served(service, offset));
+        let later = |commits: &Vec<(i64, Stamp)>| commits.iter().find(|it| it.0 > offset).map(|it| it.1);
+        match (is_served, self.commits.values().find_map(later)) {
+            (false, Some(commit)) => Progress::Skipped(commit),
+            (false, None) => Progress::Unread,
+            (true, None) if !self.commits.is_empty() => Progress::Pending,
+            _ => Progress::Unknown,
+        }
+    }
+
     /// Whether a broker sent the record at `offset` to a node of the service.
     fn was_served(&self, service: &str, offset: i64) -> bool {
         let batch = self.served.get(service).and_then(|batches| batches.range(..=offset).next_back());

@@ -1,6 +1,7 @@
 //! Models the user's own programs, the HTTP stubs that they call, and the flows by which their work is judged.
 
 mod endpoints;
+pub mod matching;
 pub mod placeholders;
 mod stub_preset;
 mod write;
@@ -122,10 +123,18 @@ pub struct Flow {
     pub from: FlowEnd,
     /// The place of the outputs.
     pub to: FlowEnd,
-    /// The part of an item by which an output is matched with its input.
+    /// The part of an item by which an output is matched with its input, if one key or field serves all ends.
     pub by: FlowKey,
     /// The number of outputs that each input must have.
     pub times: Times,
+    /// The further places at which an output counts, if `to` is a list.
+    pub alternatives: Vec<FlowEnd>,
+    /// The id at each of [`Flow::ends`]. Empty if `by` serves all.
+    #[doc(hidden)]
+    pub parts: Vec<matching::Part>,
+    /// The entries of `where`.
+    #[doc(hidden)]
+    pub filters: Vec<matching::Filter>,
 }
 
 /// One end of a [`Flow`].
@@ -189,7 +198,7 @@ impl Program {
 impl Flow {
     #[doc(hidden)]
     pub fn new(from: FlowEnd, to: FlowEnd, by: FlowKey, times: Times) -> Flow {
-        Flow { from, to, by, times }
+        Flow { from, to, by, times, alternatives: Vec::new(), parts: Vec::new(), filters: Vec::new() }
     }
 
     /// The name of a flow's violations in signatures, in `expect.violation` and in `expect.allow`.
@@ -201,7 +210,7 @@ impl Flow {
         Allowance { slug: "flow/missing", meaning: "An input has no output, although the service has committed or acknowledged it, or is idle." },
         Allowance { slug: "flow/skipped", meaning: "An input has no output, because the service never fetched it and committed a later offset." },
         Allowance { slug: "flow/duplicate", meaning: "An input has more outputs than `times` permits." },
-        Allowance { slug: "flow/unexpected", meaning: "An output has no input." },
+        Allowance { slug: "flow/unexpected", meaning: "An output has no input, or only one that `where` excludes." },
         Allowance { slug: "flow/dead-lettered", meaning: "An input has no output, because its queue dead-lettered it." },
         Allowance { slug: "flow/dropped", meaning: "An input has no output, because its queue dropped it." },
         Allowance { slug: "flow/lost", meaning: "An input has no output, because the broker lost it." },
@@ -242,6 +251,7 @@ impl fmt::Display for FlowKey {
             FlowKey::Value => f.write_str("value"),
             FlowKey::Field(names) => match names.join(".") {
                 path if path == "key" || path == "value" || path.starts_with("$.") => write!(f, ".{path}"),
+                path if path.starts_with("header(") || path.starts_with("segment(") => write!(f, ".{path}"),
                 path => f.write_str(&path),
             },
         }

@@ -71,8 +71,13 @@ fn route(route: &StubRoute) -> String {
 }
 
 fn flow(flow: &Flow) -> String {
-    let (from, to, by, times) = (quoted(&flow.from), quoted(&flow.to), quoted(&flow.by), quoted(flow.times));
-    format!("{{ from = {from}, to = {to}, by = {by}, times = {times} }}")
+    let (from, by, times) = (quoted(&flow.from), flow.by_to_toml(), quoted(flow.times));
+    let to = match flow.alternatives.is_empty() {
+        true => quoted(&flow.to),
+        false => string_array(&flow.destinations().map(ToString::to_string).collect::<Vec<_>>()),
+    };
+    let filters = flow.where_to_toml().map(|filters| format!(", where = {filters}")).unwrap_or_default();
+    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{filters} }}")
 }
 
 /// An array with one element on each line.

@@ -46,6 +46,7 @@ impl Original {
             routing_key: queue,
             message_id: Some(id.clone().into()),
             correlation_id: self.identity.clone().map(Bytes::from),
+            headers: Vec::new(),
             body: self.body.clone(),
         });
         let (sequence, routing_key, text) = (number, queue, Text(None));

@@ -129,6 +129,7 @@ impl<'a> Producer<'a> {
             routing_key,
             message_id: Some(self.source.id_property(number).into()),
             correlation_id: None,
+            headers: self.source.headers(number).into_iter().map(|(name, value)| (name, value.into())).collect(),
             body: self.source.body(number),
         });
         let published = EventKind::MessagePublished {

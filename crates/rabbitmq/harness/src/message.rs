@@ -47,6 +47,27 @@ pub fn info(content: &Content) -> MessageInfo {
     }
 }
 
+/// The headers that are texts, numbers or booleans, each as a text.
+pub fn texts(headers: &FieldTable) -> harness::flows::Headers {
+    let text = |value: &AMQPValue| {
+        Some(match value {
+            AMQPValue::LongString(it) => it.as_bytes().to_vec(),
+            AMQPValue::ShortString(it) => it.as_str().into(),
+            AMQPValue::Boolean(it) => it.to_string().into(),
+            AMQPValue::ShortShortInt(it) => it.to_string().into(),
+            AMQPValue::ShortShortUInt(it) => it.to_string().into(),
+            AMQPValue::ShortInt(it) => it.to_string().into(),
+            AMQPValue::ShortUInt(it) => it.to_string().into(),
+            AMQPValue::LongInt(it) => it.to_string().into(),
+            AMQPValue::LongUInt(it) => it.to_string().into(),
+            AMQPValue::LongLongInt(it) => it.to_string().into(),
+            AMQPValue::Double(it) => it.to_string().into(),
+            _ => return None,
+        })
+    };
+    headers.inner().iter().filter_map(|(name, value)| Some((name.to_string(), text(value)?.into()))).collect()
+}
+
 /// The value of a counter in a table; 0 if it is absent.
 fn count(table: &FieldTable, name: &str) -> u32 {
     let value = match table.inner().get(name) {

@@ -22,7 +22,7 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         warnings.add(&[format!("stub.{}", stub.name)], Problem::with_help(message, "give a service a `command`"));
     }
     for (index, flow) in plan.flows.iter().enumerate() {
-        for problem in [&flow.from, &flow.to].into_iter().filter_map(|end| unreported_fact(plan, end)) {
+        for problem in flow.ends().filter_map(|end| unreported_fact(plan, end)) {
             warnings.add(&[format!("expect.flows.{index}")], problem);
         }
     }

@@ -127,6 +127,13 @@ fn a_mistake_in_a_stub_or_a_flow_is_an_error_that_says_what_to_write() {
     assert_error("expect.flows.0.to=fact(invoice)", "did you mean `invoiced`?");
     assert_error("expect.flows.0.to=orders", "`from` and `to` are the same");
     assert_error("expect.flows.0.by=items[0]", "not the path of a JSON field");
+    assert_error("expect.flows.0.to=[]", "`to` must list between 1 and");
+    assert_error("expect.flows.0.to=['fact(charged)', 'fact(charged)']", "lists `fact(charged)` twice");
+    assert_error("expect.flows.0.by={ from = 'id', to = ['a', 'b'] }", "as many entries as the flow's `to`");
+    assert_error("expect.flows.0.by={ pattern = 'Order' }", "put parentheses around the id");
+    assert_error("expect.flows.0.by=segment(0)", "segment(1) is the first");
+    assert_error("expect.flows.0.where=type", "where = { type");
+    assert_error("expect.flows.0.where={ total = { min = 1, maximum = 2 } }", "unknown key `maximum`");
     assert_error("expect.flows.0.times=once", "unknown value for `times`");
 }
 

@@ -34,6 +34,8 @@ pub enum Parsed {
 pub struct Parser {
     bytes: BytesMut,
     has_continued: bool,
+    /// The headers of the last complete request.
+    pub headers: crate::flows::Headers,
 }
 
 impl Parser {
@@ -74,6 +76,7 @@ impl Parser {
         };
         let keeps_alive = head.version == Some(1) && !has("connection", "close");
         let request = Request { method: head.method?.into(), target: head.path?.into(), body, keeps_alive };
+        self.headers = head.headers.iter().map(|it| (it.name.to_owned(), Bytes::copy_from_slice(it.value))).collect();
         self.bytes.advance(head_length + body_length);
         self.has_continued = false;
         Some(Parsed::Request(request))

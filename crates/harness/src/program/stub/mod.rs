@@ -14,7 +14,9 @@ use plan::Stub;
 use trace::{EventId, EventKind, Name, Protocol};
 
 use self::http::{Parsed, Parser, Request};
+pub(crate) use self::routes::percent_decode;
 use super::lines::{recorded, truncate};
+use crate::flows::{Envelope, Headers};
 use crate::run_state::SharedState;
 
 /// The lowest status with which a server refuses a request.
@@ -68,7 +70,7 @@ impl Server {
                     self.connection.sender.send(cause, Bytes::from_static(http::CONTINUE)).await?;
                 }
                 Parsed::Request(request) => {
-                    self.respond(&request, cause).await?;
+                    self.respond(&request, std::mem::take(&mut parser.headers), cause).await?;
                     if !request.keeps_alive {
                         return Ok(());
                     }
@@ -82,7 +84,7 @@ impl Server {
         }
     }
 
-    async fn respond(&self, request: &Request, cause: EventId) -> Result<EventId, CloseReason> {
+    async fn respond(&self, request: &Request, headers: Headers, cause: EventId) -> Result<EventId, CloseReason> {
         let path = request.target.split('?').next().unwrap_or_default();
         let route = routes::find(&self.stub.routes, &request.method, path);
         let status = route.map_or(404, |route| route.status);
@@ -105,6 +107,7 @@ impl Server {
         }
         // The request has its effect at once, so that a client that is killed during the latency never learns of it.
         let did = self.host.emit(requested, EventKind::Did { what: Name::new(&route.fact), id: id.into() });
+        self.state.contents.requests.borrow_mut().insert(did, Envelope { headers, url: Some(request.target.clone()) });
         self.host.sleep(Duration::from_nanos(route.latency.nanos())).await;
         self.connection.sender.send(did, http::response(Some(request), status, &route.body)).await
     }

@@ -20,7 +20,7 @@ pub fn id_in_path(pattern: &str, path: &str) -> Option<String> {
 }
 
 /// Decodes `%XX` (RFC 3986, section 2.1), and keeps any other `%`.
-fn percent_decode(text: &str) -> String {
+pub fn percent_decode(text: &str) -> String {
     let mut pieces = text.split('%');
     let mut bytes = Vec::from(pieces.next().unwrap_or_default());
     for piece in pieces {

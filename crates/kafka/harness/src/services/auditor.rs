@@ -140,12 +140,13 @@ async fn read_contents(host: &Host, source: Vec<Address>, read: &FreshRead) -> P
              `settle` longer than the producer's transaction.timeout.ms"
         )
     });
-    let stored = |PolledRecord { offset, leader_epoch, producer, sequence, key, value, .. }| StoredRecord {
+    let stored = |PolledRecord { offset, leader_epoch, producer, sequence, key, value, headers, .. }| StoredRecord {
         offset,
         leader_epoch,
         origin: (producer, sequence),
         key,
         value,
+        headers: headers.into_iter().filter_map(|(name, value)| Some((name.to_string(), value?))).collect(),
     };
     PartitionContents { records: records.into_iter().map(stored).collect(), gap }
 }

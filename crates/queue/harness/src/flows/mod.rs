@@ -5,8 +5,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness::flows::{self, End, Item, Location, Progress, Publish, Side, Sources, Stamp, workers};
-use plan::{Flow, Plan};
+use harness::flows::{self, End, Envelope, IdReader, Item, Location, Progress, Publish, Side, Sources, Stamp, workers};
+use plan::{Flow, FlowEnd, Plan};
 use sorted::{Map, Set};
 use state::{ClusterState, Router};
 use trace::{DeadLetter, DrainOutcome, Event, EventKind, Name, RemovalReason};
@@ -98,10 +98,12 @@ impl QueueHistory {
         }
         let dead_letter_of = sources.dead_letters(flow);
         let is_direct = !workers(sources.plan, flow).is_empty();
+        let index = flow.ends().position(|end| *end == FlowEnd::Messages(queue.to_string()));
+        let reader = IdReader::new(flow.part(index.unwrap_or_default()));
         for (&(_, id), message) in self.messages.range((queue, 0)..=(queue, u64::MAX)) {
             let publishes = routed_to(sources.router, queue, publishes.get(&id).map_or(&[], Vec::as_slice));
             let is_confirmed = publishes.iter().any(|it| self.confirmed.contains(&(it.node, id)));
-            let Some(messages) = assign_entries(&publishes, &message.entries, flow) else {
+            let Some(messages) = assign_entries(&publishes, &message.entries, &reader) else {
                 end.gap.get_or_insert_with(|| describe_ambiguity(queue, &publishes, &message.entries));
                 continue;
             };
@@ -139,6 +141,7 @@ fn item_of(publish: &Publish, queue: Name, entry: &Entry, progress: Progress) ->
     Item {
         key: publish.correlation_id.clone().or(publish.message_id.clone()),
         value: Some(publish.body.clone()),
+        envelope: Envelope { headers: publish.headers.clone(), url: None },
         location: Location::Message(queue),
         stored: entry.enqueued,
         progress,
@@ -149,11 +152,12 @@ fn item_of(publish: &Publish, queue: Name, entry: &Entry, progress: Progress) ->
 fn assign_entries<'a>(
     publishes: &[&'a Publish],
     entries: &'a [Entry],
-    flow: &Flow,
+    reader: &IdReader,
 ) -> Option<Vec<(&'a Publish, &'a [Entry])>> {
     let (first, others) = publishes.split_first()?;
-    let id = |publish| item_of(publish, Name::new(""), &entries[0], Progress::Unknown).id(&flow.by);
-    let is_equal = |it: &&Publish| (&it.correlation_id, &it.body) == (&first.correlation_id, &first.body);
+    let id = |publish: &Publish| reader.ids(&item_of(publish, Name::new(""), &entries[0], Progress::Unknown));
+    let is_equal =
+        |it: &&Publish| (&it.correlation_id, &it.body) == (&first.correlation_id, &first.body) && id(it) == id(first);
     if publishes.len() == entries.len() && !others.iter().all(is_equal) {
         return Some(publishes.iter().copied().zip(entries.chunks(1)).collect());
     }

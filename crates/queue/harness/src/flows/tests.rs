@@ -53,6 +53,7 @@ impl Run {
             routing_key: Name::new(queue),
             message_id: Some("same".into()),
             correlation_id: None,
+            headers: Vec::new(),
             body: format!(r#"{{"order":{order},"in":"{queue}"}}"#).into(),
         });
         self

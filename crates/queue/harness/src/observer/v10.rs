@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use amqp::v10::{
     Attach, DeliveryState, Disposition, Error, Frame, MAX_FRAME_LENGTH, Message, MessageId, Payload, Performative,
-    Role, Transfer, condition_name, target_of,
+    Role, Transfer, Value, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
 use harness::flows::Publish;
@@ -190,6 +190,7 @@ impl Connection {
             routing_key,
             message_id: properties.message_id.as_ref().map(id_bytes),
             correlation_id: properties.correlation_id.as_ref().map(id_bytes),
+            headers: sections.application_properties().iter().filter_map(header).collect(),
             body: sections.body_bytes(),
         };
         Observation::Published { message, content, is_persistent: sections.header().durable }
@@ -243,6 +244,25 @@ fn settled(queue: Name, message: u64, delivery_id: u32, outcome: Settlement) -> 
 }
 
 /// The bytes of an id, as in [`Message::id_bytes`].
+/// An application property that is a text, a number or a boolean, as a text.
+fn header((name, value): (&String, &Value)) -> Option<(String, Bytes)> {
+    let text = match value {
+        Value::String(text) => text.clone(),
+        Value::Bool(it) => it.to_string(),
+        Value::Byte(it) => it.to_string(),
+        Value::Short(it) => it.to_string(),
+        Value::Int(it) => it.to_string(),
+        Value::Long(it) => it.to_string(),
+        Value::Ubyte(it) => it.to_string(),
+        Value::Ushort(it) => it.to_string(),
+        Value::Uint(it) => it.to_string(),
+        Value::Ulong(it) => it.to_string(),
+        Value::Double(it) => it.to_string(),
+        _ => return None,
+    };
+    Some((name.clone(), text.into()))
+}
+
 fn id_bytes(id: &MessageId) -> Bytes {
     match id {
         MessageId::String(text) => text.clone().into(),

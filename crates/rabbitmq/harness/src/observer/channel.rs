@@ -126,7 +126,8 @@ impl Channel {
             (message::id(&content), Properties::decode(&content.properties).unwrap_or_default());
         let bytes = |text: Option<ShortString>| text.map(|it| Bytes::copy_from_slice(it.as_str().as_bytes()));
         let (message_id, correlation_id) = (bytes(properties.message_id), bytes(properties.correlation_id));
-        let content = Publish { node, exchange, routing_key, message_id, correlation_id, body: content.body };
+        let headers = properties.headers.as_ref().map(message::texts).unwrap_or_default();
+        let content = Publish { node, exchange, routing_key, message_id, correlation_id, headers, body: content.body };
         out.push(Observation::Published { message, content, is_persistent: properties.delivery_mode == Some(2) });
         if self.mode == Mode::Silent {
             return out.push(Observation::Event(EventKind::MessageSentUnconfirmed { message }));

@@ -29,7 +29,7 @@ pub(crate) fn check_allowance(slug: &str, flows: &[Flow]) -> Result<(), Problem>
     if !known.clone().any(|it| it == stem) {
         return Err(unknown("anomaly", &stem, known));
     }
-    let signatures: Vec<String> = flows.iter().map(|flow| format!("{stem}/{}/{}", flow.from, flow.to)).collect();
+    let signatures: Vec<String> = flows.iter().map(|flow| format!("{stem}/{}", flow.signature_suffix())).collect();
     match signatures.iter().any(|signature| format!("{signature}/").starts_with(&format!("{slug}/"))) {
         true => Ok(()),
         false => Err(unknown("signature", slug, signatures.iter().map(String::as_str))),

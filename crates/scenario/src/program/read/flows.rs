@@ -1,15 +1,16 @@
 //! Reads `expect.flows`.
 
+use plan::matching::{Field, Part};
+
 use super::limit;
+use super::matching::{self, BY_HELP};
 use crate::diagnostic::unknown;
+use crate::document::Node;
 use crate::read::Reader;
 use crate::read::clients::check_name;
 use crate::read::faults::one_of;
 use crate::table::{Spanned, Table};
 use crate::{Flow, FlowEnd, FlowKey, Problem, Times, limits};
-
-const BY_HELP: &str =
-    "name the part that an input and its output share: by = \"key\", \"value\" or a JSON field such as \"order.id\"";
 
 pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
     let tables = expect.tables("flows", &mut reader.report);
@@ -27,26 +28,55 @@ pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
 }
 
 fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
-    let [from, to] = ["from", "to"].map(|key| {
-        let Spanned { value, span } = table.required::<Spanned<String>>(key, &mut reader.report)?;
-        let end = end(reader, &value);
-        reader.report.check(span, end)
-    });
-    let by = match table.optional::<String>("by", &mut reader.report) {
-        Some(by) => reader.report.check(table.value_span("by"), key(&by)),
-        None if table.has("by") => None,
+    let from = table.required::<Spanned<String>>("from", &mut reader.report);
+    let from = from.and_then(|from| end_at(reader, &from));
+    let to = destinations(reader, &mut table);
+    let parts = match table.entry("by") {
+        Some(by) => to.as_ref().and_then(|to| matching::parts(&by.item, to.len(), &mut reader.report)),
         None => reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", BY_HELP))),
     };
+    let filters = table.entry("where").map(|it| matching::filters(&it.item, &mut reader.report)).unwrap_or_default();
     let times = match table.entry("times") {
         Some(entry) => one_of(&entry.item, "value for `times`", &Times::NAMES, &mut reader.report),
         None => Some(Times::AtLeastOnce),
     };
-    if from.is_some() && from == to {
+    if to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
         let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
         reader.report.error(table.value_span("to"), problem);
     }
     table.finish(&mut reader.report);
-    Some(Flow::new(from?, to?, by?, times?))
+    let (mut to, parts) = (to?, parts?);
+    let by = if let Field::Content(key) = &parts[0].field { key.clone() } else { FlowKey::Value };
+    let is_by_enough = parts.iter().all(|part| *part == Part::from(by.clone()));
+    let mut flow = Flow::new(from?, to.remove(0), by, times?);
+    (flow.alternatives, flow.parts, flow.filters) = (to, if is_by_enough { Vec::new() } else { parts }, filters);
+    Some(flow)
+}
+
+/// Reads `to`, which is one place or a list of alternatives.
+fn destinations(reader: &mut Reader, table: &mut Table<'_>) -> Option<Vec<FlowEnd>> {
+    let names: Vec<Spanned<String>> = match table.entry("to").map(|entry| &entry.item.node) {
+        Some(Node::Array(_)) => table.required("to", &mut reader.report)?,
+        _ => vec![table.required("to", &mut reader.report)?],
+    };
+    if !(1..=limits::FLOWS).contains(&names.len()) {
+        let problem = Problem::new(format!("`to` must list between 1 and {} places", limits::FLOWS));
+        return reader.report.check(table.value_span("to"), Err(problem));
+    }
+    let mut ends = Vec::new();
+    for name in &names {
+        let end = end_at(reader, name);
+        if end.is_some() && ends.contains(&end) {
+            reader.report.error(name.span, Problem::new(format!("`to` lists `{}` twice", name.value)));
+        }
+        ends.push(end);
+    }
+    ends.into_iter().collect()
+}
+
+fn end_at(reader: &mut Reader, text: &Spanned<String>) -> Option<FlowEnd> {
+    let end = end(reader, &text.value);
+    reader.report.check(text.span, end)
 }
 
 fn end(reader: &Reader, text: &str) -> Result<FlowEnd, Problem> {
@@ -70,20 +100,4 @@ fn check_fact(reader: &Reader, fact: &str) -> Result<(), Problem> {
     let problem = unknown("fact", fact, reader.names.facts.iter().map(String::as_str));
     let help = || format!("add facts = {{ {fact} = '{fact} (\\S+)' }} beside `command`, to find it in the output");
     Err(Problem { help: problem.help.or_else(|| Some(help())), ..problem })
-}
-
-fn key(text: &str) -> Result<FlowKey, Problem> {
-    match text {
-        "key" => Ok(FlowKey::Key),
-        "value" => Ok(FlowKey::Value),
-        _ => {
-            // A leading dot, as in jq and JSONPath, distinguishes the fields `key` and `value` from the words above.
-            let path = text.strip_prefix("$.").or_else(|| text.strip_prefix('.')).unwrap_or(text);
-            let names: Vec<String> = path.split('.').map(str::to_owned).collect();
-            match names.iter().any(|name| name.is_empty() || name.contains(['[', ']', '*'])) {
-                true => Err(Problem::with_help(format!("`{text}` is not the path of a JSON field"), BY_HELP)),
-                false => Ok(FlowKey::Field(names)),
-            }
-        }
-    }
 }

@@ -4,6 +4,7 @@ pub(crate) mod endpoints;
 pub(crate) mod expect;
 pub(crate) mod flows;
 pub(crate) mod help;
+mod matching;
 pub(crate) mod services;
 pub(crate) mod stubs;
 

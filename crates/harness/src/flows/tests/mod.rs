@@ -1,5 +1,8 @@
 //! Tests the judging of flows on made-up items.
 
+mod applications;
+mod matching;
+
 use plan::{FlowEnd, FlowKey, Times};
 use scenario::Scenario;
 use trace::{DeadLetter, Name, Partition, RemovalReason, StopReason};
@@ -18,6 +21,7 @@ fn record(topic: &str, key: &str, second: u64, progress: Progress) -> Item {
     Item {
         key: (!key.is_empty()).then(|| key.to_owned().into()),
         value: Some(format!(r#"{{"order":{{"id":"{second}"}}}}"#).into()),
+        envelope: Envelope::default(),
         location: Location::Record(Partition::new(topic, 0), second as i64),
         stored: stamp(second),
         progress,
@@ -56,14 +60,14 @@ fn example(times: Times, inputs: &[Item], outputs: &[Item]) -> Example {
         expect = { flows = [{ from = 'orders', to = 'invoices', by = 'key' }] }";
     let mut flow = Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap().flows.remove(0);
     flow.times = times;
-    let end = |items: &[Item]| End { items: items.to_vec(), gap: None };
+    let end = |items: &[Item]| End { items: items.to_vec(), ..End::default() };
     let run = Circumstances { end: 100 * SECOND, services: vec!["billing"], ..Circumstances::default() };
     Example { flow, inputs: end(inputs), outputs: end(outputs), run }
 }
 
 impl Example {
     fn result(&self) -> FlowResult {
-        judge(&self.flow, &self.inputs, &self.outputs, &self.run)
+        judge(&self.flow, &self.inputs, std::slice::from_ref(&self.outputs), &self.run)
     }
 
     fn anomalies(&self) -> Vec<String> {
@@ -162,6 +166,7 @@ fn an_output_without_input_is_unexpected_unless_another_flow_has_its_input() {
 fn a_write_whose_fact_was_never_printed_is_not_unexpected() {
     let mut it = example(Times::ExactlyOnce, &[done("a", 10)], &[output("a", 11), output("x", 12)]);
     it.flow.from = FlowEnd::Facts("sent".into());
+    it.inputs.unreported = None;
     it.assert_holds();
 }
 
@@ -170,7 +175,7 @@ fn allow_takes_whole_parts_of_a_signature_and_the_count_stays_visible() {
     let it = example(Times::AtLeastOnce, &[done("a", 10), done("b", 20)], &[output("a", 11)]);
     let success = |allow: &str| {
         let run = Circumstances { allow: &[allow.to_owned()], end: it.run.end, ..Circumstances::default() };
-        judge(&it.flow, &it.inputs, &it.outputs, &run).success
+        judge(&it.flow, &it.inputs, std::slice::from_ref(&it.outputs), &run).success
     };
     assert!(success("flow/missing").unwrap().contains("1 missing as `allow` permits"));
     assert_eq!((success("flow/miss"), success("flow/missing/refunds")), (None, None));
