@@ -98,6 +98,7 @@ impl Program {
         process.timer_descriptors.retain(|fd, _| !is_closed(*fd));
         process.signal_descriptors.retain(|fd, _| !is_closed(*fd));
         self.network.expect_close();
+        self.retry_locks();
     }
 
     /// Has a thread send a descriptor over the control socket. `pidfd_getfd` would be simpler, but containers forbid it.

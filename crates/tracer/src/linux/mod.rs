@@ -32,6 +32,7 @@ use std::rc::Rc;
 use rand_chacha::ChaCha8Rng;
 
 use self::calls::shared_memory::Segments;
+use self::calls::unix_sockets::UnixSockets;
 use self::clock::{SimulatedClock, UPTIME_NS};
 use self::network::Network;
 pub use self::overlay::Overlay;
@@ -63,6 +64,9 @@ pub struct Program {
     random: ChaCha8Rng,
     futex_waits: u64,
     segments: Segments,
+    unix_sockets: UnixSockets,
+    /// The tracer's end of each netlink socket, by the inode of the program's.
+    netlink: BTreeMap<u64, OwnedFd>,
     /// Whether the program sees [`machine::USER_ID`] in place of the real user.
     has_ordinary_user: bool,
     network: Network,

@@ -17,6 +17,7 @@ use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
 use rustix::pipe::{PipeFlags, pipe_with};
 
 use super::calls::shared_memory::Segments;
+use super::calls::unix_sockets::UnixSockets;
 use super::calls::user::USER_CALLS;
 use super::clock::SimulatedClock;
 use super::executable::Executable;
@@ -116,6 +117,8 @@ impl Program {
             random: random_stream(1),
             futex_waits: 0,
             segments: Segments::default(),
+            unix_sockets: UnixSockets::default(),
+            netlink: BTreeMap::new(),
             has_ordinary_user,
             network: Network::new(&options.host_name, &options.hosts),
             overlay: overlay.clone(),

@@ -9,7 +9,7 @@ use rustix::event::PollFlags;
 
 use super::calls::durability::OpenFile;
 use super::calls::signals::Origin;
-use super::calls::timers::Timer;
+use super::calls::timers::{SignalTimer, Timer};
 use super::descriptors::Descriptor;
 use super::executable::Executable;
 use super::overlay::Listed;
@@ -79,6 +79,8 @@ pub struct Wait {
     /// The tracer's copies of descriptors, with the events of interest.
     pub descriptors: Vec<(Rc<OwnedFd>, PollFlags)>,
     pub futex: Option<FutexWait>,
+    /// Whether the call waits for a file lock.
+    pub is_for_lock: bool,
     /// The signal mask that the call sets while it waits.
     pub signal_mask: Option<u64>,
     /// Whether signals stay pending until the call returns, as in a wait for the disk.
@@ -162,8 +164,10 @@ pub struct Process {
     pub timer_descriptors: BTreeMap<i32, (Timer, Rc<OwnedFd>)>,
     /// The masks of `signalfd`, by descriptor, with the tracer's copy.
     pub signal_descriptors: BTreeMap<i32, (u64, Rc<OwnedFd>)>,
-    /// The origin of the latest signal of each number that the tracer has sent.
-    pub signal_origins: BTreeMap<i32, Origin>,
+    /// The origins of the signals that the tracer has sent and that are pending, oldest first.
+    pub signal_origins: Vec<(i32, Origin)>,
+    /// The timers of `timer_create`, by id.
+    pub signal_timers: BTreeMap<i32, SignalTimer>,
     /// The timer of `alarm` and `setitimer`.
     pub alarm: Timer,
 }

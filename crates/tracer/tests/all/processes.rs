@@ -1,7 +1,5 @@
 //! Tests threads, child processes, signals and files.
 
-use std::path::Path;
-
 use tracer::{Exit, Input};
 
 use crate::harness::{Run, printed_by};
@@ -36,9 +34,11 @@ fn signals_interrupt_or_restart_calls_as_on_linux_and_sigterm_ends_the_program()
 fn dropping_a_program_kills_a_child_that_has_left_its_session() {
     let mut run = Run::start("orphans", 1);
     run.until(1).unwrap();
-    let ids: Vec<String> = run.printed.lines().map(str::to_owned).collect();
+    let dir = run.dir.path().canonicalize().unwrap();
+    let processes = std::fs::read_dir("/proc").unwrap().map(|entry| entry.unwrap().path());
+    let own: Vec<_> = processes.filter(|it| it.join("cwd").read_link().is_ok_and(|cwd| cwd == dir)).collect();
     // A zombie has no executable.
-    let count_running = || ids.iter().filter(|id| Path::new(&format!("/proc/{id}/exe")).exists()).count();
+    let count_running = || own.iter().filter(|process| process.join("exe").exists()).count();
     assert_eq!(count_running(), 2);
     drop(run);
     assert_eq!(count_running(), 0);

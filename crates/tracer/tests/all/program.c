@@ -126,9 +126,6 @@ static void child(void) {
 
 static void orphans(void) {
     if (fork() == 0) setsid();
-    char real_id[32] = {0};
-    if (readlink("/proc/self", real_id, 31) < 0) exit(9);
-    printf("%s\n", real_id);
     pause();
 }
 
@@ -261,8 +258,9 @@ static void spin(void) {
     for (volatile int forever = 1; forever;) {}
 }
 
+/* The file is outside the working directory, so its lock could be a real process's. */
 static void lock_twice(void) {
-    for (int i = 0; i < 2; i++) flock(open("lock", O_CREAT | O_WRONLY, 0600), LOCK_EX);
+    for (int i = 0; i < 2; i++) flock(open("/proc/self/exe", O_RDONLY), LOCK_EX);
 }
 
 int main(int count, char **arguments) {

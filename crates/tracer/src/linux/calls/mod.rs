@@ -9,10 +9,13 @@ mod identity;
 mod journaling;
 mod limits;
 mod listing;
+mod locks;
 mod mappings;
+mod netlink;
 mod operands;
 mod paths;
 mod poll;
+mod proc_files;
 mod processes;
 mod reopen;
 pub mod shared_memory;
@@ -23,6 +26,7 @@ mod status;
 mod time;
 pub mod timers;
 mod transfer;
+pub mod unix_sockets;
 pub mod user;
 
 use std::io;
@@ -115,6 +119,7 @@ impl Program {
         match if self.has_ordinary_user { self.dispatch_as_user(call) } else { self.dispatch(call) } {
             // The program has passed an invalid pointer.
             Err(error) if error.raw_os_error() == Some(libc::EFAULT) => Ok(failure(libc::EFAULT)),
+            Ok(Response::Execute) if locks::is_locking(call) => or_failure(self.lock(call)),
             other => other,
         }
     }
@@ -129,6 +134,12 @@ impl Program {
 
     fn dispatch(&mut self, call: Call) -> io::Result<Response> {
         let Some(name) = call.name else { return Ok(self.unknown(format!("number {}", call.number))) };
+        if let Some(response) = self.use_local_socket(call, name)? {
+            return Ok(response);
+        }
+        if let Some(response) = self.use_proc_file(call)? {
+            return Ok(response);
+        }
         match name {
             futex => self.futex(call),
             read if self.is_signal_descriptor(call.thread, call.int(0)) => self.read_signals(call),
@@ -142,6 +153,8 @@ impl Program {
             nanosleep | clock_nanosleep => self.sleep(call),
             sched_yield => Ok(Response::Nothing(0)),
             alarm | setitimer | getitimer => self.set_alarm(call),
+            timer_create => self.create_signal_timer(call),
+            timer_settime | timer_gettime | timer_getoverrun | timer_delete => self.use_signal_timer(call),
             timerfd_create => self.create_timer(call),
             timerfd_settime | timerfd_gettime => self.set_timer(call),
 
@@ -168,6 +181,8 @@ impl Program {
             // This call starts a writeback, and makes nothing durable.
             sync_file_range => Ok(SUCCESS),
 
+            socket if call.int(0) == libc::AF_UNIX => Ok(Response::Execute),
+            socket if call.int(0) == libc::AF_NETLINK => self.create_netlink_socket(call),
             socket => self.create_socket(call),
             connect | bind | listen | accept | accept4 | shutdown | getsockname | getpeername | getsockopt
             | setsockopt => self.use_socket(call),

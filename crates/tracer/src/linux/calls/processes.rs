@@ -111,6 +111,7 @@ impl Program {
     pub(in crate::linux) fn on_executed(&mut self, id: Id) -> io::Result<()> {
         self.reap_threads(id, Some(id))?;
         self.forget_descriptors(id, |_| true);
+        self.process_of(id).signal_timers.clear();
         self.load(id)?;
         self.release_vfork_parent(id)
     }
@@ -160,6 +161,7 @@ impl Program {
         // `init` waits for its children at once.
         self.processes.retain(|_, process| process.parent != INIT_ID || process.exit.is_none());
         self.network.expect_close();
+        self.retry_locks();
         if id == FIRST_ID {
             self.exit = Some(exit);
         }

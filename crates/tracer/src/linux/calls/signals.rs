@@ -23,8 +23,11 @@ const STOP_SIGNALS: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SI
 const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH) | STOP_SIGNALS;
 /// The calls that SA_RESTART restarts, unless they have a timeout.
-const RESTARTABLE: &[Sysno] =
-    &[read, readv, recvfrom, recvmsg, write, writev, sendto, sendmsg, accept, accept4, wait4, waitid, futex];
+const RESTARTABLE: &[Sysno] = &[
+    read, readv, recvfrom, recvmsg, write, writev, sendto, sendmsg, accept, accept4, wait4, waitid, futex, flock, fcntl,
+];
+/// The kernel's `SIGRTMIN`. That of the C library is higher.
+pub const FIRST_REAL_TIME_SIGNAL: i32 = 32;
 /// The offsets of `si_code` and `si_pid` in a `siginfo_t`.
 const CODE: usize = 8;
 const SENDER: usize = 16;
@@ -74,9 +77,7 @@ impl Program {
             return Ok(SUCCESS);
         }
         let origin = Origin { code: if call.is(kill) { libc::SI_USER } else { libc::SI_TKILL }, sender, value: 0 };
-        for (_, process) in self.processes.iter_mut().filter(|(id, _)| processes.contains(id)) {
-            process.signal_origins.insert(signal, origin);
-        }
+        processes.iter().for_each(|process| self.record_origin(*process, signal, origin));
         // The signal may end the caller.
         self.thread(call.thread).complete(0);
         if call.is(kill) || signal == libc::SIGKILL {
@@ -131,12 +132,20 @@ impl Program {
         Ok(if bit(signal) & STOP_SIGNALS == 0 { signal } else { 0 })
     }
 
+    /// Notes the origin of a signal that is about to be sent. Only real-time signals can be pending several times.
+    pub(super) fn record_origin(&mut self, process: Id, signal: i32, origin: Origin) {
+        let origins = &mut self.processes.get_mut(&process).expect("the process exists").signal_origins;
+        origins.retain(|(other, _)| *other != signal || signal >= FIRST_REAL_TIME_SIGNAL);
+        origins.push((signal, origin));
+    }
+
     /// Replaces the real ids and times in the description of a signal that a thread receives.
     pub(super) fn show_origin(&mut self, id: Id, info: &mut SignalInfo) {
         let field = |offset: usize| i32::from_le_bytes(*info[offset..].first_chunk().expect("the field exists"));
         let (signal, code, own_process) = (field(0), field(CODE), self.thread(id).process);
         let origin = if code <= 0 {
-            let recorded = self.process_of(id).signal_origins.remove(&signal);
+            let origins = &mut self.process_of(id).signal_origins;
+            let recorded = origins.iter().position(|(other, _)| *other == signal).map(|index| origins.remove(index).1);
             recorded.unwrap_or(Origin { code, sender: own_process, value: 0 })
         } else if signal == libc::SIGCHLD {
             let child = self.processes.iter().find(|(_, process)| process.leader.0 == field(SENDER));

@@ -1,10 +1,11 @@
-//! Simulates the timer of `alarm` and `setitimer`, and timer descriptors.
+//! Simulates the timer of `alarm` and `setitimer`, those of `timer_create`, and timer descriptors.
 
 use std::io;
 
 use rustix::event::PollFlags;
 use syscalls::Sysno;
 
+use super::signals::{FIRST_REAL_TIME_SIGNAL, Origin};
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::clock::SECOND;
@@ -22,6 +23,16 @@ pub struct Timer {
     deadline: Option<i64>,
     /// The time between expirations, or 0 for a single one.
     interval: i64,
+}
+
+/// A timer of `timer_create`.
+#[derive(Clone, Copy)]
+pub struct SignalTimer {
+    timer: Timer,
+    /// The signal with its value, unless the program only reads the timer.
+    signal: Option<(i32, u64)>,
+    /// The thread that gets the signal, in place of the whole process.
+    thread: Option<Id>,
 }
 
 impl Timer {
@@ -105,17 +116,84 @@ impl Program {
         Ok(SUCCESS)
     }
 
+    pub(super) fn create_signal_timer(&mut self, call: Call) -> io::Result<Response> {
+        let process = self.thread(call.thread).process;
+        let id = self.processes[&process].signal_timers.last_key_value().map_or(0, |(id, _)| id + 1);
+        // A `sigevent`: the value, the signal with the kind of notification, and the thread.
+        let [value, event, thread] = match call.arguments[1] {
+            0 => [id as u64, libc::SIGALRM as u64, 0],
+            address => call.tracee.read_words(address)?,
+        };
+        let (signal, kind) = (event as i32, (event >> 32) as i32);
+        let signal = (kind != libc::SIGEV_NONE).then_some((signal, value));
+        let thread = (kind == libc::SIGEV_THREAD_ID).then_some(thread as Id);
+        if signal.is_some_and(|(signal, _)| !(1..=64).contains(&signal))
+            || thread.is_some_and(|id| self.threads.get(&id).is_none_or(|thread| thread.process != process))
+        {
+            return Ok(failure(libc::EINVAL));
+        }
+        call.tracee.write(call.arguments[2], &id.to_le_bytes())?;
+        let timer = Timer { clock_id: call.int(0), ..Timer::default() };
+        self.process_of(call.thread).signal_timers.insert(id, SignalTimer { timer, signal, thread });
+        Ok(SUCCESS)
+    }
+
+    pub(super) fn use_signal_timer(&mut self, call: Call) -> io::Result<Response> {
+        let (now, [_, second, new, old, ..]) = (self.clock.now(), call.arguments);
+        let Some(mut found) = self.process_of(call.thread).signal_timers.get(&call.int(0)).copied() else {
+            return Ok(failure(libc::EINVAL));
+        };
+        match call.name {
+            Some(Sysno::timer_delete) => _ = self.process_of(call.thread).signal_timers.remove(&call.int(0)),
+            Some(Sysno::timer_gettime) => found.timer.write(call.tracee, second, Fraction::Nanoseconds, now)?,
+            Some(Sysno::timer_settime) => {
+                let timer = &mut found.timer;
+                timer.write(call.tracee, old, Fraction::Nanoseconds, now)?;
+                let base =
+                    if call.int(1) & libc::TIMER_ABSTIME != 0 { -self.clock.offset(timer.clock_id) } else { now };
+                timer.read(call.tracee, new, Fraction::Nanoseconds, base)?;
+                // These clocks count CPU time, which does not pass.
+                if let ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID = timer.clock_id {
+                    timer.deadline = None;
+                }
+                self.process_of(call.thread).signal_timers.insert(call.int(0), found);
+            }
+            // Overruns are not counted.
+            _ => {}
+        }
+        Ok(SUCCESS)
+    }
+
+    /// Sends the signal of a timer that has expired, unless its last one is still queued.
+    fn send_timer_signal(&mut self, process: Id, id: i32, timer: SignalTimer) -> io::Result<()> {
+        let (Some((signal, value)), Some(owner)) = (timer.signal, self.processes.get(&process)) else { return Ok(()) };
+        let is_queued = owner.signal_origins.iter().any(|(_, it)| (it.code, it.sender) == (libc::SI_TIMER, id));
+        let has_receiver = timer.thread.is_none_or(|thread| self.threads.contains_key(&thread));
+        if is_queued && signal >= FIRST_REAL_TIME_SIGNAL || !has_receiver {
+            return Ok(());
+        }
+        self.record_origin(process, signal, Origin { code: libc::SI_TIMER, sender: id, value });
+        match timer.thread {
+            Some(thread) if signal != libc::SIGKILL => self.signal_thread(thread, signal),
+            _ => self.signal_process(process, signal),
+        }
+    }
+
     pub(in crate::linux) fn fire_timers(&mut self) -> io::Result<()> {
         let now = self.clock.now();
-        let mut alarmed: Vec<Id> = Vec::new();
+        let (mut alarmed, mut expired): (Vec<Id>, _) = (Vec::new(), Vec::new());
         for (id, process) in &mut self.processes {
             alarmed.extend((process.alarm.expire(now) > 0).then_some(id));
+            for (timer_id, it) in &mut process.signal_timers {
+                expired.extend((it.timer.expire(now) > 0).then_some((*id, *timer_id, *it)));
+            }
             for (timer, copy) in process.timer_descriptors.values_mut() {
                 if let count @ 1.. = timer.expire(now) {
                     rustix::io::write(copy, &count.to_le_bytes())?;
                 }
             }
         }
+        expired.into_iter().try_for_each(|(process, id, timer)| self.send_timer_signal(process, id, timer))?;
         alarmed.into_iter().try_for_each(|id| self.signal_process(id, libc::SIGALRM))
     }
 
@@ -124,7 +202,8 @@ impl Program {
             .processes
             .values()
             .flat_map(|process| process.timer_descriptors.values().map(|(timer, _)| timer).chain([&process.alarm]));
-        timers.filter_map(|timer| timer.deadline).min()
+        let signal_timers = self.processes.values().flat_map(|process| process.signal_timers.values());
+        timers.chain(signal_timers.map(|it| &it.timer)).filter_map(|timer| timer.deadline).min()
     }
 }
 

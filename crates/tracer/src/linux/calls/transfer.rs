@@ -37,12 +37,17 @@ impl Buffers {
         }))
     }
 
+    /// The first buffer, or an empty one.
+    pub fn first(&self) -> (u64, u64) {
+        self.0.first().copied().unwrap_or_default()
+    }
+
     pub fn length(&self) -> u64 {
         self.0.iter().fold(0, |sum, (_, length)| sum.saturating_add(*length))
     }
 
     /// Reads at most `limit` bytes, after the first `skip`.
-    fn read(&self, call: Call, mut skip: u64, limit: u64) -> io::Result<Vec<u8>> {
+    pub fn read(&self, call: Call, mut skip: u64, limit: u64) -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
         for (address, length) in &self.0 {
             let (start, skipped) = (bytes.len(), skip.min(*length));
@@ -57,7 +62,7 @@ impl Buffers {
 }
 
 /// Whether the call waits if the descriptor is not ready.
-fn may_wait(call: Call, copy: &OwnedFd) -> io::Result<bool> {
+pub(super) fn may_wait(call: Call, copy: &OwnedFd) -> io::Result<bool> {
     let flags = match call.name {
         Some(Sysno::recvfrom | Sysno::sendto) => call.int(3),
         Some(Sysno::recvmsg | Sysno::sendmsg) => call.int(2),
@@ -70,7 +75,7 @@ impl Program {
     pub(super) fn read(&mut self, call: Call) -> io::Result<Response> {
         let (copy, timeout) = match self.descriptor(call.thread, call.int(0))? {
             Some(Descriptor::Random) => {
-                let (address, length) = Buffers::of(call)?.0.first().copied().unwrap_or_default();
+                let (address, length) = Buffers::of(call)?.first();
                 return self.write_random(call, address, length);
             }
             Some(Descriptor::Socket(id, copy)) => (copy, self.network.socket(id).timeout(libc::SO_RCVTIMEO)),
