@@ -2,7 +2,7 @@
 
 use anstyle::{AnsiColor, Style};
 use scenario::System;
-use sim::{Activity, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
+use sim::{Activity, CallerRecord, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
 
@@ -19,6 +19,12 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     screen.paragraph(Style::new().bold(), "", &report.title);
     screen.blank();
     story(&mut screen, report);
+    if !report.record.callers.is_empty() {
+        let mut table = Columns::new(&CallerRecord::HEADERS, 1);
+        report.record.callers.iter().for_each(|(name, caller)| table.add(caller.cells(name)));
+        screen.table(&table.render_to_fit());
+        screen.blank();
+    }
     if let Some(system) = report.system().filter(|_| !report.services.is_empty()) {
         screen.table(&services(&report.services, system));
         note_missing_confirms(&mut screen, [report]);

@@ -55,6 +55,7 @@ pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_
         fates: fates::records(&run_data.results.fates),
         errors: errors(&summary),
         groups: summary.groups.iter().map(group_record).collect(),
+        callers: run_data.callers.iter().map(|(name, result)| (name.clone(), result.record.clone())).collect(),
         send_to_poll_ms: percentiles(&summary),
         hops: plan.producers.iter().filter_map(|producer| Some(cluster?.hops(plan, producer))).max().unwrap_or(0),
         marks: run_data.results.marks.iter().map(|(mark, count)| ((*mark).to_owned(), *count)).collect(),
@@ -186,6 +187,7 @@ fn closing_lines(
     results: &JudgeResults,
 ) -> Vec<String> {
     let mut lines = reporter.closing_lines(plan, summary);
+    lines.extend(record.callers.iter().map(|(name, caller)| caller.digest_line(name)));
     lines.extend(fates::digest(&results.fates));
     lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
     lines.push(coverage_line(record));

@@ -196,6 +196,9 @@ pub struct RunRecord {
     /// Statistics of consumer groups, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<String, GroupRecord>,
+    /// The requests of callers, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub callers: BTreeMap<String, crate::caller::CallerRecord>,
     /// The latency from sending a record to a reader's first poll of it, in milliseconds.
     #[serde(default)]
     pub send_to_poll_ms: Percentiles,

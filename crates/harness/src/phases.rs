@@ -30,6 +30,8 @@ pub struct RunData {
     pub program_log: ProgramLog,
     /// The reason why a program ended the run early.
     pub(crate) program_failure: Option<Failure>,
+    /// The results of the callers, by name.
+    pub(crate) callers: std::collections::BTreeMap<String, crate::caller::CallerResult>,
     pub(crate) events: Vec<Event>,
     pub(crate) event_count: u64,
     /// `None` on real sockets.
@@ -106,6 +108,7 @@ async fn run_until_read(run: &RunContext, judge: &Judge, injector: &Injector) ->
     stop_producers(run);
 
     world.sleep_until(plan.phases.end().nanos()).await;
+    run.state.callers.stop(run);
     let verify = begin(world, Phase::Verify);
     program::stop_all(run, verify).await;
     let mut reads = Vec::new();
@@ -189,6 +192,7 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
         results,
         program_log: run.state.programs.log.take(),
         program_failure,
+        callers: run.state.callers.results(),
         events: finished.events,
         event_count: finished.event_count,
         fingerprint: Some(finished.fingerprint),

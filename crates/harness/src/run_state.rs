@@ -139,6 +139,8 @@ pub struct RunState {
     pub(crate) refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
     /// The keys and values that flows compare.
     pub contents: crate::flows::Contents,
+    /// The requests of the callers.
+    pub(crate) callers: crate::caller::Callers,
     /// The state of the programs and their output.
     pub(crate) programs: Programs,
 }

@@ -27,7 +27,9 @@ impl Vacuity {
 
 /// Returns all vacuities, the most basic first.
 pub(crate) fn find(plan: &Plan, cluster: Option<&dyn Cluster>, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
-    let mut found = faults(plan, run_data);
+    let callers = run_data.callers.iter().filter_map(|(name, result)| Some((name, result.vacuity.as_ref()?)));
+    let mut found: Vec<_> = callers.map(|(name, reason)| Vacuity::of(&format!("caller {name}"), reason)).collect();
+    found.extend(faults(plan, run_data));
     if cluster.is_some() && summary.total.acked == 0 && !plan.producers.is_empty() {
         let Terms { record, acknowledged, .. } = Terms::of(plan.system);
         found.push(Vacuity {

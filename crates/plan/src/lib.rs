@@ -8,6 +8,7 @@ pub mod allowances;
 mod bounds;
 mod buggify;
 mod bursts;
+mod caller;
 mod comparison;
 mod compat;
 mod condition;
@@ -51,6 +52,7 @@ pub use allowances::{Allowance, AllowanceRule, Effect, Releases};
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
 pub use bursts::Burst;
+pub use caller::{Caller, HttpUrl};
 pub use comparison::{Comparison, Metrics, Operator, Target};
 #[allow(deprecated)]
 pub use compat::Keepers;

@@ -40,6 +40,10 @@ pub const FACTS: usize = 100;
 pub const PATTERN_BYTES: usize = 1_000;
 /// Stubs in a scenario.
 pub const STUBS: usize = 100;
+/// Callers in a scenario, and nodes of one caller.
+pub const CALLERS: usize = 100;
+/// Requests of one caller in a run.
+pub const CALLS: u64 = 1_000_000;
 /// Servers in a scenario.
 pub const SERVERS: usize = 20;
 /// The aliases of one program, server, stub or cluster.
@@ -105,6 +109,8 @@ pub fn table() -> Vec<(String, String)> {
         row("stubs", &STUBS),
         row("`aliases` of one program, server, stub or cluster", &ALIASES),
         row("`routes` of a stub", &ROUTES),
+        row("callers, and `count` of a caller", &CALLERS),
+        row("requests of a caller in a run", &CALLS),
         row("servers", &SERVERS),
         row("`queries` or `checks` of a server", &FACTS),
         row("`flows`", &FLOWS),

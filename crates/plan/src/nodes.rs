@@ -81,7 +81,7 @@ impl Plan {
     }
 
     /// The name and node count of each client, including nodes that faults add: producers, then consumers and
-    /// processors, then services.
+    /// processors, then services and callers.
     pub fn clients(&self) -> impl Iterator<Item = (&str, u32)> {
         let producers = self.producers.iter().map(|client| (client.name.as_str(), client.count));
         let consumers = self
@@ -89,7 +89,8 @@ impl Plan {
             .iter()
             .map(|client| (client.name.as_str(), client.count + self.added_node_count(&client.name)));
         let services = self.services.iter().map(|service| (service.name.as_str(), service.count));
-        producers.chain(consumers).chain(services)
+        let callers = self.callers.iter().map(|caller| (caller.name.as_str(), caller.count));
+        producers.chain(consumers).chain(services).chain(callers)
     }
 }
 

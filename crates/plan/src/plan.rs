@@ -62,6 +62,8 @@ pub struct Plan {
     pub stubs: Vec<crate::Stub>,
     /// The real servers that programs can use, such as databases.
     pub servers: Vec<crate::Server>,
+    /// The built-in clients that send HTTP requests.
+    pub callers: Vec<crate::Caller>,
     /// The entries of `expect.flows`.
     pub flows: Vec<crate::Flow>,
     /// The default properties of links.

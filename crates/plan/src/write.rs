@@ -27,6 +27,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
     plan.services.iter().for_each(|service| out.service(plan, service));
     plan.stubs.iter().for_each(|stub| out.stub(stub));
     plan.servers.iter().for_each(|server| out.server(server));
+    plan.callers.iter().for_each(|caller| out.caller(caller));
     out.header("[network]");
     out.key("latency", latency(&plan.network.latency));
     if let Some(bandwidth) = plan.network.bandwidth {

@@ -34,6 +34,7 @@ pub static TABLES: &[TableForm] = &[
     table("stub", "[[stub]]", "An HTTP or mail server that programs can call. A stub is a node, so faults can name it."),
     table("stub.routes", "routes = [{ ... }]", "A response of a stub. The first route that matches a request applies."),
     table("server", "[[server]]", "A real server, such as a database, which runs unmodified on a node of its own. It starts before the cluster and the services. Faults can name it, or all as `servers`."),
+    table("caller", "[[caller]]", "A built-in client that sends HTTP requests to a service, from the time at which that first listens until the producers stop. Each request with a 2xx response is a fact."),
     table("network", "[network]", "The properties of all links, unless a fault overrides them."),
     table("disk", "[disk]", "The properties of all disks, unless a fault overrides them."),
     table("phases", "[phases]", "The duration of each phase of a run."),
@@ -176,7 +177,7 @@ static KEYS: &[Key] = &[
 
 /// Every key of every table of a Kafka scenario.
 pub fn keys() -> impl Iterator<Item = &'static Key> {
-    KEYS.iter().chain(SERVICE_KEYS).chain(crate::server::grammar::KEYS)
+    KEYS.iter().chain(SERVICE_KEYS).chain(crate::server::grammar::KEYS).chain(crate::caller::grammar::KEYS)
 }
 
 /// The keys of one table of a Kafka scenario, by its path.
@@ -221,5 +222,6 @@ pub(crate) fn has_key(system: System, path: &str, name: &str) -> bool {
     let changes = dialect::of_system(system).grammar();
     let is_in = |keys: &[Key]| keys.iter().any(|key| key.name == name && key.table == path);
     ((is_in(KEYS) || is_in(SERVICE_KEYS) || is_in(crate::server::grammar::KEYS)) && !changes.removed.contains(&path))
+        || is_in(crate::caller::grammar::KEYS)
         || is_in(changes.keys)
 }

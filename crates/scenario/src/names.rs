@@ -51,6 +51,8 @@ pub(crate) struct Names {
     pub(crate) has_metadata_leader: bool,
     /// The clients that have a `command`.
     pub(crate) programs: Set<String>,
+    /// The clients that send HTTP requests.
+    pub(crate) callers: Set<String>,
     pub(crate) stubs: Set<String>,
     pub(crate) servers: Set<String>,
     /// The `checks` of all servers.
@@ -126,6 +128,12 @@ impl Names {
             (_, Target::Events(kind, _)) => check_event(self.system, kind),
             (_, Target::Error(inner, error)) => {
                 self.check_target(function, inner).and_then(|()| check_write_error(function, error))
+            }
+            (Argument::Records | Argument::QueueOrProducer | Argument::QueueOrConsumer, Target::Name(name))
+                if self.callers.contains(name) && !self.topics.contains_key(name) && !self.queues.contains(name) =>
+            {
+                let message = format!("`{}` counts a broker's records, and `{name}` is a caller", function.name);
+                Err(Problem::with_help(message, "check its requests with a flow from its fact"))
             }
             (_, Target::Partition(topic, partition)) => self.check_partition(topic, *partition),
             (_, Target::EveryPartition(topic)) => self.check_topic(topic),

@@ -17,7 +17,7 @@ pub(crate) fn components(plan: &Plan) -> Components {
         System::RabbitMq => rabbitmq_harness::components(plan),
         System::ActiveMq => activemq_harness::components(plan),
     };
-    of_cluster.into_iter().chain(harness::program::components(plan)).collect()
+    of_cluster.into_iter().chain(harness::program::components(plan)).chain(harness::caller::components(plan)).collect()
 }
 
 /// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.

@@ -17,6 +17,7 @@ mod warning;
 /// Defects that tests add to a run, to prove that its verdict reports them.
 #[doc(hidden)]
 pub mod sabotage {
+    pub use harness::caller::CallerRecord;
     pub use harness::sabotage::{DROP_RECORDS, HANG_CONSUMERS, SILENCE_PRODUCERS};
 }
 

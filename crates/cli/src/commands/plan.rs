@@ -119,6 +119,11 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         let routes: Vec<String> = stub.routes.iter().map(route).chain(preset).collect();
         writeln!(out, "stub      {}:{}: {}", stub.name, stub.port, state::one_line(&routes.join("; ")))?;
     }
+    for it in &plan.callers {
+        let url = scenario::hide_secrets(&plan.expand(&it.url, "")).into_owned();
+        let line = format!("{}: {} {url} at {} as fact({})", it.name, it.method, it.rate, it.fact);
+        writeln!(out, "caller    {}", state::one_line(&line))?;
+    }
     for flow in &plan.flows {
         let by = if flow.parts.is_empty() { flow.by.to_string() } else { flow.by_to_toml() };
         let filters = flow.where_to_toml().map(|filters| format!(" where {filters}")).unwrap_or_default();

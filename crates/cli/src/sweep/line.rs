@@ -194,6 +194,7 @@ pub fn error_record(plan: &Plan, job: &Job, error: &WorkerError) -> RunRecord {
         fates: Vec::new(),
         errors: BTreeMap::new(),
         groups: BTreeMap::new(),
+        callers: BTreeMap::new(),
         send_to_poll_ms: sim::Percentiles::default(),
         hops: 0,
         marks: BTreeMap::new(),

@@ -38,6 +38,7 @@ pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 use self::node::Node;
 pub use self::routes::connect;
 use self::routes::{Directory, Route};
+pub(crate) use self::stub::{framing as http_framing, parse_chunks};
 use crate::outcome::Verdict;
 use crate::run_state::{RunContext, RunState};
 use crate::user_services::UserServices;

@@ -33,7 +33,7 @@ impl Writer {
         self.optional("aliases", (!texts.is_empty()).then(|| string_array(&texts)));
     }
 
-    fn texts(&mut self, name: &str, texts: &IndexMap<String, String>) {
+    pub(crate) fn texts(&mut self, name: &str, texts: &IndexMap<String, String>) {
         let parts: Vec<String> = texts.iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
         self.optional(name, (!parts.is_empty()).then(|| inline_table(&parts)));
     }

@@ -11,7 +11,7 @@ use crate::{FaultGroup, FaultType, System, foreign};
 #[rustfmt::skip]
 const ROOT_KEYS: &[&str] = &[
     "schema", "name", "intent", "seed", "schedule_seed", "producer", "consumer", "stub", "network", "phases", "fault", "note",
-    "expect", "variant", "control", "chaos", "reseed", "server", "service",
+    "expect", "variant", "control", "chaos", "reseed", "caller", "server", "service",
 ];
 const SERVICE_KEYS: &[&str] = &["name", "count"];
 const EXPECT_KEYS: &[&str] = &["always", "never", "allow", "eventually", "violation", "flows"];

@@ -17,7 +17,7 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     if let Some(program) = plan.programs.first().filter(|_| plan.flows.is_empty()) {
         warnings.add(&[format!("program.{}.command", program.service)], no_flows(plan, program));
     }
-    for stub in plan.stubs.iter().filter(|_| plan.programs.is_empty()) {
+    for stub in plan.stubs.iter().filter(|_| plan.programs.is_empty() && plan.callers.is_empty()) {
         let message = format!("nothing calls the stub `{}`: only a program can", stub.name);
         warnings.add(&[format!("stub.{}", stub.name)], Problem::with_help(message, "give a service a `command`"));
     }
@@ -91,7 +91,7 @@ fn unreported_fact(plan: &Plan, end: &FlowEnd) -> Option<Problem> {
 /// A stub has connections only to programs.
 fn unused_link(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let (from, Some(to)) = fault.kind.selectors() else { return None };
-    let is_caller = |name: &str| name == "clients" || plan.program(name).is_some();
+    let is_caller = |name: &str| name == "clients" || plan.program(name).is_some() || plan.caller(name).is_some();
     let is_stub = |name: &str| plan.stub(name).is_some();
     let stub = find_named(from, &is_stub).or_else(|| find_named(to, &is_stub))?;
     let has_caller = [from, to].into_iter().any(|side| find_named(side, &is_caller).is_some());

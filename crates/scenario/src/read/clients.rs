@@ -51,7 +51,11 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     (name, count)
 }
 
-fn declare_client(reader: &mut Reader, Spanned { value: name, span }: Spanned<String>, count: u32) -> String {
+pub(crate) fn declare_client(
+    reader: &mut Reader,
+    Spanned { value: name, span }: Spanned<String>,
+    count: u32,
+) -> String {
     reader.report.check(span, check_name(&name));
     reader.report.check(span, check_selectable(reader.names.dialect, &name));
     let added_nodes = reader.names.added_nodes.get(&name).copied().unwrap_or(0);

@@ -292,6 +292,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let Deployment { cluster, topics, queueing, producers, consumers } =
         dialect.deployment(reader, &mut table, seed.is_some());
     let servers = crate::server::read::servers(reader, &mut table);
+    let callers = crate::caller::read::callers(reader, &mut table);
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
     let (phases, core) = cluster::phases(reader, &mut table, &cluster);
@@ -330,6 +331,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         cluster_aliases: std::mem::take(&mut reader.mentions.cluster_aliases),
         stubs,
         servers,
+        callers,
         flows,
         network,
         disk,
@@ -344,6 +346,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     };
     draft.derive_routes();
     program::read::endpoints::check(&draft, &reader.mentions, &mut reader.report);
+    crate::caller::check::check(document, &draft, &mut reader.report);
     size::check_volume(document, &draft, &mut reader.report)?;
     Some(Scenario { seed, schedule_seed, chaos, variants, draft, layout: Layout::default(), source: Source::default() })
 }

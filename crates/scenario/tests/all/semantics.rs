@@ -264,7 +264,7 @@ fn every_documented_key_is_known_to_the_reader() {
     let processor = "[[topic]]\nname = \"invoices\"\n[[processor]]\nname = \"billing\"\ngroup = \"billing\"\nfrom = [\"orders\"]\n\
                      to = \"invoices\"\n";
     let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n[[group]]\nname = \"mail\"\n\
-                  [[stub]]\nname = \"payments\"\nroutes = [{}]\n";
+                  [[stub]]\nname = \"payments\"\nroutes = [{}]\n[[caller]]\nname = \"browser\"\n";
     let text = format!("{}{processor}{others}{fault}", template("t"));
     for key in scenario::keys() {
         let element = match key.table {
@@ -275,6 +275,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "group" => "mail.",
             "fault" => "it.",
             "stub" => "payments.",
+            "caller" => "browser.",
             "note" | "reseed" | "expect.eventually" => "0.",
             "variant" => "v.",
             _ => "",

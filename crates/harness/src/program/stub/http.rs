@@ -84,7 +84,7 @@ impl Parser {
 }
 
 /// Returns a chunked body and the length of its encoding, or `None` if that is invalid.
-fn parse_chunks(bytes: &[u8]) -> Option<Status<(Vec<u8>, usize)>> {
+pub fn parse_chunks(bytes: &[u8]) -> Option<Status<(Vec<u8>, usize)>> {
     let (mut body, mut rest) = (Vec::new(), bytes);
     loop {
         let Status::Complete((start, size)) = httparse::parse_chunk_size(rest).ok()? else {

@@ -13,6 +13,7 @@ use host::{CloseReason, Connection, Framing, Host, Label};
 use plan::Stub;
 use trace::{EventId, EventKind, Name, Protocol};
 
+pub(crate) use self::http::parse_chunks;
 use self::http::{Parsed, Parser, Request};
 pub(crate) use self::routes::percent_decode;
 use super::lines::{recorded, truncate};

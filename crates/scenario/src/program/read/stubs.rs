@@ -123,7 +123,7 @@ fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
     route
 }
 
-fn check_method(method: &str) -> Result<(), Problem> {
+pub(crate) fn check_method(method: &str) -> Result<(), Problem> {
     match !method.is_empty() && method.bytes().all(|byte| byte.is_ascii_alphabetic()) {
         true => Ok(()),
         false => Err(Problem::with_help(
@@ -145,7 +145,7 @@ fn check_path(path: &str) -> Result<(), Problem> {
     }
 }
 
-fn text(
+pub(crate) fn text(
     reader: &mut Reader,
     table: &mut Table<'_>,
     key: &'static str,

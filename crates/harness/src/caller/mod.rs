@@ -1,0 +1,117 @@
+//! Runs callers: built-in clients that send HTTP requests, and report each accepted one as a fact.
+
+mod calls;
+mod node;
+mod request;
+mod response;
+mod results;
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use host::BoxFuture;
+use plan::{Caller, HttpUrl, Plan};
+use trace::{EventId, EventKind, Name};
+
+use self::calls::Calls;
+pub use self::results::CallerRecord;
+pub(crate) use self::results::CallerResult;
+use crate::component::{Component, StartOrder, start_service};
+use crate::judge::Judge;
+use crate::phases::RunData;
+use crate::run_state::RunContext;
+use crate::warnings::Warning;
+
+/// The number of unfinished requests at which a node leaves out further ones.
+const MAX_OPEN_CALLS: usize = 256;
+
+/// The components of the plan's callers.
+pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
+    plan.callers.iter().map(|caller| {
+        let url = caller.parse_url(plan).expect("the reader has checked the URL");
+        let (calls, has_begun) = Default::default();
+        Rc::new(CallerComponent(Rc::new(CallerClient { caller: caller.clone(), url, calls, has_begun }))) as _
+    })
+}
+
+/// The state of a run's callers.
+#[derive(Default)]
+pub(crate) struct Callers(RefCell<Vec<Rc<CallerClient>>>);
+
+impl Callers {
+    /// Ends the requests that are open at the end of settle, and ignores any later response to them.
+    pub fn stop(&self, run: &RunContext) {
+        for client in self.0.borrow().iter() {
+            for node in client.nodes(&run.plan) {
+                client.abandon(run, node, "the run ended", |kind| run.world.emit(EventId::ROOT, kind));
+            }
+        }
+    }
+
+    pub fn results(&self) -> BTreeMap<String, CallerResult> {
+        self.0.borrow().iter().map(|client| (client.caller.name.clone(), client.calls.borrow().result())).collect()
+    }
+}
+
+/// The state that the nodes of one caller share.
+struct CallerClient {
+    caller: Caller,
+    url: HttpUrl,
+    calls: RefCell<Calls>,
+    has_begun: Cell<bool>,
+}
+
+impl CallerClient {
+    fn nodes(&self, plan: &Plan) -> Vec<Name> {
+        plan.first_nodes(&self.caller.name).iter().map(|node| Name::new(node)).collect()
+    }
+
+    /// Whether the topics exist, and the target has listened at some time.
+    fn may_begin(&self, run: &RunContext) -> bool {
+        let is_ready = || run.state.topics_ready.get().is_some();
+        self.has_begun.set(self.has_begun.get() || is_ready());
+        self.has_begun.get()
+    }
+
+    /// Ends a node's open requests without a response. A killed process cannot report its own.
+    fn abandon(&self, run: &RunContext, node: Name, reason: response::Error, emit: impl Fn(EventKind) -> EventId) {
+        let open = self.calls.borrow().open_calls(node);
+        for call in open {
+            let uncertain = self.calls.borrow_mut().finish(call, &Err(reason), run.world.now_ns());
+            if let Some(id) = uncertain {
+                emit(EventKind::MayHaveDone { what: Name::new(&self.caller.fact), id: id.into() });
+            }
+        }
+    }
+}
+
+struct CallerComponent(Rc<CallerClient>);
+
+impl Component for CallerComponent {
+    fn add_nodes(&self, run: &RunContext) {
+        run.state.callers.0.borrow_mut().push(self.0.clone());
+        for (name, instance) in self.0.nodes(&run.plan).into_iter().zip(0..) {
+            let (task_run, client) = (run.clone(), self.0.clone());
+            run.world.add_node(name, move |host| Box::pin(node::run(host, task_run.clone(), client.clone(), instance)));
+        }
+    }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Program
+    }
+
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { start_service(run, &self.0.caller.name, cause) })
+    }
+
+    fn warnings(&self, _: &Plan, run_data: &RunData) -> Vec<Warning> {
+        let name = &self.0.caller.name;
+        let skipped = run_data.callers[name].record.skipped;
+        let message = format!(
+            "{name} left out {skipped} requests, because a node had {MAX_OPEN_CALLS} unfinished ones. \
+             Lower its `rate`, `timeout` or `retries`, or raise its `count`."
+        );
+        (skipped > 0).then(|| Warning::new("skipped-requests", name, message)).into_iter().collect()
+    }
+}

@@ -1,0 +1,134 @@
+//! Runs one node of a caller: it begins requests at their rate, and gives each a task and connections of its own.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use host::{CloseReason, ConnectFailure, Host};
+use plan::input::Placeholders;
+use trace::{EventId, EventKind, Name};
+
+use super::calls::Attempt;
+use super::request::Request;
+use super::response::{Error, Parser};
+use super::{CallerClient, MAX_OPEN_CALLS};
+use crate::program::Route;
+use crate::run_state::RunContext;
+
+/// The interval at which a node looks whether its target listens.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// One process of a caller's node.
+struct Process {
+    host: Host,
+    run: RunContext,
+    client: Rc<CallerClient>,
+    /// Counts the connections, which a service's instances take in turn.
+    turn: Cell<usize>,
+}
+
+/// The main function of the node with the number `instance`.
+pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance: u32) {
+    client.abandon(&run, host.name(), "the caller was stopped", |kind| host.emit(host.started(), kind));
+    while !client.may_begin(&run) {
+        host.sleep(POLL_INTERVAL).await;
+    }
+    let interval = Duration::from_nanos(client.caller.rate.interval().nanos());
+    let mut due = host.now() + interval / client.caller.count * instance;
+    let process = Rc::new(Process { host: host.clone(), run, client, turn: Cell::new(instance as usize) });
+    loop {
+        host.sleep_until(due).await;
+        if process.run.state.stop_producing.get() {
+            return std::future::pending().await;
+        }
+        process.begin_call();
+        // The requests that were due during a pause are left out.
+        due = if due + interval < host.now() { host.now() } else { due } + interval;
+    }
+}
+
+impl Process {
+    fn begin_call(self: &Rc<Self>) {
+        let Process { host, run, client, .. } = &**self;
+        let mut calls = client.calls.borrow_mut();
+        if calls.open_calls(host.name()).len() >= MAX_OPEN_CALLS {
+            return calls.skip();
+        }
+        let call = calls.next_number();
+        let values = Placeholders::new(run.plan.seed, host.name().as_str(), call, host.wall().max(0) as u64);
+        let request = Request::new(&client.caller, &client.url, &values);
+        calls.begin(host.name(), request.id.clone(), run.world.now_ns());
+        let process = self.clone();
+        host.spawn("request", async move { process.call(call, request).await });
+    }
+
+    /// Makes the attempts of one request, and reports its fact.
+    async fn call(&self, call: u64, request: Request) {
+        let Process { host, run, client, .. } = self;
+        let (caller, mut cause, mut attempt) = (&client.caller, host.started(), 1);
+        let last = loop {
+            let (method, url) = (Name::new(&caller.method), request.url.as_str().into());
+            cause = host.emit(cause, EventKind::CallSent { call, attempt, method, url });
+            let timeout = Duration::from_nanos(caller.timeout.nanos());
+            let result = host.timeout(timeout, self.attempt(call, &request, &mut cause)).await;
+            let result = result.unwrap_or(Err("timed out"));
+            if !client.calls.borrow().is_open(call) {
+                return;
+            }
+            let (status, error) = result.as_ref().map_or_else(|error| (0, *error), |response| (response.status, ""));
+            cause = host.emit(cause, EventKind::CallEnded { call, status, error: Name::new(error) });
+            if attempt > caller.retries || !matches!(status, 0 | 408 | 429 | 500..) {
+                break result;
+            }
+            host.sleep(Duration::from_nanos(caller.backoff.nanos())).await;
+            // The services need the second half of settle to finish their work.
+            if run.state.stop_producing.get() {
+                break result;
+            }
+            client.calls.borrow_mut().on_retried();
+            attempt += 1;
+        };
+        let (what, uncertain) =
+            (Name::new(&caller.fact), client.calls.borrow_mut().finish(call, &last, run.world.now_ns()));
+        if let Some(id) = uncertain {
+            host.emit(cause, EventKind::MayHaveDone { what, id: id.into() });
+        } else if let Some(response) = last.ok().filter(|response| response.is_accepted()) {
+            host.emit(cause, EventKind::Did { what, id: request.id_with_response(&response.body).into() });
+        }
+    }
+
+    /// Sends the request on a new connection. `cause` becomes the attempt's latest event.
+    async fn attempt(&self, call: u64, request: &Request, cause: &mut EventId) -> Attempt {
+        let Process { host, run, client, turn } = self;
+        let route = Route::find(run, (&client.url.host, client.url.port), turn).ok_or("connection refused")?;
+        let mut connection = route.connect(host.clone(), *cause).await.map_err(|failure| match failure {
+            ConnectFailure::TimedOut => "timed out",
+            ConnectFailure::Refused | ConnectFailure::Unknown => "connection refused",
+        })?;
+        client.calls.borrow_mut().on_sent(call);
+        *cause = connection.sender.send(*cause, request.bytes.clone()).await.map_err(describe_close)?;
+        let mut parser = Parser::new(&client.caller.method);
+        let response = loop {
+            let frame = connection.receiver.next().await;
+            *cause = frame.as_ref().map_or_else(|_| connection.receiver.last_event(), |frame| frame.cause);
+            match frame {
+                Ok(frame) => match parser.push(&frame.bytes)? {
+                    Some(response) => break response,
+                    None => continue,
+                },
+                Err(CloseReason::PeerClosed) => break parser.finish()?,
+                Err(reason) => return Err(describe_close(reason)),
+            }
+        };
+        client.calls.borrow_mut().on_status(call, response.status);
+        Ok(response)
+    }
+}
+
+fn describe_close(reason: CloseReason) -> Error {
+    match reason {
+        CloseReason::Reset => "connection reset",
+        CloseReason::TimedOut => "timed out",
+        _ => "connection closed",
+    }
+}

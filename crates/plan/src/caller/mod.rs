@@ -1,0 +1,82 @@
+//! Models callers: built-in clients that send HTTP requests to a service.
+
+mod url;
+mod write;
+
+use indexmap::IndexMap;
+
+pub use self::url::HttpUrl;
+use crate::input::Fields;
+use crate::{Duration, Plan, Problem, Rate};
+
+/// A built-in client that sends HTTP/1.1 requests at a fixed rate, until the producers stop.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Caller {
+    /// The client's name.
+    pub name: String,
+    /// The number of nodes.
+    pub count: u32,
+    /// The template of the URL.
+    pub url: String,
+    /// The method in upper case.
+    pub method: String,
+    /// The requests of each node.
+    pub rate: Rate,
+    /// The body as a JSON object. Excludes `body`.
+    pub fields: Option<Fields>,
+    /// The template of the body.
+    pub body: Option<String>,
+    /// The templates of the headers, by name.
+    pub headers: IndexMap<String, String>,
+    /// The limit for one attempt, from its connect to the end of its response.
+    pub timeout: Duration,
+    /// The number of attempts that may follow the first.
+    pub retries: u32,
+    /// The time between two attempts.
+    pub backoff: Duration,
+    /// The name of the fact that each request with a 2xx response reports.
+    pub fact: String,
+}
+
+impl Caller {
+    /// A caller of one node that sends GET requests, with the default of each other key.
+    #[doc(hidden)]
+    pub fn new(name: String, url: String, rate: Rate) -> Caller {
+        Caller {
+            fact: name.clone(),
+            name,
+            count: 1,
+            url,
+            method: "GET".to_owned(),
+            rate,
+            fields: None,
+            body: None,
+            headers: IndexMap::new(),
+            timeout: Duration::from_secs(5),
+            retries: 0,
+            backoff: Duration::from_secs(1),
+        }
+    }
+
+    /// The parts of the URL. Its path keeps the placeholders that differ between requests.
+    ///
+    /// # Errors
+    /// If the URL is not one of plain HTTP. The reader refuses such a scenario.
+    pub fn parse_url(&self, plan: &Plan) -> Result<HttpUrl, Problem> {
+        HttpUrl::parse(&plan.expand(&self.url, ""))
+    }
+
+    /// The name of the service, server or stub that gets the requests.
+    pub fn target(&self, plan: &Plan) -> Option<String> {
+        let url = self.parse_url(plan).ok()?;
+        plan.endpoints().into_iter().find(|endpoint| url.names(endpoint)).map(|endpoint| endpoint.name)
+    }
+}
+
+impl Plan {
+    /// The caller with this name, if any.
+    pub fn caller(&self, name: &str) -> Option<&Caller> {
+        self.callers.iter().find(|caller| caller.name == name)
+    }
+}

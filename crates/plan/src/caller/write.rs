@@ -1,0 +1,23 @@
+//! Serializes a caller as TOML.
+
+use super::Caller;
+use crate::input::Fields;
+use crate::write::{Writer, quoted, text};
+
+impl Writer {
+    pub(crate) fn caller(&mut self, caller: &Caller) {
+        self.header("[[caller]]");
+        self.key("name", text(&caller.name));
+        self.key("count", caller.count);
+        self.key("url", text(&caller.url));
+        self.key("method", text(&caller.method));
+        self.key("rate", quoted(caller.rate));
+        self.optional("fields", caller.fields.as_ref().map(Fields::to_toml));
+        self.optional("body", caller.body.as_deref().map(text));
+        self.texts("headers", &caller.headers);
+        self.key("timeout", quoted(caller.timeout));
+        self.key("retries", caller.retries);
+        self.key("backoff", quoted(caller.backoff));
+        self.key("fact", text(&caller.fact));
+    }
+}
