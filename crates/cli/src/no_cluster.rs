@@ -82,6 +82,7 @@ mod tests {
             digest: "",
             output: &[],
             lanes: Some(lanes),
+            connections: Default::default(),
             cluster: &*cluster,
             why: None,
             plan: "",

@@ -449,7 +449,8 @@ pub fn initial_state(plan: &Plan) -> ClusterState {
 /// The digest before the first event of a run of `plan`.
 pub fn new_digest(plan: &Plan, components: &Components) -> DigestBuilder {
     let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
-    DigestBuilder::new(components.reporter().title(plan), notes).with_core(&plan.core)
+    DigestBuilder::new(components.reporter().title(plan) + &crate::title::application(plan), notes)
+        .with_core(&plan.core)
 }
 
 /// Whether time alone may change a condition's truth.

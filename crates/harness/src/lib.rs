@@ -32,6 +32,7 @@ pub mod service_rows;
 mod shutdown;
 mod supervisor;
 pub mod tables;
+mod title;
 mod triggers;
 mod unacknowledged;
 #[cfg(madsim)]

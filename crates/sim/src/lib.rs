@@ -17,13 +17,13 @@ mod warning;
 /// Defects that tests add to a run, to prove that its verdict reports them.
 #[doc(hidden)]
 pub mod sabotage {
-    pub use harness::caller::CallerRecord;
     pub use harness::sabotage::{DROP_RECORDS, HANG_CONSUMERS, SILENCE_PRODUCERS};
 }
 
 pub use assemble::{first_mark, tables};
 #[allow(deprecated)]
 pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
+pub use harness::caller::CallerRecord;
 pub use harness::component::ExternalNodeFn;
 pub use harness::coverage::{Coverage, ReachedState};
 pub use harness::judge::initial_state;

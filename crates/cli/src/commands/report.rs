@@ -13,7 +13,7 @@ use crate::arguments::Report as Arguments;
 use crate::directory::{self, DIGEST, PLAN, REPORT, TRACE};
 use crate::error::CliError;
 use crate::profile::{View, cluster_system};
-use crate::report::{Report, html, lanes};
+use crate::report::{Report, application, html, lanes};
 use crate::{input, output, programs};
 
 /// Writes the report of a run directory.
@@ -36,8 +36,8 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let (build, events) = traced.unwrap_or_default();
     let has_trace = !events.is_empty();
     let violation = main_violation_event(&events, &record);
-    let own_nodes = plan.programs.iter().filter_map(|program| plan.group(&program.service)).flatten();
-    let own_nodes: Vec<String> = own_nodes.chain(plan.stubs.iter().map(|stub| stub.name.clone())).collect();
+    let labels = application::own_nodes(&plan);
+    let own_nodes: Vec<String> = labels.keys().map(ToString::to_string).collect();
     let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
     let cluster = (View::of(&plan).new_report)(&plan, &events, violation, lanes.as_mut());
     let page = html(&Report {
@@ -48,6 +48,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         digest: &digest,
         output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,
+        connections: application::connections(&events, &labels),
         cluster: &*cluster,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
         plan: &text,

@@ -107,7 +107,8 @@ impl LaneBuilder {
     }
 }
 
-/// Builds the lanes of faults and nodes in one pass over the trace. `own_nodes` are the programs and stubs, whose downtimes are shown too.
+/// Builds the lanes of faults and nodes in one pass over the trace. `own_nodes` are the programs, callers, servers and stubs,
+/// whose downtimes are shown too.
 pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
     let end = events.last().map_or(0, |event| event.at);
     let mut found = Lanes { end, subjects: "leaders and replicas in sync", ..Lanes::default() };
@@ -117,6 +118,7 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
     let store = events.iter().find(|event| matches!(event.kind, EventKind::StoreLockChanged { .. })).map(|it| it.node);
     let is_shown =
         |node: Name| is_cluster_node(node) || Some(node) == store || own_nodes.iter().any(|own| own == node.as_str());
+    let mut servers = sorted::Set::new();
     for event in events {
         let at = event.at;
         let key = (!is_metadata_node(event.node), event.node);
@@ -138,6 +140,18 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
             EventKind::NodePaused if is_shown(event.node) => {
                 let tooltip = format!("{} is paused", event.node);
                 nodes.entry(key).or_default().transition(at, Some(("paused".into(), "paused".into(), tooltip)));
+            }
+            EventKind::NodeStarted { .. } if servers.contains(&event.node) => {
+                let tooltip = format!("{} has started, and is not ready", event.node);
+                nodes.entry(key).or_default().transition(at, Some(("paused".into(), "recovering".into(), tooltip)));
+            }
+            EventKind::ServerReady => {
+                servers.insert(event.node);
+                nodes.entry(key).or_default().transition(at, None);
+            }
+            EventKind::CallEnded { status, .. } => {
+                let bar = || ("paused".into(), "requests fail".into(), format!("{} gets no 2xx response", event.node));
+                nodes.entry(key).or_default().transition(at, (!matches!(status, 200..300)).then(bar));
             }
             EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_shown(event.node) => {
                 nodes.entry(key).or_default().transition(at, None);

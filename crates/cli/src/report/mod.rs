@@ -1,5 +1,6 @@
 //! Renders a run as one self-contained HTML file. It has no scripts, and all text is escaped.
 
+pub mod application;
 pub mod chart;
 pub mod lanes;
 pub mod timeline;
@@ -51,6 +52,8 @@ pub struct Report<'a> {
     pub output: &'a [Printed],
     /// The timeline. `None` without a complete trace.
     pub lanes: Option<lanes::Lanes>,
+    /// Empty without a complete trace.
+    pub connections: application::ConnectionTable,
     pub cluster: &'a dyn ClusterReport,
     /// The causal chain of the main violation, as text.
     pub why: Option<String>,
@@ -93,6 +96,7 @@ pub fn html(report: &Report<'_>) -> String {
             }
             (section("What happened", story(report)))
             @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes, report.system.is_some()))) }
+            (application::render(record, &report.connections))
             (report.cluster.render(record, &outcome))
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
             @if let Some(why) = &report.why {
@@ -303,6 +307,7 @@ mod tests {
             digest: "<u>digest</u>",
             output: &[Printed { at: 0, node: "a-0".into(), text: "<script>printed".into() }],
             lanes: None,
+            connections: Default::default(),
             cluster: &crate::kafka::report::KafkaReport,
             why: Some("<a href=x>why</a>".into()),
             plan: "name = \"<em>\"",

@@ -16,7 +16,7 @@ const MACHINE_WARNINGS: [&str; 4] = ["writes-outside", "old-temporary-file", "un
 /// The beginnings of the headings that are no fault.
 const PHASE_HEADINGS: [&str; 3] = ["before any fault", "settle: ", "checks at the end"];
 /// The beginnings of the durations at the end of the lines about topics and groups.
-const DURATIONS: [&str; 3] = ["        blocked  ", "        longest wait  ", "        a partition without owner: "];
+const DURATIONS: [&str; 2] = ["        blocked  ", "        a partition without owner: "];
 /// The labels of the counts in the line about a topic.
 const COUNTS: [&str; 3] = [" lost ", ", duplicated ", ", out of order "];
 

@@ -36,6 +36,9 @@ pub fn render(plan: &Plan, report: &Report) -> String {
     }
     let wait_factor = if has_programs { programs::WAIT_FACTOR } else { WAIT_FACTOR };
     lines.extend(report.services.iter().filter_map(|row| service_line(row, wait_factor)));
+    lines.extend(report.record.callers.iter().map(|(name, caller)| {
+        format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))
+    }));
     lines.push(verdict.to_owned());
     printable(&lines.join("\n"))
 }

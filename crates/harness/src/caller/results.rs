@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::conclude::bucket;
-
 /// The requests of one caller. Each is counted once, by its last attempt.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -59,8 +57,7 @@ impl CallerRecord {
     pub(crate) fn digest_line(&self, name: &str) -> String {
         let counts = [self.accepted, self.refused.values().sum(), self.unanswered];
         let [accepted, refused, unanswered] = counts.map(|count| if count == 0 { "none" } else { "some" });
-        let wait = bucket((self.longest_wait_seconds * 1e9) as u64 + 1);
-        format!("{name:<8} accepted {accepted}, refused {refused}, unanswered {unanswered}        longest wait  {wait}")
+        format!("{name:<8} accepted {accepted}, refused {refused}, unanswered {unanswered}")
     }
 }
 

@@ -82,7 +82,9 @@ fn no_flows(plan: &Plan, program: &Program) -> Problem {
 /// The reader accepts any fact in a scenario without programs, since a service in Rust may report it.
 fn unreported_fact(plan: &Plan, end: &FlowEnd) -> Option<Problem> {
     let FlowEnd::Facts(fact) = end else { return None };
-    plan.programs.is_empty().then(|| {
+    let mut of_callers = plan.callers.iter().map(|caller| caller.fact.as_str());
+    let is_called = !plan.callers.is_empty() && plan.stubs.iter().flat_map(|stub| stub.facts()).any(|it| it == fact);
+    (plan.programs.is_empty() && !is_called && !of_callers.any(|it| it == fact)).then(|| {
         let message = format!("no program reports the fact `{fact}`; only a service in Rust could, with `did`");
         Problem::with_help(message, "give a service `command` and `facts`, or name a topic or queue")
     })

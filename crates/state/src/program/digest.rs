@@ -3,6 +3,7 @@
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 
+use super::outages::Outages;
 use super::{describe_exit, describe_program_warning};
 use crate::digest::changes::Granularity;
 use crate::digest::timeline::collapse;
@@ -32,6 +33,7 @@ pub(crate) struct ProgramChanges {
     exited: Set<Name>,
     /// The problems and subjects of the whole run. Each gets one line, whichever node is first.
     warned: Set<(Name, Name)>,
+    outages: Outages,
 }
 
 impl ProgramChanges {
@@ -55,7 +57,7 @@ impl ProgramChanges {
                 self.warnings.entry(problem).or_default().push((at, node, subject));
             }
             EventKind::ProgramFailed { problem, .. } => self.failures.push((at, problem)),
-            _ => {}
+            _ => self.outages.observe(event),
         }
     }
 
@@ -76,7 +78,9 @@ impl ProgramChanges {
 
     pub fn start_chapter(&mut self) {
         let (exited, warned) = (std::mem::take(&mut self.exited), std::mem::take(&mut self.warned));
-        *self = ProgramChanges { exited, warned, ..ProgramChanges::default() };
+        let mut outages = std::mem::take(&mut self.outages);
+        outages.start_chapter();
+        *self = ProgramChanges { exited, warned, outages, ..ProgramChanges::default() };
     }
 
     /// The chapter's lines with their times.
@@ -104,6 +108,7 @@ impl ProgramChanges {
         }
         if granularity == Granularity::Timed {
             lines.extend(self.starts.iter().map(|(at, node)| (*at, format!("{node} started again"))));
+            lines.extend(self.outages.render());
         }
         lines.extend(self.failures.iter().map(|(at, problem)| (*at, format!("FAILURE of a program: {problem}"))));
         // The subjects are the program's own text.

@@ -1,6 +1,7 @@
 //! Describes the events of the user's own programs and of HTTP stubs, and says what to do about their warnings.
 
 mod digest;
+mod outages;
 
 use trace::EventKind;
 

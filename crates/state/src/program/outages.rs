@@ -1,0 +1,102 @@
+//! Collects the outages that callers notice, and the returns of servers and services, for the story.
+
+use sorted::{Map, Set};
+use trace::{Event, EventKind, Name};
+
+use crate::digest::timeline::collapse;
+
+/// The failed attempts of a caller's node since its last 2xx response.
+struct Outage {
+    /// The time of the first, in nanoseconds.
+    since: u64,
+    attempts: u64,
+}
+
+/// The lines of the current chapter, and the state that outlasts it.
+#[derive(Default)]
+pub(super) struct Outages {
+    lines: Map<Name, Vec<(u64, String)>>,
+    open: Map<Name, Outage>,
+    /// The servers that have been ready.
+    ready: Set<Name>,
+    /// The nodes and ports that have listened.
+    listened: Set<(Name, u16)>,
+}
+
+impl Outages {
+    pub fn observe(&mut self, event: &Event) {
+        if let Some(text) = self.describe(event) {
+            self.lines.entry(event.node).or_default().push((event.at, format!("{} {text}", event.node)));
+        }
+    }
+
+    fn describe(&mut self, &Event { at, node, ref kind, .. }: &Event) -> Option<String> {
+        match *kind {
+            EventKind::ServerReady => (!self.ready.insert(node)).then(|| "is ready again".to_owned()),
+            EventKind::ProgramListening { port } => {
+                // A server may listen long before it has recovered.
+                let is_back = !self.listened.insert((node, port)) && !self.ready.contains(&node);
+                is_back.then(|| format!("listens on port {port} again"))
+            }
+            EventKind::CallEnded { status: 200..300, .. } => {
+                let Outage { since, attempts } = self.open.remove(&node)?;
+                let (seconds, plural) = ((at - since) as f64 / 1e9, if attempts == 1 { "" } else { "s" });
+                Some(format!("gets 2xx responses again, after {attempts} failed attempt{plural} in {seconds:.1} s"))
+            }
+            EventKind::CallEnded { status, error, .. } => {
+                let outage = self.open.entry(node).or_insert(Outage { since: at, attempts: 0 });
+                outage.attempts += 1;
+                (outage.attempts == 1).then(|| match status {
+                    0 => format!("gets no response: {error}"),
+                    _ => format!("gets status {status}"),
+                })
+            }
+            _ => None,
+        }
+    }
+
+    pub fn start_chapter(&mut self) {
+        self.lines.clear();
+    }
+
+    /// The chapter's lines with their times. The digest has none, since they depend on the schedule.
+    pub fn render(&self) -> impl Iterator<Item = (u64, String)> {
+        self.lines.iter().flat_map(|(node, lines)| {
+            let is_caller = lines.iter().any(|(_, text)| text.contains(" gets "));
+            let changes =
+                if is_caller { "changes between failed and accepted requests" } else { "comes back repeatedly" };
+            collapse(lines.clone(), || Some(format!("{node} {changes}")))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::EventId;
+
+    use super::*;
+
+    fn story(events: impl IntoIterator<Item = (&'static str, EventKind)>) -> Vec<String> {
+        let mut outages = Outages::default();
+        for ((node, kind), second) in events.into_iter().zip(0..) {
+            let (id, cause) = (EventId(second + 1), EventId::ROOT);
+            outages.observe(&Event { id, at: second * 1_000_000_000, node: Name::new(node), cause, kind });
+        }
+        outages.render().map(|(_, text)| text).collect()
+    }
+
+    #[test]
+    fn an_outage_has_one_line_for_its_beginning_and_one_for_its_end() {
+        let ended = |status| ("c-0", EventKind::CallEnded { call: 0, status, error: Name::new("timed out") });
+        let expected =
+            ["c-0 gets no response: timed out", "c-0 gets 2xx responses again, after 2 failed attempts in 2.0 s"];
+        assert_eq!(story([200, 0, 503, 201, 200].map(ended)), expected);
+    }
+
+    #[test]
+    fn only_a_return_gets_a_line_and_that_of_a_server_only_when_it_is_ready() {
+        let listens = |node| (node, EventKind::ProgramListening { port: 80 });
+        let start = || [listens("api-0"), listens("db"), ("db", EventKind::ServerReady)];
+        assert_eq!(story(start().into_iter().chain(start())), ["api-0 listens on port 80 again", "db is ready again"]);
+    }
+}
