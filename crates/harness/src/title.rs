@@ -5,7 +5,7 @@ use state::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 
 /// The end of the title, such as `; browser calls api; service api (2 nodes); server db (postgres)`. Empty without them.
 pub(crate) fn application(plan: &Plan) -> String {
-    let callers = plan.callers.iter().map(|it| format!("{} calls {}", it.name, it.target(plan).unwrap_or_default()));
+    let callers = plan.callers.iter().filter_map(|it| Some(format!("{} calls {}", it.name, it.target(plan)?.name)));
     let services = plan.services.iter().map(|service| match service.count {
         1 => service.name.clone(),
         count => format!("{} ({count} nodes)", service.name),

@@ -9,6 +9,9 @@ use super::results::{CallerRecord, CallerResult};
 /// The length at which a quoted body is cut, in characters.
 const MAX_QUOTED_CHARACTERS: usize = 200;
 
+const NEVER_BEGAN: &str = "it sent no request, since nothing listened at its URL before the producers stopped. \
+    Check the port, let the service bind to 0.0.0.0, or raise `warmup`";
+
 /// The result of an attempt.
 pub type Attempt = Result<Response, Error>;
 
@@ -116,7 +119,7 @@ impl Calls {
             (Some((status, count)), _) => format!("{count} got status {status}{}", self.bodies[status]),
             (None, Some((error, count))) => format!("{count} got no response: {error}"),
             (None, None) => {
-                return "it sent no request, since nothing listened at its URL while the producers ran".into();
+                return NEVER_BEGAN.into();
             }
         };
         format!("no request got a 2xx response; {commonest}")

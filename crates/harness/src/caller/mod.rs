@@ -10,8 +10,10 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use host::BoxFuture;
+use host::{BoxFuture, Host};
+use plan::program::Endpoint;
 use plan::{Caller, HttpUrl, Plan};
+use sorted::Map;
 use trace::{EventId, EventKind, Name};
 
 use self::calls::Calls;
@@ -20,6 +22,7 @@ pub(crate) use self::results::CallerResult;
 use crate::component::{Component, StartOrder, start_service};
 use crate::judge::Judge;
 use crate::phases::RunData;
+use crate::program::is_listening;
 use crate::run_state::RunContext;
 use crate::warnings::Warning;
 
@@ -30,8 +33,10 @@ const MAX_OPEN_CALLS: usize = 256;
 pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
     plan.callers.iter().map(|caller| {
         let url = caller.parse_url(plan).expect("the reader has checked the URL");
-        let (calls, has_begun) = Default::default();
-        Rc::new(CallerComponent(Rc::new(CallerClient { caller: caller.clone(), url, calls, has_begun }))) as _
+        let target = caller.target(plan).expect("the reader has checked the host");
+        let (calls, has_begun, hosts) = Default::default();
+        Rc::new(CallerComponent(Rc::new(CallerClient { caller: caller.clone(), url, target, calls, has_begun, hosts })))
+            as _
     })
 }
 
@@ -43,8 +48,8 @@ impl Callers {
     /// Ends the requests that are open at the end of settle, and ignores any later response to them.
     pub fn stop(&self, run: &RunContext) {
         for client in self.0.borrow().iter() {
-            for node in client.nodes(&run.plan) {
-                client.abandon(run, node, "the run ended", |kind| run.world.emit(EventId::ROOT, kind));
+            for host in client.hosts.take().values() {
+                client.abandon(run, host, "the run ended");
             }
         }
     }
@@ -58,29 +63,29 @@ impl Callers {
 struct CallerClient {
     caller: Caller,
     url: HttpUrl,
+    target: Endpoint,
     calls: RefCell<Calls>,
     has_begun: Cell<bool>,
+    /// The latest process of each node.
+    hosts: RefCell<Map<Name, Host>>,
 }
 
 impl CallerClient {
-    fn nodes(&self, plan: &Plan) -> Vec<Name> {
-        plan.first_nodes(&self.caller.name).iter().map(|node| Name::new(node)).collect()
-    }
-
     /// Whether the topics exist, and the target has listened at some time.
     fn may_begin(&self, run: &RunContext) -> bool {
-        let is_ready = || run.state.topics_ready.get().is_some();
+        let port = self.target.port.filter(|_| self.url.has_port_of(&self.target)).unwrap_or(self.url.port);
+        let is_ready = || run.state.topics_ready.get().is_some() && is_listening(run, &self.target, port);
         self.has_begun.set(self.has_begun.get() || is_ready());
         self.has_begun.get()
     }
 
-    /// Ends a node's open requests without a response. A killed process cannot report its own.
-    fn abandon(&self, run: &RunContext, node: Name, reason: response::Error, emit: impl Fn(EventKind) -> EventId) {
-        let open = self.calls.borrow().open_calls(node);
+    /// Ends the open requests of the host's node without a response, including those of its earlier processes.
+    fn abandon(&self, run: &RunContext, host: &Host, reason: response::Error) {
+        let open = self.calls.borrow().open_calls(host.name());
         for call in open {
-            let uncertain = self.calls.borrow_mut().finish(call, &Err(reason), run.world.now_ns());
-            if let Some(id) = uncertain {
-                emit(EventKind::MayHaveDone { what: Name::new(&self.caller.fact), id: id.into() });
+            let ended = host.emit(host.started(), EventKind::CallEnded { call, status: 0, error: Name::new(reason) });
+            if let Some(id) = self.calls.borrow_mut().finish(call, &Err(reason), run.world.now_ns()) {
+                host.emit(ended, EventKind::MayHaveDone { what: Name::new(&self.caller.fact), id: id.into() });
             }
         }
     }
@@ -91,7 +96,7 @@ struct CallerComponent(Rc<CallerClient>);
 impl Component for CallerComponent {
     fn add_nodes(&self, run: &RunContext) {
         run.state.callers.0.borrow_mut().push(self.0.clone());
-        for (name, instance) in self.0.nodes(&run.plan).into_iter().zip(0..) {
+        for (name, instance) in run.plan.first_nodes(&self.0.caller.name).iter().zip(0..) {
             let (task_run, client) = (run.clone(), self.0.clone());
             run.world.add_node(name, move |host| Box::pin(node::run(host, task_run.clone(), client.clone(), instance)));
         }

@@ -1,6 +1,5 @@
 //! Runs one node of a caller: it begins requests at their rate, and gives each a task and connections of its own.
 
-use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -12,7 +11,7 @@ use super::calls::Attempt;
 use super::request::Request;
 use super::response::{Error, Parser};
 use super::{CallerClient, MAX_OPEN_CALLS};
-use crate::program::Route;
+use crate::program::{connect, http_framing};
 use crate::run_state::RunContext;
 
 /// The interval at which a node looks whether its target listens.
@@ -23,19 +22,18 @@ struct Process {
     host: Host,
     run: RunContext,
     client: Rc<CallerClient>,
-    /// Counts the connections, which a service's instances take in turn.
-    turn: Cell<usize>,
 }
 
 /// The main function of the node with the number `instance`.
 pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance: u32) {
-    client.abandon(&run, host.name(), "the caller was stopped", |kind| host.emit(host.started(), kind));
+    client.hosts.borrow_mut().insert(host.name(), host.clone());
+    client.abandon(&run, &host, "the caller was stopped");
     while !client.may_begin(&run) {
         host.sleep(POLL_INTERVAL).await;
     }
     let interval = Duration::from_nanos(client.caller.rate.interval().nanos());
     let mut due = host.now() + interval / client.caller.count * instance;
-    let process = Rc::new(Process { host: host.clone(), run, client, turn: Cell::new(instance as usize) });
+    let process = Rc::new(Process { host: host.clone(), run, client });
     loop {
         host.sleep_until(due).await;
         if process.run.state.stop_producing.get() {
@@ -49,7 +47,7 @@ pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance
 
 impl Process {
     fn begin_call(self: &Rc<Self>) {
-        let Process { host, run, client, .. } = &**self;
+        let Process { host, run, client } = &**self;
         let mut calls = client.calls.borrow_mut();
         if calls.open_calls(host.name()).len() >= MAX_OPEN_CALLS {
             return calls.skip();
@@ -64,7 +62,7 @@ impl Process {
 
     /// Makes the attempts of one request, and reports its fact.
     async fn call(&self, call: u64, request: Request) {
-        let Process { host, run, client, .. } = self;
+        let Process { host, run, client } = self;
         let (caller, mut cause, mut attempt) = (&client.caller, host.started(), 1);
         let last = loop {
             let (method, url) = (Name::new(&caller.method), request.url.as_str().into());
@@ -77,17 +75,16 @@ impl Process {
             }
             let (status, error) = result.as_ref().map_or_else(|error| (0, *error), |response| (response.status, ""));
             cause = host.emit(cause, EventKind::CallEnded { call, status, error: Name::new(error) });
-            if attempt > caller.retries || !matches!(status, 0 | 408 | 429 | 500..) {
+            // Retries stop with the producers, because the services need the rest of settle to finish their work.
+            let is_late = run.world.now_ns() + caller.backoff.nanos() >= run.plan.phases.producers_stop().nanos();
+            if attempt > caller.retries || is_late || !matches!(status, 0 | 408 | 429 | 500..) {
                 break result;
             }
             host.sleep(Duration::from_nanos(caller.backoff.nanos())).await;
-            // The services need the second half of settle to finish their work.
-            if run.state.stop_producing.get() {
-                break result;
-            }
             client.calls.borrow_mut().on_retried();
             attempt += 1;
         };
+        // Flows assign a fact to the request whose attempt ended last, so no await may precede it.
         let (what, uncertain) =
             (Name::new(&caller.fact), client.calls.borrow_mut().finish(call, &last, run.world.now_ns()));
         if let Some(id) = uncertain {
@@ -99,12 +96,13 @@ impl Process {
 
     /// Sends the request on a new connection. `cause` becomes the attempt's latest event.
     async fn attempt(&self, call: u64, request: &Request, cause: &mut EventId) -> Attempt {
-        let Process { host, run, client, turn } = self;
-        let route = Route::find(run, (&client.url.host, client.url.port), turn).ok_or("connection refused")?;
-        let mut connection = route.connect(host.clone(), *cause).await.map_err(|failure| match failure {
-            ConnectFailure::TimedOut => "timed out",
-            ConnectFailure::Refused | ConnectFailure::Unknown => "connection refused",
-        })?;
+        let Process { host, run, client } = self;
+        let address = (if client.url.is_local() { "localhost" } else { &client.url.host }, client.url.port);
+        let mut connection =
+            connect(run, host, address, http_framing(), *cause).await.map_err(|failure| match failure {
+                ConnectFailure::TimedOut => "timed out",
+                ConnectFailure::Refused | ConnectFailure::Unknown => "connection refused",
+            })?;
         client.calls.borrow_mut().on_sent(call);
         *cause = connection.sender.send(*cause, request.bytes.clone()).await.map_err(describe_close)?;
         let mut parser = Parser::new(&client.caller.method);

@@ -73,7 +73,7 @@ mod tests {
 
     fn request(keys: &str) -> Request {
         let text = format!(
-            "schema = 1\nname = 's'\nintent = 'A test.'\nseed = 1\nstub = [{{ name = 'api', port = 81 }}]\n\
+            "schema = 1\nname = 's'\nintent = 'A test.'\nseed = 1\nservice = [{{ name = 'api', port = 81, command = ['a'] }}]\n\
              [[caller]]\nname = 'c'\nurl = '{{url:api}}/o/{{n}}'\nrate = '1/s'\n{keys}"
         );
         let plan: Plan = scenario::Scenario::parse("s.toml", &text).unwrap().resolve(1, None).unwrap();

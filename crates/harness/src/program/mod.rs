@@ -37,6 +37,7 @@ use self::folder::Root;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 use self::node::Node;
 pub use self::routes::connect;
+pub(crate) use self::routes::is_listening;
 use self::routes::{Directory, Route};
 pub(crate) use self::stub::{framing as http_framing, parse_chunks};
 use crate::outcome::Verdict;

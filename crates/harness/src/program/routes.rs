@@ -182,6 +182,12 @@ pub async fn connect(
     Route { framing, ..route.ok_or(ConnectFailure::Refused)? }.connect(host.clone(), cause).await
 }
 
+/// Whether other nodes can connect to this port of the endpoint, as far as its programs decide that.
+pub fn is_listening(run: &RunContext, endpoint: &Endpoint, port: u16) -> bool {
+    let listens = |node: &String| run.state.programs.directory(run).is_reachable(Name::new(node), port) == Some(true);
+    run.plan.stub(&endpoint.name).is_some() || endpoint.nodes.iter().any(listens)
+}
+
 /// The port to which an address leads, if its host is one of the aliases, or it is `localhost` with the owner's port.
 fn follow(aliases: &[Alias], own_port: Option<u16>, (host, port): (&str, u16)) -> Option<u16> {
     let mut named = aliases.iter().filter(|alias| alias.host == host);

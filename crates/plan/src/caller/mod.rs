@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 
 pub use self::url::HttpUrl;
 use crate::input::Fields;
+use crate::program::Endpoint;
 use crate::{Duration, Plan, Problem, Rate};
 
 /// A built-in client that sends HTTP/1.1 requests at a fixed rate, until the producers stop.
@@ -67,10 +68,10 @@ impl Caller {
         HttpUrl::parse(&plan.expand(&self.url, ""))
     }
 
-    /// The name of the service, server or stub that gets the requests.
-    pub fn target(&self, plan: &Plan) -> Option<String> {
+    /// The service, server or stub that gets the requests.
+    pub fn target(&self, plan: &Plan) -> Option<Endpoint> {
         let url = self.parse_url(plan).ok()?;
-        plan.endpoints().into_iter().find(|endpoint| url.names(endpoint)).map(|endpoint| endpoint.name)
+        plan.endpoints().into_iter().find(|endpoint| url.names(endpoint))
     }
 }
 

@@ -7,13 +7,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{BoxFuture, CloseReason, Connection, Framing, Host, Label};
+use host::{BoxFuture, CloseReason, Connection, Host};
 use plan::{Plan, Stub, StubPreset};
-use trace::{EventId, EventKind, Name, Protocol};
+use trace::{EventId, EventKind, Name};
 
 use self::session::{ACCEPTED, Action, GREETING, Session, TLS_REFUSED, UNREADABLE};
 use crate::component::{Component, Listener, StartOrder};
 use crate::judge::Judge;
+use crate::program::listeners::tcp_framing;
 use crate::run_state::{RunContext, SharedState};
 
 /// The component of a stub with the preset `smtp`.
@@ -34,7 +35,14 @@ struct SmtpStub {
 impl Component for SmtpStub {
     fn listeners(&self, _: &Plan) -> Vec<Listener> {
         let (nodes, port) = (vec![self.name], self.port);
-        vec![Listener { nodes, port, framing: framing(), is_balanced: false, observer: None, required_address: None }]
+        vec![Listener {
+            nodes,
+            port,
+            framing: tcp_framing(),
+            is_balanced: false,
+            observer: None,
+            required_address: None,
+        }]
     }
 
     fn add_nodes(&self, run: &RunContext) {
@@ -51,14 +59,9 @@ impl Component for SmtpStub {
     }
 }
 
-/// The framing of SMTP connections. A frame is the bytes of one write.
-fn framing() -> Framing {
-    Framing { protocol: Protocol::Tcp, describe: |_, _| Label { api: None, correlation: 0 }, ..super::framing() }
-}
-
 /// The main function of the stub's node.
 async fn serve(host: Host, stub: SmtpStub, state: SharedState) {
-    let listener = host.listen(stub.port, framing()).await.expect("a new process has no listener");
+    let listener = host.listen(stub.port, tcp_framing()).await.expect("a new process has no listener");
     loop {
         let connection = listener.accept().await;
         let server = Server { host: host.clone(), stub, state: state.clone(), connection };
