@@ -101,6 +101,11 @@ impl Program {
     }
 
     /// Cannot be called, because no program exists.
+    pub fn take_unseeded_files(&mut self) -> Vec<PathBuf> {
+        match self.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         match self.0 {}
     }

@@ -10,6 +10,10 @@ pub const SECOND: i64 = 1_000_000_000;
 pub const UPTIME_NS: i64 = 1000 * SECOND;
 /// The time that one reading of the clock takes.
 pub const READING_NS: i64 = 100;
+/// The number of readings between two calls after which each takes [`SLOW_READING_NS`].
+const CHEAP_READINGS: i64 = 4;
+/// Runtimes such as .NET calibrate themselves with a loop that grows until two readings differ by more than 1 µs.
+pub const SLOW_READING_NS: i64 = 1100;
 /// The time that one call takes, unless it concerns only memory or files.
 const CALL_NS: i64 = 1000;
 /// The number of readings after which a thread yields.
@@ -53,6 +57,10 @@ impl SimulatedClock {
         self.0.now.store(self.now().max(clock.now_ns as i64 + UPTIME_NS), Relaxed);
         let offset = clock.wall_offset_ns - UPTIME_NS;
         self.0.wall_offset.swap(offset, Relaxed) != offset
+    }
+
+    pub fn allow_cheap_readings(&self) {
+        self.0.cheap_readings_left.store(CHEAP_READINGS, Relaxed);
     }
 
     /// Allows the next thread its readings.

@@ -33,8 +33,8 @@ const NUMBER: u32 = 0;
 const ARCHITECTURE: u32 = 4;
 const ARGUMENTS: u32 = 16;
 
-/// The filter also stops at the calls in `stopped`.
-pub fn filter(stopped: &[Sysno]) -> Vec<sock_filter> {
+/// The filter also stops at the calls in `stopped`, and with `stops_at_code` at each mapping of code.
+pub fn filter(stopped: &[Sysno], stops_at_code: bool) -> Vec<sock_filter> {
     let instruction = |code: u32, k, jt, jf| sock_filter { code: code as u16, jt, jf, k };
     let load = |offset| instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, offset, 0, 0);
     let finish = |action| instruction(libc::BPF_RET | libc::BPF_K, action, 0, 0);
@@ -54,6 +54,10 @@ pub fn filter(stopped: &[Sysno]) -> Vec<sock_filter> {
     // The disk's model must know of every shared mapping, even one at a fixed address.
     program.extend([skip_unless(libc::BPF_JEQ, mmap.id() as u32, 4), load(ARGUMENTS + 8 * 3)]);
     program.extend([skip_unless(libc::BPF_JSET, libc::MAP_SHARED as u32, 1), stop, load(NUMBER)]);
+    if stops_at_code {
+        program.extend([skip_unless(libc::BPF_JEQ, mmap.id() as u32, 4), load(ARGUMENTS + 8 * 2)]);
+        program.extend([skip_unless(libc::BPF_JSET, libc::PROT_EXEC as u32, 1), stop, load(NUMBER)]);
+    }
     for (call, argument, flag) in HARMLESS_WITH_FLAG {
         program.extend([skip_unless(libc::BPF_JEQ, call.id() as u32, 4), load(ARGUMENTS + 8 * argument)]);
         program.extend([skip_unless(libc::BPF_JSET, *flag as u32, 1), allow, stop]);

@@ -53,11 +53,16 @@ impl Program {
         let mask = tracee.signal_mask()?;
         tracee.set_signal_mask(u64::MAX)?;
         tracee.set_registers(&registers)?;
-        tracee.resume(0)?;
-        match self.wait(id)? {
-            Stop::Call => tracee.set_signal_mask(mask)?,
-            other => return Err(unexpected(other)),
+        loop {
+            tracee.resume(0)?;
+            match self.wait(id)? {
+                Stop::Call => break,
+                // The watchdog has sent this signal just as the thread stopped.
+                Stop::Signal(libc::SIGSTOP) => {}
+                other => return Err(unexpected(other)),
+            }
         }
+        tracee.set_signal_mask(mask)?;
         Ok(tracee.registers()?.rdi as i64)
     }
 }

@@ -55,7 +55,7 @@ impl Program {
         let path = self.overlay.tree().canonical(&std::fs::read_link(format!("/proc/{}/exe", tracee.0))?);
         self.report_opened(path, false);
         self.map_shared_memory(id)?;
-        // Not every processor can make `cpuid` fault. The program then sees the real one.
+        // Not every processor can make `cpuid` fault. The program then sees the real one, with `rdrand`.
         self.inject(id, Sysno::arch_prctl, &[ARCH_SET_CPUID, 0])?;
 
         let mut stack = InitialStack::read(tracee, registers.rsp)?;
@@ -70,6 +70,9 @@ impl Program {
         if let base @ 1.. = stack.number(libc::AT_BASE) {
             shift = self.move_file(id, &mappings_of_file_at(&maps, base), INTERPRETER)?;
             stack.set(libc::AT_BASE, Value::Number(base - shift));
+        }
+        if self.replaces_random {
+            self.replace_random_instructions(id, 0..u64::MAX)?;
         }
         let mut random = vec![0; 16];
         self.random.fill_bytes(&mut random);

@@ -15,8 +15,10 @@ mod machine;
 mod memory;
 mod network;
 mod overlay;
+mod random_instructions;
 mod scheduler;
 mod slack;
+mod spin;
 mod start;
 mod sys;
 mod thread;
@@ -62,6 +64,9 @@ pub struct Program {
     schedule: ChaCha8Rng,
     /// The source of the program's random bytes.
     random: ChaCha8Rng,
+    /// Whether `rdrand` and `rdseed` are replaced, because `cpuid` cannot hide them.
+    replaces_random: bool,
+    unseeded_files: Vec<PathBuf>,
     futex_waits: u64,
     segments: Segments,
     unix_sockets: UnixSockets,
@@ -124,6 +129,12 @@ impl Program {
     /// Returns the actions that no [`Step`] has returned. After an error of [`Program::run`], these are the program's last.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.outputs)
+    }
+
+    /// Returns the executables and libraries whose code seems to read the processor's random numbers at a place that
+    /// the tracer could not replace, so that the seed does not decide them. Each file is returned once.
+    pub fn take_unseeded_files(&mut self) -> Vec<PathBuf> {
+        std::mem::take(&mut self.unseeded_files)
     }
 
     fn apply_inputs(&mut self, clock: Clock) -> io::Result<()> {

@@ -30,7 +30,7 @@
 //!    `CALLS_PER_TURN` before it attempts a call, not after.
 //! 5. The monotonic clock never goes back (`SimulatedClock::set`), and never depends on real time. Computing takes no
 //!    time, and neither do calls on memory and files (`takes_time`). Other calls that stop take 1 µs, and a reading of
-//!    the clock takes 100 ns (`clock.rs`).
+//!    the clock takes 100 ns, or 1.1 µs in a series without a call (`clock.rs`).
 //! 6. A thread that busy-waits with such calls or readings lets other threads run and time pass. It yields after 200
 //!    readings through the vDSO, and does not get two turns in a row while another thread can run (`choose_thread`).
 //!    Repeated empty polls, and long series of calls without a wait, cost more and more, up to about 1 ms each
@@ -40,14 +40,16 @@
 //!
 //! - Threads never run in parallel, and are switched only at a system call or a reading of the clock. So a data race
 //!   between two such points does not show.
-//! - No timer preempts a thread. If one spins on memory alone, or blocks in the kernel, `watchdog.rs` kills the program
-//!   after `Options::spin_limit`.
+//! - No timer preempts a thread. One whose state repeats exactly yields (`spin.rs`). If one spins in another way, or
+//!   blocks in the kernel, `watchdog.rs` kills the program after `Options::spin_limit`.
 //! - An idle event loop that keeps waking up every millisecond sleeps for 10 ms instead (`slack.rs`).
 
 use std::io;
+use std::sync::atomic::Ordering::Relaxed;
 
 use rand::RngExt;
 use rustix::event::PollFd;
+use syscalls::Sysno;
 
 use super::Program;
 use super::calls::{Call, Response};
@@ -55,6 +57,7 @@ use super::clock::{UPTIME_NS, call_time};
 use super::descriptors::poll_now;
 use super::inject::unexpected;
 use super::instructions::Instruction;
+use super::spin::Probe;
 use super::sys::wait::Stop;
 use super::thread::{Attempt, Id, State, Thread, Wait};
 use crate::Next;
@@ -137,6 +140,7 @@ impl Program {
         self.last_thread = id;
         self.watchdog.begin_turn(tracee);
         self.clock.begin_turn();
+        self.clock.0.running_thread.store(id, Relaxed);
         let mut calls = 0;
         loop {
             match self.threads.get(&id).map(|thread| &thread.state) {
@@ -158,18 +162,38 @@ impl Program {
     /// Resumes a thread until it stops at a call, reads the time stamp counter, or ends.
     fn run_until_call(&mut self, id: Id, calls: &mut u32) -> io::Result<()> {
         let tracee = self.thread(id).tracee;
-        let mut signal = 0;
+        // A thread that has been spinning probably still is, so it does not wait for the watchdog.
+        let (mut signal, mut probes) = (0, std::mem::take(&mut self.thread(id).is_in_cycle));
+        self.clock.allow_cheap_readings();
         loop {
             self.core.match_settings();
             self.thread(id).store_registers()?;
-            tracee.resume(std::mem::take(&mut signal))?;
-            match self.wait(id)? {
+            let probe = if std::mem::take(&mut probes) { self.probe_for_spin(id)? } else { Probe::Continues };
+            let (stop, was_interrupted) = match probe {
+                Probe::Yields => {
+                    (self.thread(id).is_in_cycle, *calls) = (true, 2 * CALLS_PER_TURN);
+                    return Ok(());
+                }
+                Probe::Stopped(stop) => (stop, false),
+                Probe::Continues => {
+                    self.watchdog.allow_interruption(tracee);
+                    tracee.resume(std::mem::take(&mut signal))?;
+                    (self.wait(id)?, self.watchdog.forbid_interruption())
+                }
+            };
+            match stop {
                 Stop::Call => {
                     let thread = self.thread(id);
                     (thread.registers, thread.attempt) = (tracee.registers()?, Attempt::default());
                     thread.state = State::AtCall;
+                    if was_interrupted {
+                        // The injection discards the pending SIGSTOP, which would disturb the call.
+                        self.inject(id, Sysno::sched_yield, &[])?;
+                    }
                     return Ok(());
                 }
+                Stop::Signal(libc::SIGSTOP) => probes = true,
+                Stop::Signal(libc::SIGSEGV) if self.replaces_random && self.emulate_random_instruction(id)? => {}
                 Stop::Signal(libc::SIGSEGV) => match self.emulate_instruction(id)? {
                     Some(Instruction::Cpuid) => {}
                     Some(Instruction::Rdtsc | Instruction::Rdtscp) => {
@@ -213,7 +237,7 @@ impl Program {
             Response::Wait(wait) => {
                 let thread = self.thread(id);
                 (thread.attempt.is_retry, thread.empty_polls, thread.calls_without_wait) = (true, 0, 0);
-                thread.state = State::Waiting(wait);
+                (thread.state, thread.spinning_turns) = (State::Waiting(wait), 0);
             }
         }
         Ok(false)

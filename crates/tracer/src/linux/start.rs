@@ -25,7 +25,7 @@ use super::inject::{STUB_CODE, unexpected};
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
 use super::overlay::{Entry, Kind, LastLink, Overlay};
-use super::sys::core::Core;
+use super::sys::core::{Core, can_cpuid_fault};
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
 use super::sys::wait::{Group, Stop};
@@ -86,6 +86,7 @@ impl Program {
         let (stdin, stdout, stderr) =
             (File::open("/dev/null")?, pipe_with(PipeFlags::CLOEXEC)?, pipe_with(PipeFlags::CLOEXEC)?);
         let variables = options.env.iter().map(|(name, value)| [name.as_bytes(), value.as_bytes()].join(&b'='));
+        let replaces_random = !can_cpuid_fault();
         let child = Child {
             path: CString::new(path.as_os_str().as_bytes())?,
             arguments: options.command.iter().map(|word| CString::new(word.as_bytes())).collect::<Result<_, _>>()?,
@@ -94,7 +95,7 @@ impl Program {
             streams: [stdin.as_fd(), stdout.1.as_fd(), stderr.1.as_fd()],
             control: their_control.as_fd(),
             memory: memory.as_fd(),
-            filter: filter::filter(if has_ordinary_user { USER_CALLS } else { &[] }),
+            filter: filter::filter(if has_ordinary_user { USER_CALLS } else { &[] }, replaces_random),
         };
         // The child inherits the core.
         let core = Core::of_this_thread();
@@ -115,6 +116,8 @@ impl Program {
             last_thread: FIRST_ID,
             schedule: random_stream(0),
             random: random_stream(1),
+            replaces_random,
+            unseeded_files: Vec::new(),
             futex_waits: 0,
             segments: Segments::default(),
             unix_sockets: UnixSockets::default(),

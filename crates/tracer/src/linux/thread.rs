@@ -43,6 +43,10 @@ pub struct Thread {
     pub empty_polls: u32,
     /// The number of calls that took time, since the thread last waited.
     pub calls_without_wait: u32,
+    /// The number of turns that ended in a cycle of instructions, since the thread last waited.
+    pub spinning_turns: u32,
+    /// Whether the latest turn ended in that way.
+    pub is_in_cycle: bool,
     pub slack: TimerSlack,
 }
 
@@ -114,6 +118,8 @@ impl Thread {
             exit_futex: 0,
             empty_polls: 0,
             calls_without_wait: 0,
+            spinning_turns: 0,
+            is_in_cycle: false,
             slack: TimerSlack::default(),
         })
     }

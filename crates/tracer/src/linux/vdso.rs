@@ -10,7 +10,7 @@ const VERSIONS: u64 = 0x220;
 const SYMBOL_VERSIONS: u64 = 0x260;
 const SYMBOLS: u64 = 0x280;
 const STRINGS: u64 = 0x380;
-const TEXT: u64 = 0x400;
+pub const TEXT: u64 = 0x400;
 const SYMBOL_SIZE: u64 = 24;
 /// The library's name and the version of its symbols, each with its ELF hash.
 const NAMES: [(&str, u64); 2] = [("linux-vdso.so.1", 0x0dee_bfa1), ("LINUX_2.6", 0x03ae_75f6)];

@@ -1,6 +1,7 @@
 //! Kills a program whose running thread never returns control, because it spins or sleeps in the kernel.
 //!
-//! Spinning is judged by CPU time and sleeping by the thread's state, so load on the machine triggers neither.
+//! Spinning is judged by CPU time and sleeping by the thread's state, so load on the machine triggers neither. Before
+//! that, the watchdog interrupts a long turn, so that `spin.rs` can examine the thread.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -24,6 +25,19 @@ struct Shared {
     /// The number of the turn in the upper half, and the real id of the running thread in the lower. 0 between turns.
     turn: AtomicU64,
     verdict: Mutex<Option<Error>>,
+    /// The thread that has been resumed, until it stops or has been sent SIGSTOP, and whether the watchdog has seen it.
+    interruptible: Mutex<Option<(Tracee, bool)>>,
+}
+
+impl Shared {
+    /// Interrupts a thread that has run for a whole interval without a stop.
+    fn interrupt(&self) {
+        let mut interruptible = self.interruptible.lock().expect("the lock is not poisoned");
+        if let Some((thread, _)) = interruptible.take_if(|(_, was_seen)| std::mem::replace(was_seen, true)) {
+            // The thread may have been killed.
+            let _ = thread.signal_thread(libc::SIGSTOP);
+        }
+    }
 }
 
 pub struct Watchdog {
@@ -45,6 +59,9 @@ impl Watchdog {
                     *state.verdict.lock().expect("the lock is not poisoned") = Some(error);
                     return kill_group(leader);
                 }
+                if observed.asleep.is_zero() {
+                    state.interrupt();
+                }
             }
         })?;
         Ok(Watchdog { shared, turns: 0, thread: Some((sender, thread)) })
@@ -53,6 +70,16 @@ impl Watchdog {
     pub fn begin_turn(&mut self, thread: Tracee) {
         self.turns = self.turns.wrapping_add(1);
         self.shared.turn.store(u64::from(self.turns) << 32 | thread.0 as u64, Relaxed);
+    }
+
+    /// Lets the watchdog send SIGSTOP to a thread that is about to be resumed.
+    pub fn allow_interruption(&self, thread: Tracee) {
+        *self.shared.interruptible.lock().expect("the lock is not poisoned") = Some((thread, false));
+    }
+
+    /// Ends [`Watchdog::allow_interruption`], and returns whether the signal has been sent.
+    pub fn forbid_interruption(&self) -> bool {
+        self.shared.interruptible.lock().expect("the lock is not poisoned").take().is_none()
     }
 
     pub fn end_turn(&self) {

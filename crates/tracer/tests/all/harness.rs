@@ -18,14 +18,17 @@ pub fn exclusive() -> MutexGuard<'static, ()> {
     LOCK.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Compiles a C file of this folder. The caller holds [`exclusive`].
+pub fn compile(name: &str) -> PathBuf {
+    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("traced-{name}"));
+    let source = format!("{}/tests/all/{name}.c", env!("CARGO_MANIFEST_DIR"));
+    assert!(Command::new("cc").args(["-O1", "-pthread", &source, "-o"]).arg(&path).status().unwrap().success());
+    path
+}
+
 fn executable() -> &'static Path {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
-    PATH.get_or_init(|| {
-        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("traced-program");
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/all/program.c");
-        assert!(Command::new("cc").args(["-O1", "-pthread", source, "-o"]).arg(&path).status().unwrap().success());
-        path
-    })
+    PATH.get_or_init(|| compile("program"))
 }
 
 pub fn options(command: &[&str], dir: &Path) -> Options {

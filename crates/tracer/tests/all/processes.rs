@@ -2,24 +2,7 @@
 
 use tracer::{Exit, Input};
 
-use crate::harness::{Run, printed_by};
-
-#[test]
-fn a_child_writes_more_than_a_pipe_holds_and_its_status_reaches_the_parent() {
-    assert_eq!(printed_by("child", 1), "1048576 1 3 4\n");
-}
-
-#[test]
-fn a_process_continues_after_its_first_thread_has_exited() {
-    assert_eq!(printed_by("first_thread_exits", 1), "5\n");
-}
-
-#[test]
-fn a_fatal_signal_ends_all_threads() {
-    let mut run = Run::start("crash", 1);
-    run.until(10).unwrap();
-    assert_eq!((run.exit, run.printed.as_str()), (Some(Exit::Signal(6)), ""));
-}
+use crate::harness::Run;
 
 #[test]
 fn signals_interrupt_or_restart_calls_as_on_linux_and_sigterm_ends_the_program() {

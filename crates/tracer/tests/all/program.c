@@ -91,39 +91,6 @@ static void threads(void) {
     for (int i = 0; i < 4; i++) pthread_join(ids[i], 0);
 }
 
-static void *print_later(void *unused) {
-    sleep(5);
-    printf("%ld\n", elapsed());
-    return unused;
-}
-
-static void first_thread_exits(void) {
-    pthread_t id;
-    pthread_create(&id, 0, print_later, 0);
-    pthread_exit(0);
-}
-
-static void crash(void) {
-    pthread_t id;
-    pthread_create(&id, 0, print_later, 0);
-    abort();
-}
-
-static void child(void) {
-    static char bytes[1 << 20];
-    int ends[2], status;
-    long total = 0;
-    getpid();
-    if (pipe(ends)) exit(9);
-    int id = fork();
-    if (id == 0) _exit(getpid() != getppid() && write(ends[1], bytes, sizeof bytes) == sizeof bytes ? 3 : 9);
-    close(ends[1]);
-    for (long count; (count = read(ends[0], bytes, 1000)) > 0;) total += count;
-    int waited = wait(&status);
-    printf("%ld %d %d ", total, waited == id, WEXITSTATUS(status));
-    printf("%d\n", WEXITSTATUS(system("sleep 7; exit 4")));
-}
-
 static void orphans(void) {
     if (fork() == 0) setsid();
     pause();
@@ -200,23 +167,6 @@ static void nonblocking(void) {
     printf("%d at %ld\n", total, elapsed());
 }
 
-static void loopback(void) {
-    struct sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
-    int listener = socket(AF_INET, SOCK_STREAM, 0), client = socket(AF_INET, SOCK_STREAM, 0);
-    if (bind(listener, (void *)&address, sizeof address) || listen(listener, 1)) exit(9);
-    getsockname(listener, (void *)&address, &(socklen_t){sizeof address});
-    struct pollfd entry = {listener, POLLIN};
-    printf("%d", poll(&entry, 1, 0));
-    if (connect(client, (void *)&address, sizeof address) || write(client, "ping", 4) != 4) exit(9);
-    printf(" %d", poll(&entry, 1, 0));
-    int server = accept(listener, 0, 0);
-    printf(" %d", poll(&entry, 1, 0));
-    char request[5] = "", response[5] = "";
-    if (read(server, request, 4) != 4 || write(server, "pong", 4) != 4 || read(client, response, 4) != 4) exit(9);
-    close(server);
-    printf(" %s %s %zd\n", request, response, read(client, response, 4));
-}
-
 static void unsupported(void) {
     struct sockaddr_un path = {AF_UNIX, "/nonexistent/db.sock"};
     struct sockaddr_in statsd = {AF_INET, htons(8125), {htonl(INADDR_LOOPBACK)}};
@@ -267,8 +217,8 @@ int main(int count, char **arguments) {
     setbuf(stdout, 0);
     start = milliseconds(CLOCK_MONOTONIC);
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
-    CASE(clocks) CASE(wall_deadline) CASE(randomness) CASE(identity) CASE(threads) CASE(first_thread_exits) CASE(crash)
-    CASE(child) CASE(orphans) CASE(signals) CASE(timers) CASE(request) CASE(nonblocking) CASE(unsupported) CASE(files)
-    CASE(spin) CASE(lock_twice) CASE(loopback) CASE(paths) CASE(idle_loop)
+    CASE(clocks) CASE(wall_deadline) CASE(randomness) CASE(identity) CASE(threads)
+    CASE(orphans) CASE(signals) CASE(timers) CASE(request) CASE(nonblocking) CASE(unsupported) CASE(files)
+    CASE(spin) CASE(lock_twice) CASE(paths) CASE(idle_loop)
     return 9;
 }

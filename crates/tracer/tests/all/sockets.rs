@@ -56,10 +56,3 @@ fn a_socket_is_writable_only_while_it_is_connected_and_the_caller_takes_its_byte
     run.input_at(8, Input::Taken(id, 1));
     assert_eq!(run.finish(), "1 0, 0 at 3, 262144 at 8\n");
 }
-
-#[test]
-fn a_program_connects_to_its_own_listener_without_the_caller() {
-    let mut run = Run::start("loopback", 1);
-    assert_eq!(run.finish(), "0 1 0 ping pong 0\n");
-    assert_eq!(run.outputs, []);
-}

@@ -30,6 +30,19 @@ impl Program {
         self.map_anywhere(call.thread, call.arguments).map(Response::Return)
     }
 
+    /// Maps executable memory, and replaces the instructions for random numbers in it.
+    pub(super) fn map_code(&mut self, call: Call) -> io::Result<Response> {
+        let result = match self.map(call)? {
+            Response::Execute => self.inject(call.thread, Sysno::mmap, &call.arguments)?,
+            Response::Return(result) => result,
+            other => return Ok(other),
+        };
+        if let (Ok(start), 0) = (u64::try_from(result), call.int(3) & libc::MAP_ANONYMOUS) {
+            self.replace_random_instructions(call.thread, start..start + call.arguments[1])?;
+        }
+        Ok(Response::Return(result))
+    }
+
     /// Runs `mmap` at an address, unless that is in use.
     pub(super) fn map_at(&mut self, id: Id, address: u64, mut arguments: [u64; 6]) -> io::Result<i64> {
         (arguments[0], arguments[3]) = (address, arguments[3] | libc::MAP_FIXED_NOREPLACE as u64);

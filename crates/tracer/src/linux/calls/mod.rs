@@ -158,6 +158,7 @@ impl Program {
             timerfd_create => self.create_timer(call),
             timerfd_settime | timerfd_gettime => self.set_timer(call),
 
+            mmap if self.replaces_random && call.int(2) & libc::PROT_EXEC != 0 => self.map_code(call),
             mmap => self.map(call),
             mremap => self.remap(call),
             brk => self.set_heap_end(call),

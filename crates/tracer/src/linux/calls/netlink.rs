@@ -31,13 +31,13 @@ fn attribute(kind: u16, value: &[u8]) -> Vec<u8> {
 }
 
 /// The response to a request with this header. The machine has `lo`, and `eth0` if it has an address of its own.
-fn respond(request: &[u8; HEADER], own_address: Option<Ipv4Addr>) -> Vec<u8> {
+fn respond(request: &[u8; HEADER], own_address: Ipv4Addr) -> Vec<u8> {
     let message = |kind: u16, body: &[u8]| {
         let (length, flags) = ((HEADER + body.len()) as u32, libc::NLM_F_MULTI as u16);
         [&length.to_le_bytes()[..], &kind.to_le_bytes(), &flags.to_le_bytes(), &request[8..12], &[0; 4], body].concat()
     };
     let loopback = (&b"lo\0"[..], Ipv4Addr::LOCALHOST, 8, libc::ARPHRD_LOOPBACK, libc::IFF_LOOPBACK);
-    let ethernet = own_address.map(|address| (&b"eth0\0"[..], address, 16, libc::ARPHRD_ETHER, 0));
+    let ethernet = (!own_address.is_loopback()).then_some((&b"eth0\0"[..], own_address, 16, libc::ARPHRD_ETHER, 0));
     let mut response = Vec::new();
     for ((name, address, prefix, hardware, flags), index) in [loopback].into_iter().chain(ethernet).zip(1_i32..) {
         let (name, address) = (attribute(NAME, name), address.octets());
@@ -91,7 +91,7 @@ impl Program {
                 let Ok(request) = buffers.read(call, 0, HEADER as u64)?.try_into() else {
                     return Ok(Some(failure(libc::EINVAL)));
                 };
-                let response = respond(&request, None);
+                let response = respond(&request, self.network.names.own_address());
                 match send(end, &response, SendFlags::DONTWAIT | SendFlags::NOSIGNAL) {
                     Ok(_) => Response::Return(buffers.length() as i64),
                     Err(_) => failure(libc::ENOBUFS),

@@ -18,8 +18,6 @@ use crate::{ConnectionId, Output};
 
 /// The longest value of a socket option, in bytes.
 const MAX_OPTION: usize = 256;
-/// The C library tries this socket of the name service cache for each lookup.
-const NAME_SERVICE_CACHE: &str = "/nscd/socket";
 
 fn read_address(call: Call, address: u64) -> io::Result<SocketAddrV4> {
     let [_, _, high, low, a, b, c, d] = call.tracee.read(address)?;
@@ -39,7 +37,6 @@ impl Program {
         let kind = match (call.int(0), call.int(1) & !flags) {
             (libc::AF_INET, libc::SOCK_STREAM) => Kind::Tcp,
             (libc::AF_INET, libc::SOCK_DGRAM) => Kind::Udp,
-            (libc::AF_UNIX, _) => Kind::Unix,
             _ => return Ok(failure(libc::EAFNOSUPPORT)),
         };
         Ok(self
@@ -71,19 +68,18 @@ impl Program {
 
     pub(super) fn use_socket(&mut self, call: Call) -> io::Result<Response> {
         let Some(Descriptor::Socket(id, copy)) = self.descriptor(call.thread, call.int(0))? else {
-            // The program's own socket pairs are real, but must not be connected to anything else.
-            let leaves_pair = matches!(call.name, Some(Sysno::connect | Sysno::bind));
-            return Ok(if leaves_pair { failure(libc::EINVAL) } else { Response::Execute });
+            // The kernel never gets a program's address. `unix_sockets.rs` has handled these calls on Unix sockets.
+            let has_address = matches!(call.name, Some(Sysno::connect | Sysno::bind));
+            return Ok(if has_address { failure(libc::ENOTSOCK) } else { Response::Execute });
         };
         let socket = self.network.socket(id);
         match call.name.expect("the call is known") {
             Sysno::connect => self.connect(call, id, copy),
             Sysno::bind if socket.kind == Kind::Tcp => self.bind(call, id),
-            Sysno::bind if socket.kind != Kind::Unix => read_address(call, call.arguments[1]).map(|address| {
+            Sysno::bind => read_address(call, call.arguments[1]).map(|address| {
                 socket.bind(address);
                 SUCCESS
             }),
-            Sysno::bind => Ok(SUCCESS),
             Sysno::listen => {
                 match (socket.kind, socket.state) {
                     (Kind::Tcp, SocketState::New) => self.network.listen(id, call.int(1)),
@@ -97,7 +93,6 @@ impl Program {
                 self.network.shut_down(id, call.int(1), &mut self.outputs);
                 Ok(SUCCESS)
             }
-            Sysno::getsockname if socket.kind == Kind::Unix => Ok(Response::Execute),
             Sysno::getsockname => return_address(call, socket.local),
             Sysno::getpeername => match socket.peer.filter(|_| socket.state == SocketState::Open) {
                 Some(peer) => return_address(call, peer),
@@ -161,15 +156,6 @@ impl Program {
             return Ok(failure(libc::EISCONN));
         }
         let was_new = self.network.socket(id).state == SocketState::New;
-        if self.network.socket(id).kind == Kind::Unix {
-            let path = call.tracee.read_bytes(call.arguments[1] + 2, (call.int(2) - 2).clamp(0, 108) as usize)?;
-            let path = String::from_utf8_lossy(&path);
-            let path = path.split('\0').find(|part| !part.is_empty()).unwrap_or_default();
-            if !path.ends_with(NAME_SERVICE_CACHE) {
-                self.report_once(Output::Unreachable, format!("{path} (Unix socket)"));
-            }
-            return Ok(failure(libc::ENOENT));
-        }
         if was_new || self.network.socket(id).kind == Kind::Udp {
             self.network.connect(id, read_address(call, call.arguments[1])?, &mut self.outputs)?;
         }

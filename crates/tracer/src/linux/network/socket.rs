@@ -38,8 +38,6 @@ pub enum Kind {
     Tcp,
     /// Drops all datagrams, and receives none.
     Udp,
-    /// Never connects.
-    Unix,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -237,7 +235,6 @@ impl Socket {
             (libc::SOL_SOCKET, libc::SO_ERROR) => self.take_error()?,
             (libc::SOL_SOCKET, libc::SO_TYPE) if self.kind == Kind::Udp => libc::SOCK_DGRAM,
             (libc::SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
-            (libc::SOL_SOCKET, libc::SO_DOMAIN) if self.kind == Kind::Unix => libc::AF_UNIX,
             (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
             (libc::SOL_SOCKET, libc::SO_PROTOCOL) if self.kind == Kind::Tcp => libc::IPPROTO_TCP,
             (libc::SOL_SOCKET, libc::SO_SNDBUF | libc::SO_RCVBUF) => 2 * RECEIVE_BUFFER as i32,

@@ -76,6 +76,12 @@ impl Drop for Core {
     }
 }
 
+/// Whether the processor and the kernel can make `cpuid` fault.
+pub fn can_cpuid_fault() -> bool {
+    // SAFETY: the call takes no pointers, and sets the mode that the thread has.
+    unsafe { libc::syscall(libc::SYS_arch_prctl, ARCH_SET_CPUID, u64::from(!IS_FAULTING.get())) == 0 }
+}
+
 /// Not every processor can make `cpuid` fault, so errors are ignored.
 fn set_faulting(is_faulting: bool) {
     IS_FAULTING.set(is_faulting);

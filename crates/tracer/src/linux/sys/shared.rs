@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicI32, AtomicI64};
 
 use crate::linux::layout::PAGE_SIZE;
 
-/// The contents of the shared page. The vDSO reads and writes the first three fields.
+/// The contents of the shared page. The code in `vdso_code.rs` uses all fields but the last.
 #[repr(C)]
 pub struct Page {
     /// The program's monotonic clock, in nanoseconds.
@@ -17,6 +17,10 @@ pub struct Page {
     pub wall_offset: AtomicI64,
     /// The number of clock readings after which the running thread yields.
     pub readings_left: AtomicI64,
+    /// The number of clock readings after which they take longer.
+    pub cheap_readings_left: AtomicI64,
+    /// The simulated id of the thread whose turn it is.
+    pub running_thread: AtomicI32,
     /// The `errno` with which the first process failed to start.
     pub start_error: AtomicI32,
 }

@@ -64,6 +64,16 @@ impl Tracee {
         self.request(libc::PTRACE_SYSCALL as _, 0, 0)
     }
 
+    /// Resumes the thread for one instruction.
+    pub fn step(self) -> io::Result<()> {
+        self.request(libc::PTRACE_SINGLESTEP as _, 0, 0)
+    }
+
+    /// The x87 and SSE registers, in the format of `fxsave`.
+    pub fn vector_registers(self) -> io::Result<[u8; 512]> {
+        self.get(libc::PTRACE_GETFPREGS as _, 0)
+    }
+
     pub fn registers(self) -> io::Result<Registers> {
         self.get(libc::PTRACE_GETREGS as _, 0)
     }

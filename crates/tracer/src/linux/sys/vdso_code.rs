@@ -3,14 +3,16 @@
 use std::mem::offset_of;
 
 use super::shared::Page;
-use crate::linux::clock::{READING_NS, WALL_CLOCKS};
+use crate::linux::clock::{READING_NS, SLOW_READING_NS, WALL_CLOCKS};
 use crate::linux::layout::CLOCK_PAGE;
 
 /// The distance between the entry points, in bytes.
 pub const FUNCTION_SIZE: usize = 64;
 /// The symbols, in the order of their code.
 pub const FUNCTIONS: [&str; 4] = ["__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time", "__vdso_getcpu"];
-const CODE_SIZE: usize = 6 * FUNCTION_SIZE;
+/// The position in [`CODE`] of the replacement for the start of the C library's `syscall`.
+pub const SYSCALL_START: usize = 6 * FUNCTION_SIZE;
+const CODE_SIZE: usize = 7 * FUNCTION_SIZE;
 
 // The code is data here: it is copied into the program, and never runs in this process.
 std::arch::global_asm!(
@@ -69,7 +71,10 @@ std::arch::global_asm!(
     "mov eax, {sched_yield}",
     "syscall",
     "2: add qword ptr [r8 + {now}], {reading_ns}",
-    "mov rax, [r8 + {now}]",
+    "dec qword ptr [r8 + {cheap_readings_left}]",
+    "jns 2f",
+    "add qword ptr [r8 + {now}], {slow_reading_ns} - {reading_ns}",
+    "2: mov rax, [r8 + {now}]",
     "cmp edi, 32",
     "jae 2f",
     "mov ecx, {wall_clocks}",
@@ -80,6 +85,22 @@ std::arch::global_asm!(
     "mov ecx, 1000000000",
     "div rcx",
     "ret",
+    // Called from the start of the C library's `syscall`. Returns from that function for `gettid`, and otherwise moves the
+    // arguments as the replaced code did.
+    ".org odradek_vdso_code + {syscall_start}",
+    "cmp rdi, {gettid}",
+    "jne 2f",
+    "pop rax",
+    "movabs rax, {page}",
+    "mov eax, [rax + {running_thread}]",
+    "ret",
+    "2: mov rax, rdi",
+    "mov rdi, rsi",
+    "mov rsi, rdx",
+    "mov rdx, rcx",
+    "mov r10, r8",
+    "mov r8, r9",
+    "ret",
     ".org odradek_vdso_code + {code_size}",
     ".popsection",
     size = const FUNCTION_SIZE,
@@ -88,6 +109,11 @@ std::arch::global_asm!(
     now = const offset_of!(Page, now),
     wall_offset = const offset_of!(Page, wall_offset),
     readings_left = const offset_of!(Page, readings_left),
+    cheap_readings_left = const offset_of!(Page, cheap_readings_left),
+    running_thread = const offset_of!(Page, running_thread),
+    syscall_start = const SYSCALL_START,
+    gettid = const libc::SYS_gettid,
+    slow_reading_ns = const SLOW_READING_NS,
     reading_ns = const READING_NS,
     wall_clocks = const WALL_CLOCKS,
     sched_yield = const libc::SYS_sched_yield,

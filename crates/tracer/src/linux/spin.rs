@@ -1,0 +1,135 @@
+//! Ends the turn of a thread that spins on memory until another thread changes it, as MongoDB does at its shutdown.
+//!
+//! The watchdog interrupts a long turn at a point that real time decides. The tracer then steps through the thread's
+//! instructions. Only if its state repeats exactly does the thread yield, at a point of that cycle which the seed decides.
+//! So the moment of the interruption leaves no trace. The state is the registers, and the memory near their values.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+
+use rand::RngExt;
+
+use super::Program;
+use super::clock::call_time;
+use super::sys::tracee::Tracee;
+use super::sys::wait::Stop;
+use super::thread::Id;
+
+/// The number of instructions within which a cycle is found.
+const MAX_STEPS: usize = 2000;
+/// The number of turns that a thread may end in this way without waiting. They take about 0.25 s of simulated time.
+const MAX_TURNS: u32 = 256;
+/// The size of the pieces of memory that are compared. Three lie around each register's value.
+const PIECE: u64 = 256;
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct State {
+    /// The general registers, of which the first is the instruction pointer.
+    general: [u64; 19],
+    vector: [u8; 512],
+}
+
+/// The result of stepping through a thread's instructions.
+pub enum Probe {
+    /// The thread is in a cycle, and its turn ends.
+    Yields,
+    /// The thread makes progress, or is about to make a call.
+    Continues,
+    /// The thread has stopped for a signal, or has ended.
+    Stopped(Stop),
+}
+
+fn state_of(tracee: Tracee) -> io::Result<State> {
+    let it = tracee.registers()?;
+    #[rustfmt::skip]
+    let general = [
+        it.rip, it.eflags, it.fs_base, it.rax, it.rbx, it.rcx, it.rdx, it.rsi, it.rdi, it.rbp, it.rsp, it.r8, it.r9, it.r10,
+        it.r11, it.r12, it.r13, it.r14, it.r15,
+    ];
+    Ok(State { general, vector: tracee.vector_registers()? })
+}
+
+/// The memory that the registers of a cycle point to, which shows a counter that never enters a register.
+fn memory_near(tracee: Tracee, cycle: &[State]) -> Vec<Option<[u8; PIECE as usize]>> {
+    let values = cycle.iter().flat_map(|state| state.general);
+    let pieces: BTreeSet<u64> =
+        values.flat_map(|it| [it.saturating_sub(PIECE), it, it.saturating_add(PIECE)]).map(|it| it / PIECE).collect();
+    pieces.into_iter().map(|piece| tracee.read(piece * PIECE).ok()).collect()
+}
+
+impl Program {
+    /// Examines a thread that has stopped between two instructions.
+    pub(super) fn probe_for_spin(&mut self, id: Id) -> io::Result<Probe> {
+        if self.threads.len() == 1 || self.thread(id).spinning_turns >= MAX_TURNS {
+            return Ok(Probe::Continues);
+        }
+        // The kernel would remove the handler of a blocked SIGTRAP at a step.
+        let tracee = self.thread(id).tracee;
+        let mask = tracee.signal_mask()?;
+        tracee.set_signal_mask(mask & !(1 << (libc::SIGTRAP - 1)))?;
+        let probe = self.find_cycle(id)?;
+        if !matches!(probe, Probe::Stopped(Stop::Ended(_))) {
+            tracee.set_signal_mask(mask)?;
+        }
+        if matches!(probe, Probe::Yields) {
+            self.thread(id).spinning_turns += 1;
+            self.clock.advance(call_time(self.threads[&id].spinning_turns));
+        }
+        Ok(probe)
+    }
+
+    fn find_cycle(&mut self, id: Id) -> io::Result<Probe> {
+        let tracee = self.thread(id).tracee;
+        let (mut states, mut indexes, mut state) = (Vec::new(), BTreeMap::new(), state_of(tracee)?);
+        let mut cycle = loop {
+            if let Some(index) = indexes.insert(state.clone(), states.len()) {
+                break states.split_off(index);
+            } else if states.len() == MAX_STEPS {
+                return Ok(Probe::Continues);
+            }
+            states.push(state.clone());
+            if let Some(probe) = self.step(id, &mut state)? {
+                return Ok(probe);
+            }
+        };
+        let memory = memory_near(tracee, &cycle);
+        for expected in cycle[1..].iter().chain(&cycle[..1]) {
+            match self.step(id, &mut state)? {
+                None if state == *expected => {}
+                other => return Ok(other.unwrap_or(Probe::Continues)),
+            }
+        }
+        if memory != memory_near(tracee, &cycle) {
+            return Ok(Probe::Continues);
+        }
+        // A fixed point could always be one at which the thread holds a lock that the others need.
+        cycle.sort_unstable();
+        let target = &cycle[self.schedule.random_range(0..cycle.len())];
+        for _ in 0..cycle.len() {
+            if state == *target {
+                break;
+            } else if let Some(probe) = self.step(id, &mut state)? {
+                return Ok(probe);
+            }
+        }
+        Ok(Probe::Yields)
+    }
+
+    /// Runs one instruction and updates `state`, or returns the reason why the probe ends.
+    fn step(&mut self, id: Id, state: &mut State) -> io::Result<Option<Probe>> {
+        let tracee = self.thread(id).tracee;
+        // `syscall` and `pushf` would show the program the processor's flag for stepping.
+        if matches!(tracee.read(state.general[0]), Ok([0x0f, 0x05] | [0x9c, _]) | Err(_)) {
+            return Ok(Some(Probe::Continues));
+        }
+        tracee.step()?;
+        match self.wait(id)? {
+            // A breakpoint of the program has the code SI_KERNEL.
+            Stop::Signal(libc::SIGTRAP) if i32::from(tracee.signal_info()?[8]) == libc::TRAP_TRACE => {
+                *state = state_of(tracee)?;
+                Ok(None)
+            }
+            other => Ok(Some(Probe::Stopped(other))),
+        }
+    }
+}
