@@ -4,6 +4,9 @@
 //   client ping HOST PORT   sends one ApiVersions request, and waits for the response
 //   client hold HOST PORT   connects, and waits until the connection ends
 //   client produce KEY...   writes a record with each key to orders/0 at localhost:9092
+//   client serve HOST PORT  listens; greets each peer by name, and sends back all that arrives
+//   client count HOST PORT SECONDS  listens; begins to accept after a delay, and sends each peer the number of its bytes
+//   client ignore HOST PORT listens; closes each connection after a second without reading it
 //   client spin             loops without a system call
 //   client block            waits for a lock that it holds itself
 //   client forbid COMMAND   runs a command on a machine that forbids ptrace
@@ -39,6 +42,29 @@ static int dial(const char *host, const char *port) {
 static void copy(int from, int to) {
     for (long length; (length = check(read(from, buffer, sizeof buffer)));)
         for (long done = 0; done < length;) done += check(write(to, buffer + done, length - done));
+}
+
+static void serve(const char *mode, const char *host, const char *port, int delay) {
+    struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM}, *found;
+    if (getaddrinfo(host, port, &hints, &found)) exit(2);
+    int listener = check(socket(AF_INET, SOCK_STREAM, 0));
+    check(bind(listener, found->ai_addr, found->ai_addrlen)), check(listen(listener, 1)), sleep(delay);
+    for (;;) {
+        struct sockaddr peer;
+        char own_name[64], peer_name[64];
+        int fd = check(accept(listener, &peer, &(socklen_t){sizeof peer}));
+        long total = 0;
+        if (!strcmp(mode, "serve")) {
+            gethostname(own_name, sizeof own_name), getnameinfo(&peer, sizeof peer, peer_name, sizeof peer_name, 0, 0, 0);
+            dprintf(fd, "%s greets %s: ", own_name, peer_name), copy(fd, fd);
+        } else if (!strcmp(mode, "count")) {
+            for (long length; (length = check(read(fd, buffer, sizeof buffer)));) total += length;
+            dprintf(fd, "%ld\n", total);
+        } else {
+            sleep(1);
+        }
+        close(fd);
+    }
 }
 
 static unsigned char *put_at(unsigned char *at, uint64_t value, int size) {
@@ -100,6 +126,7 @@ int main(int count, char **words) {
         for (int index = 2; index < count; index++) produce(fd, words[index]);
         return 0;
     }
+    if (strstr("serve count ignore", words[1])) serve(words[1], words[2], words[3], count > 4 ? atoi(words[4]) : 0);
     int fd = dial(words[2], words[3]);
     if (!strcmp(words[1], "ping")) return begin_request(18, 0), exchange(fd), 0;
     if (!strcmp(words[1], "send")) copy(0, fd), check(shutdown(fd, SHUT_WR));

@@ -5,6 +5,7 @@ mod cli;
 mod closed;
 mod faults;
 mod files;
+mod listening;
 mod no_cluster;
 mod script;
 mod stubs;

@@ -71,13 +71,14 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["KAFKA_DIR", "RABBITMQ_DIR", "ACTIVEMQ_DIR"], "In a printed command: replace it with the folder of an unpacked release of that broker."),
     ]),
     ("Programs", &[
-        term(&["program"], "Your own service, which `command` starts. The program runs unmodified in simulated time, and reaches only the brokers and the stubs."),
+        term(&["program"], "Your own service, which `command` starts. The program runs unmodified in simulated time, and reaches only the nodes of the scenario."),
         term(&["stub"], "An HTTP server with fixed responses that programs can call. A stub is a node, so faults can name it."),
         term(&["flow"], "The expectation that each input of a service has its output. Inputs and outputs are records, messages or facts."),
         term(&["fact"], "Something that a service did, with an id: a line of a program's output that matches one of its `facts`, a request to a stub, or a call of `odradek::did`."),
         term(&["placeholder", "bootstrap"], "A name in braces in a program's `command` or `env`, such as `{bootstrap}`, that is replaced for each node. `odradek explain env` lists them."),
         term(&["crash loop", "crash-loop", "program/crash-loop"], "A program exits again and again, and no fault explains it. The run ends and fails."),
         term(&["never-connected", "program/never-connected"], "A program sent no request to a broker, so the run proved nothing. Usually the program has another address, or uses TLS."),
+        term(&["never-listened", "program/never-listened"], "No node of a program listened on its `port` at an address that other nodes reach. The run ends and fails."),
     ]),
     ("Records", &[
         term(&["sent"], "Records that a service gave to its producer."),

@@ -133,7 +133,7 @@ pub fn run_plan_streamed(
 ) -> Result<DetailedOutcome, RunError> {
     let mut run_data = simulate(plan, options, &UserServices::default(), extras, sink)?;
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
-    let (measures, programs) = (run_data.measures, std::mem::take(&mut run_data.program_log));
+    let (measures, programs) = (run_data.measures, run_data.program_log.clone());
     let warnings = run_data.warnings.drain(..).map(RunWarning::of).collect();
     let outcome = conclude(plan, options, run_data);
     Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings })

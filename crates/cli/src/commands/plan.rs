@@ -108,6 +108,7 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         let node = format!("{}-0", program.service);
         let words: Vec<String> = program.command.iter().map(|it| shell_quote(&plan.expand(it, &node))).collect();
         let line = format!("{}: {}, in {}", program.service, scenario::hide_secrets(&words.join(" ")), program.dir);
+        let line = line + &program.port.map(|port| format!(", on port {port}")).unwrap_or_default();
         writeln!(out, "program   {}", state::one_line(&line))?;
     }
     for stub in &plan.stubs {

@@ -61,7 +61,7 @@ pub fn fails_at_start(record: &RunRecord) -> bool {
     let has = |prefix: &str| record.violations.iter().any(|it| !it.expected && it.signature.starts_with(prefix));
     // A run that hung or aborted has no events, and its faults are unknown.
     let is_early = record.faults == 0 && record.events > 0;
-    has("program/never-connected") || (is_early && (has("program/") || record.verdict == Verdict::Error))
+    has("program/never-") || (is_early && (has("program/") || record.verdict == Verdict::Error))
 }
 
 /// Refuses a plan without a cluster, or with programs or stubs, for a command that runs in real time.

@@ -46,6 +46,7 @@ const TERMS_WITHOUT_ROW: &[&str] = &[
     "placeholder",
     "crash loop",
     "never-connected",
+    "never-listened",
     "sent",
     "unreadable",
     "aborted",

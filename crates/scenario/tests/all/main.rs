@@ -4,6 +4,7 @@ mod activemq;
 mod chaos;
 mod conditions;
 mod docs;
+mod endpoints;
 mod errors;
 mod events;
 mod failures;

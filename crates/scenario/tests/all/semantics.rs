@@ -264,6 +264,7 @@ fn every_documented_key_is_known_to_the_reader() {
     let processor = "[[topic]]\nname = \"invoices\"\n[[processor]]\nname = \"billing\"\ngroup = \"billing\"\nfrom = [\"orders\"]\n\
                      to = \"invoices\"\n";
     let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n[[group]]\nname = \"mail\"\n\
+                  [[service]]\nname = \"api\"\ncommand = [\"true\"]\n\
                   [[stub]]\nname = \"payments\"\nroutes = [{}]\n[[caller]]\nname = \"browser\"\n";
     let text = format!("{}{processor}{others}{fault}", template("t"));
     for key in scenario::keys() {
@@ -276,6 +277,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "fault" => "it.",
             "stub" => "payments.",
             "caller" => "browser.",
+            "service" => "api.",
             "note" | "reseed" | "expect.eventually" => "0.",
             "variant" => "v.",
             _ => "",

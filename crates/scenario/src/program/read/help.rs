@@ -30,6 +30,10 @@ pub(crate) fn key_help(table: &str, entry: &Entry) -> Option<&'static str> {
         ("stub", "method" | "path" | "status" | "body") => {
             Some("it belongs to a route: write routes = [{ path = \"/charge\", status = 200 }]")
         }
+        ("service", "topic" | "topics" | "group" | "queue" | "queues") => {
+            Some("leave it out: a [[service]] may read and write anywhere; or make the program a [[consumer]]")
+        }
+        ("service", "ports") => Some("write the one `port` that others use; the program may listen on more"),
         _ if !SERVICE_TABLES.contains(&table) => None,
         _ if nearest(key, &["command"]).is_some() => Some(SYNONYMS[0].1),
         _ => SYNONYMS.iter().find(|(keys, _)| keys.contains(&key)).map(|(_, help)| *help),

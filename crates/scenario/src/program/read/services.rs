@@ -18,6 +18,11 @@ fn service(reader: &mut Reader, mut table: Table<'_>) -> Option<Service> {
         return None;
     }
     let (name, count) = client(reader, &mut table);
+    if name.eq_ignore_ascii_case("localhost") {
+        let help = "choose a name such as \"api\"; localhost with the service's `port` leads to the service too";
+        let problem = Problem::with_help(format!("a service cannot be named `{name}`"), help);
+        reader.report.error(table.value_span("name"), problem);
+    }
     table.finish(&mut reader.report);
     Some(Service::new(name, count))
 }
