@@ -53,6 +53,8 @@ pub(crate) struct Names {
     pub(crate) programs: Set<String>,
     /// The clients that send HTTP requests.
     pub(crate) callers: Set<String>,
+    /// The clients that are a `[[service]]`.
+    pub(crate) services: Set<String>,
     pub(crate) stubs: Set<String>,
     pub(crate) servers: Set<String>,
     /// The `checks` of all servers.

@@ -109,6 +109,7 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
         smaller.extend(candidate_with(plan, |plan| drop(plan.producers.remove(index))));
         smaller.extend(candidate_with(plan, |plan| plan.producers[index].count = 1));
     }
+    smaller.extend((0..plan.services.len()).filter_map(|it| candidate_with(plan, |plan| plan.services[it].count = 1)));
     smaller.iter_mut().for_each(queue::remove_unused_options);
     smaller
 }

@@ -72,6 +72,7 @@ impl RecoveryTimeouts {
             }
         }
         let clients = plan.producers.iter().map(|it| it.count).chain(plan.consumers.iter().map(|it| it.count));
+        let clients = clients.chain(plan.services.iter().map(|it| it.count));
         Some(RecoveryTimeouts {
             brokers: (1..=plan.cluster.brokers).map(|id| broker_name(id as i32)).collect(),
             slack: 10 * SECOND + 100 * (latency + sync),

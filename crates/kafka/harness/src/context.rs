@@ -80,6 +80,10 @@ pub(super) fn context(plan: &Plan) -> Context {
             clients.insert(Name::new(&node), spec);
         }
     }
+    // A service is judged as a consumer that declares neither a group nor topics.
+    for node in plan.services.iter().flat_map(|service| plan.first_nodes(&service.name)) {
+        clients.insert(Name::new(&node), ClientSpec { kind: ClientKind::Consumer, ..ClientSpec::default() });
+    }
     let programs = oracle::program_nodes(plan);
     let has_built_in =
         |is_match: fn(&ClientSpec) -> bool| clients.iter().any(|(node, it)| is_match(it) && !programs.contains(node));

@@ -219,7 +219,15 @@ fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
 /// Reads the name of a consumer as a selector for all its nodes.
 fn consumer(reader: &mut Reader, item: &Item) -> Option<Selector> {
     let name = String::read(item, &mut reader.report)?;
-    reader.report.check(item.span, reader.names.dialect.check_consumer(&reader.names, &name));
+    let result = match (reader.names.services.contains(&name), reader.names.added_nodes.contains_key(&name)) {
+        (false, _) => reader.names.dialect.check_consumer(&reader.names, &name),
+        (true, false) => Ok(()),
+        (true, true) => Err(Problem::with_help(
+            format!("`add-member` cannot act on the service `{name}`"),
+            "make it a [[consumer]], which may have a `port` too",
+        )),
+    };
+    reader.report.check(item.span, result);
     Some(Selector::Group(name))
 }
 

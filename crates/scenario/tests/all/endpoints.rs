@@ -53,7 +53,7 @@ fn a_name_that_leads_nowhere_or_to_two_places_is_an_error() {
         ("service.api.name='pay'", "the name of a stub too"),
         ("service.api.name='localhost'", "cannot be named `localhost`"),
         ("service.api.topics=['t']", "[[consumer]]"),
-        ("fault=[{ at = '1s', kind = 'add-member', consumer = 'api' }]", "unknown consumer"),
+        ("fault=[{ at = '1s', kind = 'add-member', consumer = 'api' }]", "cannot act on the service `api`"),
     ] {
         let options = Options { set: vec![set.to_owned()], ..Options::default() };
         let error = Plan::parse_with("s", &format!("{SERVICES}{}", CLUSTERS[0]), &options).expect_err(set).to_string();

@@ -23,6 +23,7 @@ fn service(reader: &mut Reader, mut table: Table<'_>) -> Option<Service> {
         let problem = Problem::with_help(format!("a service cannot be named `{name}`"), help);
         reader.report.error(table.value_span("name"), problem);
     }
+    reader.names.services.insert(name.clone());
     table.finish(&mut reader.report);
     Some(Service::new(name, count))
 }
