@@ -10,7 +10,7 @@ seed = 1
 stub = [{ name = "pay", aliases = ["pay.example:443"] }]
 service = [
   { name = "web", command = ["web", "{url:api}", "{host:api}:{port:api}"] },
-  { name = "api", count = 2, command = ["api"], port = 8080, aliases = ["Backend", "localhost:80"] },
+  { name = "api", count = 2, command = ["api"], port = 8080, aliases = ["Backend", "localhost:81"] },
 ]
 "#;
 const CLUSTERS: [&str; 3] = [
