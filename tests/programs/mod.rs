@@ -8,4 +8,5 @@ mod files;
 mod listening;
 mod no_cluster;
 mod script;
+mod servers;
 mod stubs;

@@ -78,7 +78,7 @@ fn default_name(scenario: &str, signature: &str) -> String {
 fn portable(plan: &Plan, name: &str, folder: &Path) -> Plan {
     let mut plan = plan.clone();
     plan.name = name.to_owned();
-    for program in &mut plan.programs {
+    for program in plan.all_programs_mut() {
         let dir = fs::canonicalize(&program.dir).unwrap_or_else(|_| program.dir.clone().into());
         program.dir = relative(&dir, folder).display().to_string();
         program.hashes.clear();
@@ -96,9 +96,9 @@ fn relative(target: &Path, base: &Path) -> PathBuf {
 
 fn header(plan: &Plan, signature: &str, source: &str) -> String {
     let (signature, source) = (state::one_line(signature), state::one_line(source));
-    let programs = match plan.programs.is_empty() {
-        true => "",
-        false => {
+    let programs = match plan.has_processes() {
+        false => "",
+        true => {
             "# If the fix is in your program, leave this file as it is: the plan runs the current files in `dir`.\n"
         }
     };

@@ -88,7 +88,7 @@ impl Runner for WorkerRunner {
             }
         };
         // Without programs, a search takes seconds.
-        if !plan.programs.is_empty() {
+        if plan.has_processes() {
             self.shared.count(plan, has_failed);
         }
         has_failed

@@ -14,6 +14,7 @@ use crate::outcome::{
     ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
 use crate::phases::RunData;
+use crate::program::server::checks;
 use crate::{fates, flows, service_rows, tables, vacuity, verdict};
 
 /// The value of [`RunRecord::schema`].
@@ -116,7 +117,7 @@ fn oracle_record(report: &OracleReport) -> OracleRecord {
 fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
     let record = |finding: &oracle::Finding| ViolationRecord {
         oracle: finding.oracle.to_owned(),
-        expected: plan.expect.violation.iter().any(|expected| expected == finding.oracle)
+        expected: plan.expect.violation.iter().any(|it| checks::names(it, finding.oracle, &finding.signature))
             && !flows::is_unfinished(finding),
         signature: finding.signature.clone(),
         event: finding.event.0,

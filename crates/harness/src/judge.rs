@@ -78,6 +78,8 @@ struct Folds {
     /// `None` unless the plan has flows.
     flow_history: Option<flows::History>,
     flows: Vec<FlowResult>,
+    /// `None` unless the checks of servers have run.
+    checks: Option<oracle::OracleReport>,
     /// The number of findings already emitted as events.
     emitted: usize,
 }
@@ -139,6 +141,7 @@ impl Judge {
             facts: Vec::new(),
             flow_history: (!plan.flows.is_empty()).then(flows::History::default),
             flows: Vec::new(),
+            checks: None,
             emitted: 0,
         };
         Judge(Rc::new(Inner {
@@ -382,7 +385,8 @@ impl Judge {
     pub(crate) fn finish(&self, end: &EndOfRun, run_state: &RunState) {
         self.catch_up();
         let mut folds = self.0.folds.borrow_mut();
-        let Folds { state, history, oracles, expectations, findings, facts, flow_history, flows, .. } = &mut *folds;
+        let Folds { state, history, oracles, expectations, findings, facts, flow_history, flows, checks, .. } =
+            &mut *folds;
         let first_new = findings.len();
         // User checks and flows come first, because they describe a failure in the service's own terms.
         findings.extend(self.0.user_services.run_checks(facts, (state.last, state.at)));
@@ -400,6 +404,7 @@ impl Judge {
             });
             flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         }
+        *checks = crate::program::server::checks::judge(&self.0.plan, run_state, findings);
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
         reason::explain(findings, first_new, &view);
@@ -424,7 +429,13 @@ impl Judge {
             fact_count: folds.facts.len(),
             has_user_checks: !self.0.user_services.checks.is_empty(),
             state: std::mem::take(&mut folds.state),
-            reports: folds.oracles.report().into_iter().chain(flows::report(&folds.flows)).collect(),
+            reports: folds
+                .oracles
+                .report()
+                .into_iter()
+                .chain(flows::report(&folds.flows))
+                .chain(folds.checks.clone())
+                .collect(),
             flows: std::mem::take(&mut folds.flows),
             not_applicable: folds.oracles.not_applicable(),
             fates: crate::fates::without_retry_stages(&self.0.plan, folds.oracles.fates()),

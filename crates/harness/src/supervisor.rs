@@ -13,7 +13,7 @@ pub(crate) fn start(run: &RunContext) {
     let RunContext { world, plan, user_services, .. } = run;
     let has_restartable_consumer = plan.consumers.iter().any(|consumer| consumer.restart.is_some());
     let has_transactions = plan.producers.iter().any(|producer| producer.transactions.is_some());
-    let has_user_code = !plan.programs.is_empty() || !user_services.services.is_empty();
+    let has_user_code = plan.has_processes() || !user_services.services.is_empty();
     if has_restartable_consumer || has_transactions || has_user_code {
         world.spawn(supervise(run.clone()));
     }
@@ -50,7 +50,7 @@ fn belongs_to(plan: &Plan, node: Name, service: &str) -> bool {
 
 /// The delay before a node is restarted, or `None` if it stays down.
 fn restart_delay_ns(plan: &Plan, node: Name, is_user_service: bool) -> Option<u64> {
-    if let Some(program) = plan.programs.iter().find(|program| belongs_to(plan, node, &program.service)) {
+    if let Some(program) = plan.all_programs().find(|program| belongs_to(plan, node, &program.service)) {
         return Some(program.restart.nanos());
     }
     match plan.consumers.iter().find(|consumer| belongs_to(plan, node, &consumer.name)) {

@@ -8,6 +8,7 @@ use crate::component::Cluster;
 use crate::faults::Effect;
 use crate::phases::RunData;
 use crate::program::evidence;
+use crate::program::server::checks;
 use crate::unacknowledged::UnacknowledgedWrites;
 
 /// One reason why a run proved nothing.
@@ -129,7 +130,7 @@ fn oracles(plan: &Plan, run_data: &RunData) -> Option<Vacuity> {
 /// Reports that a run without a cluster, which has no oracles, had no check or nothing to apply its checks to.
 fn without_oracles(plan: &Plan, RunData { results, program_log, .. }: &RunData) -> Option<Vacuity> {
     let has_conditions = !(plan.expect.never.is_empty() && plan.expect.eventually.is_empty());
-    if plan.flows.is_empty() && !has_conditions && !results.has_user_checks {
+    if plan.flows.is_empty() && !has_conditions && !results.has_user_checks && !checks::can_fail(plan) {
         return Some(Vacuity::of("checks", "the scenario has none; add `flows`, `never` or `eventually` to [expect]"));
     }
     let is_idle = results.fact_count == 0 && program_log.lines.is_empty();

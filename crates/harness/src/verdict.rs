@@ -7,6 +7,7 @@ use crate::component::Components;
 use crate::fates;
 use crate::outcome::{Verdict, ViolationRecord};
 use crate::phases::RunData;
+use crate::program::server::checks;
 use crate::program::{Failure, evidence};
 use crate::vacuity::Vacuity;
 
@@ -59,7 +60,7 @@ fn failure(plan: &Plan, violations: &[ViolationRecord], vacuities: &[Vacuity]) -
         let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
         return Some(format!("{}: {}{more}", unexpected.oracle, unexpected.summary));
     }
-    let fired = |slug: &String| violations.iter().any(|violation| violation.oracle == *slug);
+    let fired = |slug: &String| violations.iter().any(|it| checks::names(slug, &it.oracle, &it.signature));
     if let Some(missing) = plan.expect.violation.iter().find(|slug| !fired(slug)) {
         return Some(format!("the scenario expects a violation of {missing}, and none was found"));
     }

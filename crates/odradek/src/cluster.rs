@@ -247,7 +247,7 @@ impl Cluster {
             console::warn_once(&format!("{file}: {}", warning.message), &format!(" (first with seed {seed})"));
         }
         // A program is traced by the process that started it, and the tests of a package share one process.
-        if let Some(program) = plan.programs.first() {
+        if let Some(program) = plan.all_programs().next() {
             panic_with(&format!(
                 "{file}: `{}` has a `command`, and this library runs only services that are functions\n\
                  help: run the scenario with `odradek sweep {file} --seeds 50`, or remove `command` and pass the \

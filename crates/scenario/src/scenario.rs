@@ -53,7 +53,7 @@ impl Source {
     /// Makes the `dir` of each program absolute, if the folder of the text is known.
     fn locate_programs(&self, plan: &mut Plan) {
         let Some(folder) = &self.folder else { return };
-        for program in plan.programs.iter_mut().chain(plan.servers.iter_mut().map(|server| &mut server.program)) {
+        for program in plan.all_programs_mut() {
             let (mut dir, mut rest) = (folder.clone(), Path::new(&program.dir).components().peekable());
             // Only a leading `..` can be removed, since any other may follow a symbolic link.
             while let Some(part) = rest.next_if(|part| matches!(part, Component::CurDir | Component::ParentDir)) {

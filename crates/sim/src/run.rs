@@ -147,9 +147,10 @@ fn simulate(
     sink: Option<EventSink>,
 ) -> Result<RunData, RunError> {
     program::check_plan(plan, user_services).map_err(RunError::Program)?;
+    let servers = program::server::prepare(plan).map_err(RunError::Program)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
-    let has_user_code =
-        plan.programs.is_empty() && !(user_services.services.is_empty() && user_services.checks.is_empty());
+    let has_functions = !(user_services.services.is_empty() && user_services.checks.is_empty());
+    let has_user_code = has_functions && !plan.has_processes();
     let attempt = |mode| -> Result<Option<RunData>, RunError> {
         let world_options = world_options(plan, options);
         // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
@@ -157,7 +158,7 @@ fn simulate(
             if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         // Only a run without a trace is attempted twice, so the sink receives no event twice.
-        let sink = sink.clone();
+        let (sink, servers) = (sink.clone(), servers.clone());
         let run = move |world: host::sim::World| {
             if let Some(sink) = sink {
                 world.stream_events(sink);
@@ -166,6 +167,7 @@ fn simulate(
             let components = components(&owned_plan);
             let run = RunContext::new(world.into(), owned_plan, components, user_services);
             let run = RunContext { meter, has_coverage: extras.coverage, ..run };
+            program::server::install(&run, servers);
             Box::pin(run_phases(run, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
@@ -192,7 +194,7 @@ fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
 fn may_batch(plan: &Plan, options: &RunOptions, extras: Extras) -> bool {
     // A run with coverage is one of a search, in which most runs pass even with a flaw.
     let expects_no_violation = (plan.cluster.flaws.is_empty() || extras.coverage) && plan.expect.violation.is_empty();
-    let is_plain = plan.notes.is_empty() && plan.flows.is_empty() && plan.programs.is_empty();
+    let is_plain = plan.notes.is_empty() && plan.flows.is_empty() && !plan.has_processes();
     options.trace == Mode::None && expects_no_violation && is_plain
 }
 

@@ -64,6 +64,8 @@ pub enum Input {
     Reset(ConnectionId),
     /// Sends SIGTERM to the program's first process.
     Terminate,
+    /// Sends SIGINT to the program's first process.
+    Interrupt,
 }
 
 /// A TCP port on which a program listens.

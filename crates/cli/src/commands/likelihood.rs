@@ -29,7 +29,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_record).transpose()?.flatten();
     let (record, events) = run_traced(&plan, arguments)?;
-    if !plan.programs.is_empty() && programs::fails_at_start(&record) {
+    if plan.has_processes() && programs::fails_at_start(&record) {
         let reason = state::one_line(&record.reason);
         return Err(CliError::input(format!(
             "error: the program fails regardless of faults, and so at any time\n{reason}"
@@ -47,7 +47,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let chaos_start_ns = plan.phases.chaos_starts().nanos();
     let end = scenario::Duration::from_nanos(failed_at.saturating_sub(chaos_start_ns)).min(plan.phases.chaos);
     errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
-    if !plan.programs.is_empty() {
+    if plan.has_processes() {
         let runs = (arguments.points + arguments.points / 2) * arguments.tails * 2;
         let minutes = (runs as f64 * record.wall_seconds / worker_pool::size(arguments.jobs) as f64 / 60.0).ceil();
         errln!("note: up to {runs} runs take about {minutes} min; fewer --points and --tails take less");

@@ -111,6 +111,14 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         let line = line + &program.port.map(|port| format!(", on port {port}")).unwrap_or_default();
         writeln!(out, "program   {}", state::one_line(&line))?;
     }
+    for server in &plan.servers {
+        let words = server.program.command.iter().map(|it| shell_quote(&plan.expand(it, &server.name)));
+        let words: Vec<String> = server.preset.iter().map(ToString::to_string).chain(words).collect();
+        let queries = server.queries.keys().map(|name| format!(", fact({name})"));
+        let reads: String = queries.chain(server.checks.keys().map(|name| format!(", check {name}"))).collect();
+        let line = format!("{}:{}: {}{reads}", server.name, server.port, scenario::hide_secrets(&words.join(" ")));
+        writeln!(out, "server    {}", state::one_line(&line))?;
+    }
     for stub in &plan.stubs {
         let route = |it: &scenario::StubRoute| {
             format!("{} {} -> {} as fact({})", it.method.as_deref().unwrap_or("any"), it.path, it.status, it.fact)

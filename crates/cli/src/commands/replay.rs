@@ -72,7 +72,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let status = compare_verdicts(&mut out, &recorded.record, &replayed)?;
     if compare_fingerprints(&mut out, &recorded.record.fingerprint, &replayed.fingerprint)? && changes.is_none() {
         compare_traces(&mut out, &what.join(TRACE), &new_trace)?;
-        if !plan.programs.is_empty() {
+        if plan.has_processes() {
             writeln!(out, "\n{}", programs::CAUSES_OF_DIFFERENCE)?;
         }
     }

@@ -159,7 +159,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
     }
-    if !(plan.programs.is_empty() && plan.stubs.is_empty()) {
+    if plan.has_processes() || !plan.stubs.is_empty() {
         if done.status() == Status::Failed && !programs::fails_at_start(&done.report.record) {
             commands.push(("small", format!("shrink {directory}")));
         }

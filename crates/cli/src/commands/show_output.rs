@@ -50,7 +50,7 @@ fn read(arguments: &Show) -> Result<(Vec<Entry>, Vec<Printed>), CliError> {
         return Ok((Vec::new(), lines));
     }
     let (header, events) = input::partial_trace(path)?;
-    let Some(plan) = input::plan_of(&header).filter(|plan| !plan.programs.is_empty()) else {
+    let Some(plan) = input::plan_of(&header).filter(|plan| plan.has_processes()) else {
         let help = "a producer, consumer or processor with a `command` is one";
         return Err(CliError::input(format!("error: --output: the run has no program\nhelp: {help}")));
     };

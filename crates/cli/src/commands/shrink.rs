@@ -56,7 +56,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     };
     let target = ShrinkTarget { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
     errln!("shrinking {}, seed {}: {wanted}", plan.name, plan.seed);
-    let has_programs = !plan.programs.is_empty();
+    let has_programs = plan.has_processes();
     let attempts = arguments.attempts.unwrap_or(if has_programs { MAX_ATTEMPTS_WITH_PROGRAMS } else { MAX_ATTEMPTS });
     let shared = shrinking::Shared::new();
     let mut search = shrinking::search(target, arguments.timeout, jobs, attempts, &shared)?;
@@ -102,7 +102,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
 }
 
 fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Result<(), CliError> {
-    if plan.programs.is_empty() || !programs::fails_at_start(record) {
+    if !plan.has_processes() || !programs::fails_at_start(record) {
         return Ok(());
     }
     let reason = state::one_line(&record.reason);

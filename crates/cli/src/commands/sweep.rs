@@ -46,7 +46,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let extent = items.extent()?;
     // A test of a program may run only sweeps, and would pass silently if no flow checked its work.
     let plans: Vec<_> = scenarios.iter().map(|(_, scenario)| scenario.resolve(0, None)).collect::<Result<_, _>>()?;
-    input::warn(plans.iter().filter(|plan| !plan.programs.is_empty()));
+    input::warn(plans.iter().filter(|plan| plan.has_processes()));
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     let (mut results, mut aggregate) = match arguments.guided {

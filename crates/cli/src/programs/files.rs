@@ -28,7 +28,7 @@ fn hash(path: &Path) -> Option<String> {
 
 /// Replaces the plan's hashes by those of the files that its programs have read in the run that began at `started`.
 pub fn record(plan: &mut Plan, log: &ProgramLog, started: SystemTime) {
-    for program in &mut plan.programs {
+    for program in plan.all_programs_mut() {
         let entry = |name: &String| {
             let path = Path::new(&program.dir).join(name);
             let (hash, modified) = (hash(&path)?, path.metadata().and_then(|it| it.modified()).ok()?);
@@ -42,7 +42,7 @@ pub fn record(plan: &mut Plan, log: &ProgramLog, started: SystemTime) {
 /// Returns the hashes that a plan has recorded.
 pub fn recorded(plan: &Plan) -> Hashes {
     let mut hashes = Hashes::new();
-    for program in &plan.programs {
+    for program in plan.all_programs() {
         let path = |name| shorten(&Path::new(&program.dir).join(name));
         hashes.extend(program.hashes.iter().map(|(name, hash)| (path(name), hash.clone())));
     }

@@ -43,13 +43,13 @@ pub struct ProgramSummary {
 impl ProgramReport {
     /// Builds the report for a plan that has its hashes. `None` for a run without programs.
     pub fn of(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Option<ProgramReport> {
-        if plan.programs.is_empty() {
+        if !plan.has_processes() {
             return None;
         }
         let summary = ProgramSummary {
             // Such a failure is often cured elsewhere, for example by installing a library.
             files: if fails_at_start(record) { Hashes::new() } else { files::recorded(plan) },
-            last_lines: output::last_lines(record, log),
+            last_lines: output::last_lines(plan, record, log),
             warnings: Warnings::of(log),
         };
         Some(ProgramReport { plan: plan.to_toml(), output: output::file_content(log), summary })
@@ -72,7 +72,7 @@ pub fn refuse_in_real_time(plan: &Plan, command: &str, help: &str) -> Result<(),
             plan.name
         )));
     }
-    let program = plan.programs.first().map(|program| format!("the program `{}`", program.service));
+    let program = plan.all_programs().next().map(|program| format!("the program `{}`", program.service));
     match program.or(plan.stubs.first().map(|stub| format!("the stub `{}`", stub.name))) {
         Some(subject) => Err(CliError::input(format!(
             "error: {subject} runs only in simulated time, and `{command}` runs in real time\nhelp: {help}"

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
+use scenario::Plan;
 use sim::{OutputLine, ProgramLog, RunRecord, Verdict};
 use state::one_line;
 use trace::{Event, EventKind};
@@ -113,7 +114,7 @@ pub fn with_exact_times(stored: Option<Vec<Printed>>, events: &[Event]) -> Vec<P
 
 /// Chooses the lines that come with a failure: the last ones up to the main violation, after those that mention the item
 /// that a flow misses or repeats. Empty if the run passed.
-pub fn last_lines(record: &RunRecord, log: &ProgramLog) -> Vec<String> {
+pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<String> {
     if record.verdict == Verdict::Pass {
         return Vec::new();
     }
@@ -125,6 +126,8 @@ pub fn last_lines(record: &RunRecord, log: &ProgramLog) -> Vec<String> {
     let node = log.nodes.keys().find(is_named).filter(|_| is_crash);
     let mut lines = all_lines(log);
     lines.retain(|line| until.is_none_or(|until| line.at <= until) && node.is_none_or(|node| line.node == *node));
+    // The log of a server would displace the lines of the services.
+    lines.retain(|line| node.is_some() || plan.server(&line.node).is_none());
     let count = if is_crash { repeated_ending(&lines).unwrap_or(LAST_LINES_OF_CRASH) } else { LAST_LINES };
     let first = lines.len().saturating_sub(count);
     let (earlier, last) = lines.split_at(first);

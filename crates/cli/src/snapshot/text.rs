@@ -29,9 +29,9 @@ pub fn render(plan: &Plan, report: &Report) -> String {
     for beginnings in ORACLE_LINES {
         lines.pop_if(|line| beginnings.iter().any(|beginning| line.starts_with(beginning)));
     }
-    let has_programs = !plan.programs.is_empty();
+    let has_programs = plan.has_processes();
     if has_programs {
-        let services: Vec<&str> = plan.programs.iter().map(|program| program.service.as_str()).collect();
+        let services: Vec<&str> = plan.all_programs().map(|program| program.service.as_str()).collect();
         lines = programs::stable_lines(&lines, &services);
     }
     let wait_factor = if has_programs { programs::WAIT_FACTOR } else { WAIT_FACTOR };

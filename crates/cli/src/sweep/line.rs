@@ -27,7 +27,7 @@ pub struct Key(u128);
 impl Key {
     /// The key of a plan's run. A program's folder counts from the current one, so that checkouts in different places agree.
     pub fn of_plan(mut plan: Plan, variant: Option<&str>) -> Key {
-        plan.programs.iter_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
+        plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
         Key::of(&plan.to_toml(), variant)
     }
 

@@ -131,7 +131,7 @@ impl<'a> Runner<'a> {
         let Runner { options, stop, .. } = self;
         let text = plan.to_toml();
         let variant = item.scenario.variant();
-        let key = if plan.programs.is_empty() { Key::of(&text, variant) } else { Key::of_plan(plan.clone(), variant) };
+        let key = if plan.has_processes() { Key::of_plan(plan.clone(), variant) } else { Key::of(&text, variant) };
         let mut job = Job {
             plan: text,
             trace: Mode::None,
@@ -147,7 +147,7 @@ impl<'a> Runner<'a> {
         };
         job.has_coverage = false;
         let summary = report.as_ref().and_then(|report| Some(report.programs.as_ref()?.summary.clone()));
-        let programs = summary.or((!plan.programs.is_empty()).then(ProgramSummary::default));
+        let programs = summary.or(plan.has_processes().then(ProgramSummary::default));
         let fails_at_start = programs.is_some() && programs::fails_at_start(&record);
         if fails_at_start && !stop.swap(true, Ordering::Relaxed) {
             errln!("note: the program fails regardless of faults, so no further seed is started");

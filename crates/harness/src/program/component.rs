@@ -19,7 +19,8 @@ pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
         let index = ServiceIndex::all(plan).find(|index| index.name(plan) == program.service);
         Rc::new(ProgramService { index, program: program.clone() }) as _
     });
-    programs.chain(plan.stubs.iter().map(stub_component))
+    let servers = (!plan.servers.is_empty()).then(|| Rc::new(super::server::AllServers) as _);
+    programs.chain(plan.stubs.iter().map(stub_component)).chain(servers)
 }
 
 /// A service whose nodes run the user's program.

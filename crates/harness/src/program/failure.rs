@@ -134,7 +134,7 @@ impl Failure {
 }
 
 /// Describes the first warning of each kind that may explain why a program does not work, as a suffix for a sentence.
-fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
+pub(super) fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
     let kinds = [
         ("address-refused", "it was refused at", ", which no node of the scenario has"),
         ("loopback-only", "it was refused at", ", which listens only at 127.0.0.1"),

@@ -19,9 +19,9 @@ const ROOT_LENGTH: usize = 56;
 /// The file that marks a root folder as Odradek's. Its owner has locked the folder before it writes this file.
 const MARKER: &str = ".odradek-root";
 /// The name of the temporary folder inside a working folder.
-const TEMPORARY: &str = ".tmp";
+pub const TEMPORARY: &str = ".tmp";
 /// The temporary folders that all processes of a machine share.
-const SHARED_TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
+pub const SHARED_TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
 /// The number of entries above which a folder of `dir` counts as installed software, of which nothing is left out.
 const MAX_SOURCE_ENTRIES: usize = 500;
 
@@ -52,6 +52,10 @@ impl Root {
             let root = Root { path, _lock: lock };
             return fs::write(root.path.join(MARKER), "").map(|()| root);
         }
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
     }
 
     /// Creates the private folders of a node.
@@ -161,12 +165,12 @@ fn normalize(path: &Path) -> PathBuf {
 }
 
 /// Whether the folder holds installed packages.
-fn has_dependencies(folder: &Path) -> bool {
+pub fn has_dependencies(folder: &Path) -> bool {
     folder.ends_with("node_modules") || folder.join("pyvenv.cfg").exists()
 }
 
 /// Whether an entry changes without a change to the program. Even a longer directory listing can change a run.
-fn is_volatile(path: &Path, is_folder: bool) -> bool {
+pub fn is_volatile(path: &Path, is_folder: bool) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     [".git", "__pycache__", ".pytest_cache", "runs", "report.html", TEMPORARY].contains(&&*name)
         || [".odradek-", ROOT_PREFIX].iter().any(|prefix| name.starts_with(prefix))

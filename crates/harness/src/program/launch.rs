@@ -38,9 +38,10 @@ const DEFAULTS: [(&str, &str); 4] =
 /// Starts the node's program in its working folder.
 pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
     let (plan, program) = (&*run.plan, &node.program);
-    let argument = |text: &String| locate(folder, plan.expand(text, node.name.as_str()));
-    let mut env: IndexMap<&str, OsString> =
-        INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))).collect();
+    let argument = |text: &String| {
+        locate(folder, if node.owner.is_some() { text.clone() } else { plan.expand(text, node.name.as_str()) })
+    };
+    let mut env: IndexMap<&str, OsString> = inherited().collect();
     env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
     env.insert("TMPDIR", Folder::shown_temporary().into());
     env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
@@ -55,11 +56,17 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     };
     // The files in the working folder are listed when the program opens them.
     for word in program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
-        if folder.source.join(word).is_file() {
+        if folder.source.join(word).is_file() && plan.server(&program.service).is_none_or(|it| it.preset.is_none()) {
             run.state.programs.log.borrow_mut().add_file(&program.service, word.clone());
         }
     }
-    tracer::Program::start_in(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
+    let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };
+    start(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
+}
+
+/// The variables of [`INHERITED`] that are set.
+pub fn inherited<'a>() -> impl Iterator<Item = (&'a str, OsString)> {
+    INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)))
 }
 
 /// Makes a path that leaves `dir` absolute, because the working folder has another parent.

@@ -17,6 +17,7 @@ mod log;
 mod node;
 mod process;
 mod routes;
+pub mod server;
 pub(crate) mod stub;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -53,6 +54,7 @@ const MAX_SUBJECT_BYTES: usize = 200;
 #[derive(Default)]
 pub(crate) struct Programs {
     nodes: RefCell<Map<Name, Rc<Node>>>,
+    servers: server::Servers,
     root: OnceCell<Root>,
     directory: OnceCell<Directory>,
     /// The first failure, with its node and its event.
@@ -128,7 +130,7 @@ impl Programs {
 /// # Errors
 /// The reason, and a line with `help:`.
 pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), String> {
-    let Some(program) = plan.programs.first() else { return Ok(()) };
+    let Some(program) = plan.all_programs().next() else { return Ok(()) };
     if let Some(service) = user_services.services.keys().next() {
         return Err(format!(
             "service `{}` has a `command`, and `{service}` is a Rust function; one run cannot have both\n\
@@ -148,6 +150,7 @@ pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), Strin
 /// As [`check_plan`].
 pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
     let programs = plan.programs.iter().map(|program| format!("service `{}` has a `command`, which", program.service));
+    let programs = programs.chain(plan.servers.iter().map(|server| format!("the server `{}`", server.name)));
     let mut subjects = programs.chain(plan.stubs.iter().map(|stub| format!("the stub `{}`", stub.name)));
     subjects.next().map_or(Ok(()), |subject| {
         Err(format!(
@@ -172,7 +175,10 @@ pub(crate) fn stop_producers(run: &RunContext) {
 
 /// Stops all programs before the final read, unless one of them fails the run now.
 pub(crate) async fn stop_all(run: &RunContext, cause: EventId) {
-    let nodes = run.state.programs.all_nodes();
+    // A server that is down explains why a service fails, so it is judged first. It stops after the final read.
+    server::wait_until_ready(run, cause).await;
+    let mut nodes = run.state.programs.all_nodes();
+    nodes.retain(|node| node.owner.is_none());
     let Some(grace) = nodes.iter().map(|node| node.program.grace.nanos()).max() else { return };
     nodes.iter().filter(|node| !node.is_producer).for_each(|node| node.check_recovery(run));
     run.plan.programs.iter().for_each(|program| listeners::check_start(run, &program.service, cause));

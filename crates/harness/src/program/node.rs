@@ -6,7 +6,7 @@ use std::rc::Rc;
 use host::{Host, Notify};
 use plan::{Core, Program};
 use trace::{EventId, EventKind, Name};
-use tracer::{Exit, ListeningPort};
+use tracer::{Exit, Input, ListeningPort, Stream};
 
 use super::Programs;
 use super::exits::Exits;
@@ -15,10 +15,32 @@ use super::folder::Folder;
 use super::lines::FactPatterns;
 use crate::run_state::{RunContext, RunState};
 
+/// The part of the harness for which a node runs its program: a server, or one of its clients. Such a program has no
+/// placeholders left, and runs as an ordinary user.
+pub trait Owner {
+    /// Reads a piece of output. Returns true to keep it out of the log.
+    fn take(&self, _stream: Stream, _bytes: &[u8]) -> bool {
+        false
+    }
+
+    /// Reads a line of the log.
+    fn on_line(&self, _host: &Host, _cause: EventId, _line: &str) {}
+
+    /// Notes that the program's ports have changed.
+    fn on_listening(&self, _host: &Host, _cause: EventId, _ports: &[ListeningPort]) {}
+
+    /// The signal that stands for SIGTERM.
+    fn stop_signal(&self) -> Input {
+        Input::Terminate
+    }
+}
+
 pub struct Node {
     pub name: Name,
     pub program: Program,
     pub is_producer: bool,
+    /// `None` for a service.
+    pub owner: Option<Rc<dyn Owner>>,
     pub facts: FactPatterns,
     /// Counts the connections to `localhost`. Instances begin at different brokers.
     pub balancer_turn: Cell<usize>,
@@ -62,6 +84,7 @@ impl Node {
             name,
             program: program.clone(),
             is_producer,
+            owner: None,
             facts: FactPatterns::new(program),
             balancer_turn: Cell::new(instance),
             has_used_network: Cell::default(),
@@ -76,6 +99,10 @@ impl Node {
             last_crash: Cell::default(),
             has_finished: Cell::default(),
         }
+    }
+
+    pub fn owned(name: Name, program: &Program, owner: Rc<dyn Owner>) -> Node {
+        Node { owner: Some(owner), ..Node::new(name, 0, program, false) }
     }
 
     pub fn on_started(&self, host: &Host) {

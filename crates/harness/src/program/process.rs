@@ -38,42 +38,43 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     if node.is_stopping() || node.is_done(&run.state) {
         return;
     }
-    let programs = &run.state.programs;
-    let started = node.folder(programs).and_then(|folder| Ok((folder, launch::start(&host, &run, &node, folder)?)));
-    let (folder, program) = match started {
-        Ok(started) => started,
-        Err(failure) => return node.fail(&run, host.started(), failure),
+    let result = match node.folder(&run.state.programs) {
+        Ok(folder) => execute(&host, &run, &node, folder).await,
+        Err(failure) => Err((host.started(), failure)),
     };
-    let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(&run, &host)));
-    let connections = Connections::new(observers.collect(), host.started());
-    let (listeners, ports, lines) = Default::default();
-    let mut process = Process {
-        host: &host,
-        run: &run,
-        node: &node,
-        folder,
-        connections,
-        listeners,
-        ports,
-        lines,
-        has_sigterm: false,
-    };
-    node.launched_at.set(run.world.now_ns());
-    let result = process.drive(program).await;
-    process.finish_lines();
     match result {
-        Ok(exit) => {
-            let (status, was_requested) = (trace::Name::new(&exit.to_string()), process.has_sigterm);
-            let exited = host.emit(process.connections.cause(), EventKind::ProgramExited { status, was_requested });
-            process.linger().await;
+        Ok((exit, exited)) => {
             node.on_exited(&run, &host, exit, exited);
             host.exit(exited);
         }
-        Err(error) => {
-            let failure = Failure::of_step(node.name.as_str(), &error, &programs.log.borrow());
-            node.fail(&run, process.connections.cause(), failure);
-        }
+        Err((cause, failure)) => node.fail(&run, cause, failure),
     }
+}
+
+/// Runs the node's program until it exits, and returns the exit with its event, or a failure with its cause.
+pub async fn execute(
+    host: &Host,
+    run: &RunContext,
+    node: &Node,
+    folder: &Folder,
+) -> Result<(Exit, EventId), (EventId, Failure)> {
+    let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
+    let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(run, host)));
+    let connections = Connections::new(observers.collect(), host.started());
+    let (listeners, ports, lines) = Default::default();
+    let mut process = Process { host, run, node, folder, connections, listeners, ports, lines, has_sigterm: false };
+    node.launched_at.set(run.world.now_ns());
+    let result = process.drive(program).await;
+    process.finish_lines();
+    let cause = process.connections.cause();
+    let exit = result
+        .map_err(|error| (cause, Failure::of_step(node.name.as_str(), &error, &run.state.programs.log.borrow())))?;
+    let (status, was_requested) = (trace::Name::new(&exit.to_string()), process.has_sigterm);
+    // A client of a server has a name of its own on the server's node, which goes on without it.
+    let is_main = node.name == host.name();
+    let exited = if is_main { host.emit(cause, EventKind::ProgramExited { status, was_requested }) } else { cause };
+    process.linger().await;
+    Ok((exit, exited))
 }
 
 struct Process<'a> {
@@ -137,6 +138,7 @@ impl<'a> Process<'a> {
         if !ports.iter().map(address).eq(self.ports.iter().map(address)) {
             self.node.on_listening(&ports);
             self.programs().directory(self.run).set_ports(self.node.name, ports.clone());
+            self.node.owner.iter().for_each(|owner| owner.on_listening(self.host, self.connections.cause(), &ports));
             self.ports = ports;
         }
     }
@@ -154,7 +156,7 @@ impl<'a> Process<'a> {
                 && let Some(cause) = node.sigterm()
             {
                 self.has_sigterm = true;
-                self.connections.add_input(Input::Terminate, cause);
+                self.connections.add_input(node.owner.as_ref().map_or(Input::Terminate, |it| it.stop_signal()), cause);
             }
             let is_due = self.connections.has_inputs()
                 || !self.listeners.arrived.is_empty()
@@ -179,6 +181,7 @@ impl<'a> Process<'a> {
 
     fn apply(&mut self, output: Output) {
         match output {
+            Output::Printed(stream, bytes) if self.node.owner.as_ref().is_some_and(|it| it.take(stream, &bytes)) => {}
             Output::Printed(stream, bytes) => {
                 for line in self.lines[stream as usize].push(&bytes) {
                     self.record_line(stream, line);
@@ -217,6 +220,7 @@ impl<'a> Process<'a> {
     }
 
     fn on_opened(&self, path: &Path, for_writing: bool) {
+        self.programs().servers.note_opened(path);
         if let Some(file) = self.folder.own_file(path) {
             self.programs().log.borrow_mut().add_file(&self.node.program.service, file);
         }
@@ -240,7 +244,7 @@ impl<'a> Process<'a> {
     fn record_line(&self, stream: Stream, line: String) {
         let (line, is_stderr) = (self.folder.hide_path(line), stream == Stream::Stderr);
         let text = lines::recorded(&line);
-        let (at_ns, node) = (self.run.world.now_ns(), self.node.name.to_string());
+        let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
         let is_kept =
             self.programs().log.borrow_mut().add_line(OutputLine { at_ns, node, is_stderr, text: text.clone() });
         let printed = match is_kept {
@@ -249,6 +253,7 @@ impl<'a> Process<'a> {
             }
             false => self.warn("output-omitted", "lines beyond the first 50,000 or 8 MiB".into()),
         };
+        self.node.owner.iter().for_each(|owner| owner.on_line(self.host, printed, &line));
         for (what, id) in self.node.facts.find(&line) {
             self.host.emit(printed, EventKind::Did { what, id: id.into() });
         }

@@ -214,4 +214,19 @@ impl Plan {
     pub fn server(&self, name: &str) -> Option<&Server> {
         self.servers.iter().find(|server| server.name == name)
     }
+
+    /// The programs of the services, then those of the servers.
+    pub fn all_programs(&self) -> impl Iterator<Item = &Program> {
+        self.programs.iter().chain(self.servers.iter().map(|server| &server.program))
+    }
+
+    /// Like [`Plan::all_programs`], for changing them.
+    pub fn all_programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
+        self.programs.iter_mut().chain(self.servers.iter_mut().map(|server| &mut server.program))
+    }
+
+    /// Whether the run starts real processes, for a service or a server.
+    pub fn has_processes(&self) -> bool {
+        self.all_programs().next().is_some()
+    }
 }

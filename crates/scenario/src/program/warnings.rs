@@ -14,7 +14,9 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             }
         }
     }
-    if let Some(program) = plan.programs.first().filter(|_| plan.flows.is_empty()) {
+    if let Some(program) =
+        plan.programs.first().filter(|_| plan.flows.is_empty() && plan.servers.iter().all(|it| it.checks.is_empty()))
+    {
         warnings.add(&[format!("program.{}.command", program.service)], no_flows(plan, program));
     }
     for stub in plan.stubs.iter().filter(|_| plan.programs.is_empty() && plan.callers.is_empty()) {

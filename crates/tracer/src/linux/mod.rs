@@ -145,6 +145,7 @@ impl Program {
         for input in std::mem::take(&mut self.inputs) {
             match input {
                 Input::Terminate => self.signal_process(FIRST_ID, libc::SIGTERM)?,
+                Input::Interrupt => self.signal_process(FIRST_ID, libc::SIGINT)?,
                 other => self.network.apply(other)?,
             }
         }

@@ -24,7 +24,7 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     let started = Instant::now();
     let Suite { cases, invalid, orphans } = Suite::load(arguments)?;
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
-    input::warn(cases.iter().filter(|case| !case.plan.programs.is_empty()).map(|case| &case.plan));
+    input::warn(cases.iter().filter(|case| case.plan.has_processes()).map(|case| &case.plan));
     let mut tests: Vec<TestResult> = invalid.iter().map(invalid_result).collect();
     if !arguments.json {
         tests.iter().try_for_each(|test| terminal::line(test).print())?;

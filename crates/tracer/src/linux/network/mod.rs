@@ -155,7 +155,7 @@ impl Network {
             Input::Taken(_, count) => socket.remove_untaken(count)?,
             Input::PeerClosed(_) => socket.receive_end(),
             Input::Reset(_) => socket.fail(libc::ECONNRESET)?,
-            Input::Terminate => {}
+            Input::Terminate | Input::Interrupt => {}
         }
         self.broken.extend(self.sockets.extract_if(id..=id, |_, socket| socket.state == SocketState::Broken));
         Ok(())

@@ -1,0 +1,51 @@
+//! Runs a server's queries and checks in the final read.
+
+use std::rc::Rc;
+
+use plan::Query;
+use trace::{EventKind, Name};
+
+use super::TIMEOUT;
+use super::checks::Check;
+use super::client::Client;
+use super::node::ServerNode;
+use crate::outcome::Verdict;
+use crate::run_state::RunContext;
+
+/// Records each row of a query as a fact, and keeps the result of each check. A query that fails ends the run.
+pub async fn run_all(run: &RunContext, node: &Rc<ServerNode>) {
+    let queries = node.server.queries.iter().map(|query| (query, false));
+    for ((name, query), is_check) in queries.chain(node.server.checks.iter().map(|check| (check, true))) {
+        let (name, query) = (Name::new(name), query.clone());
+        let work = node.with_client(run, TIMEOUT, move |client| {
+            Box::pin(async move { rows(client, &query).await.map(|rows| record(client, name, &rows, is_check)) })
+        });
+        if let Err(error) = work.await {
+            let predicate = format!("failed in the {} `{name}`: {error}", if is_check { "check" } else { "query" });
+            node.end_run(run, node.failure("query", Verdict::Error, predicate.replace("\nhelp: ", "; "))).await;
+        }
+    }
+}
+
+async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, String> {
+    match query {
+        Query::Text(text) => {
+            client.server.preset.as_ref().expect("only a preset has a query language").query(client, text).await
+        }
+        Query::Command(command) => {
+            let command = command.iter().map(|word| client.run.plan.expand(word, &client.server.server.name));
+            let output = client.run(command.collect(), &[]).await?;
+            Ok(output.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect())
+        }
+    }
+}
+
+fn record(client: &Client, name: Name, rows: &[String], is_check: bool) {
+    let Client { host, run, .. } = client;
+    let event = host.emit(client.cause(), EventKind::QueryRan { query: name, rows: rows.len() as u64 });
+    if is_check {
+        let check = Check::new(host.name(), name, rows, (event, run.world.now_ns()));
+        return run.state.programs.servers.checks.borrow_mut().push(check);
+    }
+    rows.iter().for_each(|row| _ = host.emit(event, EventKind::Did { what: name, id: row.as_str().into() }));
+}

@@ -1,0 +1,3 @@
+create table orders (id integer primary key);
+create table versions (version integer);
+insert into versions values (1);
