@@ -55,8 +55,15 @@ impl Source {
 
     /// Parses the scenario and applies `options`.
     pub fn parse(&self, options: &Options) -> Result<Scenario, ScenarioError> {
-        Ok(Scenario::parse_with(&self.name, &self.text, options)?.in_folder(&self.folder))
+        Scenario::parse_in_folder(&self.name, &self.text, options, &self.folder, read_named_file)
     }
+}
+
+/// Reads a file that a scenario names.
+fn read_named_file(path: &Path, limit: u64) -> Result<String, String> {
+    let bytes = input::file::bytes(path, limit);
+    let bytes = bytes.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())?;
+    encoding::decode(&bytes).map_err(|reason| format!("{}: {reason}", path.display()))
 }
 
 /// Returns the canonical folder of a file, or the current folder for a pipe.

@@ -14,6 +14,7 @@ mod fates;
 mod faults;
 pub mod flows;
 mod history;
+pub mod input;
 pub mod judge;
 mod load;
 pub mod marks;

@@ -52,6 +52,7 @@ impl RunContext {
     /// Creates the context of a run that is neither measured nor collects its coverage.
     pub fn new(world: World, plan: Plan, components: Components, user_services: UserServices) -> RunContext {
         let state = RunState { bursts: BurstProgress::new(&world, &plan), ..RunState::default() };
+        state.contents.schemas.replace(formats::Registry::new(&plan));
         RunContext {
             world,
             listeners: components.iter().flat_map(|component| component.listeners(&plan)).collect(),

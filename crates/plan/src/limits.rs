@@ -56,6 +56,10 @@ pub const FLOWS: usize = 100;
 pub const RATE: u64 = 10_000_000;
 /// Bytes of a record's value.
 pub const VALUE_BYTES: u64 = 16 << 20;
+/// Bytes of a producer's `samples` or `schema`.
+pub const INPUT_FILE_BYTES: u64 = 1 << 20;
+/// Bytes of the samples and schemas of all producers, which a plan embeds.
+pub const INPUT_BYTES: u64 = 4 << 20;
 /// Bytes that all producers send in one run, with [`RECORD_OVERHEAD_BYTES`] for each record.
 pub const RUN_BYTES: u64 = 256 << 30;
 /// Bytes that count for a record besides its value: key, header and framing.
@@ -123,6 +127,8 @@ pub fn table() -> Vec<(String, String)> {
         row("`rate` of a producer", &format!("{RATE}/s")),
         row("`count` of a burst", &BURST),
         row("`value` of a producer", &Size(VALUE_BYTES)),
+        row("`samples` or `schema` of a producer", &Size(INPUT_FILE_BYTES)),
+        row("`samples` and `schema` of all producers", &Size(INPUT_BYTES)),
         row(&run_bytes, &Size(RUN_BYTES)),
         row("estimated memory of a run without a warning", &Size(MEMORY_WARNING_BYTES)),
         row("faults", &FAULTS),

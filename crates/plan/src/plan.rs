@@ -42,6 +42,8 @@ pub struct Plan {
     pub bursts: BTreeMap<String, Vec<crate::Burst>>,
     /// The `timestamp_age` of each producer that has one, by its name.
     pub timestamp_ages: BTreeMap<String, crate::Duration>,
+    /// The content of each producer that has typed fields, samples, formats or properties, by its name.
+    pub inputs: BTreeMap<String, crate::input::Input>,
     /// The services that read, including processors.
     pub consumers: Vec<Consumer>,
     /// The `tombstones` of each producer that has some, by its name.

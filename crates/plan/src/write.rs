@@ -5,6 +5,7 @@ use std::fmt::{Display, Write};
 
 use crate::failures::Source;
 use crate::fault::ParameterValue;
+use crate::input::Input;
 use crate::{
     Cluster, Config, Core, Duration, FailurePolicy, Failures, Fault, Latency, Payload, Plan, Producer, Reaction,
     SCHEMA, Selector, System, Trigger, Value,
@@ -159,11 +160,13 @@ impl Writer {
     }
 
     /// Writes the rate, the keys and the payload.
-    pub(crate) fn workload(&mut self, producer: &Producer) {
+    pub(crate) fn workload(&mut self, producer: &Producer, input: Option<&Input>) {
         self.key("rate", quoted(producer.rate));
         self.key("keys", producer.keys);
         self.optional("key", (producer.keys > 0).then(|| text(&producer.key)));
+        input.into_iter().for_each(|input| crate::input::write(self, input));
         match &producer.payload {
+            _ if input.is_some_and(|input| input.fields.is_some() || !input.samples.is_empty()) => {}
             Payload::Bytes(size) => self.key("value", quoted(size)),
             Payload::Template(template) => self.key("template", text(template)),
             Payload::Fields(fields) => {

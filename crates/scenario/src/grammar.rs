@@ -109,7 +109,7 @@ static KEYS: &[Key] = &[
     key("program", "hashes", "{ \"billing.py\" = \"9f86d081884c7d65\" }", "In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a change."),
     key("stub", "name", "\"payments\"", "The name of the node, which is also its host name."),
     key("stub", "port", "8080", "The TCP port; default: 80, or that of the preset. `localhost` with this port leads to the stub too, unless another stub has the same port."),
-    key("stub", "preset", "\"smtp\"", "A built-in server in place of `routes`. \"smtp\" accepts every mail, on port 25."),
+    key("stub", "preset", "\"smtp\"", "A built-in server in place of `routes`. \"smtp\" accepts every mail, on port 25. \"schema-registry\" is Confluent's Schema Registry, on port 8081."),
     key("stub", "fact", "\"mailed\"", "With \"smtp\": the name of the fact that each mail reports; default: the stub's name."),
     key("stub", "latency", "\"20ms\"", "With \"smtp\": the time between the end of a mail and the reply; default: 0s."),
     key("stub", "aliases", "[\"api.payments.example\"]", "Further host names of the stub. In HOST:PORT, that port leads to `port`."),

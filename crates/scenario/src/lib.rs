@@ -16,7 +16,6 @@ mod explain;
 mod foreign;
 mod glossary;
 mod grammar;
-#[allow(dead_code)]
 mod input;
 mod kafka;
 mod link;
@@ -38,6 +37,7 @@ mod table;
 mod variants;
 mod warnings;
 
+pub use input::ReadFile;
 #[allow(deprecated)]
 pub use plan::Keepers;
 pub use plan::settings::all as settings;

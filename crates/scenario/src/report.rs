@@ -4,6 +4,7 @@ use std::ops;
 use std::sync::Arc;
 
 use crate::dialect::Dialect;
+use crate::input::Files;
 use crate::limits::REPORTED_ERRORS;
 use crate::location::{Location, SourceText, locate};
 use crate::secrets::hide_secrets;
@@ -36,6 +37,8 @@ pub(crate) struct Report {
     pub(crate) dialect: &'static dyn Dialect,
     /// The variant that is being read, if errors should name it.
     pub(crate) variant: Option<String>,
+    /// The source of the files that the scenario names.
+    pub(crate) files: Files,
     file: String,
     text: Arc<SourceText>,
     flags: Vec<String>,
@@ -43,12 +46,13 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    pub(crate) fn new(file: &str, text: &str, flags: &[String]) -> Self {
+    pub(crate) fn new(file: &str, text: &str, flags: &[String], files: &Files) -> Self {
         let flags = flags.iter().map(|flag| format!("--set {}", hide_secrets(flag))).collect();
         Report {
             system: System::default(),
             dialect: Default::default(),
             variant: None,
+            files: files.clone(),
             file: file.into(),
             text: SourceText::new(text),
             flags,

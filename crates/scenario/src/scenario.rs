@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 use crate::diagnostic::ScenarioError;
+use crate::input::{Files, ReadFile};
 use crate::read::effective::Effective;
 use crate::variants::Layout;
 use crate::{Diagnostic, Distribution, Options, Plan, Range, Ratio, SEED_LIMIT, System, random};
@@ -47,6 +48,7 @@ pub(crate) struct Source {
     pub(crate) options: Options,
     /// See [`Scenario::in_folder`].
     pub(crate) folder: Option<PathBuf>,
+    pub(crate) files: Files,
 }
 
 impl Source {
@@ -119,7 +121,22 @@ impl Scenario {
     /// # Errors
     /// As [`Scenario::parse`], and if an override is invalid. That error names the flag.
     pub fn parse_with(file: &str, text: &str, options: &Options) -> Result<Scenario, ScenarioError> {
-        crate::read::scenario(file, text, options)
+        crate::read::scenario(file, text, options, &Files::default())
+    }
+
+    /// Like [`Scenario::parse_with`] and [`Scenario::in_folder`], for a scenario that may name files of `samples` and
+    /// schemas. `read` is called once for each, and the plans embed their content.
+    ///
+    /// # Errors
+    /// As [`Scenario::parse_with`], and if such a file cannot be read or is invalid.
+    pub fn parse_in_folder(
+        file: &str,
+        text: &str,
+        options: &Options,
+        folder: &Path,
+        read: ReadFile,
+    ) -> Result<Scenario, ScenarioError> {
+        Ok(crate::read::scenario(file, text, options, &Files::new(folder, read))?.in_folder(folder))
     }
 
     /// Names the folder of the scenario's file, by its canonical path. In the scenario's plans, the `dir` of each program is then
@@ -156,7 +173,8 @@ impl Scenario {
     /// As [`Scenario::parse_with`].
     pub fn with_variant(&self, name: &str) -> Result<Scenario, ScenarioError> {
         let options = Options { variant: Some(name.to_owned()), ..self.source.options.clone() };
-        let mut scenario = Scenario::parse_with(&self.draft.origin.file, &self.source.text, &options)?;
+        let mut scenario =
+            crate::read::scenario(&self.draft.origin.file, &self.source.text, &options, &self.source.files)?;
         scenario.source.folder.clone_from(&self.source.folder);
         Ok(scenario)
     }
@@ -214,7 +232,7 @@ impl Scenario {
         let drawn = crate::chaos::draw_settings(chaos, seed);
         let mut varied = self.draft_with(&drawn)?;
         if !chaos.swarm.is_empty() {
-            let scenario = Effective::new(&self.draft.origin.file, &self.source.text, &self.source.options, &drawn);
+            let scenario = Effective::new(&self.draft.origin.file, &self.source, &drawn);
             varied = crate::chaos::swarm::draw_swarm(chaos, seed, scenario, varied);
         }
         let mut plan = Plan { seed, schedule_seed, ..varied };
@@ -229,6 +247,6 @@ impl Scenario {
         if drawn.is_empty() {
             return Ok(self.draft.clone());
         }
-        crate::read::draft(&self.draft.origin.file, &self.source.text, &self.source.options, drawn)
+        crate::read::draft(&self.draft.origin.file, &self.source, drawn)
     }
 }

@@ -62,6 +62,7 @@ fn remove_unused_entries(plan: &mut Plan) {
     plan.producer_delays.retain(|name, _| is_producer(name));
     plan.tombstones.retain(|name, _| is_producer(name));
     plan.bursts.retain(|name, _| is_producer(name));
+    plan.inputs.retain(|name, _| is_producer(name));
     plan.timestamp_ages.retain(|name, _| is_producer(name));
     let is_consumer = |name: &String| plan.consumers.iter().any(|it| it.name == *name);
     plan.consumer_options.retain(|name, _| is_consumer(name));

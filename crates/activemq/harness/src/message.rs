@@ -5,6 +5,7 @@ use amqp_client::v10::{
     Described, Descriptor, Header, MessageId, OwnedKey, Properties, TerminusDurability, TerminusExpiryPolicy, Value,
 };
 use amqp_client::{Body, Message, Sections, Source};
+use harness::input::Record;
 use queue_harness::message::{MessageInfo, MessageSource, number_in};
 
 /// The descriptor of `apache.org:selector-filter:string`.
@@ -44,16 +45,24 @@ fn annotation<'a>(message: &'a Message, name: &str) -> Option<&'a Value> {
 
 /// Builds message `number`. `ttl` is in milliseconds.
 pub fn build(source: &mut MessageSource, number: u64, id: &OpenWireId, ttl: Option<u32>) -> Message {
-    let headers = source.headers(number).into_iter();
+    let Record { value, headers, mut properties, .. } = source.content(number);
     Message::new(Sections {
         header: Header { durable: source.publisher.persistent, ttl, ..Header::default() },
         annotations: id.annotations().collect(),
         properties: Properties {
             message_id: Some(MessageId::String(source.id_property(number))),
+            content_type: properties.remove("content_type").map(Into::into),
+            content_encoding: properties.remove("content_encoding").map(Into::into),
+            subject: properties.remove("type"),
+            reply_to: properties.remove("reply_to"),
+            correlation_id: properties.remove("correlation_id").map(MessageId::String),
             ..Properties::default()
         },
-        application_properties: headers.map(|(name, value)| (name, Value::String(value))).collect(),
-        body: Body::Data(source.body(number)),
+        application_properties: headers.into_iter().map(|(name, value)| (name, Value::String(value))).collect(),
+        body: match source.is_text_message {
+            true => Body::Value(Value::String(String::from_utf8_lossy(&value).into_owned())),
+            false => Body::Data(value.into()),
+        },
     })
 }
 

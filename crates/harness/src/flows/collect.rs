@@ -93,6 +93,12 @@ impl Sources<'_> {
                 end.expect("only a scenario with a cluster can name a topic or a queue")
             }
         };
+        // Flows read a value in Confluent's wire format as its JSON form.
+        for value in end.items.iter_mut().filter_map(|item| item.value.as_mut()) {
+            if let Some(json) = self.contents.schemas.borrow().to_json(value) {
+                *value = json.to_string().into();
+            }
+        }
         // The final read reaches the topics at different times, so it may have an item's output and not the item.
         if let Some(verify) = self.history.verify.filter(|_| self.services_keep_running) {
             let is_late = |item: &Item| item.stored >= verify && !item.location.is_row();

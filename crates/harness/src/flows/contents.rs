@@ -61,6 +61,8 @@ pub struct Contents {
     pub partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
     /// The headers and paths of the requests to stubs, by the event of their fact.
     pub(crate) requests: RefCell<BTreeMap<EventId, Envelope>>,
+    /// The schemas of the built-in producers and those that programs have registered, also in a run without flows.
+    pub(crate) schemas: RefCell<formats::Registry>,
 }
 
 impl Contents {

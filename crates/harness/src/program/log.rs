@@ -49,6 +49,7 @@ pub struct ProgramWarning {
     /// The kind of problem: `address-refused`, `loopback-only`, `unreachable`,
     /// `unknown-call`, `bad-protocol`, `writes-outside`,
     /// `old-temporary-file`, `output-omitted`, `killed-after-grace` or, for a stub, `unknown-route`, `bad-request`,
+    /// `unknown-registry-route`, `unchecked-compatibility`,
     /// `bad-mail` or `mail-over-tls`.
     pub problem: String,
     /// The address, system call, file, duration or request.

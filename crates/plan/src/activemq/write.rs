@@ -2,7 +2,7 @@
 
 use crate::queue::write::{connection, headers, processing};
 use crate::write::{Writer, quoted, string_array, text};
-use crate::{ClientKind, Consumer, Plan, Producer, Program, Queueing};
+use crate::{ClientKind, Consumer, Plan, Producer};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
@@ -16,13 +16,14 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
         out.key("name", text(&topic.name));
     }
     for it in &plan.producers {
-        producer(out, it, queueing, plan.program(&it.name));
+        producer(out, plan, it);
         crate::bursts::write(out, plan.bursts_of(&it.name));
     }
     plan.consumers.iter().for_each(|it| consumer(out, plan, it));
 }
 
-fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing, program: Option<&Program>) {
+fn producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
+    let (queueing, program) = (&plan.queueing, plan.program(&producer.name));
     let publisher = queueing.publisher(&producer.name).expect("every producer has a publisher");
     out.header("[[producer]]");
     out.key("name", text(&producer.name));
@@ -32,7 +33,7 @@ fn producer(out: &mut Writer, producer: &Producer, queueing: &Queueing, program:
         return out.program(program);
     }
     out.key("client", text(queueing.client_kind(&producer.name).name()));
-    out.workload(producer);
+    out.workload(producer, plan.inputs.get(&producer.name));
     out.key("persistent", publisher.persistent);
     out.key("resends", producer.resends);
     headers(out, &publisher.headers);

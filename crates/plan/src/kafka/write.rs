@@ -45,7 +45,7 @@ fn clients(out: &mut Writer, plan: &Plan) {
             out.program(program);
             continue;
         }
-        out.workload(producer);
+        out.workload(producer, plan.inputs.get(&producer.name));
         crate::bursts::write(out, plan.bursts_of(&producer.name));
         out.optional("timestamp_age", plan.timestamp_ages.get(&producer.name).map(quoted));
         out.optional("delay", plan.producer_delays.get(&producer.name).map(quoted));

@@ -13,6 +13,8 @@ pub enum StubPreset {
         /// The time between the end of a mail and the reply.
         latency: Duration,
     },
+    /// The part of Confluent's Schema Registry that serializers call.
+    SchemaRegistry,
 }
 
 impl StubPreset {
@@ -20,6 +22,7 @@ impl StubPreset {
     pub fn name(&self) -> &'static str {
         match self {
             StubPreset::Smtp { .. } => "smtp",
+            StubPreset::SchemaRegistry => "schema-registry",
         }
     }
 
@@ -27,6 +30,7 @@ impl StubPreset {
     pub fn default_port(&self) -> u16 {
         match self {
             StubPreset::Smtp { .. } => 25,
+            StubPreset::SchemaRegistry => 8081,
         }
     }
 }

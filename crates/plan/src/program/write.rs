@@ -46,6 +46,7 @@ impl Writer {
         self.optional("preset", stub.preset.as_ref().map(|preset| text(preset.name())));
         match &stub.preset {
             None => self.key("routes", rows(stub.routes.iter().map(route))),
+            Some(StubPreset::SchemaRegistry) => {}
             Some(StubPreset::Smtp { fact, latency }) => {
                 self.key("fact", text(fact));
                 self.key("latency", quoted(latency));

@@ -2,7 +2,7 @@
 
 use crate::queue::write::{connection, headers, processing, table};
 use crate::write::{Writer, quoted, string_array, text};
-use crate::{Binding, Consumer, Plan, Producer, Program, Publisher, Queue, Subscriber, Value};
+use crate::{Binding, Consumer, Plan, Producer, Publisher, Queue, Subscriber, Value};
 
 pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
     out.key("version", text(&plan.queueing.version));
@@ -20,12 +20,7 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
     queueing.queues.iter().for_each(|it| queue(out, it));
     queueing.bindings.iter().for_each(|it| binding(out, it));
     for it in &plan.producers {
-        producer(
-            out,
-            it,
-            queueing.publisher(&it.name).expect("every producer has a publisher"),
-            plan.program(&it.name),
-        );
+        producer(out, plan, it, queueing.publisher(&it.name).expect("every producer has a publisher"));
         crate::bursts::write(out, plan.bursts_of(&it.name));
     }
     for it in &plan.consumers {
@@ -59,7 +54,7 @@ fn binding(out: &mut Writer, binding: &Binding) {
     headers(out, &binding.headers);
 }
 
-fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher, program: Option<&Program>) {
+fn producer(out: &mut Writer, plan: &Plan, producer: &Producer, publisher: &Publisher) {
     out.header("[[producer]]");
     out.key("name", text(&producer.name));
     out.key("count", producer.count);
@@ -69,10 +64,10 @@ fn producer(out: &mut Writer, producer: &Producer, publisher: &Publisher, progra
         out.key("exchange", text(&publisher.exchange));
         out.key("routing_key", text(&publisher.routing_key));
     }
-    if let Some(program) = program {
+    if let Some(program) = plan.program(&producer.name) {
         return out.program(program);
     }
-    out.workload(producer);
+    out.workload(producer, plan.inputs.get(&producer.name));
     out.key("confirms", publisher.confirms);
     out.key("persistent", publisher.persistent);
     out.key("mandatory", publisher.mandatory);

@@ -2,25 +2,46 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
-use plan::{Publisher, Renderer};
+use harness::input::{InputRecords, Record};
+use host::Host;
+use plan::{Plan, Producer, Publisher, Renderer};
 use trace::{Name, RecordText, Text};
 
 /// The maximum length of a body in a trace, in bytes.
 pub(crate) const MAX_TEXT_BYTES: usize = 256;
 
-/// Generates the messages of one node. Message `number` depends only on the seed, the node and the number.
+/// Generates the messages of one node. Message `number` is the same in every attempt.
 pub struct MessageSource<'a> {
     node: Name,
     /// The producer's options.
     pub publisher: &'a Publisher,
+    /// Whether the body is a JMS `TextMessage`.
+    pub is_text_message: bool,
+    host: &'a Host,
     renderer: Renderer,
+    /// Replaces `renderer`, if the producer has an `Input`.
+    input: Option<InputRecords>,
 }
 
 impl<'a> MessageSource<'a> {
     /// Creates the source of one producer node.
-    pub fn new(node: Name, publisher: &'a Publisher, renderer: Renderer) -> MessageSource<'a> {
-        MessageSource { node, publisher, renderer }
+    pub fn new(host: &'a Host, plan: &'a Plan, producer: &Producer, instance: u32) -> MessageSource<'a> {
+        MessageSource {
+            node: host.name(),
+            publisher: plan.queueing.publisher(&producer.name).expect("every producer has its options"),
+            is_text_message: plan.inputs.get(&producer.name).is_some_and(|input| input.is_text_message),
+            host,
+            renderer: producer.renderer(plan.seed, instance),
+            input: InputRecords::new(plan, producer, instance),
+        }
+    }
+
+    /// Fixes the time in the templates of a new message.
+    #[inline]
+    pub fn create(&mut self, number: u64) {
+        if let Some(input) = &mut self.input {
+            input.create(number, self.host.wall());
+        }
     }
 
     /// The message's id in events.
@@ -41,23 +62,25 @@ impl<'a> MessageSource<'a> {
         self.publisher.routing_key_for(self.renderer.key_number(number))
     }
 
-    /// The headers of the message with this number.
+    /// The body, the headers and the properties of the message with this number.
     #[inline]
-    pub fn headers(&self, number: u64) -> BTreeMap<String, String> {
-        self.publisher.headers_for(self.renderer.key_number(number))
-    }
-
-    /// The body of the message with this number.
-    #[inline]
-    pub fn body(&mut self, number: u64) -> Bytes {
-        Bytes::copy_from_slice(self.renderer.render(number).1)
+    pub fn content(&mut self, number: u64) -> Record {
+        match &mut self.input {
+            Some(input) => input.get(number, self.host.wall()),
+            None => Record {
+                key: Vec::new(),
+                value: self.renderer.render(number).1.to_vec(),
+                headers: self.publisher.headers_for(self.renderer.key_number(number)),
+                properties: BTreeMap::new(),
+            },
+        }
     }
 
     /// The message's `message-id` and the beginning of its body, for a full trace.
     #[inline]
     pub fn text(&mut self, number: u64, timestamp: i64) -> Text {
         let key = self.id_property(number);
-        let body = self.renderer.render(number).1;
+        let body = self.content(number).value;
         let value = String::from_utf8_lossy(&body[..body.len().min(MAX_TEXT_BYTES)]).into_owned();
         Text(Some(Box::new(RecordText { key, value, timestamp })))
     }

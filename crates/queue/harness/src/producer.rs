@@ -41,15 +41,15 @@ impl<'a> Producer<'a> {
         (producer, instance): (&plan::Producer, u32),
         state: &'a RunState,
     ) -> Producer<'a> {
-        let publisher = plan.queueing.publisher(&producer.name).expect("every producer has its options");
+        let source = MessageSource::new(host, plan, producer, instance);
         let interval = Duration::from_nanos(producer.rate.interval().nanos());
         Producer {
             host,
-            source: MessageSource::new(host.name(), publisher, producer.renderer(plan.seed, instance)),
+            exchange: Name::new(&source.publisher.exchange),
+            source,
             outbox: Outbox::new(producer.resends, interval),
             plan,
             state,
-            exchange: Name::new(&publisher.exchange),
             is_blocking: false,
             schedule: SendSchedule::new(host, plan, producer, &state.bursts, Duration::ZERO),
         }
@@ -91,6 +91,7 @@ impl<'a> Producer<'a> {
                 self.schedule.skip_overdue(now);
             }
             let number = self.state.take_number(self.host);
+            self.source.create(number);
             let published = self.record_attempt(number, 0, self.host.started());
             let refusal = self.outbox.add(number, published);
             self.record_completions(refusal, published);
@@ -123,14 +124,17 @@ impl<'a> Producer<'a> {
 
     fn record_attempt(&mut self, number: u64, attempt: u32, cause: EventId) -> EventId {
         let (message, routing_key) = (self.source.id(number), Name::new(&self.source.routing_key(number)));
-        self.state.contents.add_publish(self.plan, message, || Publish {
-            node: self.host.name(),
-            exchange: self.exchange,
-            routing_key,
-            message_id: Some(self.source.id_property(number).into()),
-            correlation_id: None,
-            headers: self.source.headers(number).into_iter().map(|(name, value)| (name, value.into())).collect(),
-            body: self.source.body(number),
+        self.state.contents.add_publish(self.plan, message, || {
+            let mut content = self.source.content(number);
+            Publish {
+                node: self.host.name(),
+                exchange: self.exchange,
+                routing_key,
+                message_id: Some(self.source.id_property(number).into()),
+                correlation_id: content.properties.remove("correlation_id").map(Into::into),
+                headers: content.headers.into_iter().map(|(name, value)| (name, value.into())).collect(),
+                body: content.value.into(),
+            }
         });
         let published = EventKind::MessagePublished {
             message,

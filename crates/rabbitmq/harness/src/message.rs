@@ -1,22 +1,30 @@
 //! Builds a producer's messages, and reads the identity and the history of a delivered one.
 
 use bytes::Bytes;
+use harness::input::Record;
 use queue_harness::message::{MessageInfo, MessageSource, number_in};
 use rabbitmq_client::{AMQPValue, Content, FieldTable, Properties, ShortString};
 
 use super::declare::text_table;
 
 pub fn content(source: &mut MessageSource, number: u64) -> Content {
-    let (publisher, headers) = (source.publisher, source.headers(number));
+    let (publisher, Record { value, headers, properties, .. }) = (source.publisher, source.content(number));
+    let property = |name: &str| properties.get(name).map(|value| value.clone().into());
     let properties = Properties {
         message_id: Some(source.id_property(number).into()),
         delivery_mode: Some(if publisher.persistent { 2 } else { 1 }),
         headers: (!headers.is_empty()).then(|| text_table(&headers)),
         priority: publisher.priority,
         expiration: publisher.expiration.map(|it| it.millis().to_string().into()),
+        content_type: property("content_type"),
+        content_encoding: property("content_encoding"),
+        message_type: property("type"),
+        reply_to: property("reply_to"),
+        correlation_id: property("correlation_id"),
+        app_id: property("app_id"),
         ..Properties::default()
     };
-    Content { properties: properties.encode(), body: source.body(number) }
+    Content { properties: properties.encode(), body: value.into() }
 }
 
 /// The id that a broker gives a message that is published with this content.

@@ -1,21 +1,14 @@
 //! Reads the keys that all services have.
 
-use indexmap::IndexMap;
-
 use super::Reader;
 use crate::diagnostic::unknown;
 use crate::dialect::Dialect;
-use crate::document::{Entry, Item};
 use crate::report::{Report, Span};
 use crate::table::{Read, Spanned, Table};
-use crate::{Duration, Payload, Problem, Rate, Size, limits};
+use crate::{Duration, Payload, Problem, Rate, limits};
 
-/// The size of a value if a producer sets no `value`, `template` or `fields`.
-const DEFAULT_VALUE: Size = Size(100);
 /// The rate in the entry of a program, whose real rate is unknown. The lowest rate adds nothing to estimates of volume.
 const PROGRAM_RATE: Rate = Rate { count: 1, per: Duration::from_secs(3_600) };
-/// The names that may appear in braces in a producer's templates.
-const PLACEHOLDERS: [&str; 4] = ["n", "k", "key", "client"];
 
 /// Whether a name has only letters, digits, `.`, `_` and `-`.
 pub(crate) fn is_valid_name(name: &str) -> bool {
@@ -117,60 +110,13 @@ pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str) -
     }
     crate::bursts::read(reader, table, name);
     let keys = table.optional::<u32>("keys", &mut reader.report).unwrap_or(64);
-    let key = table.optional::<Spanned<String>>("key", &mut reader.report);
-    if let Some(key) = &key {
-        check_placeholders(&key.value, key.span, &["k"], &mut reader.report);
-    }
+    let key = crate::input::key(reader, table, name);
     reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
-    let payload = payload(table, &mut reader.report);
+    let payload = crate::input::value(reader, table, name);
     if keys == 0 {
         reader.report.check(table.value_span("keys"), reader.names.dialect.check_keyless(table, payload.as_ref()));
     }
-    let key = key.map_or_else(|| "key-{k}".to_string(), |key| key.value);
     Some(Workload { rate: rate?, keys, key, payload: payload? })
-}
-
-fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {
-    let choices = ["value", "template", "fields"];
-    let size = table.optional::<Spanned<Size>>("value", report);
-    let template = table.optional::<Spanned<String>>("template", report);
-    let fields = table.optional::<Fields>("fields", report);
-    let given: Vec<&str> =
-        choices.into_iter().filter(|key| table.all().iter().any(|entry| entry.key == *key)).collect();
-    match given.as_slice() {
-        [_] => {}
-        [] => return Some(Payload::Bytes(DEFAULT_VALUE)),
-        [_, second, ..] => {
-            let problem = Problem::new(format!("`{}` and `{second}` are mutually exclusive", given[0]));
-            report.error(table.key_span(second), problem);
-        }
-    }
-    if let Some(size) = size.as_ref().filter(|size| size.value.0 > limits::VALUE_BYTES) {
-        report.error(size.span, Problem::new(format!("a value must be at most {}", Size(limits::VALUE_BYTES))));
-    }
-    if let Some(template) = &template {
-        check_placeholders(&template.value, template.span, &PLACEHOLDERS, report);
-    }
-    size.map(|size| Payload::Bytes(size.value))
-        .or(template.map(|template| Payload::Template(template.value)))
-        .or(fields.map(|fields| Payload::Fields(fields.0)))
-}
-
-/// A producer's `fields`, in the order of the file.
-struct Fields(IndexMap<String, String>);
-
-impl Read for Fields {
-    const EXPECTED: &'static str = "a table of texts";
-    fn read(item: &Item, report: &mut Report) -> Option<Self> {
-        let table = Table::open(item, "`fields`", report)?;
-        let mut fields = IndexMap::new();
-        for Entry { key, item, .. } in table.all() {
-            let text = String::read(item, report)?;
-            check_placeholders(&text, item.span, &PLACEHOLDERS, report);
-            fields.insert(key.clone(), text);
-        }
-        Some(Fields(fields))
-    }
 }
 
 /// Reports unknown placeholders, because a typo would otherwise be sent literally.

@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 
 use crate::diagnostic::unknown;
 use crate::document::{self, Entry, Item, Node};
+use crate::input::Files;
 use crate::location::Location;
 use crate::names::Names;
 use crate::report::{Report, Span};
@@ -37,6 +38,7 @@ pub(crate) struct Reader {
     pub(crate) mentions: program::read::endpoints::Mentions,
     pub(crate) producer_delays: BTreeMap<String, Duration>,
     pub(crate) bursts: BTreeMap<String, Vec<crate::Burst>>,
+    pub(crate) inputs: BTreeMap<String, plan::input::Input>,
     pub(crate) timestamp_ages: BTreeMap<String, Duration>,
     pub(crate) tombstones: BTreeMap<String, crate::Ratio>,
     pub(crate) consumer_options: BTreeMap<String, crate::ConsumerOptions>,
@@ -65,6 +67,7 @@ impl Reader {
             mentions: Default::default(),
             producer_delays,
             bursts: BTreeMap::new(),
+            inputs: BTreeMap::new(),
             timestamp_ages: BTreeMap::new(),
             tombstones,
             consumer_options,
@@ -101,16 +104,18 @@ impl Reader {
 }
 
 /// Reads and checks a scenario or plan.
-pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scenario, ScenarioError> {
-    let mut report = Report::new(file, text, &options.set);
+pub(crate) fn scenario(file: &str, text: &str, options: &Options, files: &Files) -> Result<Scenario, ScenarioError> {
+    let mut report = Report::new(file, text, &options.set, files);
     let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
     let (scenario, report) = read(file, document.clone(), options, &[], report);
     if !report.is_empty() {
         return Err(report.into_error());
     }
     let scenario = scenario.expect("a scenario without errors was read");
-    let scenario =
-        Scenario { source: Source { text: text.into(), options: options.clone(), folder: None }, ..scenario };
+    let scenario = Scenario {
+        source: Source { text: text.into(), options: options.clone(), folder: None, files: files.clone() },
+        ..scenario
+    };
     if let Some(chaos) = &scenario.chaos {
         // Validate both ends of every range now, rather than when some seed draws one.
         for settings in crate::chaos::extremes(chaos) {
@@ -134,7 +139,7 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
             if other == *options {
                 continue; // read above
             }
-            let report = read(file, document.clone(), &other, &[], Report::new(file, text, &options.set)).1;
+            let report = read(file, document.clone(), &other, &[], Report::new(file, text, &options.set, files)).1;
             if !report.is_empty() {
                 return Err(report.into_error());
             }
@@ -146,12 +151,11 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
 /// Reads only the draft plan, with the settings that a seed drew.
 pub(crate) fn draft(
     file: &str,
-    text: &str,
-    options: &Options,
+    Source { text, options, files, .. }: &Source,
     drawn_settings: &[String],
 ) -> Result<Plan, ScenarioError> {
     let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
-    let mut report = Report::new(file, text, &flags);
+    let mut report = Report::new(file, text, &flags, files);
     let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
     match read(file, document, options, drawn_settings, report) {
         (Some(scenario), report) if report.is_empty() => Ok(scenario.draft),
@@ -321,6 +325,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         consumers,
         producer_delays: std::mem::take(&mut reader.producer_delays),
         bursts: std::mem::take(&mut reader.bursts),
+        inputs: std::mem::take(&mut reader.inputs),
         timestamp_ages: std::mem::take(&mut reader.timestamp_ages),
         tombstones: std::mem::take(&mut reader.tombstones),
         consumer_options: std::mem::take(&mut reader.consumer_options),
@@ -348,6 +353,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     program::read::endpoints::check(&draft, &reader.mentions, &mut reader.report);
     crate::caller::check::check(document, &draft, &mut reader.report);
     size::check_volume(document, &draft, &mut reader.report)?;
+    crate::input::check(document, &draft, &mut reader.report)?;
     Some(Scenario { seed, schedule_seed, chaos, variants, draft, layout: Layout::default(), source: Source::default() })
 }
 

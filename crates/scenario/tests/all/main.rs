@@ -3,6 +3,7 @@
 mod activemq;
 mod chaos;
 mod conditions;
+mod content;
 mod docs;
 mod endpoints;
 mod errors;

@@ -59,7 +59,10 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
         "not-persistent" => format!("sends messages that are not persistent to {subject}"),
         "selector" => format!("subscribes to {subject} with a selector"),
-        "unknown-route" => format!("has no route for {subject}, and responded 404"),
+        "unchecked-compatibility" => {
+            format!("accepted a new version of a schema without checking its compatibility: {subject}")
+        }
+        "unknown-route" | "unknown-registry-route" => format!("has no route for {subject}, and responded 404"),
         other => format!("{other}: {subject}"),
     }
 }
@@ -96,6 +99,8 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         }
         "output-omitted" => "Lower the program's log level.",
         "killed-after-grace" => "Let the program exit on SIGTERM, or raise `grace`.",
+        "unchecked-compatibility" => "A real registry may refuse it. Use the same schema in every writer of the topic.",
+        "unknown-registry-route" => "The stub has only the routes that serializers call; see docs/guides/input.md.",
         "unknown-route" => "Add the request to the stub's `routes`.",
         _ => return None,
     })

@@ -1,6 +1,7 @@
 //! Runs an HTTP stub: a node that responds to requests as its routes say, and records each as a fact.
 
 mod http;
+mod registry;
 mod routes;
 pub mod smtp;
 
@@ -10,7 +11,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use host::{CloseReason, Connection, Framing, Host, Label};
-use plan::Stub;
+use plan::{Stub, StubPreset};
 use trace::{EventId, EventKind, Name, Protocol};
 
 pub(crate) use self::http::parse_chunks;
@@ -86,6 +87,9 @@ impl Server {
     }
 
     async fn respond(&self, request: &Request, headers: Headers, cause: EventId) -> Result<EventId, CloseReason> {
+        if self.stub.preset == Some(StubPreset::SchemaRegistry) {
+            return self.respond_as_registry(request, cause).await;
+        }
         let path = request.target.split('?').next().unwrap_or_default();
         let route = routes::find(&self.stub.routes, &request.method, path);
         let status = route.map_or(404, |route| route.status);

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use broker::Flaw;
 use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record};
+use harness::input::InputRecords;
 use harness::send_schedule::SendSchedule;
 use host::Host;
 use oracle::Tombstones;
@@ -42,6 +43,7 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
     let mut source = RecordSource {
         topic: Name::new(&producer.topic),
         renderer: producer.renderer(plan.seed, index),
+        input: InputRecords::new(plan, producer, index),
         tombstones: tombstones(plan, &producer.name, host.name()),
         has_keys: producer.keys > 0,
         timestamp_age_ms: plan.timestamp_ages.get(&producer.name).map(|age| age.millis() as i64),
@@ -179,6 +181,8 @@ pub fn tombstones(plan: &Plan, producer: &str, node: Name) -> Option<Tombstones>
 struct RecordSource {
     topic: Name,
     renderer: Renderer,
+    /// Replaces `renderer`, if the producer has an `Input`.
+    input: Option<InputRecords>,
     tombstones: Option<Tombstones>,
     has_keys: bool,
     timestamp_age_ms: Option<i64>,
@@ -188,7 +192,8 @@ struct RecordSource {
 impl RecordSource {
     /// Sends record `n` if that is possible without waiting. The client adds the record's identity as a header.
     fn try_send(&mut self, kafka: &Producer, n: u64) -> bool {
-        let is_plain = self.has_keys && self.timestamp_age_ms.is_none() && !self.is_tombstone(n);
+        let is_plain =
+            self.has_keys && self.timestamp_age_ms.is_none() && self.input.is_none() && !self.is_tombstone(n);
         let (key, value) = self.renderer.render(n);
         is_plain && kafka.try_send(self.topic, n, key, value)
     }
@@ -201,12 +206,21 @@ impl RecordSource {
     async fn send(&mut self, kafka: &Producer, n: u64) {
         if !self.try_send(kafka, n) {
             let has_value = !self.is_tombstone(n);
-            let (key, value) = self.renderer.render(n);
-            let value = has_value.then(|| value.to_vec().into());
-            let key = self.has_keys.then(|| key.to_vec().into());
             let timestamp = self.timestamp_age_ms.map(|age| (self.host.wall() - age).max(0));
+            let (key, value, headers) = match &mut self.input {
+                Some(input) => {
+                    let record = input.get(n, timestamp.unwrap_or_else(|| self.host.wall()));
+                    let headers = record.headers.into_iter().map(|(name, value)| (name, Some(value.into())));
+                    (record.key, record.value, headers.collect())
+                }
+                None => {
+                    let (key, value) = self.renderer.render(n);
+                    (key.to_vec(), value.to_vec(), Vec::new())
+                }
+            };
+            let (key, value) = (self.has_keys.then(|| key.into()), has_value.then(|| value.into()));
             // A failure is recorded as an event, and the service continues with the next record.
-            let _ = Box::pin(kafka.send(Record { key, value, timestamp, ..Record::new(self.topic, n) })).await;
+            let _ = Box::pin(kafka.send(Record { key, value, headers, timestamp, ..Record::new(self.topic, n) })).await;
         }
     }
 }

@@ -8,13 +8,16 @@ use crate::queue::read::clients::{
     time,
 };
 use crate::queue::read::{choice, headers, require_one_of};
-use crate::read::clients::{check_placeholders, client, workload};
+use crate::read::clients::{client, workload};
 use crate::read::{Reader, failures};
 use crate::table::{Spanned, Table};
 use crate::{
     Ack, ClientKind, Consumer, MessageSelector, OnFailure, Problem, Producer, Publisher, Queueing, Receiver,
     RedeliveryPolicy, Subscriber, limits,
 };
+
+/// The properties of a message in AMQP 1.0 that a producer may set. `type` is the subject, which JMS calls `JMSType`.
+const PROPERTIES: [&str; 5] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id"];
 
 /// Reads `[[producer]]` and `[[consumer]]`, and adds their options to `queueing`.
 pub(super) fn services(
@@ -33,6 +36,8 @@ fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
     let kind = client_kind(reader, &mut table);
     let (exchange, routing_key) = destination(reader, &mut table, &name);
     let workload = workload(reader, &mut table, &name);
+    crate::input::properties(reader, &mut table, &name, &PROPERTIES);
+    crate::input::message_type(reader, &mut table, &name);
     let [persistent, resends] =
         ["persistent", "resends"].map(|key| table.optional(key, &mut reader.report).unwrap_or(true));
     let publisher = Publisher {
@@ -43,7 +48,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
         confirms: persistent || kind == ClientKind::Amqp,
         persistent,
         mandatory: false,
-        headers: properties(reader, &mut table),
+        headers: properties(reader, &mut table, &name),
         priority: None,
         expiration: time(reader, &mut table, "expiration", MILLISECOND, limits::AMQP_1_TIME_TO_LIVE),
         brokers: brokers(reader, &mut table),
@@ -94,10 +99,10 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
 }
 
 /// Reads `headers`, which become the application properties of each message.
-fn properties(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
+fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> BTreeMap<String, String> {
     let (headers, span) = (headers(reader, table), table.value_span("headers"));
     for (name, value) in &headers {
-        check_placeholders(value, span, &["k"], &mut reader.report);
+        crate::input::check_queue_header(reader, producer, value, span);
         if name.starts_with("JMS") || name.starts_with("AMQ_") {
             let help = "choose a name that does not begin with `JMS` or `AMQ_`; \
                         message groups and scheduled delivery are not simulated";

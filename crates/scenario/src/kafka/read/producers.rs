@@ -29,6 +29,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         reader.names.direct_targets.insert(direct.value.clone(), direct.span);
     }
     let workload = workload(reader, &mut table, &name);
+    crate::input::kafka_headers(reader, &mut table, &name);
     let delay = delay(reader, &mut table, "delay");
     reader.producer_delays.extend(delay.map(|delay| (name.clone(), delay)));
     let tombstones = table.optional::<Ratio>("tombstones", &mut reader.report).filter(|share| share.0 > 0);

@@ -43,7 +43,7 @@ fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
 /// Reads a preset's own keys, given the stub's name.
 type ReadPreset = fn(&mut Reader, &mut Table<'_>, &str) -> StubPreset;
 
-const PRESETS: &[(&str, ReadPreset)] = &[("smtp", smtp)];
+const PRESETS: &[(&str, ReadPreset)] = &[("smtp", smtp), ("schema-registry", |_, _, _| StubPreset::SchemaRegistry)];
 
 fn preset(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> Option<StubPreset> {
     let read = one_of(&table.entry("preset")?.item, "preset", PRESETS, &mut reader.report)?;

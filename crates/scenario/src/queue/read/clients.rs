@@ -13,6 +13,8 @@ use crate::{
     Subscriber, limits,
 };
 
+/// The properties of a message in AMQP 0-9-1 that a producer may set.
+const PROPERTIES: [&str; 6] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id", "app_id"];
 const DEFAULT_PREFETCH: u16 = 10;
 pub(crate) const SECOND: Duration = Duration::from_secs(1);
 pub(crate) const MILLISECOND: Duration = Duration::from_millis(1);
@@ -46,9 +48,10 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<(Producer, Publ
     let mut switch = |key| table.optional(key, &mut reader.report).unwrap_or(true);
     let [confirms, persistent, mandatory, resends] =
         ["confirms", "persistent", "mandatory", "resends"].map(&mut switch);
+    crate::input::properties(reader, &mut table, &name, &PROPERTIES);
     let headers = headers(reader, &mut table);
     for (header, value) in &headers {
-        check_placeholders(value, table.value_span("headers"), &["k"], &mut reader.report);
+        crate::input::check_queue_header(reader, &name, value, table.value_span("headers"));
         if header == "CC" || header == "BCC" {
             let message = format!("the header `{header}` lists further routing keys, which is not supported");
             reader.report.error(table.value_span("headers"), Problem::with_help(message, "add a [[binding]] instead"));

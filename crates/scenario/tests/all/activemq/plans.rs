@@ -92,6 +92,10 @@ fn the_dead_letter_queue_can_be_read_and_may_be_declared() {
 fn the_example_of_every_key_is_accepted_and_round_trips() {
     let own_tables = ["cluster", "queue", "topic", "producer", "consumer"];
     for key in System::ActiveMq.keys().filter(|key| own_tables.contains(&key.table)) {
+        // These examples need a file or another key. content.rs has their round trips.
+        if matches!(key.name, "samples" | "format" | "schema") {
+            continue;
+        }
         let element = match (key.table, key.name) {
             ("cluster", _) => "",
             ("queue", _) => "mail.",

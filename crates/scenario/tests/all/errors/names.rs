@@ -181,12 +181,12 @@ fn unknown_placeholders_and_oversized_values_are_errors() {
     assert_error(
         "value = \"100B\"",
         "template = \"{n} of {kye}\"",
-        "20:12: unknown placeholder `{kye}` [expected one of: n, k, key, client]",
+        "20:12: unknown placeholder `{kye}` [expected one of: n, k, key, client, uuid, timestamp, millis]",
     );
     assert_error(
         "value = \"100B\"",
         "fields = { to = \"{clint}\" }",
-        "20:17: unknown placeholder `{clint}` [expected one of: n, k, key, client]",
+        "20:17: unknown placeholder `{clint}` [expected one of: n, k, key, client, uuid, timestamp, millis]",
     );
     assert_error("value = \"100B\"", "value = \"17MiB\"", "20:9: a value must be at most 16MiB");
     assert_error(
