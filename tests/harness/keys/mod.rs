@@ -151,7 +151,7 @@ fn assert_foreign_keys_are_refused(system: System) {
         let shared = match (section, key.group) {
             ("fault", _) => "crash",
             (_, Group::Fault) => "fault",
-            ("producer" | "consumer" | "processor", _) => "program",
+            ("producer" | "consumer" | "processor" | "service", _) => "program",
             ("program", _) => "consumer",
             _ => section,
         };
