@@ -5,7 +5,7 @@ use trace::EventKind;
 use super::script::{PRODUCER, run};
 
 /// `at` counts from the end of the warm-up, which is at 3 s.
-fn fault(at: &str, kind: &str, parameters: &str) -> String {
+pub fn fault(at: &str, kind: &str, parameters: &str) -> String {
     format!("\n[[fault]]\nat = '{at}'\nkind = '{kind}'\n{}\n", parameters.replace("; ", "\n"))
 }
 

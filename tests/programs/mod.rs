@@ -3,6 +3,7 @@
 mod bridge;
 mod cli;
 mod closed;
+mod disk;
 mod faults;
 mod files;
 mod listening;

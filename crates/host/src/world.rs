@@ -100,6 +100,11 @@ impl World {
         on_world!(self, world => world.power_loss(name, cause, keep))
     }
 
+    /// See [`sim::World::power_loss_with`].
+    pub fn power_loss_with(&self, name: Name, cause: EventId, lost: EventKind) -> EventId {
+        self.simulated("lose a program's files").power_loss_with(name, cause, lost)
+    }
+
     /// Pauses a node's process while its kernel keeps receiving and acknowledging data. Does nothing if the node is
     /// down.
     pub fn pause(&self, name: impl Into<Name>, cause: EventId) -> EventId {

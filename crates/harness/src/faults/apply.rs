@@ -7,6 +7,7 @@ use plan::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
 use super::{ActiveFault, Effect, HealAction, Injector, latency};
+use crate::program::disk;
 use crate::run_state::AdminTask;
 
 impl Injector {
@@ -110,11 +111,11 @@ impl Injector {
                         plan::Keep::None => host::sim::Keep::None,
                         plan::Keep::All => host::sim::Keep::All,
                     };
-                    world.power_loss(*node, begun, keep);
+                    disk::lose_power(&self.0.run, *node, begun, keep);
                 }
                 FaultKind::ReplaceDisk { .. } => {
                     world.power_loss(*node, begun, host::sim::Keep::None);
-                    world.replace_disk(*node);
+                    disk::replace(&self.0.run, *node, begun);
                 }
                 FaultKind::Shutdown { .. } if self.0.run.request_shutdown(*node, begun) => {}
                 FaultKind::NewAddress { .. } => {
@@ -163,7 +164,7 @@ impl Injector {
                 }
                 _ => unreachable!("{} is not a disk fault", kind.name()),
             };
-            self.0.run.world.disk_fault(begun, *node, disk_fault);
+            disk::add_fault(&self.0.run, begun, *node, disk_fault);
         }
         HealAction::Disks(nodes.to_vec())
     }

@@ -1,6 +1,6 @@
 //! Enforces `max_down`: postpones a fault while too many nodes are down, and skips it after a timeout.
 
-use plan::{Fault, FaultKind};
+use plan::{Fault, FaultKind, Server};
 use sorted::Set;
 use trace::{EventId, Name};
 
@@ -16,8 +16,11 @@ impl Injector {
     pub(super) fn exceeds_limit(&self, fault: &Fault) -> Option<String> {
         let limit = fault.max_down?;
         let (targets, _) = self.targets(fault);
-        let clients = matches!(fault.kind, FaultKind::KillClient { .. }).then_some("clients");
-        for group in self.0.run.components.node_groups(&self.0.run.plan).into_iter().rev().chain(clients) {
+        let plan = &self.0.run.plan;
+        let is_service = |node: &String| plan.service(crate::service_rows::service_of(Name::new(node))).is_some();
+        let limits_clients = matches!(fault.kind, FaultKind::KillClient { .. }) || targets.iter().any(is_service);
+        let others = limits_clients.then_some("clients").into_iter().chain([Server::GROUP]);
+        for group in self.0.run.components.node_groups(plan).into_iter().rev().chain(others) {
             let members = self.0.run.plan.group(group).unwrap_or_default();
             let affected: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
             if affected.is_empty() {
@@ -41,7 +44,7 @@ impl Injector {
         })
     }
 
-    /// Whether a cluster node is stopped, paused, under a disk fault or still recovering.
+    /// Whether a server or a node of the cluster is stopped, paused, under a disk fault or still recovering.
     fn is_down(&self, node: &str) -> bool {
         let world = &self.0.run.world;
         let has_disk_fault = self.0.active.borrow().values().any(|active| match &active.heal_action {
@@ -51,7 +54,8 @@ impl Injector {
         if has_disk_fault || !world.is_up(node) || world.is_paused(node) {
             return true;
         }
-        self.0.judge.view(|view| self.cluster().is_recovering(view.state, Name::new(node)))
+        let is_of_cluster = self.0.run.plan.server(node).is_none();
+        is_of_cluster && self.0.judge.view(|view| self.cluster().is_recovering(view.state, Name::new(node)))
     }
 
     /// Injects the fault once `max_down` allows it. Skips it after the timeout or at the end of chaos.

@@ -263,6 +263,7 @@ impl Injector {
             HealAction::Links(_) => world.heal(active.begun),
             HealAction::Disks(nodes) => {
                 world.heal(active.begun);
+                self.0.run.state.programs.disks.heal(active.begun);
                 nodes.into_iter().for_each(|node| self.resume_after_disk_fault(&fault.kind, node, ended));
             }
             HealAction::Directories(nodes) => {
@@ -303,6 +304,7 @@ impl Injector {
             }
             HealAction::Links(_) => links(hit(&[active.begun])),
             HealAction::Steps(cuts) => links(hit(&cuts.all())),
+            HealAction::Disks(_) if self.0.run.state.programs.disks.was_hit_by(active.begun) => Effect::Hit,
             HealAction::Disks(nodes) | HealAction::Directories(nodes)
                 if nodes.iter().all(|node| world.disk_hit(active.begun, *node) == 0) =>
             {
@@ -332,6 +334,7 @@ impl Injector {
     fn resume_after_disk_fault(&self, kind: &FaultKind, node: Name, cause: EventId) {
         let run = &self.0.run;
         let may_lack_directory = matches!(kind, FaultKind::DiskError { .. } | FaultKind::FullDisk { .. })
+            && !run.state.programs.has_node(node)
             && run.components.cluster().is_some_and(|cluster| cluster.survives_disk_failure(&run.plan, node))
             && run.world.is_up(node)
             && self.0.judge.view(|view| self.cluster().is_recovering(view.state, node));

@@ -7,7 +7,6 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::time::SystemTime;
 
 use plan::Program;
 use tracer::Overlay;
@@ -78,7 +77,6 @@ impl Root {
         homes.iter().flatten().try_for_each(|home| overlay.make_private(home))?;
         let path = overlay.working_directory()?;
         fs::create_dir(path.join(TEMPORARY))?;
-        File::open(&path)?.set_modified(SystemTime::UNIX_EPOCH)?;
         Ok(Folder { overlay, path, storage, source })
     }
 }
@@ -121,6 +119,12 @@ impl Folder {
     /// The temporary folder, as the program sees it.
     pub fn shown_temporary() -> PathBuf {
         Path::new(tracer::WORKING_DIRECTORY).join(TEMPORARY)
+    }
+
+    /// Discards all changes of the node's programs.
+    pub fn replace_disk(&self) -> io::Result<()> {
+        self.overlay.replace_disk()?;
+        fs::create_dir(self.overlay.working_directory()?.join(TEMPORARY))
     }
 
     /// Replaces the folder's path by `.`, both the one that the program sees and the real one, which differs between runs.

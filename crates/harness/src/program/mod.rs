@@ -5,6 +5,7 @@
 
 mod component;
 mod connections;
+pub(crate) mod disk;
 pub(crate) mod evidence;
 mod exits;
 mod failure;
@@ -57,6 +58,7 @@ pub(crate) struct Programs {
     servers: server::Servers,
     root: OnceCell<Root>,
     directory: OnceCell<Directory>,
+    pub disks: disk::Disks,
     /// The first failure, with its node and its event.
     failure: SetOnce<(Name, EventId, Failure)>,
     pub log: RefCell<ProgramLog>,
@@ -67,6 +69,10 @@ pub(crate) struct Programs {
 impl Programs {
     fn node(&self, name: Name) -> Option<Rc<Node>> {
         self.nodes.borrow().get(&name).cloned()
+    }
+
+    pub fn has_node(&self, name: Name) -> bool {
+        self.node(name).is_some()
     }
 
     fn all_nodes(&self) -> Vec<Rc<Node>> {

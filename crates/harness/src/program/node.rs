@@ -126,6 +126,16 @@ impl Node {
         Ok(self.folder.get_or_init(|| folder))
     }
 
+    /// The working folder, if the program has been started.
+    pub fn created_folder(&self) -> Option<&Folder> {
+        self.folder.get()
+    }
+
+    /// The node's monotonic clock in nanoseconds, or 0 before its first start.
+    pub fn monotonic_ns(&self) -> u64 {
+        self.host.borrow().as_ref().map_or(0, |host| host.now().as_nanos())
+    }
+
     /// Whether the program has been started at any time.
     pub fn has_run(&self) -> bool {
         self.folder.get().is_some()

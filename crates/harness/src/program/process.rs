@@ -59,6 +59,7 @@ pub async fn execute(
     folder: &Folder,
 ) -> Result<(Exit, EventId), (EventId, Failure)> {
     let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
+    folder.overlay.set_device(run.state.programs.disks.device(run, node.name));
     let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(run, host)));
     let connections = Connections::new(observers.collect(), host.started());
     let (listeners, ports, lines) = Default::default();

@@ -14,9 +14,13 @@ const Z99: f64 = 2.326_347_874_040_841;
 
 /// The tabulated quantiles of a latency distribution, in nanoseconds.
 #[derive(Clone, Debug)]
-pub(crate) struct LatencyTable(Box<[u64; QUANTILE_COUNT]>);
+pub struct LatencyTable(Box<[u64; QUANTILE_COUNT]>);
 
 impl LatencyTable {
+    /// Tabulates a distribution.
+    ///
+    /// # Panics
+    /// If the median exceeds the 99th percentile.
     pub fn new(latency: Latency) -> LatencyTable {
         assert!(latency.p50_ns <= latency.p99_ns, "the median is over the 99th percentile: {latency:?}");
         let median = latency.p50_ns.max(1) as f64;

@@ -38,7 +38,7 @@ use node::Process;
 #[allow(deprecated)]
 pub use crate::compat::run_without_guests;
 pub use disk::DiskView;
-pub(crate) use latency::LatencyTable;
+pub use latency::LatencyTable;
 pub use options::{ClockSetting, DiskFault, Finished, HoldRule, Keep, Latency, Panic, WorldOptions};
 pub use run::{run, run_on_scheduler};
 pub(crate) use task::SimTask;

@@ -294,13 +294,22 @@ impl World {
     ///
     /// Returns the `NodeStopped` event, or `cause` if the node was down.
     pub fn power_loss(&self, name: impl Into<Name>, cause: EventId, keep: Keep) -> EventId {
-        let node = self.0.node(name.into());
+        self.cut_power(name.into(), cause, keep, None)
+    }
+
+    /// Like [`World::power_loss`], for a node whose files are not on the simulated disk. `lost` counts their losses.
+    pub fn power_loss_with(&self, name: Name, cause: EventId, lost: EventKind) -> EventId {
+        self.cut_power(name, cause, Keep::None, Some(lost))
+    }
+
+    fn cut_power(&self, name: Name, cause: EventId, keep: Keep, lost_elsewhere: Option<EventKind>) -> EventId {
+        let node = self.0.node(name);
         let process = node.process.borrow().clone();
         let stopped = process.map_or(cause, |process| process.stop(cause, StopReason::PowerLoss));
         node.powered.set(false);
         net::on_machine_died(&self.0, &node, stopped);
         let lost = node.disk.borrow().power_loss(keep);
-        self.0.record(node.name, stopped, lost);
+        self.0.record(node.name, stopped, lost_elsewhere.unwrap_or(lost));
         stopped
     }
 

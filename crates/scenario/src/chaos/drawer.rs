@@ -47,7 +47,7 @@ impl<'a> Drawer<'a> {
 
     /// Draws the faults of one slot. `kind` is a key of `weights`.
     pub(super) fn draw(&mut self, slot: Slot<'_>, kind: &str) -> Vec<Fault> {
-        let faults = self.long_outage(slot, kind);
+        let faults = self.fault_on_application(slot, kind).or_else(|| self.long_outage(slot, kind));
         let faults = faults.or_else(|| self.hold_of_any_api(slot, kind)).or_else(|| self.fault_at_event(slot, kind));
         faults.unwrap_or_else(|| self.single_fault(slot, kind).into_iter().collect())
     }

@@ -4,6 +4,7 @@
 //! the rest widely, because some bugs appear only when certain faults are absent. The plan lists each drawn fault with
 //! its time and target, so that shrinking can edit them one by one.
 
+mod application;
 mod at_events;
 mod causes;
 mod drawer;
@@ -120,7 +121,7 @@ fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
 /// The kinds that the scenario permits, with their weights.
 fn scenario_weights(chaos: &Chaos, plan: &Plan) -> Weights {
     let weight = |kind: &str, default: u32| match chaos.weights.is_empty() {
-        true => default,
+        true => application::default_weight(plan, kind, default),
         false => chaos.weights.get(kind).copied().unwrap_or(0),
     };
     let weights =

@@ -22,6 +22,12 @@ static WEIGHTS: &[(&str, u32)] = &[
     (FaultType::LossyLink.name(), 2),
     (FaultType::ResetConnections.name(), 2),
     (FaultType::Clock.name(), 1),
+    // Only a plan with servers or services has these by default.
+    (FaultType::PowerLoss.name(), 0),
+    (FaultType::SlowDisk.name(), 0),
+    (FaultType::StallDisk.name(), 0),
+    (FaultType::FullDisk.name(), 0),
+    (FaultType::DiskError.name(), 0),
 ];
 
 impl Drawing for NoCluster {
@@ -57,6 +63,7 @@ impl FaultGenerator<'_> {
     }
 
     fn kind(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
+        plan.clients().next()?;
         let time = self.stream.duration(200, 30_000);
         let drawn = match kind {
             // Programs connect only to stubs.

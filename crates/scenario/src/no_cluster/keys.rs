@@ -30,7 +30,7 @@ pub(super) fn check(document: &Item, report: &mut Report) {
     }
     for kind in document.elements("fault").iter().filter_map(|fault| fault.get("kind")) {
         if let Some(name) = kind.text().filter(|name| acts_on_cluster(name)) {
-            let alternative = "choose a fault on a process, a link or a clock";
+            let alternative = "choose a fault on a process, a link, a disk or a clock";
             report.error(kind.span, needs_cluster(format_args!("the fault `{name}`"), alternative));
         }
     }
@@ -78,7 +78,8 @@ fn check_service(service: &Item, table: &str, report: &mut Report) {
 /// Whether this is a kind of fault that acts only on brokers, their protocols or their built-in clients.
 fn acts_on_cluster(kind: &str) -> bool {
     FaultType::parse(kind).is_some_and(|kind| {
-        !matches!(kind.group(), FaultGroup::Process | FaultGroup::Link | FaultGroup::Clock)
+        !matches!(kind.group(), FaultGroup::Process | FaultGroup::Link | FaultGroup::Clock | FaultGroup::Disk)
+            || matches!(kind, FaultType::BitRot | FaultType::LogDirError)
             || matches!(kind, FaultType::NewAddress | FaultType::SlowConsumer | FaultType::Hold)
     })
 }

@@ -17,6 +17,18 @@ pub(crate) fn check(kind: &FaultKind, programs: &[Program], is_stub: &dyn Fn(&st
     stub.zip(refusal_for_stub(kind)).map_or(Ok(()), |(name, help)| refuse("stub", &name, help))
 }
 
+/// Checks that the fault can act on each server that it names.
+pub(crate) fn check_servers(kind: &FaultKind, is_server: &dyn Fn(&str) -> bool) -> Result<(), Problem> {
+    let help = match kind {
+        FaultKind::NewAddress { .. } => Some("a server keeps its address: write `crash`"),
+        FaultKind::BitRot { .. } | FaultKind::LogDirError { .. } => refusal_for_program(kind),
+        _ => None,
+    };
+    find_named(kind.selectors().0, is_server).zip(help).map_or(Ok(()), |(name, help)| {
+        Err(Problem::with_help(format!("`{}` cannot act on the server `{name}`", kind.name()), help))
+    })
+}
+
 /// The first client or stub that the selector names, as a whole or by one of its nodes, and that `is_wanted`.
 pub(crate) fn find_named(selector: &Selector, is_wanted: &dyn Fn(&str) -> bool) -> Option<String> {
     let mut found = None;
@@ -37,10 +49,8 @@ fn refusal_for_program(kind: &FaultKind) -> Option<&'static str> {
             Some("a program decides how long it works: write `pause`, or `slow-link` to the brokers or to a stub")
         }
         FaultKind::NewAddress { .. } => Some("only a broker has an address that others know: write `kill-client`"),
-        FaultKind::PowerLoss { .. } => Some("its files are in a real folder, which loses nothing: write `kill-client`"),
-        _ if kind.fault_type().group() == FaultGroup::Disk => {
-            Some("its files are in a real folder, which faults do not reach: name a broker, or write `pause`")
-        }
+        FaultKind::BitRot { .. } => Some("`bit-rot` damages a partition's log: name a broker, or write `power-loss`"),
+        FaultKind::LogDirError { .. } => Some("only a broker has `log.dirs`: write `disk-error`"),
         _ => None,
     }
 }

@@ -19,8 +19,9 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     }
     let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
     let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
-    let groups = reader.names.dialect.limited_groups();
-    let max_down = counts(&mut table, "max_down", groups, &mut reader.report);
+    let mut groups = reader.names.dialect.limited_groups().to_vec();
+    groups.extend((!reader.names.servers.is_empty()).then_some(crate::Server::GROUP));
+    let max_down = counts(&mut table, "max_down", &groups, &mut reader.report);
     let catalogue = reader.names.system.catalogue();
     let drawable: Vec<&str> = reader.names.dialect.weights(reader.names.system).iter().map(|(name, _)| *name).collect();
     // A weight can also name a mix of kinds, such as `rebalance`.

@@ -61,7 +61,13 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let max_down = max_down.map(|limit| limit.value);
     let kind = table.required::<Spanned<String>>("kind", &mut reader.report)?;
     let catalogue = reader.names.system.catalogue();
-    let Some(fault_type) = catalogue.faults().find(|fault_type| fault_type.name() == kind.value) else {
+    // A program's disk can be replaced even if a broker's cannot.
+    let node = (kind.value == FaultType::ReplaceDisk.name()).then(|| table.entry("node")?.item.text()).flatten();
+    let stem = |node: &'_ str| node.rsplit_once('-').is_some_and(|(stem, _)| reader.program(stem).is_some());
+    let is_on_program =
+        node.is_some_and(|node| reader.program(node).is_some() || stem(node) || is_server(reader, node));
+    let mut kinds = catalogue.faults().chain(is_on_program.then_some(FaultType::ReplaceDisk));
+    let Some(fault_type) = kinds.find(|fault_type| fault_type.name() == kind.value) else {
         reader.report.error(kind.span, unknown_kind(&kind.value, reader.names.system));
         return None; // without its kind, no other key has a meaning
     };
@@ -101,7 +107,13 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let is_stub = |name: &str| reader.names.stubs.contains(name);
     reader.report.check(kind_span, crate::program::faults::check(&kind, &reader.programs, &is_stub));
+    let on_server = crate::program::faults::check_servers(&kind, &|name| is_server(reader, name));
+    reader.report.check(kind_span, on_server);
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
+}
+
+fn is_server(reader: &Reader, name: &str) -> bool {
+    reader.names.servers.contains(name) || name == crate::Server::GROUP && !reader.names.servers.is_empty()
 }
 
 /// Common synonyms for kinds of fault, with the help for each.

@@ -1,6 +1,7 @@
 //! The scenario format through the public interface.
 
 mod activemq;
+mod application_faults;
 mod chaos;
 mod conditions;
 mod content;

@@ -96,7 +96,7 @@ fn tables_and_keys_about_brokers_need_a_cluster() {
 
 #[test]
 fn faults_and_selectors_about_brokers_need_a_cluster() {
-    for kind in ["reassign", "hold", "full-disk", "new-address"] {
+    for kind in ["reassign", "hold", "bit-rot", "new-address"] {
         assert_needs_cluster(&format!("fault = [{{ at = '1s', kind = '{kind}' }}]"), &format!("`{kind}`"));
     }
     for node in ["brokers", "broker-1", "zk-1", "zookeepers", "controller", "leader(orders/0)", "primary", "store-1"] {

@@ -153,7 +153,7 @@ fn a_flow_can_be_expected_to_fail_or_have_one_anomaly_allowed_but_not_be_switche
 fn a_fault_or_condition_that_cannot_reach_a_program_or_stub_is_an_error() {
     let slow = fault(r#"kind = "slow-consumer", consumer = "billing", process = "1s""#);
     assert_error(&slow, "`slow-consumer` cannot act on the program `billing`");
-    assert_error(&fault(r#"kind = "full-disk", node = "billing-1""#), "cannot act on the program `billing`");
+    assert_error(&fault(r#"kind = "log-dir-error", node = "billing-1""#), "cannot act on the program `billing`");
     assert_error(&fault(r#"kind = "clock", node = "payments""#), "cannot act on the stub `payments`");
     assert_error(&fault(r#"kind = "crash", node = "payments-0""#), "a stub is one node");
     for function in ["delivered", "failed", "lag"] {

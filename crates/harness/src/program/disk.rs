@@ -1,0 +1,139 @@
+//! Applies power losses and the faults of disks to a program's private files.
+
+use std::cell::RefCell;
+use std::io;
+use std::rc::Rc;
+
+use host::Entropy;
+use host::sim::{DiskFault, Keep, LatencyTable};
+use sorted::Map;
+use trace::{EventId, EventKind, Name};
+
+use super::failure::Failure;
+use super::node::Node;
+use crate::faults::latency;
+use crate::run_state::RunContext;
+
+/// The time that a healthy disk takes to sync a folder or a clean file. Servers sync thousands when they recover.
+const CLEAN_SYNC_NS: u64 = 100_000;
+
+/// The device under one node's files, with its active faults.
+pub struct Device {
+    latency: LatencyTable,
+    entropy: RefCell<Entropy>,
+    faults: RefCell<Vec<(EventId, DiskFault)>>,
+    /// The number of calls that each fault has affected.
+    hits: RefCell<Map<EventId, u64>>,
+}
+
+impl Device {
+    /// Returns the first result of `select` for a fault, from the latest on, and counts a hit for that fault.
+    fn hit<T>(&self, select: impl Fn(&DiskFault) -> Option<T>) -> Option<T> {
+        let (id, result) = self.faults.borrow().iter().rev().find_map(|(id, fault)| Some((*id, select(fault)?)))?;
+        *self.hits.borrow_mut().entry(id).or_default() += 1;
+        Some(result)
+    }
+}
+
+impl tracer::Device for Device {
+    fn sync_time(&self, bytes: u64) -> u64 {
+        let slow = self.hit(|fault| match fault {
+            DiskFault::Slow { sync, bandwidth } => Some((LatencyTable::new(*sync), *bandwidth)),
+            _ => None,
+        });
+        let entropy = &mut self.entropy.borrow_mut();
+        match slow {
+            Some((latency, bandwidth)) => {
+                let transfer = bandwidth.map_or(0, |rate| bytes.saturating_mul(1_000_000_000) / rate.max(1));
+                latency.draw(entropy).saturating_add(transfer)
+            }
+            None if bytes == 0 => CLEAN_SYNC_NS,
+            None => self.latency.draw(entropy),
+        }
+    }
+
+    fn is_stalled(&self) -> bool {
+        self.hit(|fault| matches!(fault, DiskFault::Stalled).then_some(())).is_some()
+    }
+
+    fn is_full(&self) -> bool {
+        self.hit(|fault| matches!(fault, DiskFault::Full).then_some(())).is_some()
+    }
+
+    fn has_failed(&self) -> bool {
+        self.hit(|fault| matches!(fault, DiskFault::Error { .. }).then_some(())).is_some()
+    }
+}
+
+/// The devices of all programs' nodes.
+#[derive(Default)]
+pub struct Disks(RefCell<Map<Name, Rc<Device>>>);
+
+impl Disks {
+    pub fn device(&self, run: &RunContext, node: Name) -> Rc<Device> {
+        let create = || Device {
+            latency: LatencyTable::new(latency(&run.plan.disk.sync)),
+            entropy: run.world.entropy(&format!("disk/{node}")).into(),
+            faults: RefCell::default(),
+            hits: RefCell::default(),
+        };
+        self.0.borrow_mut().entry(node).or_insert_with(|| Rc::new(create())).clone()
+    }
+
+    pub fn heal(&self, fault: EventId) {
+        self.0.borrow().values().for_each(|device| device.faults.borrow_mut().retain(|(id, _)| *id != fault));
+    }
+
+    /// Whether a fault has affected a call of any program.
+    pub fn was_hit_by(&self, fault: EventId) -> bool {
+        self.0.borrow().values().any(|device| device.hits.borrow().contains_key(&fault))
+    }
+}
+
+/// Begins a fault on a node's disk: that of its program if it has one, or else the simulated one.
+pub fn add_fault(run: &RunContext, begun: EventId, node: Name, fault: DiskFault) {
+    match run.state.programs.node(node) {
+        Some(_) => run.state.programs.disks.device(run, node).faults.borrow_mut().push((begun, fault)),
+        None => run.world.disk_fault(begun, node, fault),
+    }
+}
+
+/// Cuts a node's power. A program loses the changes to its files that are not durable.
+pub fn lose_power(run: &RunContext, name: Name, cause: EventId, keep: Keep) {
+    let files = run.state.programs.node(name).and_then(|node| {
+        let keep = match keep {
+            Keep::None => tracer::Keep::None,
+            Keep::All => tracer::Keep::All,
+            Keep::Random => tracer::Keep::Random(
+                run.world.entropy(&format!("power-loss/{name}/{}", run.world.now_ns())).below(u64::MAX),
+            ),
+        };
+        let losses = node.created_folder()?.overlay.lose_power(node.monotonic_ns(), keep);
+        or_fail(run, &node, cause, losses)
+    });
+    match files {
+        Some(tracer::Losses { pages_kept, pages_lost, entries_lost, .. }) => {
+            run.world.power_loss_with(name, cause, EventKind::UnsyncedLost { pages_kept, pages_lost, entries_lost })
+        }
+        None => run.world.power_loss(name, cause, keep),
+    };
+}
+
+/// Replaces the disk of a node that is down. A program has the files of its first start again.
+pub fn replace(run: &RunContext, name: Name, cause: EventId) {
+    run.world.replace_disk(name);
+    if let Some(node) = run.state.programs.node(name)
+        && let Some(folder) = node.created_folder()
+    {
+        or_fail(run, &node, cause, folder.replace_disk());
+    }
+}
+
+/// Ends the run if the real files could not be changed.
+fn or_fail<T>(run: &RunContext, node: &Node, cause: EventId, result: io::Result<T>) -> Option<T> {
+    let failure = |error| {
+        let help = "set TMPDIR to a folder with free space that no other process changes";
+        Failure::Start(format!("cannot apply a fault to the files of `{}`: {error}\nhelp: {help}", node.name))
+    };
+    result.map_err(|error| node.fail(run, cause, failure(error))).ok()
+}

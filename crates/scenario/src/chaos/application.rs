@@ -1,0 +1,144 @@
+//! Draws the faults on servers and services, and on the links between them. They are the same for every kind of broker.
+
+use super::drawer::{Drawer, Slot};
+use super::generator::{Generator, draw_kind, fault_stream, other, takes_machine_down};
+use crate::events::Role;
+use crate::program::chaos::MAX_JUMP;
+use crate::random::Stream;
+use crate::{Chaos, Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, Server, Trigger};
+
+/// The kinds that act on a program's files, with their weights in a scenario that has servers or services and no cluster.
+const FILE_WEIGHTS: [(FaultType, u32); 5] = [
+    (FaultType::PowerLoss, 2),
+    (FaultType::SlowDisk, 1),
+    (FaultType::StallDisk, 1),
+    (FaultType::FullDisk, 1),
+    (FaultType::DiskError, 1),
+];
+
+/// The default weight of a kind, given that of the plan's dialect.
+pub(super) fn default_weight(plan: &Plan, kind: &str, of_dialect: u32) -> u32 {
+    let of_files = FILE_WEIGHTS.iter().find(|(it, _)| it.name() == kind);
+    of_files.filter(|_| has_application(plan) && !plan.has_cluster()).map_or(of_dialect, |(_, weight)| *weight)
+}
+
+fn has_application(plan: &Plan) -> bool {
+    !plan.servers.is_empty() || !plan.services.is_empty()
+}
+
+impl Drawer<'_> {
+    /// Draws a fault on a server or a service for half of the draws, and without a cluster for three in four.
+    pub(super) fn fault_on_application(&self, slot: Slot<'_>, kind: &str) -> Option<Vec<Fault>> {
+        let (plan, kind) = (slot.plan, FaultType::parse(kind)?);
+        // Without a cluster, only this generator has these kinds, or there is no client for the other one.
+        let is_only_generator =
+            !plan.has_cluster() && (FILE_WEIGHTS.iter().any(|(it, _)| *it == kind) || plan.clients().next().is_none());
+        let share = if plan.has_cluster() { 2 } else { 3 };
+        let is_drawn = is_only_generator || has_application(plan) && slot.stream("application").below(4) < share;
+        let mut generator =
+            FaultGenerator { chaos: self.chaos, seed: plan.seed, stream: slot.stream("target"), id: slot.id.into() };
+        let fault = is_drawn.then(|| generator.fault(plan, kind.name(), Trigger::At(slot.at))).flatten();
+        (fault.is_some() || is_only_generator).then(|| fault.into_iter().collect())
+    }
+}
+
+struct FaultGenerator<'a> {
+    chaos: &'a Chaos,
+    seed: u64,
+    stream: Stream,
+    id: String,
+}
+
+/// The nodes of the programs whose name `is_wanted`.
+fn program_nodes(plan: &Plan, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+    let programs = plan.programs.iter().filter(|program| is_wanted(&program.service));
+    programs.flat_map(|program| plan.first_nodes(&program.service)).collect()
+}
+
+fn servers(plan: &Plan) -> impl Iterator<Item = &String> {
+    plan.servers.iter().map(|server| &server.name)
+}
+
+/// The links to servers and services, each as the node that connects and the name that it connects to.
+fn links(plan: &Plan) -> Vec<(String, &String)> {
+    let to_servers =
+        servers(plan).flat_map(|server| program_nodes(plan, |_| true).into_iter().map(move |it| (it, server)));
+    let listening = plan.programs.iter().filter(|program| program.port.is_some()).map(|program| &program.service);
+    let to_services = listening.flat_map(|service| {
+        let clients = plan.clients().map(|(name, _)| name).filter(move |name| name != service);
+        // Built-in producers and consumers connect only to brokers.
+        let clients = clients.filter(|name| plan.program(name).is_some() || !is_built_in(plan, name));
+        clients.flat_map(|name| plan.first_nodes(name)).map(move |node| (node, service))
+    });
+    to_servers.chain(to_services).collect()
+}
+
+fn is_built_in(plan: &Plan, name: &str) -> bool {
+    plan.producers.iter().any(|it| it.name == name) || plan.consumers.iter().any(|it| it.name == name)
+}
+
+impl FaultGenerator<'_> {
+    fn kind(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
+        use FaultType::*;
+        let time = self.stream.duration(200, 30_000);
+        let down = Some(time);
+        Some(match kind {
+            Crash | KillClient => match self.machine(plan) {
+                node @ Selector::Node(_) => FaultKind::KillClient { node, down },
+                node if kind == Crash => FaultKind::Crash { node, down },
+                _ => return None,
+            },
+            Shutdown => FaultKind::Shutdown { node: self.machine(plan), down },
+            PowerLoss => FaultKind::PowerLoss { node: self.machine(plan), keep: self.stream.keep(), down },
+            // A server has the only copy of its data.
+            ReplaceDisk if self.chaos.unrestricted => FaultKind::ReplaceDisk { node: self.machine(plan), down },
+            Isolate => FaultKind::Isolate { node: self.machine(plan), except: None, lasts: down },
+            Pause | Clock | SlowDisk | StallDisk | FullDisk | DiskError => draw_kind(self, plan, kind, time)?,
+            _ if kind.group() == FaultGroup::Link && !links(plan).is_empty() => draw_kind(self, plan, kind, time)?,
+            _ => return None,
+        })
+    }
+}
+
+impl Generator for FaultGenerator<'_> {
+    fn begin(&mut self, id: &str) {
+        (self.id, self.stream) = (id.to_owned(), fault_stream(self.seed, id));
+    }
+
+    fn stream(&mut self) -> &mut Stream {
+        &mut self.stream
+    }
+
+    fn conditional_trigger(&mut self, _: &Plan) -> Option<Trigger> {
+        None
+    }
+
+    fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
+        let mut kind = self.kind(plan, FaultType::parse(kind)?)?;
+        if let FaultKind::Clock { jump, .. } = &mut kind {
+            *jump = MAX_JUMP.min(*jump);
+        }
+        let group = if matches!(kind.selectors().0, Selector::Group(_)) { Server::GROUP } else { "clients" };
+        let is_limited = takes_machine_down(&kind) || kind.fault_type() == FaultType::KillClient;
+        let max_down = self.chaos.max_down.get(group).copied().filter(|_| is_limited);
+        Some(Fault { id: self.id.clone(), trigger, kind, optional: true, max_down })
+    }
+
+    /// Draws a server, or one node of a service. A plan without either has other programs.
+    fn machine(&mut self, plan: &Plan) -> Selector {
+        let nodes = program_nodes(plan, |name| plan.service(name).is_some() || !has_application(plan));
+        match !plan.servers.is_empty() && (nodes.is_empty() || self.stream.one_in(2)) {
+            true => Selector::Group(self.stream.pick(&plan.servers).name.clone()),
+            false => Selector::Node(self.stream.pick(&nodes).clone()),
+        }
+    }
+
+    fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector) {
+        let (from, to) = self.stream.pick(&links(plan)).clone();
+        (Selector::Node(from), Selector::Group(to.clone()))
+    }
+
+    fn peers(&self, _: &Plan, _: Role, _: &mut Stream) -> Selector {
+        other("clients")
+    }
+}
