@@ -2,6 +2,7 @@
 
 mod app;
 mod command_line;
+mod compose;
 pub mod control;
 mod evidence;
 mod folders;

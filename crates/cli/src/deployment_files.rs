@@ -106,7 +106,7 @@ fn shown_path(path: &Path) -> PathBuf {
 }
 
 /// The files that an input refers to.
-struct Disk;
+pub struct Disk;
 
 impl Files for Disk {
     fn read(&self, path: &Path) -> Result<Option<String>, String> {

@@ -4,6 +4,7 @@
 //! A [`Deployment`] has only settings that are simulated, and so no password or key.
 
 pub mod activemq;
+pub mod application;
 mod edit;
 mod formats;
 mod input;

@@ -455,8 +455,21 @@ pub struct New {
     #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
     pub system: scenario::System,
     /// The command that starts your service in the current folder, such as "python billing.py". The scenario then tests it.
+    /// With --from: SERVICE=COMMAND, for each service whose command is not known; an empty COMMAND leaves it out.
     #[arg(long, value_name = "COMMAND", conflicts_with = "topics")]
-    pub command: Option<String>,
+    pub command: Vec<String>,
+    /// With the broker, databases and services of a compose file, or of the one in a folder. Several are merged.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["topics", "system", "reads", "writes"])]
+    pub from: Vec<PathBuf>,
+    /// With --from: an active profile of compose; repeat the option, or separate names with commas.
+    #[arg(long, value_name = "NAME", requires = "from", value_delimiter = ',')]
+    pub profile: Vec<String>,
+    /// With --from: the value of a variable of compose (repeatable).
+    #[arg(long, value_name = "NAME=VALUE", requires = "from", value_parser = assess::variable)]
+    pub var: Vec<(String, String)>,
+    /// With --from: the broker to simulate if the file has several: kafka, rabbitmq or activemq.
+    #[arg(long, value_name = "NAME", requires = "from")]
+    pub cluster: Option<String>,
     /// A topic or queue that the service reads; repeat the option, or separate names with commas.
     #[arg(long, value_name = "NAME", requires = "command", value_delimiter = ',')]
     pub reads: Vec<String>,

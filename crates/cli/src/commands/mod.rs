@@ -12,6 +12,7 @@ pub mod export;
 pub mod flaws;
 pub mod likelihood;
 pub mod new;
+mod new_from;
 pub mod plan;
 pub mod replay;
 pub mod report;

@@ -12,6 +12,8 @@ use crate::arguments::New;
 use crate::error::CliError;
 use crate::kafka::import;
 
+const FOLDER: &str = "scenarios";
+
 /// Writes `scenarios/NAME.toml`. Fails if the file exists.
 pub fn new(arguments: &New) -> Result<Status, CliError> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
@@ -21,29 +23,31 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
             arguments.name
         )));
     }
-    let text = match &arguments.topics {
-        Some(path) => import::topics(arguments, path)?,
-        None => match &arguments.command {
-            Some(command) => program_scenario(arguments, command)?,
-            None => arguments.system.template(&arguments.name),
-        },
+    let path = Path::new(FOLDER).join(format!("{}.toml", arguments.name));
+    if !arguments.from.is_empty() {
+        return super::new_from::new_from(arguments, &path);
+    }
+    let text = match (&arguments.topics, &arguments.command[..]) {
+        (Some(path), _) => import::topics(arguments, path)?,
+        (None, []) => arguments.system.template(&arguments.name),
+        (None, [command]) => program_scenario(arguments, command)?,
+        (None, _) => return Err(CliError::input("error: --command can be repeated only with --from")),
     };
     // The settings of an imported cluster stay as they are, including its defaults.
-    let text = text + &arguments.system.search_variant(arguments.topics.is_some());
-    let folder = Path::new("scenarios");
-    fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
-    let path = folder.join(format!("{}.toml", arguments.name));
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .open(&path)
-        .map_err(|error| CliError::file(&path, "create", &error))?;
-    file.write_all(text.as_bytes()).map_err(|error| CliError::file(&path, "write", &error))?;
+    create(&path, &(text + &arguments.system.search_variant(arguments.topics.is_some())))?;
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     writeln!(out, "try:   {} run {}", program(), path.display())?;
     writeln!(out, "then:  {} sweep {} --variant search --seeds 200", program(), path.display())?;
     Ok(Status::Good)
+}
+
+/// Writes a scenario to a path in [`FOLDER`] that does not exist yet.
+pub(super) fn create(path: &Path, text: &str) -> Result<(), CliError> {
+    fs::create_dir_all(FOLDER).map_err(|error| CliError::file(Path::new(FOLDER), "create", &error))?;
+    let file = OpenOptions::new().write(true).create_new(true).open(path);
+    let mut file = file.map_err(|error| CliError::file(path, "create", &error))?;
+    file.write_all(text.as_bytes()).map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Returns a valid scenario for the service that `command` starts.

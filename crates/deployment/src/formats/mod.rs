@@ -3,7 +3,7 @@
 mod activemq;
 mod application;
 mod changes;
-mod compose;
+pub(crate) mod compose;
 mod confluent;
 mod helm;
 mod images;

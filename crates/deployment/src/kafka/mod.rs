@@ -5,6 +5,7 @@ mod created_topics;
 mod nodes;
 mod part;
 pub(crate) mod quorum;
+mod tables;
 mod topics;
 mod validation;
 mod version;

@@ -13,6 +13,7 @@ mod pattern;
 mod policies;
 mod policy_changes;
 mod settings;
+mod tables;
 mod version;
 
 use std::sync::Arc;

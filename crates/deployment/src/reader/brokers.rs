@@ -47,7 +47,7 @@ impl Broker {
     }
 
     /// Chooses one cluster of this kind, and combines its parts.
-    pub(super) fn combine(self, reader: &mut Reader<'_>) -> Result<Cluster, Message> {
+    pub fn combine(self, reader: &mut Reader<'_>) -> Result<Cluster, Message> {
         Ok(match self {
             Broker::Kafka => Cluster::Kafka(kafka::combine(select(take(&mut reader.kafka), reader)?, reader)?),
             Broker::RabbitMq => {

@@ -94,7 +94,7 @@ fn read_together(inputs: &[&Input], files: &dyn Files, options: &Options) -> Res
 }
 
 impl<'a> Reader<'a> {
-    fn new(files: &'a dyn Files, options: &'a Options) -> Reader<'a> {
+    pub fn new(files: &'a dyn Files, options: &'a Options) -> Reader<'a> {
         Reader {
             files,
             options,

@@ -1,6 +1,7 @@
 //! Tests of reading deployments.
 
 mod activemq;
+mod application;
 mod bad_input;
 mod commands;
 mod compose;

@@ -100,7 +100,7 @@ fn has_broker_variable(service: &Service) -> bool {
 }
 
 /// The kind of broker that a service evidently runs, without regard to its commands.
-fn broker_of(service: &Service) -> Option<Broker> {
+pub(super) fn broker_of(service: &Service) -> Option<Broker> {
     let is_kafka = looks_like_kafka(service, false) || has_broker_variable(service);
     let of_rabbitmq = rabbitmq::is_node(service).then_some(Broker::RabbitMq);
     let of_activemq = super::activemq::is_broker(service).then_some(Broker::ActiveMq);

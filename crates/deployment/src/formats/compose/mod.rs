@@ -2,6 +2,7 @@
 //! builds the cluster. [`editor`] and [`growth`] give its values the operations that change them.
 
 mod activemq;
+pub(crate) mod application;
 mod broker;
 mod choice;
 mod commands;

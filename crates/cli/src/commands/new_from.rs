@@ -1,0 +1,175 @@
+//! `odradek new --from`: writes the scenario for the application of a compose file.
+
+use std::io::{self, BufRead, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use deployment::application::{Application, EntryKind, Machine, MissingCommand};
+use deployment::{Input, Options};
+use scenario::{Problem, Scenario};
+
+use super::new::create;
+use super::program;
+use crate::Status;
+use crate::arguments::New;
+use crate::deployment_files::{self, Disk};
+use crate::error::CliError;
+
+/// The files that compose looks for in a folder, in its order.
+const USUAL_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+
+pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError> {
+    // No question is asked in vain.
+    if path.symlink_metadata().is_ok() {
+        return Err(CliError::input(format!("error: {} exists already\nhelp: choose another name", path.display())));
+    }
+    let options = Options {
+        profiles: arguments.profile.clone(),
+        variables: arguments.var.iter().cloned().collect(),
+        cluster: arguments.cluster.clone(),
+        ..deployment_files::default_options()
+    };
+    let application = Application::read(&inputs(&arguments.from)?, &Disk, &options);
+    let mut application = application.map_err(|message| CliError::input(format!("error: {message}")))?;
+    for given in &arguments.command {
+        let form = || Problem::with_help("expected SERVICE=COMMAND", "write --command api=\"python api.py\"");
+        let parts = given.split_once('=').filter(|(service, _)| !service.is_empty() && !service.contains(' '));
+        let result = parts.ok_or_else(form).and_then(|(service, line)| application.set_command(service, line));
+        result.map_err(|problem| CliError::problem(Path::new("--command"), &problem))?;
+    }
+    if io::stdin().is_terminal() && io::stderr().is_terminal() {
+        ask(&mut application)?;
+    }
+    check_complete(&application.missing_commands())?;
+    if application.is_empty() {
+        let help = "name the file that starts the broker or the databases, or add --command NAME=COMMAND";
+        let problem = Problem::with_help("this has no broker, database or service to simulate", help);
+        return Err(CliError::problem(&arguments.from[0], &problem));
+    }
+    // The file is in scenarios/, below the current folder.
+    let variant = application.system().map(|system| system.search_variant(true));
+    let text = application.scenario(&arguments.name, Path::new("..")) + variant.as_deref().unwrap_or("\n# [chaos]\n");
+    if let Err(error) = Scenario::parse("", &text) {
+        let first = &error.diagnostics[0];
+        let line =
+            if first.source.is_empty() { String::new() } else { format!("\nthe line would be: {}", first.source) };
+        return Err(CliError::input(format!("error: the scenario would be invalid: {}{line}", first.message)));
+    }
+    create(path, &text)?;
+    application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
+    print_summary(&application, path)?;
+    Ok(Status::Good)
+}
+
+/// Reads the named files. A folder stands for its compose file and that file's override, as for `docker compose`.
+fn inputs(paths: &[PathBuf]) -> Result<Vec<Input>, CliError> {
+    let current = env::current_dir().unwrap_or_default();
+    let mut files = Vec::new();
+    // Relative paths keep the scenario valid on other machines.
+    for path in paths.iter().map(|path| path.strip_prefix(&current).unwrap_or(path)) {
+        if Disk.entry(path) != Some(EntryKind::Folder) {
+            files.push(path.to_owned());
+            let unnamed = override_of(path).filter(|_| paths.len() == 1);
+            unnamed.inspect(|it| {
+                errln!("warning: {} is not read\nhelp: add --from {0}, or name the folder", it.display())
+            });
+            continue;
+        }
+        let main = USUAL_NAMES.iter().map(|name| path.join(name)).find(|file| file.is_file()).ok_or_else(|| {
+            let text = format!("this folder has none of {}", USUAL_NAMES.join(", "));
+            CliError::problem(path, &Problem::with_help(text, "name the compose file"))
+        })?;
+        files.extend([main.clone()].into_iter().chain(override_of(&main)));
+    }
+    files.iter().map(|path| Ok(deployment_files::input(path, deployment_files::text(path)?))).collect()
+}
+
+fn override_of(file: &Path) -> Option<PathBuf> {
+    ["override.yaml", "override.yml"].into_iter().map(|end| file.with_extension(end)).find(|path| path.is_file())
+}
+
+fn describe(MissingCommand { service, reason, original, .. }: &MissingCommand) -> String {
+    let original = original.as_ref().map(|line| format!("\n    its container runs: {line}")).unwrap_or_default();
+    format!("  {service}: {reason}{original}")
+}
+
+/// Asks for each missing command, until the input ends.
+fn ask(application: &mut Application) -> Result<(), CliError> {
+    let missing = application.missing_commands();
+    if !missing.is_empty() {
+        errln!("Type the command that starts each service on this machine, or nothing to leave it out.");
+    }
+    let mut lines = io::stdin().lock().lines();
+    for it in &missing {
+        errln!("{}", describe(it));
+        loop {
+            let prompt = state::printable(&format!("    command in {}: ", it.dir.display()));
+            io::stderr().write_all(prompt.as_bytes())?;
+            let Some(Ok(line)) = lines.next() else {
+                errln!("");
+                return Ok(());
+            };
+            match application.set_command(&it.service, &line) {
+                Ok(()) => break,
+                Err(problem) => errln!("    {}", problem.message),
+            }
+        }
+    }
+    Ok(())
+}
+
+fn check_complete(missing: &[MissingCommand]) -> Result<(), CliError> {
+    let Some(first) = missing.first() else { return Ok(()) };
+    let line = |it: &MissingCommand| format!("{}\n    it would run in {}\n", describe(it), it.dir.display());
+    let options: String = missing.iter().map(|it| format!(" --command {}=\"COMMAND\"", it.service)).collect();
+    Err(CliError::input(format!(
+        "error: the command of these services is not known:\n{}help: add{options}\n\
+         help: an empty command leaves a service out, as in --command {}=",
+        missing.iter().map(line).collect::<String>(),
+        first.service
+    )))
+}
+
+fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
+    let (mut out, path, summary) = (io::stdout().lock(), path.display(), application.summary());
+    let width = summary.iter().map(|(service, _)| service.len()).max().unwrap_or(0);
+    writeln!(out, "wrote {path}")?;
+    for (service, part) in summary {
+        writeln!(out, "{}", state::printable(&format!("  {service:width$}  {}", part.replace('\n', " "))))?;
+    }
+    writeln!(out, "note:  the file has the values of all variables, so look for secrets before you commit it")?;
+    match application.has_services() {
+        true => writeln!(out, "next:  install the services' libraries, and complete the parts marked \"to fill in\"")?,
+        false => writeln!(out, "next:  add your service, and complete the other parts marked \"to fill in\"")?,
+    }
+    writeln!(out, "try:   {} run {path}", program())?;
+    let search = application.system().map_or("", |_| " --variant search");
+    writeln!(out, "then:  {} sweep {path}{search} --seeds 50", program())
+}
+
+impl Machine for Disk {
+    fn entry(&self, path: &Path) -> Option<EntryKind> {
+        let metadata = Path::new(".").join(path).metadata().ok()?;
+        #[cfg(unix)]
+        let is_executable = std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o111 != 0;
+        #[cfg(not(unix))]
+        let is_executable = true;
+        Some(match (metadata.is_dir(), is_executable) {
+            (true, _) => EntryKind::Folder,
+            (false, true) => EntryKind::Executable,
+            (false, false) => EntryKind::File,
+        })
+    }
+
+    fn list(&self, folder: &Path) -> Vec<String> {
+        let entries = fs::read_dir(Path::new(".").join(folder)).into_iter().flatten().flatten();
+        let mut names: Vec<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+        names.sort();
+        names
+    }
+
+    fn has_program(&self, name: &str) -> bool {
+        let folders = env::var_os("PATH").unwrap_or_default();
+        env::split_paths(&folders).any(|folder| self.entry(&folder.join(name)) == Some(EntryKind::Executable))
+    }
+}

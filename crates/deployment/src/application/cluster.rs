@@ -1,0 +1,139 @@
+//! Holds the tables of a scenario that describe the broker.
+
+use std::fmt::Display;
+
+use plan::write::{string_array, text};
+use scenario::{Scenario, System};
+
+use crate::reader::Broker;
+use crate::{Cluster, Location, Message, Origin, activemq};
+
+/// The column at which the comment of a line begins.
+const COMMENT_COLUMN: usize = 36;
+
+/// A table of a scenario, whose values are aligned.
+#[derive(Debug)]
+pub(crate) struct Table {
+    header: String,
+    /// Each key with its value as TOML. A key that begins with `#` is a comment.
+    entries: Vec<(String, String)>,
+}
+
+impl Table {
+    /// `comment` may be empty.
+    pub fn new(header: &str, comment: &str) -> Table {
+        let comment = comment.replace(char::is_control, " ");
+        let header = match comment.is_empty() {
+            true => header.to_owned(),
+            false => format!("{header:0$} # {comment}", COMMENT_COLUMN - 1),
+        };
+        Table { header, entries: Vec::new() }
+    }
+
+    pub fn value(mut self, key: &str, value: impl Display) -> Table {
+        self.entries.push((key.to_owned(), value.to_string()));
+        self
+    }
+
+    pub fn text(self, key: &str, value: &str) -> Table {
+        self.value(key, text(value))
+    }
+
+    pub fn optional(self, key: &str, value: Option<impl Display>) -> Table {
+        value.into_iter().fold(self, |table, value| table.value(key, value))
+    }
+
+    /// Adds a list of texts, unless it is empty.
+    pub fn list(self, key: &str, values: &[String]) -> Table {
+        self.optional(key, (!values.is_empty()).then(|| string_array(values)))
+    }
+
+    /// Adds a table whose keys and values are TOML, unless it is empty: on one line if it is short.
+    pub fn map(self, key: &str, entries: &[(String, String)]) -> Table {
+        let parts: Vec<String> = entries.iter().map(|(name, value)| format!("{name} = {value}")).collect();
+        let line = plan::write::inline_table(&parts);
+        match line.len() {
+            _ if parts.is_empty() => self,
+            ..=100 => self.value(key, line),
+            _ => entries.iter().fold(self, |table, (name, value)| table.value(&format!("{key}.{name}"), value)),
+        }
+    }
+
+    /// The text, after an empty line.
+    pub fn render(&self) -> String {
+        let is_aligned = |key: &&String| !key.contains(['.', '#']);
+        let width = self.entries.iter().map(|(key, _)| key).filter(is_aligned).map(String::len).max().unwrap_or(0);
+        let lines = self.entries.iter().map(|(key, value)| format!("{key:width$} = {value}\n"));
+        format!("\n{}\n{}", self.header, lines.collect::<String>())
+    }
+}
+
+/// The broker of an application.
+#[derive(Debug)]
+pub(crate) struct ClusterTables {
+    pub system: System,
+    /// The names in the compose file of the services that run it.
+    pub services: Vec<String>,
+    /// `[cluster]`, and then the topics or queues that the files declare.
+    pub tables: Vec<Table>,
+    /// The first of those topics or queues.
+    pub destination: Option<String>,
+}
+
+impl ClusterTables {
+    /// Describes a cluster that was read, or else one broker with default settings. `login` has RabbitMQ's settings for
+    /// its user and its virtual host.
+    pub fn new(
+        broker: Broker,
+        cluster: Option<&Cluster>,
+        aliases: &[String],
+        login: &[(&str, String)],
+        warnings: &mut Vec<Message>,
+    ) -> Self {
+        let system = match broker {
+            Broker::Kafka => System::Kafka,
+            Broker::RabbitMq => System::RabbitMq,
+            Broker::ActiveMq => System::ActiveMq,
+        };
+        let head = Table::new("[cluster]", "simulated").text("system", system.name()).list("aliases", aliases);
+        let (tables, destination) = match cluster {
+            Some(Cluster::Kafka(cluster)) => cluster.tables(head, warnings),
+            Some(Cluster::RabbitMq(cluster)) => cluster.tables(head, login, warnings),
+            Some(Cluster::ActiveMq(cluster)) => activemq_tables(cluster, head, warnings),
+            None if broker == Broker::Kafka => {
+                let config = ["offsets.topic.replication.factor", "transaction.state.log.replication.factor"];
+                let config = config.into_iter().chain(["transaction.state.log.min.isr"]);
+                let config: Vec<_> = config.map(|name| (name.to_owned(), "1".to_owned())).collect();
+                (vec![head.value("brokers", 1).text("controllers", "combined").map("config", &config)], None)
+            }
+            None => {
+                let login: Vec<_> = login.iter().map(|(name, value)| (name.to_string(), text(value))).collect();
+                (vec![head.value("brokers", 1).map("config", &login)], None)
+            }
+        };
+        ClusterTables { system, services: Vec::new(), tables, destination }
+    }
+
+    /// Removes the topics or queues if a scenario cannot have all of them, and returns the reason.
+    pub fn remove_invalid(&mut self) -> Option<String> {
+        let head = "schema = 1\nname = \"a\"\nintent = \"a\"\nservice = [{ name = \"_\", command = [\"a\"] }]\n";
+        let text = self.tables.iter().fold(head.to_owned(), |text, table| text + &table.render());
+        let error = Scenario::parse("", &text).err().filter(|_| self.tables.len() > 1)?;
+        self.tables.truncate(1);
+        self.destination = None;
+        Some(error.diagnostics[0].message.clone())
+    }
+}
+
+/// ActiveMQ creates a destination when a client first uses it, so none is declared.
+fn activemq_tables(
+    cluster: &activemq::Cluster,
+    head: Table,
+    warnings: &mut Vec<Message>,
+) -> (Vec<Table>, Option<String>) {
+    let settings = cluster.settings.iter().chain(cluster.destinations.iter().flat_map(|it| &it.policy));
+    let origins = settings.map(|setting| &setting.origin).filter_map(Origin::location);
+    let warning = |location: &Location| Message::new(location.clone(), "this setting of ActiveMQ is not applied");
+    warnings.extend(origins.map(warning));
+    (vec![head.value("brokers", cluster.brokers.value)], None)
+}

@@ -1,0 +1,297 @@
+//! Tests the scenarios that are written for compose files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use odradek_deployment::application::{Application, EntryKind, Machine};
+use odradek_deployment::{Files, Input, Options};
+use scenario::{Plan, Query, Scenario, Server, ServerInit, System};
+
+const KAFKA: &str = "
+  kafka:
+    image: apache/kafka:4.0.0
+    container_name: events
+    environment:
+      KAFKA_NODE_ID: 1
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka:9093
+      KAFKA_ADVERTISED_LISTENERS: IN://kafka:29092,OUT://localhost:19092
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1";
+const DATABASE: &str = "\n  db:\n    image: postgres:16";
+const API: &str = "\n  api:\n    build: api";
+
+/// Files in memory, of which those that begin with `#!` are executable.
+struct Memory(BTreeMap<PathBuf, String>);
+
+impl Files for Memory {
+    fn read(&self, path: &Path) -> Result<Option<String>, String> {
+        self.0.read(path)
+    }
+}
+
+impl Machine for Memory {
+    fn entry(&self, path: &Path) -> Option<EntryKind> {
+        match self.0.get(path) {
+            Some(text) => Some(if text.starts_with("#!") { EntryKind::Executable } else { EntryKind::File }),
+            None => (!self.list(path).is_empty()).then_some(EntryKind::Folder),
+        }
+    }
+
+    fn list(&self, folder: &Path) -> Vec<String> {
+        let names = self.0.keys().filter_map(|path| path.strip_prefix(folder).ok()?.iter().next());
+        names.map(|name| name.display().to_string()).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    fn has_program(&self, name: &str) -> bool {
+        ["python3", "java", "node", "sleep"].contains(&name)
+    }
+}
+
+fn read_with(services: &[&str], files: &[(&str, &str)], options: &Options) -> Application {
+    let input =
+        Input { path: "compose.yml".into(), text: format!("services:{}", services.concat()), is_from_folder: false };
+    let machine = Memory(files.iter().map(|(path, text)| (path.into(), (*text).to_owned())).collect());
+    Application::read(&[input], &machine, options).unwrap_or_else(|error| panic!("{error}"))
+}
+
+fn read(services: &[&str], files: &[(&str, &str)]) -> Application {
+    read_with(services, files, &Options::default())
+}
+
+fn text(application: &Application) -> String {
+    application.scenario("shop", Path::new(".."))
+}
+
+fn parse(text: &str) -> Plan {
+    Scenario::parse("", text).and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+/// The plan, after a service has been added.
+fn plan(mut application: Application) -> Plan {
+    application.set_command("added", "run").unwrap();
+    parse(&text(&application))
+}
+
+fn strings(items: &[impl ToString]) -> Vec<String> {
+    items.iter().map(ToString::to_string).collect()
+}
+
+fn account(Server { user, password, name, port, database, .. }: &Server) -> String {
+    format!("{user}:{password}@{name}:{port}/{database}")
+}
+
+fn assert_warns(application: &Application, expected: &str) {
+    let warnings = application.warnings();
+    assert!(warnings.iter().any(|it| it.text.contains(expected)), "{expected}: {warnings:#?}");
+    assert!(text(application).lines().any(|line| line.starts_with("# Warning: ") && line.contains(expected)));
+}
+
+/// The command of `api` with this Dockerfile, or the reason why it is missing.
+fn command(dockerfile: &str, files: &[&str]) -> Result<String, String> {
+    let content = |path: &str| if path.ends_with(".sh") { "#!/bin/sh\nexec \"$@\"" } else { "" };
+    let files: Vec<_> =
+        files.iter().map(|path| (*path, content(path))).chain([("api/Dockerfile", dockerfile)]).collect();
+    let application = read(&[API], &files);
+    match application.missing_commands().pop() {
+        Some(missing) => Err(missing.reason),
+        None => Ok(plan(application).program("api").map(|it| format!("{}: {}", it.dir, it.command.join(" "))).unwrap()),
+    }
+}
+
+#[test]
+fn a_broker_gets_its_names_and_listeners_as_aliases() {
+    let plan = plan(read(&[KAFKA], &[]));
+    assert_eq!(strings(&plan.cluster_aliases), ["events", "kafka", "kafka:29092", "localhost:19092", "kafka:19092"]);
+    assert_eq!((plan.cluster.brokers, plan.cluster.config.integer("offsets.topic.replication.factor")), (1, 1));
+}
+
+#[test]
+fn of_two_kinds_of_broker_the_chosen_one_is_simulated_and_the_other_is_a_warning() {
+    let services = [KAFKA, "\n  mq:\n    image: rabbitmq:4"];
+    assert_warns(&read(&services, &[]), "--cluster rabbitmq chooses this one");
+    let options = Options { cluster: Some("rabbitmq".into()), ..Options::default() };
+    assert_eq!(plan(read_with(&services, &[], &options)).system, System::RabbitMq);
+}
+
+#[test]
+fn rabbitmq_gets_the_user_and_the_virtual_host_of_its_variables() {
+    let service = "
+  mq:
+    image: rabbitmq:4
+    environment: { RABBITMQ_DEFAULT_USER: shop, RABBITMQ_DEFAULT_PASS: 1234, RABBITMQ_DEFAULT_VHOST: orders }";
+    assert_eq!(plan(read(&[service], &[])).expand("{url}", ""), "amqp://shop:1234@broker-1:5672/orders");
+}
+
+#[test]
+fn a_compatible_broker_is_simulated_as_kafka_with_a_warning() {
+    let service =
+        "\n  panda:\n    image: redpandadata/redpanda\n    command: redpanda start --advertise-kafka-addr panda:29092";
+    let application = read(&[service], &[]);
+    assert_warns(&application, "one broker of Kafka with default settings");
+    assert_eq!(strings(&plan(application).cluster_aliases), ["panda", "panda:29092"]);
+}
+
+#[test]
+fn mounted_definitions_become_queues_unless_a_scenario_cannot_have_them() {
+    let service = "\n  mq:\n    image: rabbitmq:4\n    volumes: [./d.json:/etc/rabbitmq/definitions.json]";
+    let definitions = r#"{"queues": [{"name": "mail", "vhost": "/", "durable": true, "arguments": {"x-message-ttl": 900}}],
+        "exchanges": [{"name": "shop", "vhost": "/", "type": "topic"}], "bindings": [{"source": "shop", "vhost": "/",
+        "destination": "mail", "destination_type": "queue", "routing_key": "a.#"}]}"#;
+    let application = read(&[service], &[("d.json", definitions)]);
+    assert!(text(&application).contains("routing_key = \"a.#\""), "{}", text(&application));
+    assert!(plan(application).to_toml().contains("x-message-ttl"));
+    let application = read(&[service], &[("d.json", &definitions.replace("\"topic\"", "\"x-delayed-message\""))]);
+    assert_warns(&application, "the declared topics or queues are left out");
+    assert_eq!(plan(application).system, System::RabbitMq);
+}
+
+#[test]
+fn postgres_gets_its_account_settings_port_and_scripts() {
+    let attributes = "
+    command: postgres -c synchronous_commit=off --max-connections=20 -p 5433 -c config_file=/etc/my.conf
+    environment: { POSTGRES_USER: shop, POSTGRES_PASSWORD: '${SECRET}', POSTGRES_INITDB_ARGS: -k }
+    networks: { default: { aliases: [Orders.Internal] } }
+    volumes: [./sql:/docker-entrypoint-initdb.d, ./z.sql:/docker-entrypoint-initdb.d/0.sql]";
+    let files = [(".env", "SECRET=a\"b"), ("sql/2.sql", ""), ("sql/1.sql", ""), ("sql/3.sh", ""), ("z.sql", "")];
+    let application = read(&[DATABASE, attributes], &files);
+    ["config_file", "POSTGRES_INITDB_ARGS", "sql/3.sh"].iter().for_each(|it| assert_warns(&application, it));
+    let server = plan(application).servers.remove(0);
+    assert_eq!(account(&server), "shop:a\"b@db:5433/shop");
+    assert_eq!(format!("{:?}", server.settings), r#"{"synchronous_commit": "off", "max_connections": "20"}"#);
+    assert_eq!(strings(&server.aliases), ["orders.internal"]);
+    assert_eq!(server.init, Some(ServerInit::Files(strings(&["../z.sql", "../sql/1.sql", "../sql/2.sql"]))));
+}
+
+#[test]
+fn each_database_takes_its_account_as_its_image_does() {
+    let services = "
+  a: { image: 'mysql:8', environment: { MYSQL_ROOT_PASSWORD: r, MYSQL_DATABASE: d } }
+  b: { image: mariadb, environment: { MYSQL_ROOT_PASSWORD: r, MYSQL_USER: u, MYSQL_PASSWORD: p } }
+  c: { image: redis, command: [sh, -c, 'redis-server --requirepass $$P --save 60 1'], environment: { P: p } }
+  d: { image: bitnami/redis, environment: { REDIS_PASSWORD: p } }
+  e: { image: mongo, environment: { MONGO_INITDB_ROOT_USERNAME: u, MONGO_INITDB_ROOT_PASSWORD: p } }
+  f: { image: postgres, command: psql -h postgres }";
+    let servers = plan(read(&[services], &[])).servers;
+    let expected = ["root:r@a:3306/d", "u:p@b:3306/test", ":p@c:6379/0", ":p@d:6379/0", "u:p@e:27017/test"];
+    assert_eq!(servers.iter().map(account).collect::<Vec<_>>(), expected);
+    assert_eq!((&*servers[2].settings["save"], &*servers[3].settings["appendonly"]), ("60 1", "yes"));
+}
+
+#[test]
+fn a_job_that_others_wait_for_becomes_the_init_of_its_server() {
+    let job = "
+  prepare: { build: api, command: python3 tables.py, depends_on: [db] }
+  api: { build: api, depends_on: { prepare: { condition: service_completed_successfully } } }";
+    let files = [("api/Dockerfile", "FROM python\nCOPY . .\nCMD sleep 1"), ("api/tables.py", "")];
+    let plan = plan(read(&[DATABASE, job], &files));
+    let Some(ServerInit::Command { command, .. }) = &plan.servers[0].init else { panic!("{:?}", plan.servers) };
+    assert_eq!((command.join(" "), &*plan.servers[0].program.dir), ("python3 tables.py".to_owned(), "../api"));
+    assert!(plan.program("prepare").is_none());
+}
+
+#[test]
+fn a_command_gets_the_paths_of_this_machine() {
+    let cases = [
+        ("WORKDIR /app\nCOPY src .\nCMD [\"python\", \"/app/a.py\"]", "api/src/a.py", "../api/src: python3 a.py"),
+        (
+            "COPY target/*.jar app.jar\nENTRYPOINT java -jar /app.jar",
+            "api/target/a-1.jar",
+            "../api: java -jar target/a-1.jar",
+        ),
+        ("COPY . /src\nFROM scratch\nCOPY --from=0 /src/run.sh /\nCMD [\"/run.sh\"]", "api/run.sh", "../api: ./run.sh"),
+        (
+            "COPY . .\nENTRYPOINT [\"tini\", \"--\"]\nCMD [\"node\", \"dist/main\"]",
+            "api/dist/main.js",
+            "../api: node dist/main.js",
+        ),
+        ("COPY . .\nCMD sleep 1 && node a.js $PORT 2>&1", "api/a.js", "../api: sh -c sleep 1 && node a.js $PORT 2>&1"),
+    ];
+    for (instructions, file, expected) in cases {
+        assert_eq!(command(&format!("FROM base\n{instructions}"), &[file]).as_deref(), Ok(expected));
+    }
+}
+
+#[test]
+fn a_command_that_cannot_run_here_is_missing_with_its_reason() {
+    let cases = [
+        ("CMD [\"uvicorn\", \"a:app\"]", "`uvicorn` is not in PATH"),
+        ("COPY target/*.jar a.jar\nCMD java -jar a.jar", "`a.jar` exists only in the image"),
+        ("CMD [\"/server\"]", "`/server` exists only in the image"),
+        ("CMD go run .", "`go` builds or downloads"),
+        ("WORKDIR /app\nCMD cd /app/src && sleep 1", "the container's path /app/src"),
+        ("EXPOSE 80", "nor a Dockerfile gives a command"),
+    ];
+    for (instructions, expected) in cases {
+        let reason =
+            command(&format!("FROM base\n{instructions}"), &["api/target/a.jar", "api/target/b.jar"]).unwrap_err();
+        assert!(reason.contains(expected), "{reason}");
+    }
+}
+
+#[test]
+fn stages_that_copy_from_each_other_many_times_are_searched_quickly() {
+    let stage = |index: usize| format!("FROM base\n{}", format!("COPY --from={index} / /\n").repeat(20));
+    let dockerfile = format!("FROM base\n{}CMD [\"/server\"]", (0..40).map(stage).collect::<String>());
+    assert!(command(&dockerfile, &[]).is_err());
+}
+
+#[test]
+fn a_service_gets_its_variables_port_replicas_and_a_valid_name() {
+    let service = "
+  worker-1:
+    build: api
+    env_file: api.env
+    environment: { RULES: /app/rules.json, TOKEN: '${UNSET}', PATH: /opt/bin }
+    ports: ['5005:5005', '80:8000']
+    deploy: { replicas: 2 }";
+    let dockerfile = "FROM base\nENV A=image B=image\nWORKDIR /app\nCOPY . .\nCMD sleep 1";
+    let application =
+        read(&[service], &[("api/Dockerfile", dockerfile), ("api.env", "B=file"), ("api/rules.json", "")]);
+    assert_warns(&application, "TOKEN of `worker-1` is left out");
+    let plan = plan(application);
+    let program = plan.program("worker_1").unwrap();
+    assert_eq!(format!("{:?}", program.env), r#"{"A": "image", "B": "file", "RULES": "rules.json"}"#);
+    assert_eq!(
+        (program.port, strings(&program.aliases), plan.services[0].count),
+        (Some(8000), strings(&["worker-1"]), 2)
+    );
+}
+
+#[test]
+fn catchers_become_stubs_and_every_other_service_has_a_line() {
+    let services = "
+  mail: { image: axllent/mailpit }
+  registry: { image: confluentinc/cp-schema-registry, environment: { SCHEMA_REGISTRY_LISTENERS: 'http://0.0.0.0:8085' } }
+  ui: { image: provectuslabs/kafka-ui }
+  tests: { image: shop/tests, environment: { INBOX: 'http://mail:8025' } }
+  debug: { image: busybox, profiles: [debug] }
+  search: { image: 'elasticsearch:8' }";
+    let mut application = read(&[KAFKA, services], &[]);
+    application.set_command("tests", "").unwrap();
+    assert_warns(&application, "`search` is left out");
+    assert!(["# `ui` is left out", "# `debug` is left out"].iter().all(|line| text(&application).contains(line)));
+    let stubs = plan(application).stubs;
+    assert_eq!(stubs.iter().map(|it| (&*it.name, it.port)).collect::<Vec<_>>(), [("mail", 1025), ("registry", 8085)]);
+}
+
+#[test]
+fn the_examples_are_valid_without_their_comment_signs() {
+    let application = read(&[DATABASE, "\n  mail: { image: mailhog/mailhog }"], &[]);
+    let text = text(&application).replace("# To fill in", "## To fill in");
+    let (head, body) = text.split_once("schema = 1").unwrap();
+    let plan = parse(&format!("{head}schema = 1{}", body.replace("\n# ", "\n")));
+    assert_eq!(
+        (plan.flows.len(), &plan.servers[0].queries["stored"]),
+        (2, &Query::Text("select id from orders".into()))
+    );
+}
+
+#[test]
+fn a_command_for_a_misspelt_service_a_server_or_a_broker_is_refused() {
+    let mut application = read(&[KAFKA, DATABASE, "\n  billing: { image: shop/billing }"], &[]);
+    for service in ["biling", "db", "kafka"] {
+        assert!(application.set_command(service, "run").is_err(), "{service}");
+    }
+    application.set_command("billing", "").unwrap();
+    assert_eq!(application.missing_commands(), []);
+}
