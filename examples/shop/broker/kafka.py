@@ -1,0 +1,39 @@
+import functools
+import json
+from collections.abc import Callable
+from dataclasses import asdict
+
+from confluent_kafka import Consumer, Producer
+
+from mail import Mail
+
+from . import MAILS, BrokerError
+
+
+class Kafka:
+    def __init__(self, bootstrap: str) -> None:
+        self.bootstrap = bootstrap
+
+    @functools.cached_property
+    def producer(self) -> Producer:
+        return Producer({"bootstrap.servers": self.bootstrap, "enable.idempotence": True, "delivery.timeout.ms": 3000})
+
+    def publish(self, mails: list[Mail]) -> None:
+        errors: list[object] = []
+        for mail in mails:
+            self.producer.produce(MAILS, json.dumps(asdict(mail)), mail.id, on_delivery=lambda error, _: errors.append(error))
+        if self.producer.flush(5) or any(errors):
+            raise BrokerError(next(filter(None, errors), "no response"))
+
+    def consume(self, handle: Callable[[Mail], None]) -> None:
+        settings = {"group.id": "mail-service", "auto.offset.reset": "earliest", "session.timeout.ms": 6000}
+        consumer = Consumer({"bootstrap.servers": self.bootstrap, "enable.auto.offset.store": False, **settings})
+        consumer.subscribe([MAILS])
+        try:
+            while True:
+                record = consumer.poll(1)
+                if record is not None and not record.error():
+                    handle(Mail(**json.loads(record.value())))
+                    consumer.store_offsets(record)
+        finally:
+            consumer.close()
