@@ -51,7 +51,7 @@ impl Times {
     }
 }
 
-/// The strongest shared mapping that a file has had since the program started.
+/// The strongest shared mapping that a file has had since the last power loss.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mapping {
     None,
@@ -214,10 +214,9 @@ impl Disk {
         }
     }
 
-    /// Records that the previous program's descriptors are closed, and its mappings removed.
+    /// Records that a killed program's descriptors are closed. Mappings stay, because another program may still run.
     pub fn on_program_started(&mut self) {
         self.dirty.keys().copied().collect::<Vec<_>>().into_iter().for_each(|number| self.on_closed(number));
-        self.inodes.iter_mut().for_each(|inode| (inode.mapping, inode.is_rewritten) = (Mapping::None, false));
     }
 
     pub fn on_mapped(&mut self, number: Number, mapping: Mapping) {
@@ -282,6 +281,7 @@ impl Disk {
 
     /// Empties the page cache, for a power loss.
     pub fn take_dirty(&mut self) -> BTreeMap<Number, Dirty> {
+        self.inodes.iter_mut().for_each(|inode| (inode.mapping, inode.is_rewritten) = (Mapping::None, false));
         std::mem::take(&mut self.dirty)
     }
 }
