@@ -80,6 +80,9 @@ fn is_built_in(plan: &Plan, name: &str) -> bool {
 impl FaultGenerator<'_> {
     fn kind(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
         use FaultType::*;
+        if plan.programs.is_empty() && plan.servers.is_empty() {
+            return None;
+        }
         let time = self.stream.duration(200, 30_000);
         let down = Some(time);
         Some(match kind {
