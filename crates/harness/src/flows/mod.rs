@@ -130,6 +130,10 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
     sorted::sort_by_key(&mut entries, |(output, _)| output.stored);
     let mut comparison = Comparison::new(&selected, &entries);
     comparison.groups.retain(|id, group| !group.inputs.is_empty() || !run.other_inputs.contains(id));
+    // A request without a 2xx response lacks an id that only the response has, so it may explain any one output.
+    let is_unanswered =
+        |input: &Item| matches!((input.location, input.progress), (Location::Request(_), Progress::Optional));
+    let unanswered = comparison.inputs_without_id.extract_if(.., |((input, _), _)| is_unanswered(input)).count();
     comparison.inputs_without_id.append(&mut unreadable);
     // An output without the pattern is of another kind, such as a mail on another subject, unless all are.
     if comparison.outputs_without_id.len() < entries.len() {
@@ -165,7 +169,7 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
     let unknown_ids = comparison.groups.iter().filter(|(_, group)| group.inputs.is_empty()).map(|(id, _)| id);
     let excluded_ids = Comparison::new(&excluded, &[]).groups;
     let unknown_ids = unknown_ids.filter(|id| !excluded_ids.contains_key(*id)).count();
-    let may_be_unreported = inputs.unreported.is_none_or(|unreported| unknown_ids <= unreported);
+    let may_be_unreported = inputs.unreported.is_none_or(|unreported| unknown_ids <= unreported + unanswered);
     cases.retain(|case| match case.anomaly {
         Anomaly::Unfinished => !has_outputs_without_id,
         Anomaly::Unexpected if may_be_unreported && !excluded_ids.contains_key(&case.id) => false,
