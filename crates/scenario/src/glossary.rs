@@ -72,9 +72,10 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
     ]),
     ("Programs", &[
         term(&["program"], "Your own service, which `command` starts. The program runs unmodified in simulated time, and reaches only the nodes of the scenario."),
-        term(&["stub"], "An HTTP server with fixed responses that programs can call. A stub is a node, so faults can name it."),
+        term(&["caller"], "A built-in client that sends HTTP requests to a service. Each request with a 2xx response is a fact."),
+        term(&["stub"], "An HTTP server with fixed responses, or a built-in one such as a mail server, that programs can call. A stub is a node, so faults can name it."),
         term(&["flow"], "The expectation that each input of a service has its output. Inputs and outputs are records, messages or facts."),
-        term(&["fact"], "Something that a service did, with an id: a line of a program's output that matches one of its `facts`, a request to a stub, or a call of `odradek::did`."),
+        term(&["fact"], "Something that a service did, with an id: a line of a program's output that matches one of its `facts`, a request or a mail to a stub, a request of a caller that was accepted, or a call of `odradek::did`."),
         term(&["placeholder", "bootstrap"], "A name in braces in a program's `command` or `env`, such as `{bootstrap}`, that is replaced for each node. `odradek explain env` lists them."),
         term(&["crash loop", "crash-loop", "program/crash-loop"], "A program exits again and again, and no fault explains it. The run ends and fails."),
         term(&["never-connected", "program/never-connected"], "A program sent no request to a broker, so the run proved nothing. Usually the program has another address, or uses TLS."),

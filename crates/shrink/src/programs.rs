@@ -21,11 +21,12 @@ pub fn without_idle_chaos(plan: &Plan) -> Vec<Plan> {
     candidate_with(plan, |plan| plan.phases.chaos = min_chaos(plan).min(plan.phases.chaos)).into_iter().collect()
 }
 
-/// Leaves one node of a producer, or of a consumer.
+/// Leaves one node of a producer, a consumer or a caller.
 fn single_nodes(plan: &Plan) -> Vec<Plan> {
     let producers = (0..plan.producers.len()).map(|index| candidate_with(plan, |plan| plan.producers[index].count = 1));
     let consumers = (0..plan.consumers.len()).map(|index| candidate_with(plan, |plan| plan.consumers[index].count = 1));
-    producers.chain(consumers).flatten().collect()
+    let callers = (0..plan.callers.len()).map(|index| candidate_with(plan, |plan| plan.callers[index].count = 1));
+    producers.chain(consumers).chain(callers).flatten().collect()
 }
 
 #[cfg(test)]

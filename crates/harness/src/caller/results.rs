@@ -19,7 +19,7 @@ pub struct CallerRecord {
     pub retries: u64,
     /// The requests that were left out, because their node had too many open ones.
     pub skipped: u64,
-    /// The longest time from the beginning of a request to its own end, or to the next 2xx response if that is later.
+    /// The longest time from the beginning of a request to its end; after a failed one, to the next 2xx response.
     pub longest_wait_seconds: f64,
 }
 
