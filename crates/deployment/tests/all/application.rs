@@ -134,7 +134,8 @@ fn a_compatible_broker_is_simulated_as_kafka_with_a_warning() {
 #[test]
 fn mounted_definitions_become_queues_unless_a_scenario_cannot_have_them() {
     let service = "\n  mq:\n    image: rabbitmq:4\n    volumes: [./d.json:/etc/rabbitmq/definitions.json]";
-    let definitions = r#"{"queues": [{"name": "mail", "vhost": "/", "durable": true, "arguments": {"x-message-ttl": 900}}],
+    let definitions = r#"{"queues": [{"name": "mail", "vhost": "/", "durable": true,
+        "arguments": {"x-message-ttl": 900}}],
         "exchanges": [{"name": "shop", "vhost": "/", "type": "topic"}], "bindings": [{"source": "shop", "vhost": "/",
         "destination": "mail", "destination_type": "queue", "routing_key": "a.#"}]}"#;
     let application = read(&[service], &[("d.json", definitions)]);
@@ -261,7 +262,9 @@ fn a_service_gets_its_variables_port_replicas_and_a_valid_name() {
 fn catchers_become_stubs_and_every_other_service_has_a_line() {
     let services = "
   mail: { image: axllent/mailpit }
-  registry: { image: confluentinc/cp-schema-registry, environment: { SCHEMA_REGISTRY_LISTENERS: 'http://0.0.0.0:8085' } }
+  registry:
+    image: confluentinc/cp-schema-registry
+    environment: { SCHEMA_REGISTRY_LISTENERS: 'http://0.0.0.0:8085' }
   ui: { image: provectuslabs/kafka-ui }
   tests: { image: shop/tests, environment: { INBOX: 'http://mail:8025' } }
   debug: { image: busybox, profiles: [debug] }

@@ -165,7 +165,8 @@ mod tests {
 
         #[test]
         fn any_text_gives_stages_that_copy_only_from_earlier_ones(
-            text in "((FROM|COPY|ENV|ARG|CMD|WORKDIR)( (--from=[a01]|as|a|é|a=\\$a|\\$\\{|\\[|\"|<<a|\\\\|\\.\\.)){0,4}\n){0,9}"
+            text in "((FROM|COPY|ENV|ARG|CMD|WORKDIR)( (--from=[a01]|as|\
+                     a|é|a=\\$a|\\$\\{|\\[|\"|<<a|\\\\|\\.\\.)){0,4}\n){0,9}"
         ) {
             for (index, stage) in parse(&text, &BTreeMap::new()).expect("the file is short").iter().enumerate() {
                 prop_assert!(stage.copies.iter().all(|copy| copy.stage.is_none_or(|from| from < index)));
