@@ -119,7 +119,7 @@ static void forbid_ptrace(void) {
 int main(int count, char **words) {
     if (!strcmp(words[1], "spin"))
         for (volatile int turns = 0;; turns ^= 1) {}
-    while (!strcmp(words[1], "block")) check(flock(open(".", O_RDONLY), LOCK_EX));
+    while (!strcmp(words[1], "block")) check(flock(open("/proc/self/maps", O_RDONLY), LOCK_EX));
     if (!strcmp(words[1], "forbid")) forbid_ptrace(), check(execv(words[2], words + 2));
     if (!strcmp(words[1], "produce")) {
         int fd = dial("localhost", "9092");

@@ -31,7 +31,7 @@ pub enum Error {
     /// A thread computed for this much CPU time without waiting or reading the clock.
     #[error("the program used {} s of CPU time without waiting or reading the clock", .0.as_secs_f64())]
     Spins(Duration),
-    /// A thread waits in the kernel for something that the simulation does not know of, such as a file lock.
+    /// A thread waits in the kernel for something that the simulation does not know of, such as the lock of a file outside its own folders.
     #[error("the program waits in the system call `{0}` for something outside the simulation")]
     Blocked(String),
     /// A call of the tracer failed, for example because another process killed the program.

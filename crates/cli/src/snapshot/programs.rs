@@ -12,7 +12,8 @@ use state::describe_program_warning;
 pub const WAIT_FACTOR: u64 = 4;
 
 /// The warnings of programs that name a path, or that depend on the runtime.
-const MACHINE_WARNINGS: [&str; 4] = ["writes-outside", "old-temporary-file", "unknown-call", "output-omitted"];
+const MACHINE_WARNINGS: [&str; 5] =
+    ["writes-outside", "old-temporary-file", "unknown-call", "unseeded-random", "output-omitted"];
 /// The beginnings of the headings that are no fault.
 const PHASE_HEADINGS: [&str; 3] = ["before any fault", "settle: ", "checks at the end"];
 /// The beginnings of the durations at the end of the lines about topics and groups.

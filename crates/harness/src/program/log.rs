@@ -47,7 +47,7 @@ pub struct ProgramWarning {
     /// The node of the program or the stub.
     pub node: String,
     /// The kind of problem: `address-refused`, `loopback-only`, `unreachable`,
-    /// `unknown-call`, `bad-protocol`, `writes-outside`,
+    /// `unknown-call`, `unseeded-random`, `bad-protocol`, `writes-outside`,
     /// `old-temporary-file`, `output-omitted`, `killed-after-grace` or, for a stub, `unknown-route`, `bad-request`,
     /// `unknown-registry-route`, `unchecked-compatibility`,
     /// `bad-mail` or `mail-over-tls`.

@@ -116,6 +116,9 @@ impl<'a> Process<'a> {
             let step =
                 step.inspect_err(|_| program.take_outputs().into_iter().for_each(|output| self.apply(output)))?;
             step.outputs.into_iter().for_each(|output| self.apply(output));
+            for file in program.take_unseeded_files() {
+                self.warn("unseeded-random", file.display().to_string());
+            }
             let mut report = program.report_sockets();
             self.connections.update(&mut report);
             self.listen(report.listening);

@@ -49,6 +49,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "loopback-only" => format!("was refused a connection to {subject}, which listens only at 127.0.0.1"),
         "unreachable" => format!("cannot reach {subject}"),
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
+        "unseeded-random" => format!("may read random numbers from the processor, in {subject}"),
         "bad-protocol" => format!("sent {subject}"),
         "bad-request" => format!("got a malformed or oversized request from {subject}, and responded 400"),
         "bad-mail" => format!("refused a command of {subject}"),
@@ -76,11 +77,16 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         }
         "loopback-only" => "Other nodes cannot reach a loopback address. Let the program bind to 0.0.0.0.",
         "unreachable" => {
-            "UDP and Unix sockets lead nowhere. That is harmless for metrics and logs; otherwise use a [[stub]]."
+            "UDP leads nowhere, and a Unix socket only to the same node. That is harmless for metrics and logs; \
+             otherwise use TCP."
         }
         "unknown-call" => {
             "Most libraries fall back to an older call. If the program fails here, report the call's name, and test with \
              `odradek serve` meanwhile."
+        }
+        "unseeded-random" => {
+            "This processor cannot hide RDRAND, and the file has no unwind table with which to replace it. If `odradek \
+             check` finds a difference, use a machine with `cpuid_fault` in /proc/cpuinfo."
         }
         "not-persistent" => {
             "A classic queue or ActiveMQ loses them when its broker stops. Set `delivery_mode` to 2, or `durable` in AMQP 1.0."

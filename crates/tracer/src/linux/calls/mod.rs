@@ -202,6 +202,10 @@ impl Program {
             // C libraries and runtimes probe for these, and work without them.
             rseq | clone3 | openat2 | io_uring_setup | pidfd_open | pidfd_send_signal | splice | get_mempolicy
             | mseal | fchmodat2 | sched_getattr | map_shadow_stack | io_setup | sendmmsg => Ok(failure(libc::ENOSYS)),
+            // .NET creates named pipes for a debugger at each start, and works without them.
+            mknodat if call.tracee.read_string(call.arguments[1])?.windows(14).any(|it| it == b"clr-debug-pipe") => {
+                Ok(failure(libc::ENOSYS))
+            }
             _ if !operands(call).is_empty() => or_failure(self.use_paths(call)),
             _ => Ok(self.describe_self(call)?.unwrap_or_else(|| self.unknown(name.name().to_owned()))),
         }
