@@ -85,7 +85,7 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
              `odradek serve` meanwhile."
         }
         "unseeded-random" => {
-            "This processor cannot hide RDRAND, and the file has no unwind table with which to replace it. If `odradek \
+            "This processor cannot hide RDRAND, and the file has no unwind data with which to replace it. If `odradek \
              check` finds a difference, use a machine with `cpuid_fault` in /proc/cpuinfo."
         }
         "not-persistent" => {

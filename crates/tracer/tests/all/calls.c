@@ -196,6 +196,14 @@ static void shared_memory(void) {
     SHOW(shmctl(id, IPC_STAT, &status));
 }
 
+static void shared_semaphore(void) {
+    int id = shmget(IPC_PRIVATE, sizeof(sem_t), 0600);
+    sem_t *semaphore = shmat(id, 0, 0);
+    SHOW(shmctl(id, IPC_RMID, 0) ?: sem_init(semaphore, 1, 0));
+    if (fork() == 0) _exit(usleep(1000) ?: sem_post(shmat(id, 0, 0)));
+    SHOW(sem_wait(semaphore));
+}
+
 static int start_sleeper(void) {
     int id = fork();
     if (id == 0) _exit(pause());
@@ -437,7 +445,7 @@ int main(int count, char **arguments) {
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(child) CASE(first_thread_exits) CASE(crash) CASE(interruptions) CASE(timer_descriptor) CASE(signal_timers)
     CASE(signal_descriptor) CASE(shared_memory) CASE(groups) CASE(locks) CASE(unix_sockets) CASE(loopback) CASE(interfaces)
-    CASE(proc_files) CASE(limits) CASE(thread_ids) CASE(spin_on_flag) CASE(calibration)
+    CASE(proc_files) CASE(limits) CASE(thread_ids) CASE(spin_on_flag) CASE(calibration) CASE(shared_semaphore)
     CASE(timed_spin) CASE(real_sockets) CASE(user) CASE(processor_random)
     return 9;
 }

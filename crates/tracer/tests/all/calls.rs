@@ -62,6 +62,7 @@ same_as_native! {
     signal_timers: an_expired_timer_sends_its_signal_with_its_value,
     signal_descriptor: a_signal_descriptor_reads_the_signals_of_the_process_that_has_inherited_it,
     shared_memory: a_removed_segment_stays_shared_until_it_is_last_detached,
+    shared_semaphore: a_semaphore_wakes_a_process_that_has_it_at_another_address,
     groups: a_signal_for_a_group_spares_other_processes,
     locks: a_process_gets_a_file_lock_when_another_releases_it,
     unix_sockets: processes_connect_over_the_unix_sockets_that_they_have_bound,

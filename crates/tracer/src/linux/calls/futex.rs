@@ -4,27 +4,46 @@ use std::io;
 
 use super::{Call, Response, failure};
 use crate::linux::Program;
+use crate::linux::layout::PAGE_SIZE;
 use crate::linux::memory::Fraction;
 use crate::linux::thread::{FutexWait, Id, State, Wait};
 
 const ANY_WAITER: u32 = u32::MAX;
 
+/// The waiters that an operation can reach: those of one process, and for a shared futex those that share its memory.
+#[derive(Clone, Copy)]
+pub struct Scope {
+    pub process: Id,
+    pub is_shared: bool,
+}
+
+/// The file and the position in it that an address maps, from the text of `/proc/PID/maps`. `None` for private memory.
+fn shared_position(maps: &str, address: u64) -> Option<(String, u64)> {
+    maps.lines().find_map(|line| {
+        let [range, permissions, offset, device, inode] =
+            line.split(' ').take(5).collect::<Vec<_>>().try_into().ok()?;
+        let (number, (start, end)) = (|text| u64::from_str_radix(text, 16).ok(), range.split_once('-')?);
+        let distance = address.checked_sub(number(start)?).filter(|_| Some(address) < number(end))?;
+        permissions.ends_with('s').then_some((format!("{device} {inode}"), number(offset)? + distance))
+    })
+}
+
 impl Program {
     pub(super) fn futex(&mut self, call: Call) -> io::Result<Response> {
         let [address, _, _, second_count, second_address, bitset] = call.arguments;
         let operation = call.int(1) & libc::FUTEX_CMD_MASK;
-        // Memory that processes share has the same address in all of them if it was mapped before a fork.
-        let process = (call.int(1) & libc::FUTEX_PRIVATE_FLAG != 0).then(|| self.thread(call.thread).process);
+        let is_shared = call.int(1) & libc::FUTEX_PRIVATE_FLAG == 0;
+        let scope = Scope { process: self.thread(call.thread).process, is_shared };
         let count = call.int(2).max(0) as usize;
         Ok(match operation {
             libc::FUTEX_WAIT => self.futex_wait(call, ANY_WAITER)?,
             libc::FUTEX_WAIT_BITSET => self.futex_wait(call, bitset as u32)?,
-            libc::FUTEX_WAKE => Response::Return(self.futex_wake(process, address, ANY_WAITER, count)),
-            libc::FUTEX_WAKE_BITSET => Response::Return(self.futex_wake(process, address, bitset as u32, count)),
+            libc::FUTEX_WAKE => Response::Return(self.futex_wake(scope, address, ANY_WAITER, count)),
+            libc::FUTEX_WAKE_BITSET => Response::Return(self.futex_wake(scope, address, bitset as u32, count)),
             libc::FUTEX_CMP_REQUEUE if call.tracee.read_int(address)? != call.int(5) => failure(libc::EAGAIN),
             libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => {
-                let woken = self.futex_wake(process, address, ANY_WAITER, count);
-                let moved = self.waiters(process, address, ANY_WAITER, second_count as u32 as usize);
+                let woken = self.futex_wake(scope, address, ANY_WAITER, count);
+                let moved = self.waiters(scope, address, ANY_WAITER, second_count as u32 as usize);
                 for id in &moved {
                     if let State::Waiting(Wait { futex: Some(wait), .. }) = &mut self.thread(*id).state {
                         wait.address = second_address;
@@ -55,20 +74,32 @@ impl Program {
         Ok(self.wait_or(Wait { futex, ..Wait::until(deadline) }, -i64::from(libc::ETIMEDOUT)))
     }
 
-    /// Wakes at most `count` waiters, of one process or of all, and returns their number.
-    pub(super) fn futex_wake(&mut self, process: Option<Id>, address: u64, bitset: u32, count: usize) -> i64 {
-        let waiters = self.waiters(process, address, bitset, count);
+    /// Wakes at most `count` waiters, and returns their number.
+    pub(super) fn futex_wake(&mut self, scope: Scope, address: u64, bitset: u32, count: usize) -> i64 {
+        let waiters = self.waiters(scope, address, bitset, count);
         waiters.iter().for_each(|id| self.thread(*id).complete(0));
         waiters.len() as i64
     }
 
+    /// Whether two addresses, each in a process, are of the same shared memory.
+    fn is_same_memory(&self, first: (Id, u64), second: (Id, u64)) -> bool {
+        let position = |(process, address): (Id, u64)| {
+            let thread = self.threads.values().find(|thread| thread.process == process)?;
+            let maps = std::fs::read(format!("/proc/{}/maps", thread.tracee.0)).ok()?;
+            shared_position(&String::from_utf8_lossy(&maps), address)
+        };
+        first.1 % PAGE_SIZE == second.1 % PAGE_SIZE && position(first).is_some_and(|it| Some(it) == position(second))
+    }
+
     /// The first `count` threads that began to wait on a futex.
-    fn waiters(&self, process: Option<Id>, address: u64, bitset: u32, count: usize) -> Vec<Id> {
+    fn waiters(&self, scope: Scope, address: u64, bitset: u32, count: usize) -> Vec<Id> {
         let mut waiters = Vec::new();
-        for (id, thread) in self.threads.iter().filter(|(_, thread)| process.is_none_or(|id| id == thread.process)) {
+        for (id, thread) in self.threads.iter().filter(|(_, thread)| scope.is_shared || scope.process == thread.process)
+        {
             if let State::Waiting(Wait { futex: Some(wait), .. }) = &thread.state
-                && wait.address == address
                 && wait.bitset & bitset != 0
+                && (thread.process == scope.process && wait.address == address
+                    || scope.is_shared && self.is_same_memory((scope.process, address), (thread.process, wait.address)))
             {
                 waiters.push((wait.sequence, *id));
             }

@@ -4,6 +4,7 @@ use std::io;
 
 use syscalls::Sysno;
 
+use super::futex::Scope;
 use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
 use crate::Exit;
@@ -133,7 +134,7 @@ impl Program {
         }
         self.threads.remove(&call.thread);
         // The kernel's own wake does not reach the waiters, which are in the tracer.
-        self.futex_wake(Some(process), exit_futex, u32::MAX, usize::MAX);
+        self.futex_wake(Scope { process, is_shared: false }, exit_futex, u32::MAX, usize::MAX);
         Ok(Response::Handled)
     }
 

@@ -1,7 +1,7 @@
 //! Finds `rdrand` and `rdseed` in an ELF file.
 //!
 //! Their three bytes also occur inside other instructions, about once in a megabyte. So a match counts only if decoding
-//! its function from the start reaches it. The table for unwinding has the bounds of the functions.
+//! its function from the start reaches it. The data for unwinding has the bounds of the functions.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -68,8 +68,14 @@ impl Elf<'_> {
         base.checked_add_signed(i32::from_le_bytes(read(self.file, self.offset_of(address)?)?).into())
     }
 
-    /// The start of the function that holds an address.
-    fn function_of(&self, address: u64) -> Option<u64> {
+    /// The start of the function that holds an address, if the frame description at `description` is its.
+    fn function_in(&self, description: u64, address: u64) -> Option<u64> {
+        let start = self.relative(description + 8, description + 8)?;
+        (start..self.relative(start, description + 12)?).contains(&address).then_some(start)
+    }
+
+    /// Finds the function of an address in the sorted table of `.eh_frame_hdr`.
+    fn search_table(&self, address: u64) -> Option<u64> {
         let header = self.segments.iter().find(|segment| segment.kind == libc::PT_GNU_EH_FRAME)?;
         read(self.file, header.offset).filter(|format| *format == TABLE_FORMAT)?;
         let field = |entry: u64, index: u64| self.relative(header.address, header.address + 12 + 8 * entry + 4 * index);
@@ -78,15 +84,38 @@ impl Elf<'_> {
             let middle = low.midpoint(high);
             (low, high) = if field(middle, 0)? <= address { (middle, high) } else { (low, middle) };
         }
-        // The frame description repeats the start, which confirms its format, and then has the length.
-        let (start, description) = (field(low, 0)?, field(low, 1)?);
-        self.relative(description + 8, description + 8).filter(|repeated| *repeated == start)?;
-        (start..self.relative(start, description + 12)?).contains(&address).then_some(start)
+        // The frame description repeats the start, which confirms its format.
+        self.function_in(field(low, 1)?, address).filter(|start| Some(*start) == field(low, 0))
+    }
+
+    /// Finds the function of an address in the section `.eh_frame`. GCC links a static program without the table.
+    fn search_frames(&self, address: u64) -> Option<u64> {
+        let word = |offset| read(self.file, offset).map(u64::from_le_bytes).filter(|word| *word < 1 << 48);
+        let [count, names] = [60, 62].map(|offset| read(self.file, offset).map(u16::from_le_bytes));
+        let header = |index: u16| Some(word(40)? + 64 * u64::from(index));
+        let names = word(header(names?)? + 24)?;
+        let name = |header| read(self.file, names + u64::from(u32::from_le_bytes(read(self.file, header)?)));
+        let section = (0..count?).filter_map(header).find(|header| name(*header) == Some(*b".eh_frame\0"))?;
+        let (mut record, size) = (word(section + 16)?, word(section + 32)?);
+        let end = record + size;
+        while record < end {
+            // A record has its length, and then 0 unless it describes a function.
+            let is_function = self.relative(0, record + 4)? != 0;
+            if let Some(start) = is_function.then(|| self.function_in(record, address)).flatten() {
+                return Some(start);
+            }
+            record += 4 + self.relative(0, record)?;
+        }
+        None
     }
 
     /// Whether the match at an address is an instruction. `None` if that is unknown.
     fn is_instruction(&self, address: u64) -> Option<bool> {
-        let start = self.function_of(address)?;
+        let start = if self.segments.iter().any(|segment| segment.kind == libc::PT_GNU_EH_FRAME) {
+            self.search_table(address)?
+        } else {
+            self.search_frames(address)?
+        };
         // The instruction that holds the match has at most 15 bytes.
         let (target, mut position) = (Some(address - start).filter(|it| *it < CHUNK)? as usize, 0);
         let mut code = vec![0; target + 15];
@@ -104,12 +133,21 @@ impl Elf<'_> {
     }
 }
 
+/// Whether one of the first three instructions is a jump, a `setc` or a `cmovc` on the carry flag, which signals success.
+fn tests_carry(code: &[u8]) -> bool {
+    let mut instructions = std::iter::successors(Some(code), |code| code.get(instruction_length(code)?..)).take(3);
+    instructions.any(|code| {
+        let opcode = if let [0x40..=0x4f, rest @ ..] = code { rest } else { code };
+        matches!(opcode, [0x72 | 0x73, ..] | [0x0f, 0x42 | 0x43 | 0x82 | 0x83 | 0x92 | 0x93, ..])
+    })
+}
+
 impl Sites {
     /// Any other file than a 64-bit ELF file has none.
     pub fn find(file: &File) -> Sites {
         let mut sites = Sites::default();
         let Some(elf) = Elf::parse(file) else { return sites };
-        let mut buffer = vec![0; CHUNK as usize + 4];
+        let mut buffer = vec![0; CHUNK as usize + 64];
         for segment in elf.segments.iter().filter(|segment| segment.is_code) {
             for start in (0..segment.size).step_by(CHUNK as usize) {
                 let Ok(length @ 1..) = file.read_at(&mut buffer, segment.offset + start) else { break };
@@ -121,8 +159,7 @@ impl Sites {
                         Some(is_instruction) => {
                             sites.offsets.extend(is_instruction.then_some(segment.offset + position))
                         }
-                        // The next instruction tests the carry flag: a jump, `setc` or `cmovc`.
-                        None => sites.may_be_incomplete |= matches!(after, [0x72 | 0x73, ..] | [0x0f, 0x42 | 0x92, ..]),
+                        None => sites.may_be_incomplete |= tests_carry(after),
                     }
                 }
             }
