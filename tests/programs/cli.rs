@@ -114,8 +114,8 @@ fn a_missing_program_is_bad_input_and_leaves_no_results() {
 }
 
 #[test]
-fn check_explains_a_program_that_prints_its_real_process_id() {
-    let script = Script::new("cli-check", "./client produce a; readlink /proc/self", PRODUCER);
+fn check_explains_a_program_that_prints_the_real_inode_of_a_pipe() {
+    let script = Script::new("cli-check", "./client produce a; readlink /proc/self/fd/1", PRODUCER);
     let text = assert_status(&script, "check service/s.toml --seeds 1..2", 1);
     assert_in_order(&text, &["NOT DETERMINISTIC", "prints: ", "Likely causes"]);
 }
