@@ -122,7 +122,7 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
     // The time of a violation is rounded to milliseconds.
     let until = violation.and_then(|it| scenario::Duration::parse(&it.at).ok()).map(|at| at.nanos() + 500_000);
     let is_crash = record.verdict == Verdict::Error || violation.is_some_and(|it| it.oracle == "program");
-    let is_named = |node: &&String| record.reason.split([' ', ':']).any(|word| word == *node);
+    let is_named = |node: &&String| record.reason.split([' ', ':', '`']).any(|word| word == *node);
     let node = log.nodes.keys().find(is_named).filter(|_| is_crash);
     let mut lines = all_lines(log);
     lines.retain(|line| until.is_none_or(|until| line.at <= until) && node.is_none_or(|node| line.node == *node));

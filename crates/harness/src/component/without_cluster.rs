@@ -15,9 +15,7 @@ fn plural(count: usize, noun: &str) -> String {
 impl Reporter for WithoutCluster {
     fn title(&self, plan: &Plan) -> String {
         let (programs, stubs) = (plural(plan.programs.len(), "program"), plural(plan.stubs.len(), "stub"));
-        let servers = Some(plan.servers.len()).filter(|count| *count > 0).map(|count| plural(count, "server") + ", ");
-        let servers = servers.unwrap_or_default();
-        format!("{}, seed {}: {programs}, {servers}{stubs}", plan.name, plan.seed)
+        format!("{}, seed {}: {programs}, {stubs}", plan.name, plan.seed)
     }
 
     fn describe_counts(&self, _: &Plan, run_data: &RunData, _: &Summary) -> String {

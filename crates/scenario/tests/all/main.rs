@@ -19,6 +19,7 @@ mod programs;
 mod properties;
 mod rabbitmq;
 mod semantics;
+mod servers;
 mod shipped;
 mod swarm;
 mod variants;

@@ -20,9 +20,9 @@ pub struct Transcript {
 }
 
 impl Transcript {
-    /// Adds a line, unless it is indented as the frames of a stack trace are.
+    /// Adds a line, unless it has no words, or is indented as the frames of a stack trace are.
     pub fn add(&mut self, line: &str) {
-        if !line.starts_with(|first: char| !first.is_whitespace()) {
+        if line.starts_with(char::is_whitespace) || !line.contains(char::is_alphanumeric) {
             return;
         }
         let (line, lower) = (truncate(line, MAX_QUOTED_BYTES), line.to_ascii_lowercase());

@@ -38,8 +38,8 @@ impl Redis {
         command.extend(self.user().map(|user| words(&["--user", user])).unwrap_or_default());
         let env = [("REDISCLI_AUTH", password.as_str())];
         let output = client.run_with_input(command, if password.is_empty() { &[] } else { &env }, &path).await?;
-        // The client exits with status 0 after a line that it cannot split or send.
-        let parse = |line: &str| serde_json::from_str(line).map_err(|_| format!("\"{line}\""));
+        // The client exits with status 0 after an error reply, and after a line that it cannot split.
+        let parse = |line: &str| serde_json::from_str(line).map_err(|_| line.trim_start_matches("error:").to_owned());
         let replies: Vec<Value> = output.lines().map(parse).collect::<Result<_, _>>()?;
         match replies.len() == lines.len() {
             true => Ok(replies),

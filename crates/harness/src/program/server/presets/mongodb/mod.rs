@@ -18,6 +18,10 @@ const DEFAULTS: [(&str, &str); 4] = [
     ("wiredTigerCacheSizeGB", "0.25"),
     ("setParameter.diagnosticDataCollectionEnabled", "false"),
 ];
+/// The file in the data folder with the settings that depend on the version.
+const CONFIG: &str = "odradek.conf";
+/// In version 8, the thread that writes the oplog polls without a pause during an election, which would stop simulated time.
+const CONFIG_OF_8: &str = "setParameter:\n  featureFlagReduceMajorityWriteLatency: false\n";
 const ADMIN: &str = "admin";
 const OP_MSG: i32 = 2013;
 /// The size of a message before its document: four numbers of the header, the flags and the kind of section.
@@ -65,12 +69,18 @@ impl Session {
 
 impl Preset for MongoDb {
     fn create<'a>(&'a self, client: &'a Client) -> Step<'a, ()> {
-        Box::pin(async move { client.create_folder(DATA) })
+        Box::pin(async move {
+            client.create_folder(DATA)?;
+            let version = client.run(words(&[&self.installation.executable(), "--version"]), &[]).await?;
+            client
+                .write(&format!("{DATA}/{CONFIG}"), if version.contains("version v8.") { CONFIG_OF_8 } else { "{}\n" })
+        })
     }
 
     fn command(&self) -> Vec<String> {
         let port = self.server.port.to_string();
         let mut command = words(&[&self.installation.executable(), "--port", &port, "--dbpath", &data_path()]);
+        command.push(format!("--config={}/{CONFIG}", data_path()));
         for (name, value) in settings(&DEFAULTS, &self.server) {
             match (name.strip_prefix("setParameter."), value) {
                 (Some(parameter), _) => command.push(format!("--setParameter={parameter}={value}")),

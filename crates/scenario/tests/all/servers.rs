@@ -1,0 +1,63 @@
+//! Reading and writing `[[server]]`.
+
+use odradek_scenario::{Plan, Scenario};
+
+fn read(text: &str) -> Result<Plan, String> {
+    let text = format!("schema = 1\nname = \"t\"\nintent = \"A test.\"\n{text}");
+    Scenario::parse("t", &text).and_then(|scenario| scenario.resolve(1, None)).map_err(|error| error.to_string())
+}
+
+const SERVERS: &str = r#"
+[[server]]
+name = "db"
+preset = "postgres"
+user = "shop"
+password = "p@ss/word"
+aliases = ["postgres:5433"]
+settings = { fsync = false, auto_explain.log_min_duration = 5 }
+init = { command = ["migrate", "{jdbc:db}"], env = { A = "{url:nats}" } }
+queries = { stored = "select 'é' -- #\n" }
+checks = { negative = ["check", "{host:db}"] }
+[[server]]
+name = "nats"
+command = ["nats-server"]
+port = 4222
+ready = 8222
+[[fault]]
+at = "1s"
+kind = "crash"
+node = "any(servers)"
+[expect]
+allow = ["query/negative"]
+"#;
+
+#[test]
+fn servers_are_read_back_from_a_plan_with_any_cluster_or_none() {
+    for system in ["", "kafka", "rabbitmq", "activemq"] {
+        let cluster = format!("[cluster]\nsystem = \"{system}\"\nbrokers = 1");
+        let plan = read(&format!("{}{SERVERS}", if system.is_empty() { "" } else { &cluster })).unwrap();
+        assert_eq!(Plan::parse("t", &plan.to_toml()).unwrap(), plan);
+        assert_eq!(plan.group("servers").unwrap(), ["db", "nats"]);
+        assert_eq!(plan.expand("{url:db}", ""), "postgresql://shop:p%40ss%2Fword@db:5432/shop");
+        assert_eq!(plan.expand("{jdbc:db}", ""), "jdbc:postgresql://db:5432/shop?user=shop&password=p%40ss%2Fword");
+    }
+}
+
+#[test]
+fn a_key_that_cannot_apply_is_an_error() {
+    for (keys, message) in [
+        ("", "needs `preset` or `command`"),
+        ("preset = 'mariadb'", "write \"mysql\""),
+        ("preset = 'redis'\ncommand = ['x']", "exclude each other"),
+        ("preset = 'redis'\ndatabase = 'shop'", "is a number"),
+        ("preset = 'mysql'\nready = '('", "regular expression is invalid"),
+        ("preset = 'mysql'\n[expect]\nviolation = ['query']", "no server has `checks`"),
+        ("command = ['x']", "`port` is missing"),
+        ("command = ['x']\nport = 1\nuser = 'a'", "`user` requires `preset`"),
+        ("command = ['x']\nport = 1\ninit = ['a.sql']", "cannot run files"),
+        ("command = ['x']\nport = 1\nqueries.a = 'select 1'", "no query language"),
+    ] {
+        let error = read(&format!("[[server]]\nname = 'db'\n{keys}")).unwrap_err();
+        assert!(error.contains(message), "{keys}: {error}");
+    }
+}
