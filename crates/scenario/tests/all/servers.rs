@@ -33,9 +33,9 @@ allow = ["query/negative"]
 
 #[test]
 fn servers_are_read_back_from_a_plan_with_any_cluster_or_none() {
-    for system in ["", "kafka", "rabbitmq", "activemq"] {
-        let cluster = format!("[cluster]\nsystem = \"{system}\"\nbrokers = 1");
-        let plan = read(&format!("{}{SERVERS}", if system.is_empty() { "" } else { &cluster })).unwrap();
+    for keys in ["", "controllers = 1", "system = 'rabbitmq'", "system = 'activemq'"] {
+        let cluster = format!("[cluster]\n{keys}\nbrokers = 1");
+        let plan = read(&format!("{}{SERVERS}", if keys.is_empty() { "" } else { &cluster })).unwrap();
         assert_eq!(Plan::parse("t", &plan.to_toml()).unwrap(), plan);
         assert_eq!(plan.group("servers").unwrap(), ["db", "nats"]);
         assert_eq!(plan.expand("{url:db}", ""), "postgresql://shop:p%40ss%2Fword@db:5432/shop");
