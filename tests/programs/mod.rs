@@ -3,10 +3,12 @@
 mod bridge;
 mod cli;
 mod closed;
+mod declarations;
 mod disk;
 mod faults;
 mod files;
 mod listening;
+mod messages;
 mod no_cluster;
 mod script;
 mod servers;

@@ -215,6 +215,7 @@ fn run_job(job: &Job) -> Result<Report, WorkerError> {
     let programs = ProgramReport::of(&plan, &outcome.record, &log);
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
     let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
+    let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };
     Ok(Report { traced_violations, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
 }
 

@@ -11,6 +11,7 @@ use crate::measures::Measures;
 use crate::program::{self, Failure, ProgramLog};
 use crate::progress::Progress;
 use crate::run_state::RunContext;
+use crate::service_rows::service_of;
 use crate::supervisor;
 use crate::warnings::{self, Warning};
 
@@ -32,6 +33,8 @@ pub struct RunData {
     pub(crate) program_failure: Option<Failure>,
     /// The results of the callers, by name.
     pub(crate) callers: std::collections::BTreeMap<String, crate::caller::CallerResult>,
+    /// The provisional queue that a program declared differently. The run must be repeated without it.
+    pub conflicting_queue: Option<String>,
     pub(crate) events: Vec<Event>,
     pub(crate) event_count: u64,
     /// `None` on real sockets.
@@ -42,6 +45,11 @@ pub struct RunData {
 }
 
 impl RunData {
+    /// Removes the events that the run has kept.
+    pub fn take_events(&mut self) -> Vec<Event> {
+        std::mem::take(&mut self.events)
+    }
+
     /// The reason why a program could not be started, with a line of `help:`.
     pub fn start_failure(&self) -> Option<&str> {
         match &self.program_failure {
@@ -111,6 +119,7 @@ async fn run_until_read(run: &RunContext, judge: &Judge, injector: &Injector) ->
     run.state.callers.stop(run);
     let verify = begin(world, Phase::Verify);
     program::stop_all(run, verify).await;
+    program::check_undeclared(run, judge, verify);
     let mut reads = Vec::new();
     if !run.state.programs.has_failed() {
         for component in components.iter() {
@@ -182,6 +191,8 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
     }
     let effects = injector.effects();
     let results = judge.into_results();
+    run.state.programs.log.borrow_mut().lacks_confirms =
+        results.load.unconfirmed_publishers.iter().any(|node| run.plan.program(service_of(*node)).is_some());
     let finished = run.world.clone().finish();
     let run_data = RunData {
         measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, cluster, &results.fates)),
@@ -193,6 +204,7 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
         program_log: run.state.programs.log.take(),
         program_failure,
         callers: run.state.callers.results(),
+        conflicting_queue: run.state.programs.conflicting_queue.take(),
         events: finished.events,
         event_count: finished.event_count,
         fingerprint: Some(finished.fingerprint),

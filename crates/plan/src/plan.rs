@@ -66,6 +66,10 @@ pub struct Plan {
     pub servers: Vec<crate::Server>,
     /// The built-in clients that send HTTP requests.
     pub callers: Vec<crate::Caller>,
+    /// The topics or queues that the scenario names and leaves to its programs to create, sorted by name.
+    pub undeclared: Vec<String>,
+    /// The queues that have `provisional = true`.
+    pub provisional_queues: Vec<String>,
     /// The entries of `expect.flows`.
     pub flows: Vec<crate::Flow>,
     /// The default properties of links.

@@ -63,7 +63,7 @@ pub struct Catalogue {
     /// See [`System::client_port`].
     pub(crate) client_port: u16,
     /// The value of a program's `{url}` for a broker's address; `None` if the protocol has no URLs.
-    pub(crate) url: fn(&str) -> Option<String>,
+    pub(crate) url: fn(&crate::Plan, &str) -> Option<String>,
     /// See [`Plan::node_groups`].
     pub(crate) node_groups: &'static [fn(&Cluster) -> NodeGroup],
     /// See [`System::allowance_rules`].

@@ -55,6 +55,10 @@ pub(crate) struct Names {
     pub(crate) callers: Set<String>,
     /// The clients that are a `[[service]]`.
     pub(crate) services: Set<String>,
+    /// Whether any service has a `command`, which is known before the services are read.
+    pub(crate) has_programs: bool,
+    /// The topics or queues that are named and not declared.
+    pub(crate) undeclared: std::cell::RefCell<BTreeSet<String>>,
     pub(crate) stubs: Set<String>,
     pub(crate) servers: Set<String>,
     /// The `checks` of all servers.
@@ -92,13 +96,13 @@ impl Names {
                 Selector::Node(name) => self.check_node(name),
                 Selector::Group(name) => self.check_node_group(name),
                 Selector::Leader(topic, partition) | Selector::Follower(topic, partition) => {
-                    self.check_partition(topic, *partition)
+                    self.or_undeclared(topic, self.check_partition(topic, *partition))
                 }
                 Selector::GroupCoordinator(group) => self.check_group(group),
                 Selector::ShareCoordinator(group, topic, partition) => {
                     self.check_share_group(group).and_then(|()| self.check_partition(topic, *partition))
                 }
-                Selector::QueueLeader(queue) | Selector::QueueFollower(queue) => self.check_queue(queue),
+                Selector::QueueLeader(queue) | Selector::QueueFollower(queue) => self.check_any_queue(queue),
                 Selector::MetadataLeader => self.check_metadata_leader(),
                 _ => Ok(()),
             });
@@ -147,7 +151,7 @@ impl Names {
             (Argument::Fault, Target::Name(name)) => self.check_fault(name),
             (Argument::Records, Target::Name(name)) => self.check_topic_or_client(name),
             (Argument::Mark, Target::Name(name)) => check_mark(self.system, name),
-            (Argument::Queue | Argument::QueueOrCluster, Target::Name(name)) => self.check_queue(name),
+            (Argument::Queue | Argument::QueueOrCluster, Target::Name(name)) => self.check_any_queue(name),
             (Argument::QueueOrProducer, Target::Name(name)) => self.check_queue_or_client(name, false),
             (Argument::QueueOrConsumer, Target::Name(name)) => self.check_queue_or_client(name, true),
             (_, Target::Name(name)) => self.check_topic(name),

@@ -15,6 +15,7 @@ use harness::phases::{RunData, run_phases};
 use harness::program::{self, ProgramLog};
 use harness::run_state::RunContext;
 use harness::user_services::UserServices;
+use harness::warnings::Warning;
 use host::real::RealWorld;
 use host::sim::WorldOptions;
 use scenario::Plan;
@@ -139,7 +140,34 @@ pub fn run_plan_streamed(
     Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings })
 }
 
+/// Runs the plan, and again without each provisional queue that a program declares differently.
 fn simulate(
+    plan: &Plan,
+    options: &RunOptions,
+    user_services: &UserServices,
+    extras: Extras,
+    sink: Option<EventSink>,
+) -> Result<RunData, RunError> {
+    let mut run_data = simulate_once(plan, options, user_services, extras, sink.clone())?;
+    let Some(queue) = run_data.conflicting_queue.take() else {
+        // A run with provisional queues keeps its events until the end of warmup, which it may not have reached.
+        if let Some((sink, events)) = sink.map(|sink| (sink, run_data.take_events())).filter(|it| !it.1.is_empty()) {
+            _ = sink.send(events);
+        }
+        return Ok(run_data);
+    };
+    let mut plan = plan.clone();
+    plan.leave_queue_to_programs(&queue);
+    let mut run_data = simulate(&plan, options, user_services, extras, sink)?;
+    let message = format!(
+        "a program declares the queue {queue} differently from the scenario, so the run started again with the program's \
+         declaration. Remove that [[queue]] to save the second start."
+    );
+    run_data.warnings.push(Warning::new("provisional-queue", &queue, message));
+    Ok(run_data)
+}
+
+fn simulate_once(
     plan: &Plan,
     options: &RunOptions,
     user_services: &UserServices,
@@ -157,11 +185,18 @@ fn simulate(
         let world_options =
             if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
-        // Only a run without a trace is attempted twice, so the sink receives no event twice.
+        // Only a run without a trace is judged twice, so the sink receives no event twice.
         let (sink, servers) = (sink.clone(), servers.clone());
         let run = move |world: host::sim::World| {
-            if let Some(sink) = sink {
-                world.stream_events(sink);
+            if owned_plan.provisional_queues.is_empty() {
+                sink.into_iter().for_each(|sink| world.stream_events(sink));
+            } else {
+                // The task exists without a sink too, so that tracing does not change the schedule.
+                let (task_world, warmup_ends) = (world.clone(), owned_plan.phases.chaos_starts().nanos());
+                host::World::from(world.clone()).spawn(async move {
+                    host::World::from(task_world.clone()).sleep_until(warmup_ends).await;
+                    sink.into_iter().for_each(|sink| task_world.stream_events(sink));
+                });
             }
             let meter = extras.measures.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
             let components = components(&owned_plan);

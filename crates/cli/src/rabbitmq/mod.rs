@@ -9,7 +9,6 @@ mod state;
 use ::state::ClusterState;
 use confirm::{Installation, RabbitMq};
 use scenario::Plan;
-use sim::{Activity, ServiceRow};
 
 pub use self::queue_flag::QueueFlag;
 use crate::arguments::Confirm;
@@ -47,9 +46,8 @@ pub static PROFILE: Profile = Profile {
 };
 
 fn missing_confirms_note(report: &Report) -> Option<&'static str> {
-    // The scenario does not say whether a program uses confirms.
-    let is_program = |row: &ServiceRow| matches!(row.activity, Activity::ProgramProduces { .. });
-    (report.lacks_confirms || report.services.iter().any(is_program))
+    report
+        .lacks_confirms
         .then_some("Without confirms, a message counts as confirmed once it is written to the connection.")
 }
 

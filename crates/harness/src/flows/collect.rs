@@ -53,7 +53,9 @@ pub fn workers<'a>(plan: &'a Plan, flow: &Flow) -> Vec<&'a Consumer> {
             FlowEnd::Facts(name) => plan.program(&consumer.name).is_some_and(|it| it.facts.contains_key(name)),
         })
     };
-    let readers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(from));
+    // The only program of a scenario reads the inputs, even if it does not say so.
+    let is_alone = |it: &Consumer| plan.consumers.len() == 1 && plan.programs.len() == 1 && it.topics.is_empty();
+    let readers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(from) || is_alone(consumer));
     if plan.consumers.iter().any(|consumer| is_declared_writer(&consumer)) {
         return readers.filter(is_declared_writer).collect();
     }
@@ -62,7 +64,7 @@ pub fn workers<'a>(plan: &'a Plan, flow: &Flow) -> Vec<&'a Consumer> {
 }
 
 /// The programs that may read any topic or queue, since the scenario does not say which.
-pub fn undeclared_readers(plan: &Plan) -> impl Iterator<Item = &str> {
+fn undeclared_readers(plan: &Plan) -> impl Iterator<Item = &str> {
     let is_declared = |name: &&str| {
         plan.producers.iter().any(|it| it.name == *name)
             || plan.consumers.iter().any(|it| it.name == *name && !it.topics.is_empty())

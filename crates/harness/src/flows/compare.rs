@@ -137,7 +137,7 @@ fn explain(input: &Item, frontier: Option<u64>, end: u64) -> Anomaly {
         Progress::Unknown if frontier.is_some() => Anomaly::Unfinished,
         Progress::Done(_) | Progress::Unknown => Anomaly::Missing,
         Progress::Skipped(_) => Anomaly::Skipped,
-        Progress::Pending | Progress::Unread => Anomaly::Unfinished,
+        Progress::Pending | Progress::Unread | Progress::Unsubscribed(..) => Anomaly::Unfinished,
         Progress::Removed(RemovalReason::Acked, ..) | Progress::Optional => unreachable!("{input:?} needs no reason"),
         Progress::Removed(_, DeadLetter::No, _) => Anomaly::Dropped,
         Progress::Removed(..) | Progress::DeadLettered(..) => Anomaly::DeadLettered,
@@ -155,7 +155,9 @@ impl<'a> Group<'a> {
     fn inputs_without_output(&self) -> Vec<&'a Item> {
         let (done, mut others): (Vec<&Item>, Vec<&Item>) =
             self.required().partition(|input| matches!(input.progress, Progress::Done(_) | Progress::Unknown));
-        sorted::sort_by_key(&mut others, |input| !matches!(input.progress, Progress::Pending | Progress::Unread));
+        sorted::sort_by_key(&mut others, |input| {
+            !matches!(input.progress, Progress::Pending | Progress::Unread | Progress::Unsubscribed(..))
+        });
         let mut found = pair_by_time(&done, &self.outputs).0;
         found.truncate(done.len().saturating_sub(self.outputs.len()));
         found.extend(others.into_iter().skip(self.outputs.len().saturating_sub(done.len())));

@@ -1,5 +1,7 @@
 //! Words the results of a flow, and selects the events that prove them.
 
+use std::collections::BTreeMap;
+
 use plan::matching::{Field, Part};
 use plan::{Flow, FlowEnd, FlowKey, Times};
 use trace::{DeadLetter, RemovalReason, StopReason};
@@ -13,6 +15,8 @@ use super::part::NoId;
 const MAX_QUOTED: usize = 60;
 /// A service's stop is named with a missing output if it is at most this far from the commit, in nanoseconds.
 const MAX_STOP_DISTANCE: u64 = 30_000_000_000;
+/// Facts that are printed together are taken to be buffered if their commits are this far apart, in nanoseconds.
+const BUFFERING_DELAY: u64 = 1_000_000_000;
 
 /// A flow with its items.
 pub struct Description<'a> {
@@ -122,9 +126,16 @@ impl Description<'_> {
         match (anomaly, item.progress) {
             (Anomaly::Unfinished, Progress::Pending) => (format!("{service} had not {finished} it. {advice}"), vec![]),
             (Anomaly::Unfinished, Progress::Unread) => (format!("{service} never read it"), vec![]),
+            (Anomaly::Unfinished, Progress::Unsubscribed(reason, ended)) => {
+                let text = format!("{service} is not subscribed: its subscription ended at {ended} ({reason})");
+                (format!("{text}, and it did not subscribe again"), vec![ended])
+            }
             (Anomaly::Unfinished, _) => (format!("{service} was still at work. {advice}"), vec![]),
             (_, Progress::Done(commit)) => {
-                self.with_stop(format!("{service} {finished} it at {commit}"), item.stored, commit)
+                let (text, evidence) =
+                    self.with_stop(format!("{service} {finished} it at {commit}"), item.stored, commit);
+                let advice = ". Its lines seem to be buffered, and a kill loses those: let it flush each line";
+                (if evidence.len() > 1 && self.has_buffered_facts() { text + advice } else { text }, evidence)
             }
             (_, Progress::Skipped(commit)) => {
                 let advice =
@@ -187,9 +198,27 @@ impl Description<'_> {
         }
     }
 
+    /// Whether the service printed several facts at one instant, for inputs that it had finished seconds apart.
+    fn has_buffered_facts(&self) -> bool {
+        let mut first_commits = BTreeMap::new();
+        self.comparison.groups.values().any(|group| match (group.inputs.as_slice(), group.outputs.as_slice()) {
+            (
+                [Item { progress: Progress::Done(commit), .. }],
+                [Item { location: Location::Fact(node), stored, .. }],
+            ) => {
+                let other = *first_commits.entry((*node, stored.at)).or_insert(commit.at);
+                commit.at.max(other) <= stored.at && commit.at.abs_diff(other) >= BUFFERING_DELAY
+            }
+            _ => false,
+        })
+    }
+
     fn empty_end_advice(&self) -> String {
         match &self.flow.to {
             _ if !self.outputs.is_empty() => String::new(),
+            _ if self.inputs.iter().all(|(input, _)| input.progress == Progress::Unread) => {
+                ". It read no input at all: check its output, and that it uses neither TLS nor SASL".to_owned()
+            }
             _ if !self.flow.alternatives.is_empty() => ". None of the alternatives has any output".to_owned(),
             to if self.queries.contains(&to) => format!(". The query of {to} returned no row"),
             FlowEnd::Facts(name) => format!(". No fact `{name}` was reported at all: check its pattern or its route"),

@@ -56,6 +56,8 @@ pub enum Progress {
     Skipped(Stamp),
     /// The service had not committed or acknowledged the input.
     Pending,
+    /// The input was still in its queue, whose last subscription had ended for this reason.
+    Unsubscribed(Name, Stamp),
     /// No service had fetched the input.
     Unread,
     /// No commit or acknowledgement can show how far the service got.

@@ -22,7 +22,7 @@ use plan::{Flow, FlowEnd, Plan};
 use sorted::Set;
 use trace::{EventId, Name};
 
-pub use self::collect::{Side, Sources, undeclared_readers, workers};
+pub use self::collect::{Side, Sources, workers};
 use self::compare::{Anomaly, Comparison, Entry};
 pub use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
 use self::describe::Description;

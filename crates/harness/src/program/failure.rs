@@ -7,7 +7,8 @@ use tracer::ListeningPort;
 
 use super::launch::SPIN_VARIABLE;
 use super::lines::truncate;
-use super::log::ProgramLog;
+use super::log::{OutputLine, ProgramLog};
+use super::repeats::REPEATS;
 use crate::outcome::Verdict;
 
 /// The oracle that a violation by a program itself names.
@@ -116,6 +117,15 @@ impl Failure {
         Failure::Run { problem: "never-listened", verdict: Verdict::Fail, message }
     }
 
+    pub(super) fn error_loop(node: &str, error: &str) -> Failure {
+        let message = format!(
+            "{node} printed the same error {REPEATS} times within a simulated second, before any fault: \"{}\". If it \
+             cannot read its input, give the producer the format that it expects",
+            truncate(error, MAX_QUOTED_BYTES)
+        );
+        Failure::Run { problem: "error-loop", verdict: Verdict::Fail, message }
+    }
+
     /// `address` is the placeholder for the brokers' address.
     pub(super) fn never_connected(
         service: &str,
@@ -125,10 +135,14 @@ impl Failure {
     ) -> Failure {
         let obstacles = describe_obstacles(log, node);
         let lines = if obstacles.is_empty() { quote_last_lines(log, node, 0) } else { String::new() };
-        let message = format!(
-            "the run proved nothing: {service} never sent a request to a broker{obstacles}. Give it the address {address} in \
-             `env` or `command`, or use localhost:{port}, without TLS{lines}"
-        );
+        let help = match log.warnings.iter().any(|it| it.node == node && it.problem == "openwire") {
+            true => format!("Use a client of AMQP 1.0, such as Qpid JMS, with the address {address}"),
+            false => {
+                format!("Give it the address {address} in `env` or `command`, or use localhost:{port}, without TLS")
+            }
+        };
+        let message =
+            format!("the run proved nothing: {service} never sent a request to a broker{obstacles}. {help}{lines}");
         Failure::Run { problem: "never-connected", verdict: Verdict::Fail, message }
     }
 }
@@ -139,22 +153,49 @@ pub(super) fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
         ("address-refused", "it was refused at", ", which no node of the scenario has"),
         ("loopback-only", "it was refused at", ", which listens only at 127.0.0.1"),
         ("bad-protocol", "it sent", ""),
+        ("openwire", "it uses OpenWire, which is not simulated", ""),
         ("unknown-call", "it made the system call", ", which is not simulated"),
     ];
     let describe = |(problem, before, after)| {
-        let warning = log.warnings.iter().find(|it| it.node == node && it.problem == problem)?;
-        Some(format!("; {before} {}{after}", warning.subject))
+        let mut warnings = log.warnings.iter().filter(|it| it.node == node && it.problem == problem);
+        let warning = warnings.find(|it| problem != "unknown-call" || may_have_failed_at(log, node, &it.subject))?;
+        Some(match problem {
+            "openwire" => format!("; {before}"),
+            _ => format!("; {before} {}{after}", warning.subject),
+        })
     };
     kinds.into_iter().filter_map(describe).collect()
 }
 
-/// Quotes the node's last lines from the time `since` on, as a suffix for a sentence. Indented lines are left out, because they
-/// are usually the frames of a stack trace.
+/// Whether a system call that is not simulated may be the reason for a failure. Runtimes try many calls and do without them, so
+/// the program must have printed nothing, or have named the call or its error.
+fn may_have_failed_at(log: &ProgramLog, node: &str, call: &str) -> bool {
+    let mut lines = lines_of(log, node).peekable();
+    let is_mention = |line: &OutputLine| [call, "ENOSYS", "not implemented"].iter().any(|it| line.text.contains(it));
+    lines.peek().is_none() || lines.any(is_mention)
+}
+
+/// The node's lines, or only its last ones if it printed more than the log keeps.
+fn lines_of<'a>(log: &'a ProgramLog, node: &'a str) -> Box<dyn Iterator<Item = &'a OutputLine> + 'a> {
+    match log.nodes.get(node).filter(|output| output.omitted > 0) {
+        Some(output) => Box::new(output.last_lines.iter()),
+        None => Box::new(log.lines.iter().filter(move |line| line.node == node)),
+    }
+}
+
+/// Whether a line is empty or part of a stack trace. Most languages indent their frames, and PHP numbers them.
+fn is_frame(text: &str) -> bool {
+    let is_numbered = text.strip_prefix('#').is_some_and(|rest| rest.starts_with(|it: char| it.is_ascii_digit()));
+    text.is_empty() || text.starts_with(char::is_whitespace) || is_numbered || text == "Stack trace:"
+}
+
+/// Quotes the node's last lines from the time `since` on, without stack frames, as a suffix for a sentence.
 fn quote_last_lines(log: &ProgramLog, node: &str, since: u64) -> String {
-    let lines = log.nodes.get(node).into_iter().flat_map(|output| &output.last_lines);
-    let lines = lines.filter(|line| line.at_ns >= since && line.text.starts_with(|first: char| !first.is_whitespace()));
-    let quoted: Vec<String> = lines.map(|line| format!("\"{}\"", truncate(&line.text, MAX_QUOTED_BYTES))).collect();
-    match &quoted[quoted.len().saturating_sub(QUOTED_LINES)..] {
+    let lines: Vec<_> = lines_of(log, node).filter(|line| line.at_ns >= since && !is_frame(&line.text)).collect();
+    let last = &lines[lines.len().saturating_sub(QUOTED_LINES)..];
+    let quoted: Vec<String> =
+        last.iter().map(|line| format!("\"{}\"", truncate(&line.text, MAX_QUOTED_BYTES))).collect();
+    match quoted.as_slice() {
         [] => String::new(),
         last => format!(". Its last lines: {}", last.join(", ")),
     }

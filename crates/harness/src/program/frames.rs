@@ -7,6 +7,9 @@ use trace::Protocol;
 /// The number of bytes by which the protocol of a connection is recognised.
 const SIGNATURE_LENGTH: usize = 4;
 
+/// The description of ActiveMQ's own protocol.
+pub const OPENWIRE: &str = "OpenWire";
+
 pub struct FrameBuffer {
     framing: Framing,
     bytes: BytesMut,
@@ -29,6 +32,10 @@ impl FrameBuffer {
     pub fn next_frame(&mut self) -> Result<Option<Bytes>, &'static str> {
         if !self.is_recognised {
             let Some(signature) = self.bytes.first_chunk() else { return Ok(None) };
+            // OpenWire's first frame has a length, the type of WireFormatInfo, and this magic.
+            if self.bytes[SIGNATURE_LENGTH..].starts_with(b"\x01ActiveMQ") {
+                return Err(OPENWIRE);
+            }
             check_signature(self.framing.protocol, signature)?;
             self.is_recognised = true;
         }

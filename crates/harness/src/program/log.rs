@@ -47,7 +47,7 @@ pub struct ProgramWarning {
     /// The node of the program or the stub.
     pub node: String,
     /// The kind of problem: `address-refused`, `loopback-only`, `unreachable`,
-    /// `unknown-call`, `unseeded-random`, `bad-protocol`, `writes-outside`,
+    /// `unknown-call`, `unseeded-random`, `bad-protocol`, `openwire`, `repeated-error`, `writes-outside`,
     /// `old-temporary-file`, `output-omitted`, `killed-after-grace` or, for a stub, `unknown-route`, `bad-request`,
     /// `unknown-registry-route`, `unchecked-compatibility`,
     /// `bad-mail` or `mail-over-tls`.
@@ -69,6 +69,10 @@ pub struct ProgramLog {
     /// For each service, its own files that it executed or read, as paths relative to its `dir` or as in its command.
     /// Virtual environments and `node_modules` are left out.
     pub files: BTreeMap<String, BTreeSet<String>>,
+    /// Whether a program published a message without asking for a confirm.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub lacks_confirms: bool,
     /// The services that connected to another program in a run with flows. Such a service may leave the use of the
     /// brokers to that program, and the flows have their own test of evidence.
     #[serde(skip)]

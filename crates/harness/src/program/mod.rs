@@ -5,6 +5,7 @@
 
 mod component;
 mod connections;
+mod declarations;
 pub(crate) mod disk;
 pub(crate) mod evidence;
 mod exits;
@@ -17,6 +18,7 @@ mod listeners;
 mod log;
 mod node;
 mod process;
+mod repeats;
 mod routes;
 pub mod server;
 pub(crate) mod stub;
@@ -33,6 +35,8 @@ use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};
 
 pub use self::component::components;
+pub(crate) use self::declarations::check_undeclared;
+pub use self::declarations::{on_conflict, was_declared};
 pub(crate) use self::failure::Failure;
 use self::failure::ORACLE;
 use self::folder::Root;
@@ -51,6 +55,9 @@ const MAX_WARNINGS: usize = 20;
 /// The length at which the subject of a warning is cut, in bytes.
 const MAX_SUBJECT_BYTES: usize = 200;
 
+/// The end of an address with the usual port of OpenWire.
+const OPENWIRE_PORT: &str = ":61616";
+
 /// The state of a run's programs.
 #[derive(Default)]
 pub(crate) struct Programs {
@@ -62,6 +69,8 @@ pub(crate) struct Programs {
     /// The first failure, with its node and its event.
     failure: SetOnce<(Name, EventId, Failure)>,
     pub log: RefCell<ProgramLog>,
+    /// The provisional queue whose declaration by a program has ended the run.
+    pub conflicting_queue: RefCell<Option<String>>,
     /// Whether a fault has begun, which may explain why a program exits.
     pub has_had_faults: Cell<bool>,
 }
@@ -100,6 +109,9 @@ impl Programs {
 
     /// Records a warning, unless the node has had it or too many like it. Returns its event or `cause`.
     fn warn(&self, host: &Host, cause: EventId, problem: &str, subject: &str) -> EventId {
+        let is_openwire = problem == "bad-protocol" && subject.starts_with(frames::OPENWIRE)
+            || problem == "address-refused" && subject.ends_with(OPENWIRE_PORT);
+        let problem = if is_openwire { "openwire" } else { problem };
         let (node, subject) = (host.name().to_string(), lines::truncate(subject, MAX_SUBJECT_BYTES));
         let warnings = &mut self.log.borrow_mut().warnings;
         let mut similar = warnings.iter().filter(|it| it.node == node && it.problem == problem);

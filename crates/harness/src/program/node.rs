@@ -13,6 +13,7 @@ use super::exits::Exits;
 use super::failure::Failure;
 use super::folder::Folder;
 use super::lines::FactPatterns;
+use super::repeats::Repeats;
 use crate::run_state::{RunContext, RunState};
 
 /// The part of the harness for which a node runs its program: a server, or one of its clients. Such a program has no
@@ -59,6 +60,7 @@ pub struct Node {
     sigterm: Cell<Option<Sigterm>>,
     folder: OnceCell<Folder>,
     exits: RefCell<Exits>,
+    repeats: RefCell<Repeats>,
     last_crash: Cell<Option<Crash>>,
     /// Whether a producer has exited with status 0.
     has_finished: Cell<bool>,
@@ -96,6 +98,7 @@ impl Node {
             sigterm: Cell::default(),
             folder: OnceCell::new(),
             exits: RefCell::default(),
+            repeats: RefCell::default(),
             last_crash: Cell::default(),
             has_finished: Cell::default(),
         }
@@ -208,6 +211,15 @@ impl Node {
             return self.report_crash_loop(run, circumstance);
         }
         run.state.report_failure(host);
+    }
+
+    /// Ends the run if the program keeps printing this line's error. Only warns after a fault, whose healing may end the loop.
+    pub fn on_line(&self, run: &RunContext, host: &Host, line: &str, cause: EventId) {
+        let Some(error) = self.repeats.borrow_mut().add(line, run.world.now_ns()) else { return };
+        match run.state.programs.has_had_faults.get() || self.is_stopping() {
+            true => _ = run.state.programs.warn(host, cause, "repeated-error", error),
+            false => self.fail(run, cause, Failure::error_loop(self.name.as_str(), error)),
+        }
     }
 
     /// Fails the run if the program still exits again and again, although all faults are healed.

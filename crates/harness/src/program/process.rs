@@ -257,7 +257,10 @@ impl<'a> Process<'a> {
             }
             false => self.warn("output-omitted", "lines beyond the first 50,000 or 8 MiB".into()),
         };
-        self.node.owner.iter().for_each(|owner| owner.on_line(self.host, printed, &line));
+        match &self.node.owner {
+            Some(owner) => owner.on_line(self.host, printed, &line),
+            None => self.node.on_line(self.run, self.host, &line, printed),
+        }
         for (what, id) in self.node.facts.find(&line) {
             self.host.emit(printed, EventKind::Did { what, id: id.into() });
         }

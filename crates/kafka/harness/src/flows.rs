@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness::failing::RecordId;
-use harness::flows::{
-    self, End, Envelope, IdReader, Item, Location, Progress, Sources, Stamp, StoredRecord, undeclared_readers, workers,
-};
+use harness::flows::{self, End, Envelope, IdReader, Item, Location, Progress, Sources, Stamp, StoredRecord, workers};
 use harness::service_rows::service_of;
 use plan::{Consumer, Flow, Plan};
 use sorted::{Map, Set};
@@ -120,7 +118,9 @@ fn is_built_in_producer(plan: &Plan, node: Name) -> bool {
 impl PartitionHistory {
     /// The progress of a record whose readers or groups the scenario does not declare, as far as fetches and commits show it.
     fn observed_progress(&self, plan: &Plan, offset: i64) -> Progress {
-        if undeclared_readers(plan).next().is_none() {
+        if plan.programs.is_empty()
+            || plan.consumers.iter().any(|it| it.group.as_ref().is_some_and(|it| plan.is_share_group(it)))
+        {
             return Progress::Unknown;
         }
         let consumers = plan.consumers.iter().map(|it| it.name.as_str()).filter(|it| plan.program(it).is_none());

@@ -8,7 +8,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     name: "activemq",
     title: "ActiveMQ",
     client_port: 5672,
-    url: |address| Some(format!("amqp://{address}")),
+    url: |_, address| Some(format!("amqp://{address}")),
     node_groups: &[NodeGroup::brokers, |_| NodeGroup { name: super::STORE, stem: super::STORE, count: 1, alias: None }],
     terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],

@@ -10,7 +10,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     name: "kafka",
     title: "Kafka",
     client_port: 9092,
-    url: |_| None,
+    url: |_, _| None,
     node_groups: &[NodeGroup::brokers, metadata_nodes],
     terms: terms::TERMS,
     settings: &[

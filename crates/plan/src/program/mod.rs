@@ -259,6 +259,16 @@ impl fmt::Display for FlowKey {
 }
 
 impl crate::Plan {
+    /// Removes a queue and its bindings, so that a program declares them.
+    #[doc(hidden)]
+    pub fn leave_queue_to_programs(&mut self, name: &str) {
+        self.queueing.queues.retain(|queue| queue.name != name);
+        self.queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
+        self.provisional_queues.retain(|queue| queue != name);
+        self.undeclared.push(name.to_owned());
+        self.undeclared.sort();
+    }
+
     /// The stub with this name, if any.
     pub fn stub(&self, name: &str) -> Option<&Stub> {
         self.stubs.iter().find(|stub| stub.name == name)

@@ -26,7 +26,7 @@ impl Plan {
 
     fn placeholder(&self, name: &str, node: &str) -> Option<String> {
         let addresses = (1..=self.cluster.brokers).map(|id| format!("broker-{id}:{}", self.system.client_port()));
-        let url = |address: String| (self.system.catalogue().url)(&address);
+        let url = |address: String| (self.system.catalogue().url)(self, &address);
         match name {
             "bootstrap" => Some(addresses.collect::<Vec<_>>().join(",")),
             "url" => addresses.map(url).next()?,

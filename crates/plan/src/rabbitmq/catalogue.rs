@@ -8,7 +8,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     name: "rabbitmq",
     title: "RabbitMQ",
     client_port: 5672,
-    url: |address| Some(format!("amqp://guest:guest@{address}/")),
+    url: super::login::url,
     node_groups: &[NodeGroup::brokers],
     terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],

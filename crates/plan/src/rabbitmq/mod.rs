@@ -4,6 +4,7 @@ mod allowances;
 mod bounds;
 mod catalogue;
 pub mod events;
+mod login;
 pub mod methods;
 mod releases;
 mod selectors;

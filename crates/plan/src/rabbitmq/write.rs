@@ -17,7 +17,10 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
         out.key("type", text(exchange.exchange_type.name()));
         out.optional("alternate", exchange.alternate.as_deref().map(text));
     }
-    queueing.queues.iter().for_each(|it| queue(out, it));
+    for it in &queueing.queues {
+        queue(out, it);
+        out.optional("provisional", plan.provisional_queues.contains(&it.name).then_some(true));
+    }
     queueing.bindings.iter().for_each(|it| binding(out, it));
     for it in &plan.producers {
         producer(out, plan, it, queueing.publisher(&it.name).expect("every producer has a publisher"));

@@ -199,7 +199,7 @@ impl Server {
 }
 
 /// Encodes all but the unreserved characters of RFC 3986.
-fn percent_encode(text: &str) -> String {
+pub(crate) fn percent_encode(text: &str) -> String {
     text.bytes().fold(String::new(), |mut encoded, byte| {
         match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
             true => encoded.push(byte.into()),

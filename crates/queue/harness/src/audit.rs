@@ -54,7 +54,7 @@ pub struct Audit<'a> {
     pub host: &'a Host,
     /// The ids of the brokers in the live core.
     pub brokers: Vec<u32>,
-    /// The queues of the plan.
+    /// The queues of the plan, and those that it leaves to programs.
     pub queues: Vec<(Name, Cell<Status>)>,
     /// The time of the latest delivery from any queue.
     last_message: Cell<Time>,
@@ -68,7 +68,8 @@ impl<'a> Audit<'a> {
             Core::All | Core::Random => true,
         };
         let brokers = (1..=plan.cluster.brokers).filter(is_in_core).collect();
-        let queues = plan.queueing.queues.iter().map(|queue| (Name::new(&queue.name), Cell::new(Status::Unfinished)));
+        let queues = plan.queueing.queues.iter().map(|queue| &queue.name).chain(&plan.undeclared);
+        let queues = queues.map(|name| (Name::new(name), Cell::new(Status::Unfinished)));
         Audit { host, brokers, queues: queues.collect(), last_message: Cell::new(host.now()) }
     }
 

@@ -11,7 +11,7 @@ use crate::takeovers::Takeovers;
 pub fn value(view: &View<'_>, takeovers: &Takeovers, function: &Function, target: &Target) -> Option<i64> {
     let value = match (function.name, target) {
         ("in-sync", Target::Cluster) => is_cluster_in_sync(view)?.into(),
-        (_, Target::Name(name)) if view.plan.queueing.queue(name).is_some() => {
+        (_, Target::Name(name)) if view.plan.queueing.queue(name).is_some() || view.plan.undeclared.contains(name) => {
             of_queue(view, takeovers, function.name, name)?
         }
         (_, Target::Name(name)) => of_service(view, function.name, name)?,

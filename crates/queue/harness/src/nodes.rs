@@ -12,7 +12,7 @@ use trace::{EventId, Name};
 
 use crate::Broker;
 use crate::audit::{AUDITOR, run_auditor};
-use crate::services::stop_services;
+use crate::services::{stop_services, watch_undeclared_queues};
 
 /// The name of the node that creates the queues.
 const SETUP: &str = "setup";
@@ -65,10 +65,13 @@ impl Component for Tools {
     }
 
     /// Starts the setup node, which retries until the cluster serves it.
-    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+    fn start<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             if run.state.setup_error.borrow().is_none() {
                 run.world.start(SETUP, cause);
+            }
+            if !run.plan.undeclared.is_empty() {
+                run.world.spawn(watch_undeclared_queues(run.clone(), judge.clone()));
             }
         })
     }

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use harness::judge::Judge;
+use harness::program::was_declared;
 use harness::run_state::{RunContext, RunState};
 use host::Host;
-use plan::Plan;
+use plan::{Plan, Producer};
 use trace::{EventId, Name};
 
 /// The delay between a broken connection and the attempt on the next broker.
@@ -36,6 +38,27 @@ pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
     let owned = plan.queueing.queues.iter().filter(|queue| queue.owner.is_some() && !is_added_later(&queue.name));
     while host.now() < deadline && owned.clone().any(|queue| !state.created_topics.borrow().contains(&queue.name)) {
         host.sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Waits until a program has declared the producer's queue, if the scenario leaves that to one.
+pub async fn wait_for_undeclared_queue(host: &Host, plan: &Plan, state: &RunState, producer: &Producer) {
+    let is_direct = plan.queueing.publisher(&producer.name).is_some_and(|it| it.exchange.is_empty());
+    while is_direct
+        && plan.undeclared.contains(&producer.topic)
+        && !state.created_topics.borrow().contains(&producer.topic)
+    {
+        host.sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Notes each queue that the scenario leaves to programs, as soon as one has declared it.
+pub(crate) async fn watch_undeclared_queues(run: RunContext, judge: Judge) {
+    let mut waiting = run.plan.undeclared.clone();
+    while !waiting.is_empty() {
+        run.world.sleep(POLL_INTERVAL.as_nanos() as u64).await;
+        let declared = waiting.extract_if(.., |name| judge.view(|view| was_declared(view.state, name)));
+        run.state.created_topics.borrow_mut().extend(declared);
     }
 }
 

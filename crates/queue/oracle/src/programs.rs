@@ -7,7 +7,7 @@ use judge::ProgramRow;
 use sorted::Set;
 use trace::{DeadLetter, Event, EventKind, Name, RemovalReason};
 
-use super::accounting::{Account, Disposition, is_acknowledgement};
+use super::accounting::{Account, Disposition, is_acknowledgement, is_left};
 use super::ledger::Ledger;
 use super::{BrokerContext, MessageLife, MessageStep, StepKind};
 
@@ -32,7 +32,8 @@ impl BrokerContext {
             && life.steps.iter().any(|step| step.kind == StepKind::Published && self.is_program(step.node))
     }
 
-    /// Whether only a program declares the queue. Its rules are then unknown, and the final read leaves it out.
+    /// Whether only a program declares the queue. Its rules are then unknown, and the final read leaves it out unless
+    /// the scenario names it.
     pub(crate) fn is_undeclared(&self, queue: Name) -> bool {
         !self.programs.is_empty() && self.queue(queue).is_none()
     }
@@ -162,14 +163,33 @@ pub(crate) fn unrouted_account(ledger: &Ledger, message: usize) -> Option<Accoun
 }
 
 /// The outcome in a queue that only a program declares. The broker's reason for a removal is taken on trust.
-pub(crate) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
+/// `None` if the queue has not given the message up and had a final read, so that the usual accounting applies.
+pub(crate) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Disposition> {
     if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
-        return Disposition::Consumed;
+        return Some(Disposition::Consumed);
     }
-    match life.steps_in(queue).rfind(|step| is_move(step)).map(|step| step.kind) {
-        Some(StepKind::Removed(RemovalReason::Acked | RemovalReason::Purged, _)) => Disposition::Unchecked,
-        Some(StepKind::Removed(reason, DeadLetter::No)) => Disposition::Dropped(reason),
-        Some(StepKind::Removed(reason, _)) => Disposition::DeadLettered(reason),
-        _ => Disposition::Unchecked,
+    let was_read = ledger.final_read(queue).is_some();
+    if was_read && is_left(ledger, life, queue) {
+        return Some(Disposition::Left);
+    }
+    let last_move = life.steps_in(queue).rfind(|step| is_move(step));
+    let since = last_move.unwrap_or(&life.steps[0]).event;
+    let deletion = ledger.history(queue).and_then(|history| history.deletions.iter().find(|it| it.event > since));
+    Some(match (last_move.map(|step| step.kind), deletion) {
+        (Some(StepKind::Removed(RemovalReason::Acked | RemovalReason::Purged, _)), _) => Disposition::Unchecked,
+        (Some(StepKind::Removed(reason, DeadLetter::No)), _) => Disposition::Dropped(reason),
+        (Some(StepKind::Removed(reason, _)), _) => Disposition::DeadLettered(reason),
+        _ if !was_read => Disposition::Unchecked,
+        (_, Some(deletion)) if deletion.name.as_str() != "node-down" => Disposition::Deleted(deletion.name),
+        _ => return None,
+    })
+}
+
+impl Ledger {
+    /// The queues that the scenario declares, and the other ones that had a final read.
+    pub(crate) fn judged_queues(&self) -> Vec<Name> {
+        let declared = self.context.router.topology.queues.iter().map(|spec| Name::new(&spec.name));
+        let is_named = |queue: &Name| self.context.is_undeclared(*queue) && self.final_read(*queue).is_some();
+        declared.chain(self.state.queueing.queues.keys().copied().filter(is_named)).collect()
     }
 }

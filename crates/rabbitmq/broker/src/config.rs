@@ -59,6 +59,8 @@ pub struct Config {
     pub flaws: Flaws,
     /// The virtual hosts that exist besides `default_vhost`.
     pub virtual_hosts: Vec<String>,
+    /// Whether `default_vhost` is kept under the name `/`, so that events name its queues without a prefix.
+    pub is_default_vhost_root: bool,
     /// Whether a leader that starts from a snapshot records its queues or messages as events. For an observer that has
     /// not seen the run that wrote the node's files.
     pub reports_snapshots: bool,
@@ -67,6 +69,11 @@ pub struct Config {
 }
 
 impl Config {
+    /// The name under which the virtual host that a client opens is kept.
+    pub(crate) fn stored_vhost<'a>(&self, name: &'a str) -> &'a str {
+        if self.is_default_vhost_root && name == self.settings.default_vhost { "/" } else { name }
+    }
+
     /// The configuration of node `id` with the default ports and the default settings of `version`.
     pub fn new(id: i32, peers: BTreeMap<i32, Address>, version: Version) -> Config {
         Config {
@@ -77,6 +84,7 @@ impl Config {
             version,
             flaws: Flaws::NONE,
             virtual_hosts: Vec::new(),
+            is_default_vhost_root: false,
             reports_snapshots: false,
             settings: Settings::new(version),
         }

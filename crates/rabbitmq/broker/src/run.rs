@@ -173,7 +173,7 @@ async fn serve(handle: &Handle, is_paused: &Cell<bool>) -> Result<Infallible, Fa
         node.handle_early_messages();
     });
     for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
-        handle.change_eventually(Command::AddVirtualHost(vhost.clone())).await;
+        handle.change_eventually(Command::AddVirtualHost(config.stored_vhost(vhost).to_owned())).await;
     }
     let listener =
         handle.host.listen(config.port, amqp_framing()).await.map_err(|_| FatalError::BindFailed(config.port))?;

@@ -9,7 +9,7 @@ use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Event, FieldTable, Method, request};
 use trace::{EventId, Name};
 
-use super::link::address;
+use super::link::{address, login};
 use super::message;
 
 /// The reason why a broker does not serve a queue.
@@ -30,7 +30,7 @@ impl From<Error> for Failure {
 /// Drains all queues of the plan, and records the result for each.
 pub async fn audit(host: Host, plan: &Plan) {
     let audit = &Audit::new(&host, plan);
-    let auditor = Auditor { host: &host, audit };
+    let auditor = Auditor { host: &host, audit, config: login(plan) };
     let readers =
         audit.queues.iter().map(|(queue, status)| Box::pin(auditor.read(*queue, status)) as BoxFuture<'_, ()>);
     audit.run(readers.collect()).await;
@@ -39,6 +39,7 @@ pub async fn audit(host: Host, plan: &Plan) {
 struct Auditor<'a> {
     host: &'a Host,
     audit: &'a Audit<'a>,
+    config: ClientConfig,
 }
 
 impl Auditor<'_> {
@@ -69,7 +70,7 @@ impl Auditor<'_> {
         status: &Cell<Status>,
     ) -> Result<std::convert::Infallible, Failure> {
         let connection =
-            Connection::open(self.host, address(broker), ClientConfig::default(), CONNECT_TIMEOUT, self.host.started());
+            Connection::open(self.host, address(broker), self.config.clone(), CONNECT_TIMEOUT, self.host.started());
         let connection = connection.await.map_err(|_| Failure::Unreachable)?;
         let cause = connection.opened();
         let mut channel = self.in_time(connection.open_channel(cause)).await?;

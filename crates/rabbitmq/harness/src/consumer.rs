@@ -26,7 +26,7 @@ pub async fn consume(
 ) {
     let process = &Consumer::new(&host, plan, consumer, state);
     let service = Service { host: &host, plan, consumer, process, to_close: RefCell::default() };
-    let link = Link::new(&host, plan.broker_order(&consumer.name, instance), process.subscriber.heartbeat);
+    let link = Link::new(&host, plan, plan.broker_order(&consumer.name, instance), process.subscriber.heartbeat);
     process.run(stop, Box::pin(service.stay_connected(link)), Box::pin(service.close())).await;
 }
 

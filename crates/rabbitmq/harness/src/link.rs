@@ -11,6 +11,12 @@ pub fn address(id: u32) -> Address {
     Address::new(trace::broker_name(id as i32), AMQP_PORT)
 }
 
+/// The configuration of a client with the plan's user and virtual host.
+pub fn login(plan: &plan::Plan) -> ClientConfig {
+    let [user, password, virtual_host] = plan.cluster.amqp_login();
+    ClientConfig { user, password, virtual_host: virtual_host.as_str().into(), heartbeat: None }
+}
+
 /// The brokers of one service process, and its position among them.
 pub struct Link {
     host: Host,
@@ -20,9 +26,9 @@ pub struct Link {
 }
 
 impl Link {
-    pub fn new(host: &Host, brokers: Vec<u32>, heartbeat: Option<plan::Duration>) -> Link {
+    pub fn new(host: &Host, plan: &plan::Plan, brokers: Vec<u32>, heartbeat: Option<plan::Duration>) -> Link {
         let heartbeat = heartbeat.map(|it| u16::try_from(it.millis() / 1000).unwrap_or(u16::MAX));
-        Link { host: host.clone(), brokers, config: ClientConfig { heartbeat, ..ClientConfig::default() }, attempts: 0 }
+        Link { host: host.clone(), brokers, config: ClientConfig { heartbeat, ..login(plan) }, attempts: 0 }
     }
 
     /// Tries the brokers in turn, from the one after the last attempt, until one accepts the connection.

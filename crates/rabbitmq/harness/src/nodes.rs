@@ -33,6 +33,7 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     let peers = (1..=plan.cluster.brokers as i32).map(|id| (id, Address::new(broker_name(id), DISTRIBUTION_PORT)));
     let version = if plan.queueing.is_rabbitmq_3() { Version::V3_10 } else { Version::V4_2 };
     let mut config = Config::new(id as i32, peers.collect(), version);
+    config.is_default_vhost_root = true;
     config.flaws = Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
         .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"));
     plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;

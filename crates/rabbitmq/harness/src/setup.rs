@@ -11,7 +11,7 @@ use sorted::Map;
 use trace::EventId;
 
 use super::declare;
-use super::link::address;
+use super::link::{address, login};
 
 /// The delay before a failed declaration is repeated.
 const RETRY_BACKOFF: Duration = Duration::from_millis(250);
@@ -22,7 +22,7 @@ const PERMANENT_ERRORS: [u16; 2] = [403, 406];
 
 /// Declares everything but the queues that have an owner, and retries while the cluster starts up.
 pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
-    let mut setup = Setup { host: &host, channels: Map::new(), cause: host.started() };
+    let mut setup = Setup { host: &host, config: login(plan), channels: Map::new(), cause: host.started() };
     for (subject, broker, method) in declarations(plan) {
         let report =
             |problem: &str| state.setup_error.replace(Some(format!("{subject} on broker-{broker}: {problem}")));
@@ -57,6 +57,7 @@ fn declarations(Plan { queueing, .. }: &Plan) -> Vec<(String, u32, Method)> {
 
 struct Setup<'a> {
     host: &'a Host,
+    config: ClientConfig,
     /// One channel for each broker.
     channels: Map<u32, Channel>,
     /// The latest response.
@@ -68,7 +69,7 @@ impl Setup<'_> {
         let mut channel = match self.channels.remove(&broker) {
             Some(channel) => channel,
             None => {
-                let config = ClientConfig::default();
+                let config = self.config.clone();
                 let connection =
                     Connection::open(self.host, address(broker), config, CONNECT_TIMEOUT, self.cause).await?;
                 connection.open_channel(connection.opened()).await?

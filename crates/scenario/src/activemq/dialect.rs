@@ -69,7 +69,7 @@ impl Reading for ActiveMqDialect {
     }
 
     fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem> {
-        names.check_queue(name)
+        names.check_any_queue(name)
     }
 }
 

@@ -74,7 +74,7 @@ impl Reading for KafkaDialect {
     fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem> {
         match is_internal(name) {
             true => Err(Problem::new(format!("`{name}` is an internal topic"))),
-            false => names.check_topic(name),
+            false => names.or_undeclared(name, names.check_topic(name)),
         }
     }
 }

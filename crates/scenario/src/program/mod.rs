@@ -4,6 +4,7 @@ pub(crate) mod chaos;
 pub(crate) mod faults;
 pub(crate) mod read;
 pub(crate) mod template;
+pub(crate) mod undeclared;
 pub(crate) mod warnings;
 mod words;
 

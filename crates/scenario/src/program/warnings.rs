@@ -23,6 +23,11 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         let message = format!("nothing calls the stub `{}`: only a program can", stub.name);
         warnings.add(&[format!("stub.{}", stub.name)], Problem::with_help(message, "give a service a `command`"));
     }
+    for (name, problem) in plan.undeclared.iter().filter_map(|it| Some((it, super::undeclared::misspelling(plan, it)?)))
+    {
+        let flow = plan.flows.iter().position(|flow| flow.ends().any(|end| *end == FlowEnd::Messages(name.clone())));
+        warnings.add(&[flow.map_or_else(|| name.clone(), |index| format!("expect.flows.{index}"))], problem);
+    }
     for (index, flow) in plan.flows.iter().enumerate() {
         for problem in flow.ends().filter_map(|end| unreported_fact(plan, end)) {
             warnings.add(&[format!("expect.flows.{index}")], problem);

@@ -9,11 +9,17 @@ impl Names {
         self.check_queue_or("queue", name, &[])
     }
 
+    /// Checks a queue of the scenario, or one that a program may declare.
+    pub(crate) fn check_any_queue(&self, name: &str) -> Result<(), Problem> {
+        self.or_undeclared(name, self.check_queue(name))
+    }
+
     /// Checks that the name is a queue, or a consumer if `consumer` and else a producer.
     pub(crate) fn check_queue_or_client(&self, name: &str, consumer: bool) -> Result<(), Problem> {
         let clients = self.clients.keys().filter(|client| self.members.contains(*client) == consumer);
         let kind = if consumer { "queue or consumer" } else { "queue or producer" };
-        self.check_queue_or(kind, name, &clients.map(String::as_str).collect::<Vec<_>>())
+        let result = self.check_queue_or(kind, name, &clients.map(String::as_str).collect::<Vec<_>>());
+        if self.clients.contains_key(name) { result } else { self.or_undeclared(name, result) }
     }
 
     fn check_queue_or(&self, kind: &str, name: &str, others: &[&str]) -> Result<(), Problem> {

@@ -52,7 +52,7 @@ impl Reading for RabbitMqDialect {
     }
 
     fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem> {
-        names.check_queue(name)
+        names.check_any_queue(name)
     }
 }
 

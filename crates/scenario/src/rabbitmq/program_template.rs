@@ -20,9 +20,10 @@ pub(super) static PARTS: TemplateParts = TemplateParts {
 fn destinations(template: &ProgramTemplate, out: &mut Lines) {
     for name in template.destinations() {
         out.add(format!("\n[[queue]]\nname   = {}", text(name)));
-        out.commented("type   = \"quorum\"", "\"classic\" if your service declares it without x-queue-type");
+        out.add("type   = \"quorum\"");
         // The service connects to broker-1, which the faults leave alone.
         out.add(format!("leader = {}", if template.reads.contains(name) { 2 } else { 3 }));
+        out.commented("provisional = true", "if your service declares the queue differently, its declaration applies");
     }
 }
 

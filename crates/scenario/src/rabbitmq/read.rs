@@ -19,6 +19,9 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     queueing.exchanges = topology::exchanges(reader, root);
     queueing.queues = topology::queues(reader, root, &|reader, table, queue| {
         check_type(reader, table, queue, is_version_3);
+        if table.optional("provisional", &mut reader.report) == Some(true) {
+            reader.provisional_queues.push(queue.name.clone());
+        }
         if let Some(given) = table.table("arguments", &mut reader.report) {
             queue.arguments = arguments::read(given.all(), queue.queue_type, is_version_3, &mut reader.report);
             for entry in given.all() {

@@ -34,6 +34,7 @@ pub(crate) struct Reader {
     pub(crate) names: Names,
     pub(crate) locations: BTreeMap<String, Location>,
     /// The programs of the services that have been read.
+    pub(crate) provisional_queues: Vec<String>,
     pub(crate) programs: Vec<Program>,
     pub(crate) mentions: program::read::endpoints::Mentions,
     pub(crate) producer_delays: BTreeMap<String, Duration>,
@@ -60,6 +61,7 @@ impl Reader {
         let (names, locations, programs, producer_delays, tombstones, consumer_options, failure_policies, groups) =
             Default::default();
         Reader {
+            provisional_queues: Vec::new(),
             report,
             names,
             locations,
@@ -290,6 +292,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
 
     size::check_faults(document, &mut reader.report)?;
     faults::declare_ids(reader, &mut table);
+    reader.names.has_programs = program::undeclared::has_programs(document);
     crate::server::read::declare(reader, document);
     let stubs = program::read::stubs::stubs(reader, &mut table);
     let services = program::read::services::services(reader, &mut table);
@@ -337,6 +340,8 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         stubs,
         servers,
         callers,
+        undeclared: reader.names.undeclared.take().into_iter().collect(),
+        provisional_queues: std::mem::take(&mut reader.provisional_queues),
         flows,
         network,
         disk,

@@ -94,7 +94,7 @@ fn placeholders_are_replaced_and_other_braces_stay() {
     assert_eq!(expand(System::Kafka, "-b={bootstrap}"), "-b=broker-1:9092,broker-2:9092,broker-3:9092");
     assert_eq!(expand(System::Kafka, "{node}/{instance} {url:payments}/é"), "billing-1/1 http://payments:8080/é");
     assert_eq!(expand(System::Kafka, r#"{"a":{instance}} ${node} {url} {"#), r#"{"a":1} ${node} {url} {"#);
-    assert_eq!(expand(System::RabbitMq, "{url}"), "amqp://guest:guest@broker-1:5672/");
+    assert_eq!(expand(System::RabbitMq, "{url}"), "amqp://guest:guest@broker-1:5672/%2F");
     assert_eq!(expand(System::ActiveMq, "{urls}"), "amqp://broker-1:5672,amqp://broker-2:5672,amqp://broker-3:5672");
 }
 
@@ -122,7 +122,7 @@ fn a_mistake_in_a_stub_or_a_flow_is_an_error_that_says_what_to_write() {
     assert_error("stub.payments.path=/", "it belongs to a route");
     assert_error("stub.payments.routes.0.path=/orders/{order}", "write `*` for a part that varies");
     assert_error("producer.shop.name=payments", "the name of a stub too");
-    assert_error("expect.flows.0.from=order", "did you mean `orders`?");
+    assert_warning(&["expect.flows.0.from=order"], "did you mean `orders`?");
     assert_error("expect.flows.0.to=invoiced", r#"write "fact(invoiced)""#);
     assert_error("expect.flows.0.to=fact(invoice)", "did you mean `invoiced`?");
     assert_error("expect.flows.0.to=orders", "`from` and `to` are the same");

@@ -113,6 +113,26 @@ fn a_missing_output_is_caused_by_the_kill_after_its_commit() {
 }
 
 #[test]
+fn facts_that_were_printed_together_long_after_their_commits_suggest_a_buffer() {
+    let summary = |printed: [u64; 2]| {
+        let fact = |key, at| Item { location: Location::Fact(Name::new("billing-0")), ..output(key, at) };
+        let outputs = [fact("b", printed[0]), fact("c", printed[1])];
+        let mut it = example(Times::AtLeastOnce, &[done("a", 10), done("b", 20), done("c", 30)], &outputs);
+        it.run.stops = vec![Stop { node: Name::new("billing-0"), reason: StopReason::Crash, stamp: stamp(12) }];
+        it.result().findings.remove(0).summary
+    };
+    assert!(summary([99, 99]).ends_with("let it flush each line"));
+    assert!(summary([20, 30]).ends_with("billing-0 was killed at 12.000 s"));
+}
+
+#[test]
+fn an_input_whose_queue_has_no_subscriber_is_not_blamed_on_a_short_settle() {
+    let left = input("a", 10, Progress::Unsubscribed(Name::new("cancelled"), stamp(5)));
+    let summary = example(Times::AtLeastOnce, &[left], &[]).result().findings.remove(0).summary;
+    assert!(summary.contains("billing is not subscribed") && !summary.contains("settle"), "{summary}");
+}
+
+#[test]
 fn inputs_that_share_a_key_are_counted_and_the_example_is_the_one_that_no_output_follows() {
     let inputs = [done("a", 10), done("a", 20), done("a", 30)];
     let summary =

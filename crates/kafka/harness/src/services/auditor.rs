@@ -40,6 +40,15 @@ pub async fn final_read(run: &RunContext, judge: &Judge, audit: &Audit, cause: E
     let count = |topic: &Topic| judge.view(|view| view.partitions(&topic.name)).unwrap_or(topic.partitions);
     let mut to_read = partitions_to_audit(plan, count);
     judge.view(|view| add_written(&mut to_read, view.state));
+    judge.view(|view| {
+        let named = view
+            .state
+            .partitions
+            .iter()
+            .filter(|(it, state)| !state.deleted && plan.undeclared.iter().any(|name| name == it.topic.as_str()));
+        let unwritten: Vec<Partition> = named.map(|(it, _)| *it).filter(|it| !to_read.contains(it)).collect();
+        to_read.extend(unwritten);
+    });
     let flow_ends = flows::ends(plan);
     for partition in to_read.iter().filter(|it| flow_ends.contains(&it.topic)) {
         run.state.contents.set_partition(*partition, unreadable(*partition, OUT_OF_TIME));

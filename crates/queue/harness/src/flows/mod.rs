@@ -9,7 +9,7 @@ use harness::flows::{self, End, Envelope, IdReader, Item, Location, Progress, Pu
 use plan::{Flow, FlowEnd, Plan};
 use sorted::{Map, Set};
 use state::{ClusterState, Router};
-use trace::{DeadLetter, DrainOutcome, Event, EventKind, Name, RemovalReason};
+use trace::{DeadLetter, DrainOutcome, Event, EventKind, Name, Phase, RemovalReason};
 
 /// The history of the queues that flows name.
 #[derive(Default)]
@@ -21,6 +21,12 @@ pub(crate) struct QueueHistory {
     confirmed: BTreeSet<(Name, u64)>,
     /// The result of each queue's final read.
     drains: Map<Name, DrainOutcome>,
+    /// The end of the last subscription to each queue that has had no delivery since. Kept at the final read if the queue
+    /// has no consumer then.
+    unsubscribed: Map<Name, (Name, Stamp)>,
+    /// The queues to which each node is subscribed.
+    subscriptions: BTreeSet<(Name, Name)>,
+    is_verifying: bool,
 }
 
 /// The history of one message id in one queue.
@@ -48,11 +54,37 @@ impl QueueHistory {
 
     /// Applies an event of a queue broker or its clients. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
+        if !self.is_verifying {
+            self.observe_subscriptions(event);
+        }
         match event.kind {
             EventKind::MessageConfirmed { message } => drop(self.confirmed.insert((event.node, message))),
             EventKind::QueueDrained { queue, outcome } => drop(self.drains.insert(queue, outcome)),
             _ if before.queueing.is_repeated(&event.kind) => {}
             _ => self.observe_queue(&event.kind, Stamp::of(event)),
+        }
+    }
+
+    fn observe_subscriptions(&mut self, event: &Event) {
+        let (node, stamp) = (event.node, Stamp::of(event));
+        match event.kind {
+            EventKind::SubscriptionStarted { queue, .. } => _ = self.subscriptions.insert((node, queue)),
+            EventKind::SubscriptionEnded { queue, reason } => {
+                self.subscriptions.remove(&(node, queue));
+                self.unsubscribed.insert(queue, (reason, stamp));
+            }
+            EventKind::NodeStopped { .. } => {
+                for (_, queue) in self.subscriptions.iter().filter(|(subscriber, _)| *subscriber == node) {
+                    self.unsubscribed.insert(*queue, (Name::new("its process ended"), stamp));
+                }
+                self.subscriptions.retain(|(subscriber, _)| *subscriber != node);
+            }
+            EventKind::MessageReceived { queue, .. } => _ = self.unsubscribed.remove(&queue),
+            EventKind::PhaseBegan { phase: Phase::Verify } => {
+                self.subscriptions.iter().for_each(|(_, queue)| _ = self.unsubscribed.remove(queue));
+                self.is_verifying = true;
+            }
+            _ => {}
         }
     }
 
@@ -115,6 +147,9 @@ impl QueueHistory {
                 }
                 let progress = match progress_of(entries, message.is_drained, is_confirmed) {
                     Progress::Done(_) if !is_direct => Progress::Unknown,
+                    Progress::Pending if dead_letter_of(id).is_none() => {
+                        self.unsubscribed.get(&queue).map_or(Progress::Pending, |it| Progress::Unsubscribed(it.0, it.1))
+                    }
                     progress => dead_letter_of(id).unwrap_or(progress),
                 };
                 end.items.push(item(&entries[0], progress));

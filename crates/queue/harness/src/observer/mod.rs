@@ -45,6 +45,15 @@ pub enum Observation {
     },
     /// The queue, and the `reason` of `SubscriptionEnded`.
     Unsubscribed(Name, &'static str),
+    /// The broker has refused a declaration, because it differs from an earlier one.
+    Conflict {
+        /// `queue` or `exchange`.
+        kind: String,
+        /// The name of the queue or exchange.
+        name: String,
+        /// The broker's reply.
+        reply: String,
+    },
     /// An event that is recorded as it is.
     Event(EventKind),
 }
@@ -121,14 +130,19 @@ impl QueueObserver {
         let Some(Connection { broker, decoder: Some(decoder) }) = self.connections.get_mut(&id) else { return cause };
         let (broker, mut observations) = (*broker, Vec::new());
         decode(&mut **decoder, &mut observations);
-        let events: Vec<EventKind> =
-            observations.into_iter().flat_map(|it| self.events_of(it, broker)).flatten().collect();
-        events.into_iter().fold(cause, |_, kind| self.host.emit(cause, kind))
+        observations.into_iter().fold(cause, |last, observation| {
+            let events = self.events_of(observation, broker, last);
+            events.into_iter().flatten().fold(last, |_, kind| self.host.emit(cause, kind))
+        })
     }
 
-    fn events_of(&mut self, observation: Observation, broker: Name) -> [Option<EventKind>; 2] {
+    fn events_of(&mut self, observation: Observation, broker: Name, last: EventId) -> [Option<EventKind>; 2] {
         match observation {
             Observation::Event(kind) => [None, Some(kind)],
+            Observation::Conflict { kind, name, reply } => {
+                harness::program::on_conflict(&self.run, self.host.name(), (&kind, &name), &reply, last);
+                [None, None]
+            }
             Observation::Published { message, content, is_persistent } => {
                 let target = if content.exchange.as_str().is_empty() { content.routing_key } else { content.exchange };
                 [self.warning(!is_persistent, NOT_PERSISTENT, target), Some(self.published(message, content))]
@@ -195,6 +209,7 @@ impl Observer for QueueObserver {
 pub fn describe(observations: &mut Vec<Observation>, ids: &[&str]) -> Vec<String> {
     let name = |id: u64| ids.iter().find(|it| trace::message_id(it.as_bytes()) == id).copied().unwrap_or("?");
     let describe = |observation| match observation {
+        Observation::Conflict { kind, name, .. } => format!("conflict {kind} {name}"),
         Observation::Published { message, content, .. } => {
             format!("published {} to {}/{}", name(message), content.exchange, content.routing_key)
         }

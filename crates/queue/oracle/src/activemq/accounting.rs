@@ -60,8 +60,10 @@ fn has_subscribed(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
 }
 
 fn follow(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
-    if ledger.context.is_undeclared(queue) {
-        return programs::follow_undeclared(ledger, life, queue);
+    if ledger.context.is_undeclared(queue)
+        && let Some(disposition) = programs::follow_undeclared(ledger, life, queue)
+    {
+        return disposition;
     }
     if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
         return Disposition::Consumed;

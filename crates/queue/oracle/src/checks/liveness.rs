@@ -37,8 +37,7 @@ impl QueueOracle for Liveness {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         // A queue with a problem explains its publishers' problems, so these are not reported as well.
         let mut unavailable = Set::new();
-        for spec in &ctx.ledger.context.router.topology.queues {
-            let queue = Name::new(&spec.name);
+        for queue in ctx.ledger.judged_queues() {
             if let Some(proof) = ctx.broker().prove_unrecoverable(ctx, queue) {
                 let partition = Partition { topic: queue, index: 0 };
                 findings.stats.exemptions.push(LivenessExemption { partition, group: None, proof });

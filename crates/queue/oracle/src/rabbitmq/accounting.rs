@@ -86,8 +86,10 @@ struct Trace<'a> {
 impl Trace<'_> {
     fn follow(&mut self, arrival: Arrival) -> Disposition {
         let (ledger, life, queue) = (self.ledger, self.life, arrival.queue);
-        if ledger.context.is_undeclared(queue) {
-            return programs::follow_undeclared(ledger, life, queue);
+        if ledger.context.is_undeclared(queue)
+            && let Some(disposition) = programs::follow_undeclared(ledger, life, queue)
+        {
+            return disposition;
         }
         if life.steps_in(queue).any(|step| is_acknowledgement(ledger, step)) {
             return Disposition::Consumed;

@@ -130,7 +130,15 @@ fn dropped_dead_letter(life: &MessageLife, arrival: Arrival) -> Loss {
 
 /// The failure that explains why a queue no longer has a message that it stored at the step `stored`.
 fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &MessageStep) -> Option<Loss> {
-    let (spec, history) = (ledger.context.queue(queue)?, ledger.history(queue)?);
+    let history = ledger.history(queue)?;
+    let (queue_type, is_durable) = match ledger.context.queue(queue) {
+        Some(spec) => (spec.queue_type, spec.durable && !spec.exclusive),
+        None => {
+            let declared = ledger.state.queueing.queues.get(&queue)?;
+            let is_quorum = declared.queue_type? == trace::QueueType::Quorum;
+            (if is_quorum { QueueType::Quorum } else { QueueType::Classic }, declared.durable)
+        }
+    };
     let is_later = |it: &Occurrence| it.event > stored.event;
     let is_holder = |node: Name| {
         if stored.kind == StepKind::Enqueued { node == stored.node } else { trace::broker_id(node).is_some() }
@@ -141,10 +149,9 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     let has_stopped = |id| ledger.stops.iter().any(|stop| is_later(stop) && stop.name == trace::broker_name(id));
     let have_all_stopped =
         || ledger.state.queueing.queues.get(&queue).is_some_and(|it| it.members.iter().all(has_stopped));
-    let has_lost_memory =
-        spec.queue_type == QueueType::Classic || (spec.queue_type == QueueType::Mirrored && have_all_stopped());
+    let has_lost_memory = queue_type == QueueType::Classic || (queue_type == QueueType::Mirrored && have_all_stopped());
     if let Some(stop) = stop.filter(|_| has_lost_memory) {
-        if !spec.durable || spec.exclusive {
+        if !is_durable {
             return Some(Loss::at("transient", format!("{queue} is not durable, and its broker stopped"), stop));
         }
         if !is_persistent {
@@ -158,7 +165,7 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     if let Some(deletion) = deletion {
         return Some(Loss::at("queue-deleted", format!("the broker deleted {queue} ({})", deletion.name), deletion));
     }
-    if spec.queue_type == QueueType::Mirrored {
+    if queue_type == QueueType::Mirrored {
         if let Some((leader, _)) = history.leaders.iter().rfind(|(_, has_rival)| *has_rival) {
             let why = format!("both sides of a partition served {queue}, and the copy with the message was discarded");
             return Some(Loss::at("split-brain", why, *leader));
@@ -175,7 +182,7 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     let recovered = history.leaders.iter().map(|(it, _)| it).find(|it| is_later(it));
     let is_unsynced =
         |it: &&Occurrence| is_later(it) && is_holder(it.name) && recovered.is_none_or(|next| it.event < next.event);
-    let confirms_unsynced = spec.queue_type == QueueType::Classic && !ledger.context.router.topology.is_rabbitmq_3();
+    let confirms_unsynced = queue_type == QueueType::Classic && !ledger.context.router.topology.is_rabbitmq_3();
     if let Some(power_loss) = ledger.power_losses.iter().find(is_unsynced).filter(|_| confirms_unsynced) {
         let why = format!("the broker of {queue} lost power, and a classic queue confirms without an fsync");
         return Some(Loss::at("power-loss", why, *power_loss));

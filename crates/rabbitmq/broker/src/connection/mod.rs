@@ -240,7 +240,8 @@ impl Node {
             }
             Output::Send(frame) => connection.send(&self.ctx, frame),
             Output::ChannelOpened(number) => {
-                let channel = Channel::new(self.ctx.next_id(), key, number, &connection.core.session().virtual_host);
+                let vhost = self.ctx.config.stored_vhost(&connection.core.session().virtual_host);
+                let channel = Channel::new(self.ctx.next_id(), key, number, vhost);
                 connection.channels.insert(number, channel.key);
                 self.connections.channels.insert(channel.key, channel);
             }

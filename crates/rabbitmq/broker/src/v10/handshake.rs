@@ -54,7 +54,7 @@ impl Connection {
         let default = &ctx.settings().default_vhost;
         let vhost = open.hostname.as_ref().and_then(|name| name.strip_prefix("vhost:")).unwrap_or(default);
         if ctx.config.virtual_hosts.iter().chain([default]).any(|known| known == vhost) {
-            self.vhost = vhost.into();
+            self.vhost = ctx.config.stored_vhost(vhost).into();
             self.core.accept_open(core_time(ctx));
         } else {
             let text = format!("AMQP 1.0 connection failed: virtual host '{vhost}' does not exist");

@@ -55,6 +55,13 @@ fn decode(frame: &Bytes) -> Option<Frame> {
     Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH as u32).ok()?
 }
 
+/// Recognises the reply to a declaration that differs from an earlier one.
+fn conflict(reply: &str) -> Option<Observation> {
+    let subject = reply.strip_prefix("PRECONDITION_FAILED - inequivalent arg '")?.split_once("' for ")?.1;
+    let (kind, name) = subject.split_once("' in vhost")?.0.split_once(" '")?;
+    Some(Observation::Conflict { kind: kind.into(), name: name.into(), reply: reply.into() })
+}
+
 impl Connection {
     fn end_channel(&mut self, number: u16, reason: &'static str, out: &mut Vec<Observation>) {
         self.channels.remove(&number).into_iter().for_each(|channel| channel.end(reason, out));
@@ -89,6 +96,7 @@ impl Decoder for Connection {
         match payload {
             Payload::Method(Method::ChannelClose { reply_code, reply_text, .. }) => {
                 out.push(self.exception(reply_code, reply_text.as_str(), false));
+                out.extend(conflict(reply_text.as_str()));
                 self.end_channel(channel, "channel-closed", out);
             }
             Payload::Method(Method::ConnectionClose { reply_code, reply_text, .. }) => {

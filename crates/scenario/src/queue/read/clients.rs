@@ -94,7 +94,7 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
     let exchange = table.optional::<Spanned<String>>("exchange", report);
     let routing_key: String = table.optional("routing_key", report).unwrap_or_default();
     if let Some(queue) = queue {
-        report.check(queue.span, names.check_queue(&queue.value));
+        report.check(queue.span, names.check_any_queue(&queue.value));
         if table.has("routing_key") && !table.has("exchange") {
             let help = "with `queue`, the routing key is the queue's name";
             report.error(table.key_span("routing_key"), Problem::with_help("`routing_key` requires `exchange`", help));
@@ -176,13 +176,11 @@ pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> 
     for Spanned { value: queue, span } in given.unwrap_or_default() {
         if queues.contains(&queue) {
             reader.report.error(span, Problem::new(format!("duplicate queue `{queue}`")));
-        } else if reader
-            .report
-            .check(span, reader.names.check_declared_queue(&queue, "write `topics` instead of `queues`"))
-            .is_some()
-        {
-            queues.push(queue);
+            continue;
         }
+        let result = reader.names.check_declared_queue(&queue, "write `topics` instead of `queues`");
+        let result = if table.has("command") { reader.names.or_undeclared(&queue, result) } else { result };
+        queues.extend(reader.report.check(span, result).map(|()| queue));
     }
     queues
 }

@@ -23,9 +23,9 @@ pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'stati
     tables
 }
 
-fn name(reader: &mut Reader, table: &mut Table<'_>) -> Option<Spanned<String>> {
+fn name(reader: &mut Reader, table: &mut Table<'_>, check: fn(&str) -> Result<(), Problem>) -> Option<Spanned<String>> {
     let name = table.required::<Spanned<String>>("name", &mut reader.report)?;
-    reader.report.check(name.span, check_name(&name.value));
+    reader.report.check(name.span, check(&name.value));
     if name.value.starts_with("amq.") {
         let help = "choose another name; the standard exchanges such as amq.topic need no declaration";
         reader.report.error(name.span, Problem::with_help("the prefix `amq.` is reserved for the broker", help));
@@ -33,10 +33,20 @@ fn name(reader: &mut Reader, table: &mut Table<'_>) -> Option<Spanned<String>> {
     Some(name)
 }
 
+/// AMQP permits colons, and MassTransit names its exchanges `Namespace:Type`.
+fn check_exchange_name(name: &str) -> Result<(), Problem> {
+    check_name(&name.replace(':', "_")).map_err(|_| {
+        let max = limits::NAME_LENGTH;
+        Problem::new(format!(
+            "invalid name `{name}`: use letters, digits, `.`, `:`, `_` and `-`, at most {max} characters"
+        ))
+    })
+}
+
 pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchange> {
     let (mut exchanges, mut alternates) = (Vec::new(), Vec::new());
     for mut table in tables(reader, root, "exchange") {
-        let name = name(reader, &mut table);
+        let name = name(reader, &mut table, check_exchange_name);
         let exchange_type = choice(reader, &mut table, "type", ExchangeType::ALL);
         let alternate = table.optional::<Spanned<String>>("alternate", &mut reader.report);
         table.finish(&mut reader.report);
@@ -57,7 +67,7 @@ pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchan
 pub(crate) fn queues(reader: &mut Reader, root: &mut Table<'_>, read_rest: &QueueReader<'_>) -> Vec<Queue> {
     let mut queues = Vec::new();
     for mut table in tables(reader, root, "queue") {
-        let name = name(reader, &mut table);
+        let name = name(reader, &mut table, check_name);
         if let Some(name) = name.as_ref().filter(|name| !reader.names.queues.insert(name.value.clone())) {
             reader.report.error(name.span, Problem::new(format!("duplicate queue `{}`", name.value)));
         }

@@ -1,0 +1,45 @@
+//! The reasons that a verdict gives for a program that does not work.
+
+use super::script::{PRODUCER, run};
+
+#[test]
+fn a_program_that_repeats_one_error_ends_the_run_early() {
+    let run = run("error-loop", "while :; do echo 'SerializationException: not 8 bytes'; done", PRODUCER);
+    run.assert_ends(1, &["same error 500 times", "\"SerializationException: not 8 bytes\"", "program/error-loop/app"]);
+}
+
+#[test]
+fn a_crash_loop_quotes_the_exception_above_a_long_stack_trace() {
+    for (name, frame) in [("java-trace", r"\tat Main.run"), ("php-trace", "#1 main.php")] {
+        let script =
+            format!("echo 'Exception: no such table'; for i in $(seq 30); do printf '{frame}\\n'; done; exit 1");
+        run(name, &script, PRODUCER).assert_ends(1, &["Its last lines: \"Exception: no such table\""]);
+    }
+}
+
+#[test]
+fn a_client_of_openwire_is_told_to_use_amqp() {
+    let scenario = r#"
+        cluster = { system = "activemq", brokers = 1 }
+        phases = { warmup = "2s", chaos = "1s", settle = "2s" }
+        consumer = [{ name = "app", command = ["sh", "app.sh"] }]"#;
+    for (name, port) in [("openwire-port", 61616), ("openwire-bytes", 5672)] {
+        let script = format!(r"printf '\0\0\0\20\1ActiveMQ' | ./client send broker-1 {port}; sleep 100");
+        let run = run(name, &script, scenario);
+        run.assert_ends(1, &["it uses OpenWire, which is not simulated", "Use a client of AMQP 1.0"]);
+        assert!(!run.text.contains("TLS"), "{}", run.text);
+    }
+}
+
+#[test]
+fn a_service_that_never_fetches_is_not_said_to_have_lost_its_input() {
+    let scenario = r#"
+        cluster = { brokers = 1, controllers = "combined" }
+        topic = [{ name = "orders" }]
+        phases = { warmup = "3s", chaos = "1s", settle = "6s" }
+        producer = [{ name = "shop", topic = "orders", rate = "2/s", value = "10B" }]
+        consumer = [{ name = "app", command = ["sh", "app.sh"], facts = { done = 'done (\S+)' } }]
+        expect.flows = [{ from = "orders", to = "fact(done)", by = "key" }]"#;
+    let run = run("never-fetches", "./client ping broker-1 9092; sleep 100", scenario);
+    run.assert_ends(1, &["flow/unfinished", "app never read it. It read no input at all"]);
+}
