@@ -160,14 +160,17 @@ impl Description<'_> {
     /// Explains a missing output without a commit, by the stop and the fault that are nearest to the input.
     fn idle(&self, input: &Item) -> (String, Vec<Stamp>) {
         let text = "the flow was idle at the end of the run".to_owned();
+        let fault = self.fault_near(input);
         let (mut text, mut evidence) = match (input.location, self.stops) {
+            // A stop after the end of the fault in which the input arrived is a less likely cause than that fault.
+            _ if fault.is_some_and(|fault| self.is_only_suspect(fault, input)) => (text, vec![input.stored]),
             (Location::Row { has_origin: false, .. }, [stop]) => {
                 (format!("{text}, and {}", stopped(stop)), vec![stop.stamp])
             }
             (Location::Row { has_origin: false, .. }, _) => (text, Vec::new()),
             _ => self.with_stop(text, input.stored, input.stored),
         };
-        if let Some(FaultSpan { id, kind, target, began, .. }) = self.fault_near(input) {
+        if let Some(FaultSpan { id, kind, target, began, .. }) = fault {
             text.push_str(&format!(". The nearest fault is {id} ({kind} {target}), which began at {began}"));
             evidence.push(*began);
         }
@@ -175,6 +178,12 @@ impl Description<'_> {
     }
 
     /// The fault that was active at a request or at the origin of a row, or else began soonest after it.
+    /// Whether the input arrived during the fault, and no node stopped until the fault's end.
+    fn is_only_suspect(&self, fault: &FaultSpan, input: &Item) -> bool {
+        let has_stop_until = |end: u64| self.stops.iter().any(|it| it.stamp > input.stored && it.stamp.at <= end);
+        fault.began <= input.stored && fault.ended.is_some_and(|end| !has_stop_until(end))
+    }
+
     fn fault_near(&self, input: &Item) -> Option<&FaultSpan> {
         if !matches!(input.location, Location::Request(_) | Location::Row { has_origin: true, .. }) {
             return None;

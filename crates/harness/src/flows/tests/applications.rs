@@ -116,6 +116,17 @@ fn a_row_without_output_is_explained_by_the_kill_after_its_request() {
 }
 
 #[test]
+fn a_row_that_arrived_during_a_partition_is_not_explained_by_a_later_stop() {
+    let mut run = Run::default();
+    let (fault, kind, target) = (Name::new("cut"), Name::new("partition"), Name::new("api-0 <-> broker-1"));
+    run.call(1, 200).mail(1, 1).emit(19, "harness", EventKind::FaultBegan { fault, kind, target });
+    run.call(20, 200).emit(22, "harness", EventKind::FaultEnded { fault });
+    run.emit(24, "db", EventKind::NodeStopped { reason: StopReason::PowerLoss });
+    let summary = run.finish(&[1, 20]).remove(1).findings.remove(0).summary;
+    assert!(summary.contains("The nearest fault is cut") && !summary.contains("lost power"), "{summary}");
+}
+
+#[test]
 fn a_row_without_output_is_unfinished_only_while_outputs_still_arrive() {
     assert_eq!(anomalies(&Run::default().mail(50, 1).finish(&[1, 2])[1]), ["missing"]);
     assert_eq!(anomalies(&Run::default().mail(99, 1).finish(&[1, 2])[1]), ["unfinished"]);
