@@ -1,6 +1,7 @@
 //! Unmodified programs in simulated time. The programs are shell scripts, which run through the `odradek` binary.
 
 mod bridge;
+mod callers;
 mod cli;
 mod closed;
 mod declarations;

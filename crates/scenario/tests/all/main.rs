@@ -2,6 +2,7 @@
 
 mod activemq;
 mod application_faults;
+mod callers;
 mod chaos;
 mod conditions;
 mod content;
