@@ -177,13 +177,13 @@ impl Description<'_> {
         (text, evidence)
     }
 
-    /// The fault that was active at a request or at the origin of a row, or else began soonest after it.
     /// Whether the input arrived during the fault, and no node stopped until the fault's end.
     fn is_only_suspect(&self, fault: &FaultSpan, input: &Item) -> bool {
         let has_stop_until = |end: u64| self.stops.iter().any(|it| it.stamp > input.stored && it.stamp.at <= end);
         fault.began <= input.stored && fault.ended.is_some_and(|end| !has_stop_until(end))
     }
 
+    /// The fault that was active at a request or at the origin of a row, or else began soonest after it.
     fn fault_near(&self, input: &Item) -> Option<&FaultSpan> {
         if !matches!(input.location, Location::Request(_) | Location::Row { has_origin: true, .. }) {
             return None;
