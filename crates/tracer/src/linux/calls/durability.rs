@@ -26,7 +26,7 @@ const PUNCH_HOLE: i32 = libc::FALLOC_FL_KEEP_SIZE | libc::FALLOC_FL_PUNCH_HOLE;
 pub struct OpenFile {
     pub number: Number,
     /// Whether the file is in `/dev/shm`.
-    is_in_memory: bool,
+    pub is_in_memory: bool,
     /// The flags of `open`, which are read at the first write.
     flags: Option<i32>,
 }

@@ -14,7 +14,8 @@ use crate::linux::inject::checked;
 use crate::linux::layout::PAGE_SIZE;
 use crate::linux::memory::words;
 
-/// The major number of the simulated device, from the range that Linux reserves for local use. The minor number is 0.
+/// The major number of the simulated devices, from the range that Linux reserves for local use. The minor number is 0
+/// for the disk, and 1 for `/dev/shm`: MariaDB never syncs a log that is on the same device as that folder.
 const DEVICE_MAJOR: u64 = 240;
 /// The size and the free space of the file system, in pages: 100 GiB and 80 GiB.
 const TOTAL_PAGES: u64 = (100 << 30) / PAGE_SIZE;
@@ -40,25 +41,27 @@ pub fn reads_status(call: Call) -> bool {
 impl Program {
     /// Handles a call that returns the status of a descriptor's file.
     pub(super) fn status_of_descriptor(&mut self, call: Call, fd: i32) -> io::Result<Response> {
-        let path = match fd {
+        let file = match fd {
             libc::AT_FDCWD => {
-                Some(call.tracee.path_of(fd)?).filter(|it| self.overlay.tree().strip_storage(it).is_some())
+                let (real, tree) = (call.tracee.path_of(fd)?, self.overlay.tree());
+                tree.strip_storage(&real).map(|path| (real, tree.is_in_memory(&path)))
             }
-            _ => self.open_file(call, fd)?.map(|_| descriptor_path(call, fd)),
+            _ => self.open_file(call, fd)?.map(|file| (descriptor_path(call, fd), file.is_in_memory)),
         };
-        let Some(path) = path else { return Ok(Response::Execute) };
+        let Some((path, is_in_memory)) = file else { return Ok(Response::Execute) };
         checked(self.inject(call.thread, call.name.expect("the call is known"), &call.arguments)?)?;
-        self.replace_status(call, &path.metadata()?).map(|()| SUCCESS)
+        self.replace_status(call, &path.metadata()?, is_in_memory).map(|()| SUCCESS)
     }
 
     /// Edits the status that the kernel has returned for a file in the storage folder.
-    pub(super) fn replace_status(&self, call: Call, file: &Metadata) -> io::Result<()> {
+    pub(super) fn replace_status(&self, call: Call, file: &Metadata, is_in_memory: bool) -> io::Result<()> {
         let (address, mut disk) = (status_buffer(call).expect("the call returns a status"), self.disk());
         let number = disk.number(file);
         let inode = disk.inode(number);
         let (links, times) = (file.nlink().saturating_sub(inode.retained_links), inode.times);
         let size = if file.is_dir() { PAGE_SIZE } else { file.len() };
         let sectors = size.next_multiple_of(PAGE_SIZE) / 512;
+        let minor = u64::from(is_in_memory);
         let split = |time: i64| [time.div_euclid(SECOND) as u64, time.rem_euclid(SECOND) as u64];
         if call.is(statx) {
             // The words with the links and the owner, and with the group and the mode.
@@ -66,13 +69,13 @@ impl Program {
             let mask = u64::from(libc::STATX_BASIC_STATS | libc::STATX_BTIME);
             let mut fields = vec![mask | PAGE_SIZE << 32, 0, owner >> 32 << 32 | links, mode, number, size, sectors, 0];
             fields.extend([times.accessed, times.created, times.changed, times.modified].into_iter().flat_map(split));
-            fields.extend([0, DEVICE_MAJOR]);
+            fields.extend([0, DEVICE_MAJOR | minor << 32]);
             fields.resize(size_of::<libc::statx>() / 8, 0);
             return call.tracee.write(address, &words(&fields));
         }
         // The words with the mode and the owner, and with the group.
         let [mode, group] = call.tracee.read_words(address + 24)?;
-        let mut fields = vec![DEVICE_MAJOR << 8, number, links, mode, group, 0, size, PAGE_SIZE, sectors];
+        let mut fields = vec![DEVICE_MAJOR << 8 | minor, number, links, mode, group, 0, size, PAGE_SIZE, sectors];
         fields.extend([times.accessed, times.modified, times.changed].into_iter().flat_map(split));
         call.tracee.write(address, &words(&fields))
     }
