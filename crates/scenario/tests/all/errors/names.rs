@@ -191,8 +191,8 @@ fn unknown_placeholders_and_oversized_values_are_errors() {
     assert_error("value = \"100B\"", "value = \"17MiB\"", "20:9: a value must be at most 16MiB");
     assert_error(
         "config = { acks",
-        "key = \"m{n}\"\nconfig = { acks",
-        "21:7: unknown placeholder `{n}` [there is only `k`]",
+        "key = \"m{nn}\"\nconfig = { acks",
+        "21:7: unknown placeholder `{nn}` [expected one of: k, n, client, uuid, timestamp, millis]",
     );
 }
 
