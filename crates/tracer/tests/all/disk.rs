@@ -104,6 +104,20 @@ fn a_power_loss_undoes_exactly_the_changes_that_are_not_durable() {
 }
 
 #[test]
+fn a_probe_for_persistent_memory_fails_and_leaves_later_writes_volatile() {
+    let program = concat!(env!("CARGO_TARGET_TMPDIR"), "/persistent-memory");
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/all/persistent_memory.c");
+    let guard = exclusive();
+    assert!(Command::new("cc").args([source, "-o", program]).status().unwrap().success());
+    drop(guard);
+    let mut machine = Machine::new();
+    machine.run("printf old > log; sync");
+    assert_eq!(machine.run_for(1, program), "mapped 0, on the device of /dev/shm 0\n");
+    machine.lose_power(Keep::None);
+    assert_eq!(machine.files(), "log=old ");
+}
+
+#[test]
 fn a_power_loss_that_keeps_everything_still_empties_shared_memory() {
     let mut machine = Machine::new();
     machine.run("echo new > a; mkdir /dev/shm/d; echo new > /dev/shm/d/f; sync /dev/shm/d/f");

@@ -12,10 +12,15 @@ use crate::linux::thread::Id;
 /// The distance to skip when an address is in use because the program has chosen it itself.
 const SKIP: u64 = 1 << 30;
 const IN_USE: i64 = -libc::EEXIST as i64;
+const PERSISTENT: i32 = libc::MAP_SHARED_VALIDATE | libc::MAP_SYNC;
 
 impl Program {
     pub(super) fn map(&mut self, call: Call) -> io::Result<Response> {
         let [hint, length, ..] = call.arguments;
+        // No simulated disk is persistent memory. MariaDB tries such a mapping of its log, and then writes to the file.
+        if call.int(3) & PERSISTENT == PERSISTENT {
+            return Ok(super::failure(libc::EOPNOTSUPP));
+        }
         self.before_mapping(call)?;
         if call.int(3) & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE | libc::MAP_32BIT) != 0 {
             return Ok(Response::Execute);
