@@ -13,7 +13,7 @@ use std::net::IpAddr;
 use std::sync::OnceLock;
 
 use state::ClusterState;
-use trace::{Event, EventKind, FrameInfo, Name, Partition};
+use trace::{Event, EventKind, FrameInfo, Name, Partition, Protocol};
 
 pub(crate) use series::{Counter, Steps};
 use summary::Summary;
@@ -106,6 +106,14 @@ pub struct Traffic {
     pub(crate) bindings: BTreeMap<(Name, Name), Counter>,
     /// Direct calls and HTTP requests, by caller and callee.
     pub(crate) calls: BTreeMap<(Name, Name), Route>,
+    /// The TCP and HTTP frames from the side that connects to the side that accepts.
+    pub(crate) connections: BTreeMap<(Name, Name), Route>,
+    /// The requests that each caller sent.
+    pub(crate) requests: BTreeMap<Name, Counter>,
+    /// The facts that each node reported. Those of an SMTP stub are its mails.
+    pub(crate) facts: BTreeMap<Name, Counter>,
+    /// Whether each node is `starting`, `recovering` or `ready`. Only a server becomes ready.
+    pub(crate) readiness: BTreeMap<Name, Steps<&'static str>>,
     /// The clients that are not nodes of the trace, under names made of their group or address, each with the
     /// index of its first event.
     pub(crate) outside: BTreeMap<Name, usize>,
@@ -118,11 +126,30 @@ impl Traffic {
     /// Indexes an event that `state` already reflects. `events` are the earlier ones.
     pub(super) fn push(&mut self, events: &[Event], index: usize, event: &Event, state: &ClusterState) {
         self.summary.take();
+        self.push_application(index, event);
         match event.kind {
             EventKind::HttpRequested { client, .. } => self.push_call(client, index, event),
             EventKind::FrameDelivered(frame) => self.queue.on_frame(frame, state),
             trace::queue_events!() => self.push_queue(events, index, event, state),
             _ => self.push_kafka(events, index, event, state),
+        }
+    }
+
+    fn push_application(&mut self, index: usize, event: &Event) {
+        match event.kind {
+            EventKind::FrameSent(FrameInfo {
+                peer, protocol: Protocol::Tcp | Protocol::Http, response: false, ..
+            }) => {
+                open(&mut self.connections, (event.node, peer), index).passed.add(event.at, 1);
+            }
+            EventKind::CallSent { .. } => self.requests.entry(event.node).or_default().add(event.at, 1),
+            EventKind::Did { .. } => self.facts.entry(event.node).or_default().add(event.at, 1),
+            EventKind::NodeStarted { incarnation } => {
+                let readiness = if incarnation == 0 { "starting" } else { "recovering" };
+                self.readiness.entry(event.node).or_default().set(index, readiness);
+            }
+            EventKind::ServerReady => self.readiness.entry(event.node).or_default().set(index, "ready"),
+            _ => {}
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use trace::Name;
 
 use super::MapOptions;
-use super::content::{End, MapContent, Node, Status};
+use super::content::{End, MapContent, Node, Parts, Status};
 use super::frame::{Columns, Rows};
 use super::geometry::{Point, Rect};
 use super::shapes::{MapLayout, Tone};
@@ -34,6 +34,7 @@ pub(super) struct Port {
 /// A map under construction.
 pub(super) struct Builder<'a> {
     pub content: &'a MapContent,
+    pub parts: &'a Parts,
     pub options: &'a MapOptions,
     pub rows: Rows,
     pub columns: Columns,
@@ -44,11 +45,11 @@ pub(super) struct Builder<'a> {
 }
 
 impl<'a> Builder<'a> {
-    pub fn new(content: &'a MapContent, options: &'a MapOptions) -> Builder<'a> {
+    pub fn new(content: &'a MapContent, parts: &'a Parts, options: &'a MapOptions) -> Builder<'a> {
         let rows = Rows::new(options.size, !content.metadata.is_empty());
         let map = MapLayout { scale: rows.scale, bounds: rows.bounds, ..MapLayout::default() };
-        let columns = Columns::new(rows.body, content);
-        Builder { content, options, rows, columns, map, ports: Vec::new(), ends: BTreeMap::new() }
+        let columns = Columns::new(rows.body, content, parts);
+        Builder { content, parts, options, rows, columns, map, ports: Vec::new(), ends: BTreeMap::new() }
     }
 
     pub fn add_port(&mut self, port: Port, ends: impl IntoIterator<Item = End>) {

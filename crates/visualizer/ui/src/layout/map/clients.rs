@@ -1,7 +1,7 @@
-//! Lays out the producers and the consumers, with the records that pile up beside them.
+//! Lays out the two columns of clients, with the records that pile up beside them.
 
 use super::builder::{Builder, Column, Port, name_tone, rate_text, trouble};
-use super::content::{Client, End, Status};
+use super::content::{Client, End, PartKind, Status};
 use super::geometry::{Rect, point};
 use super::shapes::{Card, Pile, Subject, Tone};
 use super::text::{Align, BODY, SMALL, TITLE, text_width};
@@ -17,6 +17,46 @@ const HEALTHY_SECONDS: f32 = 0.5;
 const BOX_PITCH: f32 = 6.0;
 /// The rows of a pile, and the boxes in a full pile's lowest row.
 const PILE_SIZE: (u8, u8) = (3, 7);
+
+/// The space between two sections of a column, which holds the caption of the second.
+const SECTION_GAP: f32 = 26.0;
+
+/// The clients under one caption.
+pub(super) struct Section<'a> {
+    pub caption: &'static str,
+    pub area: Rect,
+    clients: &'a [Client],
+    column: Column,
+}
+
+/// Divides a column between two lists of clients, in proportion to their services. An empty list gets no section.
+fn divide<'a>(area: Rect, column: Column, lists: [(&'static str, &'a [Client]); 2]) -> Vec<Section<'a>> {
+    let [upper, lower] = lists.map(|(_, all)| all.chunk_by(|one, other| one.service == other.service).count() as f32);
+    let areas = if upper == 0.0 || lower == 0.0 {
+        [area; 2]
+    } else {
+        let free = area.height() - SECTION_GAP;
+        let height = (free * upper / (upper + lower)).min(free - MIN_PITCH).max(MIN_PITCH);
+        [area.band(0.0, height), area.band(height + SECTION_GAP, free - height)]
+    };
+    let filled = lists.into_iter().zip(areas).filter(|((_, clients), _)| !clients.is_empty());
+    filled.map(|((caption, clients), area)| Section { caption, area, clients, column }).collect()
+}
+
+/// The status line of a card without trouble.
+fn activity(kind: Option<&PartKind>, column: Column, rate: f32) -> String {
+    let text = rate_text(rate);
+    let with_noun = |noun: &str| text.replace("/s", &format!(" {noun}{}/s", if text == "1/s" { "" } else { "s" }));
+    match kind {
+        Some(PartKind::Server(status)) => status.clone(),
+        Some(PartKind::Service) if rate < 0.05 => "no requests".to_owned(),
+        _ if rate < 0.05 => "no traffic".to_owned(),
+        Some(PartKind::Caller | PartKind::HttpStub) => with_noun("request"),
+        Some(PartKind::MailStub) => with_noun("mail"),
+        _ if column == Column::Producers && kind != Some(&PartKind::Service) => format!("sends {text}"),
+        _ => format!("receives {text}"),
+    }
+}
 
 /// The clients that share a card.
 struct Group<'a> {
@@ -87,14 +127,24 @@ impl Group<'_> {
     }
 }
 
-impl Builder<'_> {
+impl<'a> Builder<'a> {
+    /// The callers above the producers, and the consumers above the servers and stubs.
+    pub fn sections(&self) -> Vec<Section<'a>> {
+        let (left, right) = (&self.content.producers, &self.content.consumers);
+        let kind = |client: &Client| self.parts.get(&client.node.name);
+        let (callers, producers) = left.split_at(left.partition_point(|it| kind(it) == Some(&PartKind::Caller)));
+        let (consumers, backends) = right.split_at(right.partition_point(|it| kind(it).is_none()));
+        let has_service = producers.iter().any(|it| kind(it) == Some(&PartKind::Service));
+        let left = [("callers", callers), (if has_service { "services" } else { "producers" }, producers)];
+        let right = [("consumers", consumers), ("servers and stubs", backends)];
+        let mut sections = divide(self.columns.producers, Column::Producers, left);
+        sections.extend(divide(self.columns.consumers, Column::Consumers, right));
+        sections
+    }
+
     /// Adds both columns of clients.
     pub fn add_clients(&mut self) {
-        let content = self.content;
-        for (clients, area, column) in [
-            (&content.producers, self.columns.producers, Column::Producers),
-            (&content.consumers, self.columns.consumers, Column::Consumers),
-        ] {
+        for Section { clients, area, column, .. } in self.sections() {
             let groups = group(clients, (area.height() / MIN_PITCH).max(1.0) as usize);
             for (group, rect) in groups.iter().zip(area.rows(groups.len(), CARD_HEIGHT, (6.0, 52.0))) {
                 self.add_client(group, rect, column);
@@ -111,9 +161,8 @@ impl Builder<'_> {
         let (mut line, tone) = (self.line(title), name_tone(status, Tone::Text));
         let _ = line.whole(&group.name, TITLE, Align::Left, tone) || line.elided(&group.name, BODY, Align::Left, tone);
 
-        let verb = if column == Column::Producers { "sends" } else { "receives" };
-        let activity =
-            if group.rate() < 0.05 { "no traffic".to_owned() } else { format!("{verb} {}", rate_text(group.rate())) };
+        let kind = self.parts.get(&group.members[0].node.name).filter(|_| group.subject != Subject::Group);
+        let activity = activity(kind, column, group.rate());
         let mut line = self.line(rect.inset(7.0, 4.0).band(middle + 1.0, 15.0));
         match (&trouble, &wait) {
             (Some((text, tone)), _) if status != Status::Up || wait.is_none() => {

@@ -110,7 +110,9 @@ impl Builder<'_> {
             self.label_cut(&path, cut);
         }
         let (first, last) = (path.along(0.0).x, path.along(1.0).x);
-        if first < self.columns.brokers.left && last > self.columns.brokers.right + 1.0 {
+        let is_part = |end| node_of(end).is_some_and(|node| self.parts.contains_key(&node));
+        let is_connection = is_part(bundle.flows[0].from) || is_part(bundle.flows[0].to);
+        if !is_connection && first < self.columns.brokers.left && last > self.columns.brokers.right + 1.0 {
             self.place_label([point(self.columns.brokers.centre().x, path.along(0.5).y)], "direct call", Tone::Muted);
         }
         let mut keys = bundle.flows.iter().map(|flow| flow.label.as_str()).filter(|key| !key.is_empty());
@@ -147,6 +149,12 @@ impl Builder<'_> {
                 Path::rounded(&[start, point(start.x, start.y + 9.0), point(x, start.y + 9.0), point(x, end.y), end])
             }
             (_, Column::Metadata) => Path(self.route(to, from).0.into_iter().rev().collect()),
+            (Column::Producers, Column::Producers) if !self.parts.is_empty() => {
+                Path::bracket(left(from), left(to), from.rect.left - self.outer_lane(from))
+            }
+            (Column::Consumers, Column::Consumers) if !self.parts.is_empty() => {
+                Path::bracket(right(from), right(to), from.rect.right + self.outer_lane(from))
+            }
             (Column::Consumers, Column::Consumers) => Path::bracket(left(from), left(to), from.rect.left - 22.0),
             (one, other) if one == other => Path::bracket(right(from), right(to), from.rect.right + REPLICATION_LANE),
             (Column::Producers | Column::Exchanges, Column::Consumers) => self.below_brokers(right(from), left(to)),
@@ -160,6 +168,12 @@ impl Builder<'_> {
                 Path::curve(start, point(end.x, end.y + 4.0), leads(from, to))
             }
         }
+    }
+
+    /// The distance from a card to the lane of its connections within its column. Adjacent cards have different lanes.
+    fn outer_lane(&self, port: &Port) -> f32 {
+        let above = self.ports.iter().filter(|other| other.column == port.column && other.rect.top < port.rect.top);
+        [28.0, 21.0, 14.0][above.count() % 3]
     }
 
     /// Moves the end of a line towards `other`, so that the lines of one client lie side by side.

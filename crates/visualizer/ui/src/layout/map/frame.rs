@@ -1,6 +1,6 @@
 //! Divides the pane into its columns and rows.
 
-use super::content::MapContent;
+use super::content::{MapContent, Parts};
 use super::geometry::Rect;
 use super::text::{TITLE, widest};
 
@@ -9,6 +9,8 @@ const DESIGN_SIZE: (f32, f32) = (850.0, 420.0);
 const MIN_SCALE: f32 = 0.8;
 const MAX_SCALE: f32 = 1.6;
 const MARGIN: f32 = 8.0;
+/// The width beside each column of clients for the connections within that column.
+const OUTER_LANES: f32 = 26.0;
 const METADATA_HEIGHT: f32 = 24.0;
 /// The height of the captions, and of the last row.
 const CAPTION_HEIGHT: f32 = 18.0;
@@ -65,7 +67,8 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    pub fn new(body: Rect, content: &MapContent) -> Columns {
+    pub fn new(body: Rect, content: &MapContent, parts: &Parts) -> Columns {
+        let body = if parts.is_empty() { body } else { body.inset(OUTER_LANES, OUTER_LANES) };
         let (width, has_exchanges) = (body.width(), !content.exchanges.is_empty());
         let clients = content.producers.iter().chain(&content.consumers);
         let names = widest(clients.map(|client| client.node.name.as_str()), TITLE);

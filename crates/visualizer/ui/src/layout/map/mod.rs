@@ -24,7 +24,7 @@ pub(crate) use text::{Align, Label, elide};
 
 use crate::model::{Model, NodeRole};
 use builder::Builder;
-use content::{Channel, MapContent, MapQuery, map_content};
+use content::{Channel, MapContent, MapQuery, Parts, map_content, parts};
 use frame::Rows;
 
 /// The pane, the instant and the selection for which the map is laid out.
@@ -46,12 +46,12 @@ pub(crate) fn map_at(model: &Model, state: &ClusterState, event: usize, options:
     let rows = Rows::new(options.size, count(&[NodeRole::ZooKeeper, NodeRole::Store]) > 0);
     let max_chips = rows.chips_per_broker(count(&[NodeRole::Broker])).max(2);
     let query = MapQuery { event, time: options.time, selected: options.selected, max_chips };
-    arrange(&map_content(model, state, &query), options, model.texts().exchanges)
+    arrange(&map_content(model, state, &query), options, model.texts().exchanges, &parts(model, &query))
 }
 
 /// Gives `content` positions. `exchanges` is the caption of the column of exchanges.
-fn arrange(content: &MapContent, options: &MapOptions, exchanges: &str) -> MapLayout {
-    let mut builder = Builder::new(content, options);
+fn arrange(content: &MapContent, options: &MapOptions, exchanges: &str, parts: &Parts) -> MapLayout {
+    let mut builder = Builder::new(content, parts, options);
     builder.add_brokers();
     builder.add_metadata();
     builder.add_exchanges();
@@ -70,12 +70,14 @@ fn add_captions(builder: &mut Builder, exchanges: &str) {
     let is_stack = builder.map.cards.first().is_some_and(|card| card.subject != Subject::Group);
     let is_partition = |chip: &ChipShape| matches!(chip.channel, Some(Channel::Partition(_)));
     let has_offsets = is_stack && columns.brokers.width() > 200.0 && builder.map.chips.iter().any(is_partition);
+    let clients = builder.sections().into_iter().map(|section| (section.caption, section.area, false));
     for (caption, column, is_empty) in [
-        ("producers", columns.producers, content.producers.is_empty()),
         (exchanges, columns.exchanges, content.exchanges.is_empty()),
         ("brokers", columns.brokers, content.brokers.is_empty()),
-        ("consumers", columns.consumers, content.consumers.is_empty()),
-    ] {
+    ]
+    .into_iter()
+    .chain(clients)
+    {
         // A caption stands on the first card of its column.
         let cards = builder.map.cards.iter().filter(|card| column.contains(card.rect));
         // Metadata nodes may reach into the column of the brokers.

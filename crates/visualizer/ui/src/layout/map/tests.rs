@@ -51,7 +51,7 @@ fn options(size: (f32, f32), time: u64) -> MapOptions {
 }
 
 fn lay_out(content: &MapContent) -> MapLayout {
-    arrange(content, &options(PANE, 20 * SECOND), "exchanges")
+    arrange(content, &options(PANE, 20 * SECOND), "exchanges", &Parts::new())
 }
 
 fn has_label(map: &MapLayout, text: &str) -> bool {
@@ -84,7 +84,7 @@ fn no_labels_overlap_at_any_size_with_many_nodes_and_long_or_korean_names() {
         }
         add_trouble(&mut content);
         for size in [(0.0, 0.0), (40.0, 900.0), (900.0, 40.0), (300.0, 200.0), (630.0, 300.0), PANE, (1300.0, 640.0)] {
-            let map = arrange(&content, &options(size, 10 * SECOND), "exchanges");
+            let map = arrange(&content, &options(size, 10 * SECOND), "exchanges", &Parts::new());
             assert_eq!(overlaps(&map), [], "{brokers} brokers at {size:?}");
             let mut points = map.wires.iter().flat_map(|wire| &wire.path.0);
             assert!(points.all(|at| at.x.is_finite() && at.y.is_finite()), "{brokers} brokers at {size:?}");
@@ -117,14 +117,14 @@ fn trouble_moves_no_card_and_no_chip() {
 #[test]
 fn the_crown_travels_for_a_second_and_the_previous_leader_stays_named() {
     let content = cluster(3, 1);
-    let at = |millis: u64| arrange(&content, &options(PANE, millis * 1_000_000), "");
+    let at = |millis: u64| arrange(&content, &options(PANE, millis * 1_000_000), "", &Parts::new());
     let (early, late, after) = (at(10_300), at(10_700), at(11_000));
     assert!(early.crowns[0].0.y > late.crowns[0].0.y && late.chips[0].crown == Crown::Outlined);
     assert!(after.crowns.is_empty() && after.chips[0].crown == Crown::Filled);
     assert!(has_label(&after, "leader, from broker-2"));
     assert!(after.wires.iter().any(|wire| wire.style == WireStyle::Move && wire.name == "broker-2 to broker-1"));
     let still = MapOptions { reduced_motion: true, ..options(PANE, 10 * SECOND) };
-    assert_eq!(arrange(&content, &still, "").crowns, []);
+    assert_eq!(arrange(&content, &still, "", &Parts::new()).crowns, []);
 }
 
 #[test]
@@ -199,4 +199,43 @@ fn a_long_name_is_shortened_until_the_role_fits() {
     let filler = Chip { key: ChipKey::Others, role_text: "in sync".into(), ..chip.clone() };
     content.brokers[0].chips.extend([filler.clone(), filler.clone(), filler]);
     assert!(has_label(&lay_out(&content), "thinks it leads"));
+}
+
+#[test]
+fn callers_services_and_servers_have_their_own_captions_status_lines_and_connections() {
+    use crate::model::tests::{TraceBuilder, frame};
+    use trace::{EventKind, FrameInfo, Header, Protocol};
+
+    const PLAN: &str = r#"
+        schema = 1
+        name = "shop"
+        intent = "Requests reach the database."
+        seed = 1
+        schedule_seed = 1
+        service = [{ name = "api", command = ["api"], port = 80 }]
+        server = [{ name = "db", preset = "postgres" }]
+        caller = [{ name = "buyers", url = "{url:api}/", rate = "1/s" }]
+        phases = { warmup = "5s", chaos = "20s", settle = "30s" }
+    "#;
+    let mut builder = TraceBuilder::new();
+    for (node, incarnation) in [("buyers-0", 0), ("api-0", 0), ("db", 1)] {
+        builder.emit(node, 0, EventKind::NodeStarted { incarnation });
+    }
+    builder.emit("api-0", 0, EventKind::FrameSent(FrameInfo { protocol: Protocol::Tcp, ..frame("db", 0) }));
+    builder.emit("buyers-0", 0, EventKind::FrameSent(FrameInfo { protocol: Protocol::Http, ..frame("api-0", 0) }));
+    builder.emit("buyers-0", 0, EventKind::CallSent { call: 0, attempt: 1, method: "GET".into(), url: "/".into() });
+    builder.emit("db", 0, EventKind::ServerReady);
+    builder.fault("cut", "partition", "api-0 <-> db");
+    let unplanned = builder.model();
+    scenario::Plan::parse("plan.toml", PLAN).expect("failed to parse the plan");
+    let model = Model::new(Header { plan: PLAN.into(), ..unplanned.header().clone() }, unplanned.events().into(), None);
+    let at = |event| map_at(&model, &model.state_at(event), event, &options(PANE, model.at(event)));
+
+    for text in ["callers", "services", "servers and stubs", "0.5 requests/s", "postgres, recovering"] {
+        assert!(has_label(&at(5), text), "no label `{text}`");
+    }
+    assert_eq!(overlaps(&at(5)), []);
+    assert!(has_label(&at(6), "postgres, ready"));
+    let wires: Vec<_> = at(7).wires.into_iter().map(|wire| (wire.name, wire.cross.is_some())).collect();
+    assert_eq!(wires, [("buyers-0 to api-0".to_owned(), false), ("api-0 to db".to_owned(), true)]);
 }

@@ -6,7 +6,7 @@ use state::{Blocked, ClusterState};
 use trace::{Name, Partition};
 
 use super::chips::{ChipPlan, role};
-use super::{Channel, ChipKey, ChipRole, Client, Context, End, Flow, FlowKind, Node, Status, counted, kafka};
+use super::{Channel, ChipKey, ChipRole, Client, Context, End, Flow, FlowKind, Node, PartKind, Status, counted, kafka};
 use crate::model::{Awaited, Route, service_of};
 
 /// The sums over one client's flows.
@@ -62,7 +62,9 @@ pub(super) fn flows(context: &Context, plans: &BTreeMap<Name, ChipPlan>) -> (Vec
     builder.add_writes();
     builder.add_exchanges();
     builder.add_reads();
+    builder.set_publisher_rates();
     builder.add_calls();
+    builder.add_connections();
     builder.add_replication();
     builder.add_lock();
     (builder.flows.into_values().collect(), builder.loads)
@@ -304,6 +306,43 @@ impl Builder<'_> {
                 self.load(callee).read_rate += rate;
                 self.add((End::Node(caller), End::Node(callee)), FlowKind::Produce, rate, is_awaited || is_refused);
             }
+        }
+    }
+
+    /// The card of a service that both reads and publishes shows the rate that it sends.
+    fn set_publisher_rates(&mut self) {
+        for (node, _) in self.context.parts.iter().filter(|(_, kind)| **kind == PartKind::Publisher) {
+            self.load(*node).read_rate = 0.0;
+        }
+    }
+
+    /// Adds the connections between the parts of an application, and the rates of callers, services and SMTP stubs.
+    fn add_connections(&mut self) {
+        let (context, traffic) = (self.context, self.context.model.traffic());
+        for (&(from, to), route) in &traffic.connections {
+            // The requests to an HTTP stub are calls, and those to a broker are writes and reads.
+            let has_flow = traffic.calls.contains_key(&(from, to)) || self.plans.contains_key(&to);
+            if has_flow || !self.is_open(from, route) || context.status(to) == Status::Absent {
+                continue;
+            }
+            let is_stalled = context.status(from) == Status::Up && !self.is_connected(from, to);
+            let rate = self.rate(route, [from, to], is_stalled);
+            if context.parts.get(&to) == Some(&PartKind::Service) {
+                self.load(to).read_rate += rate;
+            }
+            self.add((End::Node(from), End::Node(to)), FlowKind::Produce, rate, is_stalled);
+        }
+        for (node, kind) in &context.parts {
+            let counters = match kind {
+                PartKind::Caller => &traffic.requests,
+                PartKind::MailStub => &traffic.facts,
+                PartKind::Service => {
+                    self.load(*node).sent_rate = 0.0;
+                    continue;
+                }
+                _ => continue,
+            };
+            self.load(*node).sent_rate = counters.get(node).map_or(0.0, |it| it.rate(context.query.time));
         }
     }
 

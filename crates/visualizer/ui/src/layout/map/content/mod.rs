@@ -5,6 +5,7 @@ mod faults;
 mod flows;
 pub(in crate::layout) mod kafka;
 mod nodes;
+mod parts;
 pub(in crate::layout) mod queue;
 #[cfg(test)]
 mod tests;
@@ -17,6 +18,7 @@ use trace::Name;
 
 pub(crate) use faults::{Effect, Faults};
 pub(crate) use nodes::describe_node;
+pub(crate) use parts::{PartKind, Parts, parts};
 pub use types::*;
 
 use crate::model::Model;
@@ -29,6 +31,7 @@ struct Context<'a> {
     state: &'a ClusterState,
     query: &'a MapQuery,
     faults: Faults,
+    parts: Parts,
     /// All nodes on the map.
     nodes: BTreeMap<Name, Node>,
 }
@@ -46,12 +49,13 @@ impl Context<'_> {
 
 /// Builds the map's content. `state` is the cluster after the event of `query`.
 pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> MapContent {
-    let roster = Roster::of(model);
+    let parts = parts(model, query);
+    let roster = Roster::of(model, &parts);
     let names = roster.all();
     let faults = Faults::of(model, state, &names);
     let node = |name: &Name| (*name, describe_node(model, state, query.time, &faults, *name));
     let nodes = names.iter().map(node).collect();
-    let context = Context { model, state, query, faults, nodes };
+    let context = Context { model, state, query, faults, parts, nodes };
     let plans: BTreeMap<Name, ChipPlan> = roster.brokers.iter().map(|it| (*it, ChipPlan::of(&context, *it))).collect();
     let (flows, loads) = flows::flows(&context, &plans);
     let node = |name: &Name| context.nodes[name].clone();

@@ -5,7 +5,7 @@ use state::{ClusterState, NodeState};
 use trace::{Name, NodeName, Phase, StopReason, broker_id};
 
 use super::faults::ActiveFault;
-use super::{Effect, Faults, Node, Status, counted};
+use super::{Effect, Faults, Node, PartKind, Parts, Status, counted};
 use crate::model::{Model, NodeRole, ProgramRole, service_of};
 
 /// The nodes of each column, which do not depend on the instant.
@@ -17,7 +17,7 @@ pub(super) struct Roster {
 }
 
 impl Roster {
-    pub fn of(model: &Model) -> Roster {
+    pub fn of(model: &Model, parts: &Parts) -> Roster {
         let traffic = model.traffic();
         let with_role = |roles: &[NodeRole]| -> Vec<Name> {
             model.outline().nodes.iter().filter(|it| roles.contains(&it.role)).map(|it| it.name).collect()
@@ -35,11 +35,13 @@ impl Roster {
         let reads =
             |name: Name| traffic.reads.keys().any(|it| it.0 == name) || traffic.calls.keys().any(|it| it.1 == name);
         let is_producer = |name: &Name| match (model.plan(), service_of(*name)) {
+            _ if parts.contains_key(name) => !parts[name].is_backend(),
             (Some(plan), Some(service)) => plan.producers.iter().any(|it| it.name == service.as_str()),
             _ => writes(*name) && !reads(*name),
         };
-        let (producers, mut consumers): (Vec<Name>, Vec<Name>) = clients.into_iter().partition(is_producer);
-        consumers.sort_by_key(|name| model.programs().role(*name) == Some(ProgramRole::Stub));
+        let (mut producers, mut consumers): (Vec<Name>, Vec<Name>) = clients.into_iter().partition(is_producer);
+        producers.sort_by_key(|name| parts.get(name) != Some(&PartKind::Caller));
+        consumers.sort_by_key(|name| parts.contains_key(name));
         Roster {
             metadata: with_role(&[NodeRole::ZooKeeper, NodeRole::Store]),
             producers,

@@ -22,13 +22,13 @@ pub struct MapQuery {
 pub struct MapContent {
     /// ZooKeeper servers, dedicated KRaft controllers, or ActiveMQ's store.
     pub metadata: Vec<Node>,
-    /// Clients that only write.
+    /// Callers, followed by the clients that only write and the services that do not only read.
     pub producers: Vec<Client>,
     /// RabbitMQ's exchanges and ActiveMQ's topics, which stand between producers and brokers.
     pub exchanges: Vec<Exchange>,
     /// The brokers, by id.
     pub brokers: Vec<Broker>,
-    /// Clients that read, including processors, followed by HTTP stubs.
+    /// Clients that read, including processors, followed by servers and stubs.
     pub consumers: Vec<Client>,
     /// The lines between them.
     pub flows: Vec<Flow>,
@@ -122,7 +122,7 @@ pub struct Chip {
     pub details: Vec<String>,
 }
 
-/// A producer, a consumer, a processor or a stub.
+/// A producer, a consumer, a processor, a caller, a service, a server or a stub.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Client {
     /// The process.
