@@ -11,7 +11,7 @@ use crate::snapshot::file::Comparison;
 /// The version of the objects that `--json` prints.
 const SCHEMA: u32 = 1;
 
-/// How a test ended.
+/// The result of a test: its verdict, and the comparison with its snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum State {

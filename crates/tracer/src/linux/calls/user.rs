@@ -1,4 +1,4 @@
-//! Shows a program one ordinary user, whoever runs it. Servers such as PostgreSQL refuse to run as root.
+//! Shows a program a fixed ordinary user, because servers such as PostgreSQL refuse to run as root.
 //!
 //! The real user does not change, so the kernel still decides which files the program may open.
 
