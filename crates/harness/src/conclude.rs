@@ -49,6 +49,7 @@ pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_
         violations,
         vacuous,
         excused: run_data.results.exemptions.iter().map(|exemption| exemption.proof.clone()).collect(),
+        original: run_data.original.clone(),
         oracles: run_data.results.reports.iter().map(oracle_record).collect(),
         unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
         blocked_seconds: by_topic(&summary, |row| row.longest_ns),
@@ -72,10 +73,14 @@ pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_
     } else {
         closing_lines(plan, reporter, &record, &summary, &run_data.results)
     };
-    let not_applicable = not_applicable(&run_data.results).map(|line| format!("\n{line}\n")).unwrap_or_default();
+    let not_judging = not_applicable(&run_data.results).into_iter().chain(not_checked(&record));
+    let not_applicable: String = not_judging.map(|line| format!("\n{line}\n")).collect();
     let mut digest = run_data.results.digest.finish(closing_lines, &run_data.results.state);
     if let Some(variant) = &options.variant {
         digest.title = digest.title.replacen(&plan.name, &format!("{}/{variant}", plan.name), 1);
+    }
+    if let Some(original) = &record.original {
+        digest.title += &format!(", on the original {}", original.releases.join(" and "));
     }
     if is_aborted {
         let tables = "The run ended before the final read, so it has no counts.\n".into();
@@ -194,6 +199,7 @@ fn closing_lines(
     lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
     lines.push(coverage_line(record));
     lines.extend(not_applicable(results));
+    lines.extend(not_checked(record));
     lines.push(match record.verdict {
         Verdict::Pass => "PASS".into(),
         Verdict::Fail | Verdict::Error => record.reason.clone(),
@@ -204,6 +210,12 @@ fn closing_lines(
 /// Lists the oracles that do not apply to the run's programs, if there are any.
 fn not_applicable(results: &JudgeResults) -> Option<String> {
     (!results.not_applicable.is_empty()).then(|| format!("not applicable: {}", results.not_applicable.join(", ")))
+}
+
+/// Lists the checks that an original broker does not allow, if there are any.
+fn not_checked(record: &RunRecord) -> Option<String> {
+    let original = record.original.as_ref().filter(|original| !original.unchecked.is_empty())?;
+    Some(format!("not checked on the original: {}", original.unchecked.join(", ")))
 }
 
 fn coverage_line(record: &RunRecord) -> String {

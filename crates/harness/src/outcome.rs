@@ -144,6 +144,16 @@ pub struct OracleRecord {
     pub violations: u64,
 }
 
+/// The original broker of a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OriginalRecord {
+    /// The product and version with which the run began, such as `Kafka 4.3.2`, then those of its upgrades.
+    pub releases: Vec<String>,
+    /// The oracles and conditions of the scenario that could not judge the run, because they need events from inside the brokers.
+    pub unchecked: Vec<String>,
+}
+
 /// A run's record: `verdict.json`, and one line of `--json`.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RunRecord {
@@ -176,6 +186,9 @@ pub struct RunRecord {
     /// Proofs that partitions could not recover. Present only if `settle` heals just a live core.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excused: Vec<String>,
+    /// The original broker, if one ran in place of the built-in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original: Option<OriginalRecord>,
     /// The counts of each oracle.
     pub oracles: Vec<OracleRecord>,
     /// The total time without a successful write, in seconds, for the worst partition of each topic.

@@ -4,7 +4,7 @@ use host::World;
 use oracle::{Context, EndOfRun, FreshRead};
 use trace::{Event, EventId, EventKind, Name, Phase};
 
-use crate::component::{Cluster, ExternalNodeFn, StartOrder};
+use crate::component::{Cluster, StartOrder};
 use crate::faults::{Effect, Injector};
 use crate::judge::{Judge, JudgeMode, JudgeResults};
 use crate::measures::Measures;
@@ -25,6 +25,8 @@ pub struct RunData {
     pub consulted_flaws: Vec<&'static str>,
     pub(crate) effects: Vec<Effect>,
     pub(crate) setup_error: Option<String>,
+    /// `None` unless the brokers are the original ones. The caller of [`run_phases`] fills it in.
+    pub original: Option<crate::outcome::OriginalRecord>,
     /// The services that are user code.
     pub user_services: Vec<String>,
     /// The output, warnings and files of the programs.
@@ -76,8 +78,8 @@ pub async fn run_phases(run: RunContext, progress: Progress, mode: JudgeMode) ->
 
 async fn drive(run: RunContext, judge: Judge) -> RunData {
     for component in run.components.iter() {
-        match component.as_cluster().zip(run.external.as_ref()) {
-            Some((cluster, external)) => add_external_nodes(cluster, &run, external),
+        match component.as_cluster().filter(|_| run.has_external_brokers()) {
+            Some(cluster) => add_external_nodes(cluster, &run),
             None => component.add_nodes(&run),
         }
     }
@@ -149,15 +151,15 @@ fn begin(world: &World, phase: Phase) -> EventId {
 }
 
 /// Registers the cluster's nodes as external programs, without starting them.
-fn add_external_nodes(cluster: &dyn Cluster, run: &RunContext, external: &ExternalNodeFn) {
-    for group in cluster.node_groups(&run.plan) {
-        for name in run.plan.group(group).unwrap_or_default().iter().map(|name| Name::new(name)) {
-            // A node with two roles is in two groups.
-            if !run.world.nodes().contains(&name) {
-                let (external, shutdowns) = (external.clone(), run.shutdowns.clone());
-                run.world
-                    .add_node(name, move |host| external(host, Box::pin(shutdowns.clone().wait_for_request(name))));
-            }
+fn add_external_nodes(cluster: &dyn Cluster, run: &RunContext) {
+    let groups = cluster.node_groups(&run.plan).into_iter().filter_map(|group| run.plan.group(group));
+    // A node with two roles is in two groups.
+    for name in groups.flatten().map(|name| Name::new(&name)).filter(|name| !run.world.nodes().contains(name)) {
+        if let Some(original) = &run.original {
+            program::original::add_node(run, original, name);
+        } else if let Some(external) = run.external.clone() {
+            let shutdowns = run.shutdowns.clone();
+            run.world.add_node(name, move |host| external(host, Box::pin(shutdowns.clone().wait_for_request(name))));
         }
     }
 }
@@ -177,6 +179,7 @@ fn stop_producers(run: &RunContext) {
 
 /// Runs the final checks and stops the world.
 fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> RunData {
+    run.original.iter().for_each(|original| original.on_end(&run));
     let last_event = run.world.emit(EventId::ROOT, EventKind::RunEnded);
     judge.catch_up();
     run.meter.iter().for_each(|meter| meter.borrow_mut().observe_reads(&reads));
@@ -201,7 +204,8 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
         measures: run.meter.as_ref().map(|meter| meter.borrow_mut().finish(&run.plan, cluster, &results.fates)),
         consulted_flaws: plan::consulted_flaws(),
         effects,
-        setup_error: run.state.setup_error.take(),
+        setup_error: run.state.setup_error.take().map(|error| error + &run.state.programs.originals.quote_errors()),
+        original: None,
         user_services: run.user_services.services.keys().cloned().collect(),
         results,
         program_log: run.state.programs.log.take(),

@@ -40,6 +40,8 @@ pub struct RunContext {
     pub shutdowns: Rc<ShutdownRequests>,
     /// The external programs that replace the cluster's nodes, if any do.
     pub external: Option<ExternalNodeFn>,
+    /// The original broker that replaces the cluster's nodes in a simulated world, if the plan has one.
+    pub original: Option<Rc<dyn program::original::Original>>,
     /// The caller's own services and checks.
     pub user_services: Rc<UserServices>,
     /// `None` unless the run is measured.
@@ -59,12 +61,18 @@ impl RunContext {
             plan: Rc::new(plan),
             components,
             external: None,
+            original: None,
             state: Rc::new(state),
             shutdowns: Rc::default(),
             user_services: Rc::new(user_services),
             meter: None,
             has_coverage: false,
         }
+    }
+
+    /// Whether the brokers are not the built-in ones, and so report only the events that an observer can derive.
+    pub fn has_external_brokers(&self) -> bool {
+        self.external.is_some() || self.original.is_some()
     }
 
     /// Sends SIGTERM to a node's process. Returns false if the process does not handle it, and must be killed instead.

@@ -28,6 +28,7 @@ pub mod model;
 mod nodes;
 mod options;
 mod oracles;
+mod original;
 mod plan;
 pub mod program;
 mod quantity;
@@ -81,6 +82,7 @@ pub use model::{
 pub use nodes::NodeGroup;
 pub use options::Options;
 pub use oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
+pub use original::Original;
 pub use plan::{Origin, Plan, SEED_LIMIT};
 #[doc(hidden)]
 pub use program::matching;

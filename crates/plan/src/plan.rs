@@ -30,6 +30,8 @@ pub struct Plan {
     pub system: System,
     /// The machines and their settings.
     pub cluster: Cluster,
+    /// The original broker that runs in place of the built-in one, if any.
+    pub original: crate::Original,
     /// The declared topics, in file order.
     pub topics: Vec<Topic>,
     /// The queues, exchanges and bindings of a queue broker, and the options of its clients.

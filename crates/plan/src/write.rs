@@ -23,6 +23,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
     }
     if plan.has_cluster() {
         out.cluster(plan);
+        out.original(&plan.original);
     }
     (plan.system.catalogue().write_deployment)(&mut out, plan);
     plan.services.iter().for_each(|service| out.service(plan, service));
@@ -51,7 +52,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
         }
     }
     out.optional("ends_early", plan.ends_early.then_some(true));
-    plan.faults.iter().for_each(|fault| out.fault(fault, plan.fault_steps.get(&fault.id)));
+    plan.faults.iter().for_each(|fault| out.fault(plan, fault));
     for reseed in &plan.reseeds {
         out.header("[[reseed]]");
         out.key("at", quoted(reseed.at));
@@ -188,15 +189,16 @@ impl Writer {
         }
     }
 
-    fn fault(&mut self, fault: &Fault, step: Option<&crate::AtStep>) {
+    fn fault(&mut self, plan: &Plan, fault: &Fault) {
         self.header("[[fault]]");
         self.key("id", text(&fault.id));
         self.trigger(&fault.trigger);
-        self.optional("step", step.map(crate::AtStep::to_toml));
+        self.optional("step", plan.fault_steps.get(&fault.id).map(crate::AtStep::to_toml));
         self.key("kind", quoted(fault.kind.name()));
         for (key, value) in fault.kind.values() {
             self.key(key, parameter(&value));
         }
+        self.optional("upgrade_to", plan.original.upgrades.get(&fault.id).map(|release| text(release)));
         if fault.optional {
             self.key("optional", true);
         }

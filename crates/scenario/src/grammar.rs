@@ -24,6 +24,7 @@ pub static TABLES: &[TableForm] = &[
     table("", "the scenario", "The top-level keys."),
     table("cluster", "[cluster]", "The machines and their settings."),
     table("cluster.broker", "[[cluster.broker]]", "The rack and settings of a single broker."),
+    table("original", "[original]", "The original broker, which runs unmodified in place of the built-in one."),
     table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets`, `__transaction_state` and `__share_group_state` can be declared too, to control where groups and transactions are stored."),
     table("producer", "[[producer]]", "A service that writes records until halfway through settle."),
     table("consumer", "[[consumer]]", "A service that reads records."),
@@ -137,6 +138,7 @@ static KEYS: &[Key] = &[
     key("fault", "after", "\"200ms\"", "The delay after `when` became true."),
     key("fault", "step", "{ service = \"billing\", before = \"basic.ack\" }", "Instead of `when`: fires at a step of a program. Steps count from `at`, which defaults to 0s."),
     key("fault", "kind", "\"crash\"", "The kind of fault."),
+    key("fault", "upgrade_to", "\"4.3.2\"", "With an original broker: the release with which the fault's nodes start again, as in `original.release`."),
     key("fault", "optional", "true", "Whether a run may pass even if the fault never fired or hit nothing; default: false."),
     key("fault", "max_down", "1", "With `optional`: the maximum number of brokers, ensemble members, servers or (for `kill-client` and for services) clients that may be down at once. A fault that would exceed it is postponed, and finally skipped."),
     key("fault.step", "service", "\"billing\"", "A service with a `command`. The steps of all its nodes count, and `emitter` is the node that made this one."),
@@ -186,7 +188,11 @@ static KEYS: &[Key] = &[
 
 /// Every key of every table of a Kafka scenario.
 pub fn keys() -> impl Iterator<Item = &'static Key> {
-    KEYS.iter().chain(SERVICE_KEYS).chain(crate::server::grammar::KEYS).chain(crate::caller::grammar::KEYS)
+    KEYS.iter()
+        .chain(SERVICE_KEYS)
+        .chain(crate::server::grammar::KEYS)
+        .chain(crate::caller::grammar::KEYS)
+        .chain(crate::original::grammar::KEYS)
 }
 
 /// The keys of one table of a Kafka scenario, by its path.
@@ -232,5 +238,6 @@ pub(crate) fn has_key(system: System, path: &str, name: &str) -> bool {
     let is_in = |keys: &[Key]| keys.iter().any(|key| key.name == name && key.table == path);
     ((is_in(KEYS) || is_in(SERVICE_KEYS) || is_in(crate::server::grammar::KEYS)) && !changes.removed.contains(&path))
         || is_in(crate::caller::grammar::KEYS)
+        || is_in(crate::original::grammar::KEYS)
         || is_in(changes.keys)
 }

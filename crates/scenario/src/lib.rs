@@ -23,6 +23,7 @@ mod memory;
 mod misplaced;
 mod names;
 mod no_cluster;
+mod original;
 mod overrides;
 mod pattern;
 mod program;
@@ -57,7 +58,7 @@ pub use plan::{
     Trigger, Unit, Until, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle,
     setting,
 };
-pub use plan::{AtStep, Caller, HttpUrl};
+pub use plan::{AtStep, Caller, HttpUrl, Original};
 pub use plan::{Query, Server, ServerInit, ServerPreset, ServerReady};
 // `self` imports the module without the function of the same name.
 #[rustfmt::skip]

@@ -7,6 +7,7 @@
 
 mod assemble;
 mod compat;
+mod on_original;
 mod real;
 mod run;
 mod story;
@@ -31,7 +32,8 @@ pub use harness::judge::initial_state;
 pub use harness::measures::Measures;
 pub use harness::options::{Extras, RunOptions};
 pub use harness::outcome::{
-    ErrorRecord, FateRecord, GroupRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
+    ErrorRecord, FateRecord, GroupRecord, OriginalRecord, Outcome, Percentiles, Records, RunRecord, Verdict,
+    ViolationRecord,
 };
 #[doc(hidden)]
 pub use harness::program::steps::{Occurrence, Role as StepRole, StepKind};
@@ -42,6 +44,7 @@ pub use harness::service_rows::{Activity, ServiceRow};
 pub use harness::user_process::{report_service_error, service_bootstrap, wait_for_sigterm};
 pub use harness::user_services::{Broken, Check, CheckFn, Fact, ObserverFn, ServiceFn, UserServices};
 pub use kafka_harness::settings;
+pub use on_original::prepare_original;
 pub use oracle::Fate;
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
 pub use run::{

@@ -18,6 +18,7 @@ use harness::user_services::UserServices;
 use harness::warnings::Warning;
 use host::real::RealWorld;
 use host::sim::WorldOptions;
+use original::NewOriginal;
 use scenario::Plan;
 use trace::{EventSink, Mode, Name};
 
@@ -39,7 +40,7 @@ pub enum RunError {
         "service `{0}` cannot run on this cluster: services of your own need Kafka. To test an AMQP client, use `odradek serve --system rabbitmq`"
     )]
     NeedsKafka(String),
-    /// A program of the plan cannot be run, which is bad input. The text has the reason, and a line with `help:`.
+    /// A program or the original broker of the plan cannot be run, which is bad input. The text has the reason, and a line with `help:`.
     #[error("{0}")]
     Program(String),
 }
@@ -91,9 +92,9 @@ pub fn run_plan_with_warnings(
     if let Some(service) = user_services.services.keys().next().filter(|_| !runs_user_services()) {
         return Err(RunError::NeedsKafka(service.clone()));
     }
-    let mut run_data = simulate(plan, options, user_services, Extras::default(), None)?;
-    let warnings = run_data.warnings.drain(..).map(RunWarning::of).collect();
-    Ok((conclude(plan, options, run_data), warnings))
+    let DetailedOutcome { outcome, warnings, .. } =
+        run_detailed(plan, options, user_services, Extras::default(), None)?;
+    Ok((outcome, warnings))
 }
 
 /// Like [`run_plan`], and measures the run for a comparison with other systems. Measuring does not change the run.
@@ -132,7 +133,24 @@ pub fn run_plan_streamed(
     extras: Extras,
     sink: Option<EventSink>,
 ) -> Result<DetailedOutcome, RunError> {
-    let mut run_data = simulate(plan, options, &UserServices::default(), extras, sink)?;
+    run_detailed(plan, options, &UserServices::default(), extras, sink)
+}
+
+fn run_detailed(
+    plan: &Plan,
+    options: &RunOptions,
+    user_services: &UserServices,
+    extras: Extras,
+    sink: Option<EventSink>,
+) -> Result<DetailedOutcome, RunError> {
+    program::check_plan(plan, user_services).map_err(RunError::Program)?;
+    let original = crate::on_original::prepare(plan)?;
+    let plan = original.as_ref().map_or(plan, |original| &original.plan);
+    let mut run_data = simulate(plan, original.as_ref().map(|it| &it.new), options, user_services, extras, sink)?;
+    if let Some(original) = &original {
+        run_data.original = Some(original.record.clone());
+        run_data.warnings.extend(original.warnings());
+    }
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, run_data.program_log.clone());
     let warnings = run_data.warnings.drain(..).map(RunWarning::of).collect();
@@ -141,14 +159,15 @@ pub fn run_plan_streamed(
 }
 
 /// Runs the plan, and again without each provisional queue that a program declares differently.
-fn simulate(
+pub(crate) fn simulate(
     plan: &Plan,
+    original: Option<&NewOriginal>,
     options: &RunOptions,
     user_services: &UserServices,
     extras: Extras,
     sink: Option<EventSink>,
 ) -> Result<RunData, RunError> {
-    let mut run_data = simulate_once(plan, options, user_services, extras, sink.clone())?;
+    let mut run_data = simulate_once(plan, original, options, user_services, extras, sink.clone())?;
     let Some(queue) = run_data.conflicting_queue.take() else {
         // A run with provisional queues keeps its events until the end of warmup, which it may not have reached.
         if let Some((sink, events)) = sink.map(|sink| (sink, run_data.take_events())).filter(|it| !it.1.is_empty()) {
@@ -158,7 +177,7 @@ fn simulate(
     };
     let mut plan = plan.clone();
     plan.leave_queue_to_programs(&queue);
-    let mut run_data = simulate(&plan, options, user_services, extras, sink)?;
+    let mut run_data = simulate(&plan, original, options, user_services, extras, sink)?;
     let message = format!(
         "a program declares the queue {queue} differently from the scenario, so the run started again with the program's \
          declaration. Remove that [[queue]] to save the second start."
@@ -169,12 +188,12 @@ fn simulate(
 
 fn simulate_once(
     plan: &Plan,
+    original: Option<&NewOriginal>,
     options: &RunOptions,
     user_services: &UserServices,
     extras: Extras,
     sink: Option<EventSink>,
 ) -> Result<RunData, RunError> {
-    program::check_plan(plan, user_services).map_err(RunError::Program)?;
     let servers = program::server::prepare(plan).map_err(RunError::Program)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
     let has_functions = !(user_services.services.is_empty() && user_services.checks.is_empty());
@@ -186,7 +205,7 @@ fn simulate_once(
             if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         // Only a run without a trace is judged twice, so the sink receives no event twice.
-        let (sink, servers) = (sink.clone(), servers.clone());
+        let (sink, servers, original) = (sink.clone(), servers.clone(), original.cloned());
         let run = move |world: host::sim::World| {
             if owned_plan.provisional_queues.is_empty() {
                 sink.into_iter().for_each(|sink| world.stream_events(sink));
@@ -201,7 +220,8 @@ fn simulate_once(
             let meter = extras.measures.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
             let components = components(&owned_plan);
             let run = RunContext::new(world.into(), owned_plan, components, user_services);
-            let run = RunContext { meter, has_coverage: extras.coverage, ..run };
+            let original = original.map(|new| new(&run.plan));
+            let run = RunContext { meter, original, has_coverage: extras.coverage, ..run };
             program::server::install(&run, servers);
             Box::pin(run_phases(run, progress, mode)) as _
         };
@@ -219,7 +239,7 @@ fn simulate_once(
     }
 }
 
-fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
+pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
     harness::conclude::conclude(plan, &components(plan), options, run_data)
 }
 

@@ -1965,6 +1965,11 @@ pub enum EventKind {
         /// The rows of that message and of one that succeeded, and the mistake that they prove.
         journey: Box<Journey>,
     },
+    /// A node of the cluster started a process of the original broker.
+    ReleaseStarted {
+        /// The product and its version, such as `Kafka 4.3.2`.
+        release: Name,
+    },
 }
 
 impl EventKind {

@@ -177,6 +177,7 @@ pub fn error_record(plan: &Plan, job: &Job, error: &WorkerError) -> RunRecord {
         summary: error.to_string(),
     };
     RunRecord {
+        original: None,
         kind: "run".into(),
         schema: 1,
         scenario: plan.name.clone(),

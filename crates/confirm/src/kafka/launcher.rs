@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use original::kafka::launch::{CLUSTER_ID, LOG4J, LOG4J2};
 use scenario::Plan;
 use sorted::Map;
 
@@ -12,16 +13,6 @@ use crate::disk::Disk;
 use crate::error::ConfirmError;
 use crate::java;
 use crate::machines::{Launch, write_new};
-
-/// Logging to standard output: this is for Kafka 3, and [`LOG4J2`] for Kafka 4.
-const LOG4J: &str = "log4j.rootLogger=INFO, out\n\
-    log4j.appender.out=org.apache.log4j.ConsoleAppender\n\
-    log4j.appender.out.layout=org.apache.log4j.PatternLayout\n\
-    log4j.appender.out.layout.ConversionPattern=%d %p %m (%c{1})%n\n";
-const LOG4J2: &str = r#"<Configuration status="off"><Appenders><Console name="out"><PatternLayout pattern="%d %p %m (%c{1})%n"/></Console></Appenders>
-<Loggers><Root level="INFO"><AppenderRef ref="out"/></Root></Loggers></Configuration>"#;
-/// The cluster id of every KRaft cluster.
-const CLUSTER_ID: &str = "b2RyYWRlay1jb25maXJtcw";
 
 /// Builds the commands that run Apache Kafka on each machine.
 pub struct Launcher {

@@ -3,13 +3,9 @@
 mod connection;
 pub mod files;
 mod group_rows;
-mod groups;
 mod launcher;
-mod observable;
 mod observer;
 mod outage;
-mod properties;
-pub mod release;
 mod rows;
 pub mod shortcuts;
 mod startup;
@@ -21,6 +17,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
+pub use original::kafka::release;
+use original::kafka::{groups, observable, properties};
 use scenario::{Condition, Plan};
 use sim::Outcome;
 use trace::{Event, EventKind};

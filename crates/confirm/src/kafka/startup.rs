@@ -5,17 +5,18 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use original::kafka::connection::{DEBUGGING_REPLICA_ID, LATEST_TIMESTAMP, Requests, text, topic_name};
+use original::kafka::version;
 use trace::{Name, Partition};
 use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
 use wire::kafka::messages::{CreateTopicsRequest, MetadataResponse};
 use wire::kafka::{BrokerId, Response};
 
-use super::connection::{Connection, DEBUGGING_REPLICA_ID, LATEST_TIMESTAMP, text, topic_name};
+use super::connection::Connection;
 use super::launcher::Launcher;
 use super::properties::Role;
 use super::release::Kafka;
 use super::topics::InternalTopic;
-use super::version;
 use crate::error::ConfirmError;
 use crate::machines::Machines;
 use crate::network::Network;

@@ -2,10 +2,11 @@
 
 pub mod differences;
 pub mod measure;
-pub mod observable;
 pub mod rows;
 #[cfg(test)]
 mod tests;
+
+pub use original::queue as observable;
 
 /// The words of one kind of broker in rows and obstacles.
 pub struct Labels {

@@ -7,7 +7,7 @@ use plan::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
 use super::{ActiveFault, Effect, HealAction, Injector, latency};
-use crate::program::disk;
+use crate::program::{disk, original};
 use crate::run_state::AdminTask;
 
 impl Injector {
@@ -20,7 +20,10 @@ impl Injector {
             | FaultKind::PowerLoss { .. }
             | FaultKind::ReplaceDisk { .. }
             | FaultKind::NewAddress { .. }
-            | FaultKind::Pause { .. } => self.stop(&fault.kind, begun, first),
+            | FaultKind::Pause { .. } => {
+                original::upgrade(&self.0.run, fault, first);
+                self.stop(&fault.kind, begun, first)
+            }
             FaultKind::Partition { direction, .. }
             | FaultKind::SlowLink { direction, .. }
             | FaultKind::LossyLink { direction, .. } => {

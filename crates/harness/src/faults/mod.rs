@@ -371,7 +371,7 @@ impl Injector {
         const SHUTDOWN_TIMEOUT_MS: u64 = 10_000;
         const POLL_INTERVAL_MS: u64 = 100;
         let world = &self.0.run.world;
-        if world.is_up(node) && self.0.run.shutdowns.request(node, cause) {
+        if world.is_up(node) && self.0.run.request_shutdown(node, cause) {
             for _ in 0..SHUTDOWN_TIMEOUT_MS / POLL_INTERVAL_MS {
                 if !world.is_up(node) {
                     break;

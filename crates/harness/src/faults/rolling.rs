@@ -51,6 +51,7 @@ impl Injector {
             if !world.is_up(node) {
                 continue;
             }
+            crate::program::original::upgrade(&self.0.run, &self.0.run.plan.faults[fault_index], &[node]);
             if !self.0.run.request_shutdown(node, begun) {
                 world.kill(node, begun);
             }

@@ -14,7 +14,6 @@ use trace::{EventId, Name, Protocol};
 use tracer::{ConnectError, ConnectionId, Input, SocketReport};
 
 use super::frames::FrameBuffer;
-use super::listeners::tcp_framing;
 use super::routes::Route;
 use crate::component::Observer;
 
@@ -35,6 +34,8 @@ struct Shared {
     /// The event of the latest input, which counts as the cause of the program's actions.
     cause: EventId,
     has_reached_broker: bool,
+    /// Whether the first bytes of a connection must be those of a client of its protocol.
+    checks_signatures: bool,
     /// The connections whose frames stay in the network, because the program does not read them.
     full: Vec<ConnectionId>,
 }
@@ -89,8 +90,22 @@ pub enum CloseKind {
 
 impl Connections {
     pub fn new(observers: Vec<Option<Box<dyn Observer>>>, cause: EventId) -> Connections {
-        let shared = Shared { observers, inputs: Vec::new(), cause, has_reached_broker: false, full: Vec::new() };
+        let shared = Shared {
+            observers,
+            inputs: Vec::new(),
+            cause,
+            has_reached_broker: false,
+            checks_signatures: true,
+            full: Vec::new(),
+        };
         Connections { sockets: Map::new(), shared }
+    }
+
+    /// The connections of an original broker, which is no client of the run's `listeners`.
+    pub fn of_original(listeners: usize, cause: EventId) -> Connections {
+        let mut connections = Connections::new(std::iter::repeat_with(|| None).take(listeners).collect(), cause);
+        connections.shared.checks_signatures = false;
+        connections
     }
 
     /// The cause of the program's current actions.
@@ -128,8 +143,8 @@ impl Connections {
     }
 
     /// Adds a connection that another node has opened.
-    pub fn add_accepted(&mut self, id: ConnectionId, connection: Connection) {
-        let (address, framing) = (connection.peer.to_string(), tcp_framing());
+    pub fn add_accepted(&mut self, id: ConnectionId, connection: Connection, framing: Framing) {
+        let address = connection.peer.to_string();
         let state = State::Open(Box::new(Open::new(connection, framing, None, &mut self.shared)));
         self.sockets.insert(id, Socket { address, framing, listener: None, is_accepted: true, state });
     }
@@ -275,12 +290,12 @@ impl Open {
         if let Some(observer) = observer_of(&mut shared.observers, observed_listener) {
             shared.cause = observer.on_opened(connection.id, connection.peer, shared.cause);
         }
-        let (buffer, unsent) = (FrameBuffer::new(framing), VecDeque::new());
+        let buffer = if shared.checks_signatures { FrameBuffer::new(framing) } else { FrameBuffer::unchecked(framing) };
         Open {
             connection,
             observed_listener,
             buffer,
-            unsent,
+            unsent: VecDeque::new(),
             observed: None,
             untaken: 0,
             close: None,

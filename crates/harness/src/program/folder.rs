@@ -57,6 +57,12 @@ impl Root {
         &self.path
     }
 
+    /// A folder without entries, which is the `dir` of a program that has no files.
+    pub fn empty_folder(&self) -> io::Result<PathBuf> {
+        let path = self.path.join(".empty");
+        fs::create_dir_all(&path).map(|()| path)
+    }
+
     /// Creates the private folders of a node.
     pub fn add_folder(&self, node: &str, program: &Program) -> io::Result<Folder> {
         let (storage, source) = (self.path.join(node), Path::new(&program.dir).canonicalize()?);

@@ -21,6 +21,11 @@ impl FrameBuffer {
         FrameBuffer { framing, bytes: BytesMut::new(), is_recognised: framing.protocol == Protocol::Tcp }
     }
 
+    /// A buffer whose first bytes are not checked.
+    pub fn unchecked(framing: Framing) -> FrameBuffer {
+        FrameBuffer { is_recognised: true, ..FrameBuffer::new(framing) }
+    }
+
     pub fn push(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }

@@ -37,7 +37,8 @@ const DEFAULTS: [(&str, &str); 4] =
 
 /// Starts the node's program in its working folder.
 pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
-    let (plan, program) = (&*run.plan, &node.program);
+    let of_original = node.original().map(|original| original.program());
+    let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
     let argument = |text: &String| {
         locate(folder, if node.owner.is_some() { text.clone() } else { plan.expand(text, node.name.as_str()) })
     };
@@ -55,7 +56,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         spin_limit: spin_limit()?,
     };
     // The files in the working folder are listed when the program opens them.
-    for word in program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
+    for word in node.program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
         if folder.source.join(word).is_file() && plan.server(&program.service).is_none_or(|it| it.preset.is_none()) {
             run.state.programs.log.borrow_mut().add_file(&program.service, word.clone());
         }

@@ -5,7 +5,7 @@ use std::task::{Context, Poll, Waker};
 
 use host::{Connection, Framing, Host, Label};
 use sorted::Map;
-use trace::{EventId, EventKind, Protocol};
+use trace::{EventId, Protocol};
 use tracer::ListeningPort;
 
 use super::failure::Failure;
@@ -29,22 +29,24 @@ pub struct Listeners {
 }
 
 impl Listeners {
-    /// Opens and closes listeners so that they match the program's.
-    pub fn update(&mut self, host: &Host, ports: &[ListeningPort], cause: EventId) {
+    /// Opens and closes listeners so that they match the program's. Returns the ports that were opened.
+    pub fn update(&mut self, host: &Host, ports: &[ListeningPort], framing_of: impl Fn(u16) -> Framing) -> Vec<u16> {
+        let mut new_ports = Vec::new();
         let reachable = || ports.iter().filter(|it| it.is_reachable);
         self.ports.retain(|port, _| reachable().any(|it| it.port == *port));
         for &ListeningPort { port, room, .. } in reachable() {
             if !self.ports.contains_key(&port) {
                 // A simulated `listen` does not wait. The call fails while another program of the node has the port.
-                let opened = pin!(host.listen(port, tcp_framing())).poll(&mut Context::from_waker(Waker::noop()));
+                let opened = pin!(host.listen(port, framing_of(port))).poll(&mut Context::from_waker(Waker::noop()));
                 let Poll::Ready(Ok(listener)) = opened else { continue };
                 self.ports.insert(port, (listener, room));
-                host.emit(cause, EventKind::ProgramListening { port });
+                new_ports.push(port);
             }
             let (listener, known_room) = self.ports.get_mut(&port).expect("the port is open");
             *known_room = room;
             listener.set_backlog(room);
         }
+        new_ports
     }
 
     /// Takes the established connections for which the program's backlog has room.

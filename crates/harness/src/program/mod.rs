@@ -17,6 +17,7 @@ mod lines;
 mod listeners;
 mod log;
 mod node;
+pub mod original;
 mod process;
 mod repeats;
 mod routes;
@@ -64,6 +65,7 @@ const OPENWIRE_PORT: &str = ":61616";
 pub(crate) struct Programs {
     nodes: RefCell<Map<Name, Rc<Node>>>,
     servers: server::Servers,
+    pub originals: original::Originals,
     root: OnceCell<Root>,
     directory: OnceCell<Directory>,
     pub disks: disk::Disks,
@@ -82,8 +84,9 @@ impl Programs {
         self.nodes.borrow().get(&name).cloned()
     }
 
+    /// Whether the node runs the program of a service or a server.
     pub fn has_node(&self, name: Name) -> bool {
-        self.node(name).is_some()
+        self.node(name).is_some() && !self.originals.contains(name)
     }
 
     /// Ends the run without a verdict, because of a mistake in the scenario. An earlier failure stays.
@@ -116,6 +119,9 @@ impl Programs {
 
     /// Records a warning, unless the node has had it or too many like it. Returns its event or `cause`.
     fn warn(&self, host: &Host, cause: EventId, problem: &str, subject: &str) -> EventId {
+        if self.originals.get(host.name()).is_some_and(|node| node.original.is_harmless(problem, subject)) {
+            return cause;
+        }
         let is_openwire = problem == "bad-protocol" && subject.starts_with(frames::OPENWIRE)
             || problem == "address-refused" && subject.ends_with(OPENWIRE_PORT);
         let problem = if is_openwire { "openwire" } else { problem };
@@ -155,6 +161,12 @@ impl Programs {
 /// # Errors
 /// The reason, and a line with `help:`.
 pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), String> {
+    if let Some(service) = user_services.services.keys().next().filter(|_| plan.original.is_selected()) {
+        return Err(format!(
+            "`{service}` is a Rust function, which cannot use an original broker\n\
+             help: build `{service}` as a program and give it a `command`, or remove `original.release`"
+        ));
+    }
     let Some(program) = plan.all_programs().next() else { return Ok(()) };
     if let Some(service) = user_services.services.keys().next() {
         return Err(format!(
@@ -176,6 +188,7 @@ pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), Strin
 pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
     let programs = plan.programs.iter().map(|program| format!("service `{}` has a `command`, which", program.service));
     let programs = programs.chain(plan.servers.iter().map(|server| format!("the server `{}`", server.name)));
+    let programs = programs.chain(plan.original.release.iter().map(|release| format!("the original {release}")));
     let mut subjects = programs.chain(plan.stubs.iter().map(|stub| format!("the stub `{}`", stub.name)));
     subjects.next().map_or(Ok(()), |subject| {
         Err(format!(

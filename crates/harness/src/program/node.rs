@@ -13,10 +13,11 @@ use super::exits::Exits;
 use super::failure::Failure;
 use super::folder::Folder;
 use super::lines::FactPatterns;
+use super::original::OriginalNode;
 use super::repeats::Repeats;
 use crate::run_state::{RunContext, RunState};
 
-/// The part of the harness for which a node runs its program: a server, or one of its clients. Such a program has no
+/// The part of the harness for which a node runs its program: a server, one of its clients, or an original broker. Such a program has no
 /// placeholders left, and runs as an ordinary user.
 pub trait Owner {
     /// Reads a piece of output. Returns true to keep it out of the log.
@@ -33,6 +34,11 @@ pub trait Owner {
     /// The signal that stands for SIGTERM.
     fn stop_signal(&self) -> Input {
         Input::Terminate
+    }
+
+    /// The owner as a node of an original broker, if it is one.
+    fn as_original(&self) -> Option<&OriginalNode> {
+        None
     }
 }
 
@@ -106,6 +112,10 @@ impl Node {
 
     pub fn owned(name: Name, program: &Program, owner: Rc<dyn Owner>) -> Node {
         Node { owner: Some(owner), ..Node::new(name, 0, program, false) }
+    }
+
+    pub fn original(&self) -> Option<&OriginalNode> {
+        self.owner.as_ref()?.as_original()
     }
 
     pub fn on_started(&self, host: &Host) {

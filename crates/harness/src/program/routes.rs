@@ -72,6 +72,11 @@ impl Route {
     /// places. `turn` counts on, and selects the broker that the load balancer tries first.
     pub fn find(run: &RunContext, from: Name, (host, port): (&str, u16), turn: &Cell<usize>) -> Option<Route> {
         let host = &*host.to_ascii_lowercase();
+        if run.state.programs.originals.contains(from)
+            && let Some(route) = Route::to_original(run, (if host == LOCALHOST { from.as_str() } else { host }, port))
+        {
+            return Some(route);
+        }
         // A server's `localhost` is its own machine, even on the brokers' port.
         let is_own = host == LOCALHOST && run.plan.server(from.as_str()).is_some();
         let to_brokers = || {
@@ -86,7 +91,19 @@ impl Route {
             Route::to_nodes(run, endpoint, vec![Name::new(node)], port)
         };
         let to_endpoint = || Route::to_endpoint(run, from, (host, port));
-        to_brokers().or_else(|| Route::to_component(run, (host, port))).or_else(to_endpoint).or_else(to_node)
+        let to_original = || Route::to_original(run, (host, port));
+        to_brokers()
+            .or_else(|| Route::to_component(run, (host, port)))
+            .or_else(to_endpoint)
+            .or_else(to_node)
+            .or_else(to_original)
+    }
+
+    /// The route to any port of an original broker's node, on which no frame is observed.
+    fn to_original(run: &RunContext, (host, port): (&str, u16)) -> Option<Route> {
+        let node = run.state.programs.originals.find(host)?;
+        let framing = super::original::framing(run, node, port);
+        Some(Route { addresses: vec![Address::new(node, port)], framing, listener: None, problem: None })
     }
 
     fn to_listener(addresses: Vec<Address>, index: usize, listener: &Listener) -> Route {

@@ -50,7 +50,7 @@ impl Component for Kafka {
     fn extend_context(&self, run: &RunContext, context: &mut Context) {
         *context = context::context(&run.plan);
         // External brokers report no events, and their machine's speed is unknown.
-        context.recovery.take_if(|_| run.external.is_some());
+        context.recovery.take_if(|_| run.has_external_brokers());
         if let Some(recovery) = context.recovery.as_mut().filter(|_| !run.user_services.services.is_empty()) {
             recovery.ignore_client_settings();
         }
@@ -66,7 +66,6 @@ impl Component for Kafka {
 
     fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
-        observer::install_origins(&run.plan, self.origins.clone());
     }
 
     fn start_order(&self) -> StartOrder {
@@ -74,6 +73,7 @@ impl Component for Kafka {
     }
 
     fn start<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        observer::install_origins(&run.plan, self.origins.clone());
         Box::pin(nodes::boot(run, judge, cause))
     }
 

@@ -8,7 +8,7 @@ use wire::jute::{self, OpCode};
 pub(crate) const MAX_QUORUM_FRAME_SIZE: usize = 256 << 20;
 
 /// Framing between clients and members: Jute, or a four-letter word and its response.
-pub(crate) fn client() -> Framing {
+pub fn client() -> Framing {
     Framing {
         protocol: Protocol::ZooKeeper,
         maximum: jute::MAXIMUM_FRAME + 4,

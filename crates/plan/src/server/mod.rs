@@ -232,8 +232,8 @@ impl Plan {
         self.programs.iter_mut().chain(self.servers.iter_mut().map(|server| &mut server.program))
     }
 
-    /// Whether the run starts real processes, for a service or a server.
+    /// Whether the run starts real processes, for a service, a server or an original broker.
     pub fn has_processes(&self) -> bool {
-        self.all_programs().next().is_some()
+        self.all_programs().next().is_some() || self.original.is_selected()
     }
 }

@@ -40,7 +40,7 @@ impl Component for QueueCluster {
     fn extend_context(&self, run: &RunContext, context: &mut Context) {
         *context = Context::for_queues(&run.plan, Visibility::All);
         // External brokers report no events.
-        if let Some(queues) = context.queues.as_mut().filter(|_| run.external.is_some()) {
+        if let Some(queues) = context.queues.as_mut().filter(|_| run.has_external_brokers()) {
             queues.visibility = Visibility::Clients;
         }
     }

@@ -41,6 +41,7 @@ pub(crate) struct Reader {
     pub(crate) producer_delays: BTreeMap<String, Duration>,
     pub(crate) bursts: BTreeMap<String, Vec<crate::Burst>>,
     pub(crate) fault_steps: BTreeMap<String, crate::AtStep>,
+    pub(crate) original: crate::Original,
     pub(crate) ends_early: bool,
     pub(crate) tests_crash_points: bool,
     pub(crate) inputs: BTreeMap<String, plan::input::Input>,
@@ -74,6 +75,7 @@ impl Reader {
             producer_delays,
             bursts: BTreeMap::new(),
             fault_steps: BTreeMap::new(),
+            original: crate::Original::default(),
             ends_early: false,
             tests_crash_points: false,
             inputs: BTreeMap::new(),
@@ -295,6 +297,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let dialect = dialect::of_document(document, system);
     (reader.names.dialect, reader.report.dialect) = (dialect, dialect);
     dialect.check_document(document, &mut reader.report)?;
+    crate::original::read::original(reader, &mut table);
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;
@@ -329,6 +332,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         buggify,
         system,
         cluster,
+        original: std::mem::take(&mut reader.original),
         topics,
         queueing,
         producers,

@@ -29,6 +29,7 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("responds {status} to {method} {} of {client}", truncate_text(path))
         }
         K::ProgramListening { port } => format!("listens on port {port}"),
+        K::ReleaseStarted { release } => format!("runs {release}"),
         K::ServerReady => "is ready".to_owned(),
         K::QueryRan { query, rows: 1 } => format!("returns 1 row for the query {query}"),
         K::QueryRan { query, rows } => format!("returns {rows} rows for the query {query}"),

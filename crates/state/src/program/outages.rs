@@ -21,6 +21,8 @@ pub(super) struct Outages {
     ready: Set<Name>,
     /// The nodes and ports that have listened.
     listened: Set<(Name, u16)>,
+    /// The release of each original broker's latest process.
+    releases: Map<Name, Name>,
 }
 
 impl Outages {
@@ -33,6 +35,10 @@ impl Outages {
     fn describe(&mut self, &Event { at, node, ref kind, .. }: &Event) -> Option<String> {
         match *kind {
             EventKind::ServerReady => (!self.ready.insert(node)).then(|| "is ready again".to_owned()),
+            EventKind::ReleaseStarted { release } => {
+                let before = self.releases.insert(node, release).filter(|before| *before != release)?;
+                Some(format!("runs {release} in place of {before}"))
+            }
             EventKind::ProgramListening { port } => {
                 // A server may listen long before it has recovered.
                 let is_back = !self.listened.insert((node, port)) && !self.ready.contains(&node);

@@ -53,6 +53,7 @@ define_kinds! {
         MayHaveDone:                        Service,     Warning,   Anything, false;
         StepReached:                        Service,     Notice,    Anything, false;
         JourneyTraced:                      Run,         Notice,    Nothing,  false;
+        ReleaseStarted:                     Node,        Notice,    Anything, false;
     }
 
     /// A pattern that matches the kinds of event of Kafka's nodes and clients, except the protocol steps.

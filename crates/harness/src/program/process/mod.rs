@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::task::Poll;
 use std::time::Duration;
 
-use host::{Host, Time};
+use host::{Framing, Host, Time};
 use trace::{EventId, EventKind};
 use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
 
@@ -18,9 +18,10 @@ use super::connections::{CloseKind, Connections};
 use super::failure::Failure;
 use super::folder::Folder;
 use super::lines::{self, LineBuffer};
-use super::listeners::Listeners;
+use super::listeners::{Listeners, tcp_framing};
 use super::log::OutputLine;
 use super::node::Node;
+use super::original::{self, LocalSockets, OriginalNode};
 use super::routes::Route;
 use super::steps::ProcessSteps;
 use super::{Programs, launch};
@@ -64,12 +65,30 @@ pub async fn execute(
 ) -> Result<(Exit, EventId), (EventId, Failure)> {
     let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
     folder.overlay.set_device(run.state.programs.disks.device(run, node.name));
-    let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(run, host)));
-    let connections = Connections::new(observers.collect(), host.started());
+    let local = node.original().map(OriginalNode::local_sockets);
+    let connections = match local {
+        Some(_) => Connections::of_original(run.listeners.len(), host.started()),
+        None => {
+            let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(run, host)));
+            Connections::new(observers.collect(), host.started())
+        }
+    };
     let ((listeners, ports, lines, interruptions, has_sigterm), steps) =
         (Default::default(), ProcessSteps::new(host, run, node));
-    let mut process =
-        Process { host, run, node, folder, connections, listeners, ports, lines, steps, interruptions, has_sigterm };
+    let mut process = Process {
+        host,
+        run,
+        node,
+        folder,
+        connections,
+        local,
+        listeners,
+        ports,
+        lines,
+        steps,
+        interruptions,
+        has_sigterm,
+    };
     node.launched_at.set(run.world.now_ns());
     let result = process.drive(program).await;
     process.finish_lines();
@@ -90,6 +109,8 @@ struct Process<'a> {
     node: &'a Node,
     folder: &'a Folder,
     connections: Connections,
+    /// `None` unless the process is an original broker's.
+    local: Option<Rc<LocalSockets>>,
     listeners: Listeners,
     /// The program's ports when one was last opened or closed.
     ports: Vec<ListeningPort>,
@@ -113,11 +134,12 @@ impl<'a> Process<'a> {
     async fn drive(&mut self, mut program: tracer::Program) -> Result<Exit, tracer::Error> {
         let mut offset_ms = None;
         loop {
-            for (port, connection) in self.listeners.arrived.drain(..) {
+            for (port, connection) in std::mem::take(&mut self.listeners.arrived) {
                 if let Some(id) = program.connect_from(connection.peer.as_str(), port) {
-                    self.connections.add_accepted(id, connection);
+                    self.connections.add_accepted(id, connection, self.framing_of(port));
                 }
             }
+            self.local.iter().for_each(|local| local.pass_inputs(&mut program, self.node.name.as_str()));
             self.pass_inputs(&mut program).await;
             let now = self.host.now();
             let wall_offset_ns = follow_offset(&mut offset_ms, self.host.wall() - now.as_millis() as i64);
@@ -149,9 +171,20 @@ impl<'a> Process<'a> {
         }
     }
 
+    /// The framing of the connections that the program accepts on a port.
+    fn framing_of(&self, port: u16) -> Framing {
+        if self.local.is_some() { original::framing(self.run, self.node.name, port) } else { tcp_framing() }
+    }
+
     /// Lets other nodes reach exactly these ports.
     fn listen(&mut self, ports: Vec<ListeningPort>) {
-        self.listeners.update(self.host, &ports, self.connections.cause());
+        let mut listeners = std::mem::take(&mut self.listeners);
+        let opened = listeners.update(self.host, &ports, |port| self.framing_of(port));
+        self.listeners = listeners;
+        // The story of an original has its roles, and not its ports.
+        for port in opened.into_iter().filter(|_| self.local.is_none()) {
+            self.host.emit(self.connections.cause(), EventKind::ProgramListening { port });
+        }
         let address = |it: &ListeningPort| (it.port, it.is_reachable);
         if !ports.iter().map(address).eq(self.ports.iter().map(address)) {
             self.node.on_listening(&ports);
@@ -177,6 +210,7 @@ impl<'a> Process<'a> {
                 self.connections.add_input(node.owner.as_ref().map_or(Input::Terminate, |it| it.stop_signal()), cause);
             }
             let is_due = self.connections.has_inputs()
+                || self.local.as_ref().is_some_and(|local| local.poll_inputs(cx))
                 || !self.listeners.arrived.is_empty()
                 || timer.as_mut().as_pin_mut().is_some_and(|timer| timer.poll(cx).is_ready())
                 || signalled.as_mut().poll(cx).is_ready();
@@ -198,6 +232,11 @@ impl<'a> Process<'a> {
     }
 
     fn apply(&mut self, output: Output) {
+        let output = match &self.local {
+            Some(local) => local.apply(output),
+            None => Some(output),
+        };
+        let Some(output) = output else { return };
         match output {
             Output::Printed(stream, bytes) if self.node.owner.as_ref().is_some_and(|it| it.take(stream, &bytes)) => {}
             Output::Printed(stream, bytes) => {
@@ -264,6 +303,9 @@ impl<'a> Process<'a> {
 
     fn record_line(&self, stream: Stream, line: String) {
         let (line, is_stderr) = (self.folder.hide_path(line), stream == Stream::Stderr);
+        if self.node.original().is_some_and(|node| node.original.read_status(self.host, &line)) {
+            return;
+        }
         let text = lines::recorded(&line);
         let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
         let is_kept =

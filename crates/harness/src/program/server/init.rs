@@ -72,7 +72,7 @@ fn alone(plan: &Plan, server: Server) -> Plan {
     let servers = vec![server];
     let mut plan =
         Plan { servers, producers, consumers, services, programs, stubs, callers, cluster_aliases, ..plan.clone() };
-    plan.cluster.brokers = 0;
+    (plan.cluster.brokers, plan.original) = Default::default();
     plan
 }
 

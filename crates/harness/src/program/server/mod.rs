@@ -6,16 +6,16 @@
 // Servers are installed on the real machine, and their images are real files.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
-mod cache;
+pub(super) mod cache;
 pub(crate) mod checks;
 mod client;
 mod init;
-mod inputs;
+pub(super) mod inputs;
 mod installation;
 mod node;
 pub(super) mod presets;
 mod queries;
-mod transcript;
+pub(super) mod transcript;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -36,6 +36,10 @@ impl Transcript {
         }
     }
 
+    pub fn has_errors(&self) -> bool {
+        !self.errors.is_empty()
+    }
+
     /// Quotes the last errors and the last lines, as a suffix for a sentence.
     pub fn quote(&self) -> String {
         let earlier = self.errors.iter().filter(|error| !self.last.contains(error));

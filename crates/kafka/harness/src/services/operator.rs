@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::{Admin, ClientConfig, ClientError};
+use client::{Admin, ClientConfig, ClientError, NewTopic};
 use harness::run_state::AdminTask;
 use host::{BoxFuture, Host};
 use plan::{Fault, FaultKind, Plan};
@@ -25,7 +25,7 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
     let topic = plan.topics.iter().find(|it| Some(it.name.as_str()) == kind.operated_topic());
     match (kind, topic) {
         (FaultKind::CreateTopic { .. }, Some(topic)) => {
-            create_until_described(&host, &admin, task.cause.get(), topic, &task).await;
+            create_until_described(&host, &admin, task.cause.get(), new_topic(plan, topic), &task).await;
             task.succeeded.set(true);
             state.created_topics.borrow_mut().insert(topic.name.clone());
         }
@@ -70,7 +70,7 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
             // An unanswered attempt may still delete the topic, so recreate it in any case.
             if let (Some(after), Some(topic)) = (recreate, topic) {
                 host.sleep(Duration::from_nanos(after.nanos())).await;
-                create_until_described(&host, &admin, cause, topic, &task).await;
+                create_until_described(&host, &admin, cause, new_topic(plan, topic), &task).await;
             }
         }
         _ => unreachable!("{} needs no operator", kind.name()),
@@ -79,12 +79,12 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
 }
 
 /// Creates a topic, and retries until a broker describes it.
-async fn create_until_described(host: &Host, admin: &Admin, mut cause: EventId, topic: &plan::Topic, task: &AdminTask) {
+async fn create_until_described(host: &Host, admin: &Admin, mut cause: EventId, topic: NewTopic, task: &AdminTask) {
     loop {
         let on_error = |error| *task.last_error.borrow_mut() = Some(error);
-        cause = create(host, admin, cause, &[new_topic(topic)], on_error).await;
+        cause = create(host, admin, cause, std::slice::from_ref(&topic), on_error).await;
         // A topic whose replicas are still being deleted counts as existing, but no broker describes it.
-        match admin.describe(cause, &[Name::new(&topic.name)], REQUEST_TIMEOUT).await {
+        match admin.describe(cause, &[topic.name], REQUEST_TIMEOUT).await {
             Ok(cluster) if !cluster.topics.is_empty() => break,
             _ => host.sleep(RETRY_BACKOFF).await,
         }

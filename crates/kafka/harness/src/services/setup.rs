@@ -20,7 +20,7 @@ pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
     let initial = plan.topics.iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
-    let topics: Vec<NewTopic> = initial.map(new_topic).collect();
+    let topics: Vec<NewTopic> = initial.map(|topic| new_topic(plan, topic)).collect();
     let on_error = |error| *state.setup_error.borrow_mut() = Some(error);
     let mut ready = EventId::ROOT;
     for chunk in split_into_requests(topics) {
@@ -100,12 +100,14 @@ where
 }
 
 /// Converts a scenario's topic to a CreateTopics entry.
-pub(super) fn new_topic(topic: &plan::Topic) -> NewTopic {
+pub(super) fn new_topic(plan: &Plan, topic: &plan::Topic) -> NewTopic {
     let assignment = topic
         .assignment
         .as_ref()
         .map(|partitions| partitions.iter().map(|replicas| replicas.iter().map(|id| *id as i32).collect()).collect());
     let mut configs = settings(&topic.config);
+    let passed_through = plan.original.topic_configs.get(&topic.name).filter(|_| plan.original.is_selected());
+    configs.extend(passed_through.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));
     if topic.name == plan::SHARE_STATE_TOPIC {
         // Compaction would lose state, because an update record holds only a part of it.
         configs.entry("cleanup.policy".into()).or_insert_with(|| "delete".into());

@@ -8,7 +8,7 @@ use crate::java;
 #[derive(Debug, thiserror::Error)]
 pub enum ReleaseError {
     /// The folder cannot be read.
-    #[error("{0}: {1}; --kafka names the folder of an unpacked release of Apache Kafka")]
+    #[error("{0}: {1}; name the folder of an unpacked release of Apache Kafka")]
     Unreadable(PathBuf, std::io::Error),
     /// The folder does not contain Kafka's broker jar.
     #[error(
@@ -64,6 +64,11 @@ impl Kafka {
     /// The major version, such as 3 for `3.6.1`.
     pub fn major(&self) -> u32 {
         self.version.split('.').next().and_then(|major| major.parse().ok()).unwrap_or(0)
+    }
+
+    /// The product and its version, such as `Kafka 4.3.2`.
+    pub fn title(&self) -> String {
+        format!("Kafka {}", self.version)
     }
 
     /// The Java classpath that covers all the jars.

@@ -39,6 +39,14 @@ impl Role {
         metadata_nodes.chain((1..=cluster.brokers).map(Role::Broker)).collect()
     }
 
+    /// The id in `node.id` or `broker.id`, or in ZooKeeper's `myid`.
+    pub fn id(self) -> u32 {
+        match self {
+            Role::Controller(id) => id + CONTROLLER_ID_OFFSET,
+            Role::ZooKeeper(id) | Role::Broker(id) => id,
+        }
+    }
+
     /// The node's name, which is also its host name.
     pub fn name(self) -> String {
         match self {
@@ -60,10 +68,15 @@ impl Role {
 
 /// The content of a machine's properties file, with its data directories below `folder`.
 pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> String {
+    render(&entries(plan, kafka, role, folder, BROKER_PORT))
+}
+
+/// The entries of a machine's properties file. A broker listens on `port`.
+pub(super) fn entries(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path, port: u16) -> BTreeMap<String, String> {
     let mut entries = match role {
         Role::ZooKeeper(_) => return zookeeper_properties(plan, folder),
         // There is no broker 0, so controllers get the common settings alone.
-        Role::Controller(id) => settings(plan, kafka, 0, id + CONTROLLER_ID_OFFSET),
+        Role::Controller(_) => settings(plan, kafka, 0, role.id()),
         Role::Broker(id) => settings(plan, kafka, id, id),
     };
     let mut set = |name: &str, value: String| entries.insert(name.to_owned(), value);
@@ -77,8 +90,8 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
     if plan.cluster.controllers == 0 {
         let members = (1..=plan.cluster.zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
         set("zookeeper.connect", members.collect::<Vec<_>>().join(","));
-        set("listeners", format!("PLAINTEXT://{host}:{BROKER_PORT}"));
-        return render(&entries);
+        set("listeners", format!("PLAINTEXT://{host}:{port}"));
+        return entries;
     }
     let quorum = plan.cluster.metadata_nodes();
     let id_offset = if plan.cluster.combined { 0 } else { CONTROLLER_ID_OFFSET };
@@ -86,8 +99,7 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
     set("controller.quorum.voters", voters.collect::<Vec<_>>().join(","));
     set("controller.listener.names", "CONTROLLER".to_owned());
     set("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT".to_owned());
-    let (broker, controller) =
-        (format!("PLAINTEXT://{host}:{BROKER_PORT}"), format!("CONTROLLER://{host}:{CONTROLLER_PORT}"));
+    let (broker, controller) = (format!("PLAINTEXT://{host}:{port}"), format!("CONTROLLER://{host}:{CONTROLLER_PORT}"));
     let (roles, listeners) = match role {
         Role::Broker(id) if plan.cluster.combined && id <= quorum.count => {
             ("broker,controller", format!("{broker},{controller}"))
@@ -97,12 +109,12 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
     };
     set("process.roles", roles.to_owned());
     set("listeners", listeners);
-    render(&entries)
+    entries
 }
 
 /// The scenario's settings for `broker`, plus those that every Kafka process needs. `id` is the process's node id.
 fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String, String> {
-    let mut entries = sim::settings(&plan.cluster.broker_config(broker));
+    let mut entries = kafka_harness::settings(&plan.cluster.broker_config(broker));
     entries.remove(VERSION);
     entries.remove(version::ELR);
     entries.extend(version::protocol_version(plan, kafka, broker).map(|version| (VERSION.to_owned(), version)));
@@ -121,7 +133,7 @@ fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String
     entries
 }
 
-fn zookeeper_properties(plan: &Plan, folder: &Path) -> String {
+fn zookeeper_properties(plan: &Plan, folder: &Path) -> BTreeMap<String, String> {
     let config = &plan.cluster.config;
     let mut entries: BTreeMap<String, String> =
         ["tickTime", "initLimit", "syncLimit"].map(|name| (name.to_owned(), config.integer(name).to_string())).into();
@@ -130,22 +142,31 @@ fn zookeeper_properties(plan: &Plan, folder: &Path) -> String {
     }
     entries.insert("dataDir".to_owned(), folder.join("data").display().to_string());
     entries.insert("clientPort".to_owned(), ZOOKEEPER_PORT.to_string());
-    // In KiB. The transaction log is copied at each fsync (see `disk`), and by default 64 MiB are preallocated.
+    // In KiB. By default 64 MiB are preallocated, which the imitation of a power loss would have to copy.
     entries.insert("preAllocSize".to_owned(), "64".to_owned());
     entries.insert("admin.enableServer".to_owned(), "false".to_owned());
     if plan.cluster.zookeepers > 1 {
         entries.extend((1..=plan.cluster.zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
     }
-    render(&entries)
+    entries
 }
 
-fn render(entries: &BTreeMap<String, String>) -> String {
+pub(super) fn render(entries: &BTreeMap<String, String>) -> String {
     let mut text = String::new();
     for (name, value) in entries {
-        // Only backslashes need escaping in these values.
-        let _ = writeln!(text, "{name}={}", value.replace('\\', "\\\\"));
+        let _ = writeln!(text, "{}={}", escape(name, &['=', ':', ' ', '#', '!']), escape(value, &[]));
     }
     text
+}
+
+/// Escapes a text for a properties file, which Java reads as ISO 8859-1.
+fn escape(text: &str, special: &[char]) -> String {
+    let escape_unit = |unit: u16| match u8::try_from(unit).map(char::from) {
+        Ok(character) if character == '\\' || special.contains(&character) => format!("\\{character}"),
+        Ok(character @ ' '..='~') => character.to_string(),
+        _ => format!("\\u{unit:04x}"),
+    };
+    text.encode_utf16().map(escape_unit).collect()
 }
 
 #[cfg(test)]
@@ -196,6 +217,12 @@ mod tests {
         let both = properties(&plan("controllers = \"combined\""), &kafka("4.3.2"), Role::Broker(1), folder);
         assert!(both.contains("process.roles=broker,controller"), "{both}");
         assert!(both.contains("1@broker-1:9093"), "{both}");
+    }
+
+    #[test]
+    fn a_value_with_a_line_break_stays_one_entry() {
+        let entries = [("a b".to_owned(), "x\nlisteners=é\\".to_owned())].into();
+        assert_eq!(render(&entries), "a\\ b=x\\u000alisteners=\\u00e9\\\\\n");
     }
 
     #[test]

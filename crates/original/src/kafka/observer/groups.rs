@@ -4,12 +4,14 @@ use trace::{GroupState, GroupType, Name};
 use wire::kafka::messages::{ConsumerGroupDescribeRequest, DescribeGroupsRequest, ShareGroupDescribeRequest};
 use wire::kafka::{ErrorCode, GroupId, Response};
 
-use crate::kafka::connection::{Connection, text};
+use crate::kafka::connection::{Requests, text};
 
 /// A group as its coordinator describes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct GroupDescription {
+    /// The state of the group.
     pub state: GroupState,
+    /// The number of members.
     pub members: u32,
 }
 
@@ -17,7 +19,7 @@ pub struct GroupDescription {
 ///
 /// Returns `None` if the connection failed, and `Some(None)` if the coordinator returned an error.
 pub async fn describe(
-    connection: &mut Connection,
+    connection: &mut impl Requests,
     group: Name,
     group_type: GroupType,
 ) -> Option<Option<GroupDescription>> {

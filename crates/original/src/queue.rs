@@ -3,7 +3,7 @@
 //! The lists are allowlists: a new function or mark makes a run not comparable until it is listed.
 
 use oracle::Visibility;
-use scenario::{Comparison, Condition, FaultKind, Plan, QueueOracleId, Target, Trigger};
+use scenario::{Comparison, Condition, Plan, QueueOracleId, Target};
 
 const FUNCTIONS: [&str; 9] =
     ["depth", "blocked", "leaderless", "in-sync", "acked", "failed", "delivered", "redelivered", "done"];
@@ -25,15 +25,5 @@ pub fn can_judge(oracle: &str) -> bool {
 
 /// Whether a condition of the plan needs the depth of queues.
 pub fn needs_depth(plan: &Plan) -> bool {
-    conditions(plan).flat_map(Condition::comparisons).any(|it| it.function.name == "depth")
-}
-
-fn conditions(plan: &Plan) -> impl Iterator<Item = &Condition> {
-    let of_faults = plan.faults.iter().flat_map(|fault| {
-        let when = if let Trigger::When { condition, .. } = &fault.trigger { Some(condition) } else { None };
-        let wait_for =
-            if let FaultKind::RollingRestart { wait_for, .. } = &fault.kind { wait_for.as_ref() } else { None };
-        when.into_iter().chain(wait_for)
-    });
-    of_faults.chain(&plan.expect.never).chain(plan.expect.eventually.iter().map(|it| &it.that))
+    crate::adapt::calls_any(plan, &["depth"])
 }

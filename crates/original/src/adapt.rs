@@ -1,0 +1,74 @@
+//! Refuses the parts of a plan that an original cannot run, and removes the checks that cannot judge it.
+
+use scenario::{Condition, Fault, FaultKind, Plan, Trigger, Until};
+
+use crate::product::Product;
+
+/// A plan whose checks can all judge the original.
+pub struct Adapted {
+    pub plan: Plan,
+    /// The oracles that were removed.
+    pub oracles: Vec<String>,
+    /// The removed conditions, and the removed oracles that the scenario names, each with the reason.
+    pub unchecked: Vec<(String, String)>,
+}
+
+/// Checks that the plan has nothing that exists only in the built-in brokers.
+///
+/// # Errors
+/// The first such part, and a line with `help:`.
+pub fn refuse_unsupported(plan: &Plan, product: &dyn Product) -> Result<(), String> {
+    let original = format!("the original {}", plan.system.title());
+    if let Some(flaw) = plan.cluster.flaws.first() {
+        let help = "add --without-flaws; a release that has the bug shows it by itself";
+        return Err(format!("the flaw `{flaw}` cannot be switched on in {original}\nhelp: {help}"));
+    }
+    if let Some(mark) = plan.buggify.first() {
+        return Err(format!("the buggify mark `{mark}` does not exist in {original}\nhelp: add --set 'buggify=[]'"));
+    }
+    for fault in &plan.faults {
+        let unobservable = || conditions_of(fault).find_map(|condition| product.unobservable_reason(plan, condition));
+        if let Some(reason) = product.unsupported_reason(plan, fault).or_else(unobservable) {
+            let (id, help) = (&fault.id, "change the fault, or leave out --original");
+            return Err(format!("the fault `{id}` cannot be injected into {original}: {reason}\nhelp: {help}"));
+        }
+    }
+    Ok(())
+}
+
+/// The conditions for which a fault waits.
+pub fn conditions_of(fault: &Fault) -> impl Iterator<Item = &Condition> {
+    let start = if let Trigger::When { condition, .. } = &fault.trigger { Some(condition) } else { None };
+    let later = match &fault.kind {
+        FaultKind::RollingRestart { wait_for, .. } => wait_for.as_ref(),
+        FaultKind::Hold { until: Until::Condition(condition), .. } => Some(condition),
+        _ => None,
+    };
+    start.into_iter().chain(later)
+}
+
+/// Whether a condition of the plan's faults or expectations calls one of these functions.
+pub fn calls_any(plan: &Plan, functions: &[&str]) -> bool {
+    let expected = plan.expect.never.iter().chain(plan.expect.eventually.iter().map(|it| &it.that));
+    let conditions = plan.faults.iter().flat_map(conditions_of).chain(expected);
+    conditions.flat_map(Condition::comparisons).any(|it| functions.contains(&it.function.name))
+}
+
+pub fn remove_unobservable_checks(full_plan: &Plan, product: &dyn Product) -> Adapted {
+    let (mut plan, mut unchecked) = (full_plan.clone(), Vec::new());
+    let mut is_observable = |key: &str, condition: &Condition| {
+        let reason = product.unobservable_reason(full_plan, condition);
+        reason.map(|reason| unchecked.push((format!("{key} {condition}"), reason))).is_none()
+    };
+    let expect = &mut plan.expect;
+    expect.never.retain(|condition| is_observable("never", condition));
+    expect.eventually.retain(|eventually| is_observable("eventually", &eventually.that));
+    let oracles = full_plan.oracles().into_iter().filter(|slug| !product.can_judge(full_plan, slug));
+    let oracles: Vec<String> = oracles.map(str::to_owned).collect();
+    let named = oracles.iter().filter(|slug| expect.always.contains(slug) || expect.violation.contains(slug));
+    unchecked.extend(named.map(|slug| (slug.clone(), "this oracle needs events from inside the brokers".to_owned())));
+    expect.violation.retain(|slug| !oracles.contains(slug));
+    expect.always.retain(|slug| !oracles.contains(slug));
+    expect.always.extend(oracles.iter().map(|slug| format!("-{slug}")));
+    Adapted { plan, oracles, unchecked }
+}

@@ -1,0 +1,142 @@
+//! Decides when a process in simulated time is polled. Each request costs as much CPU time as one of a client.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use harness::program::original::{LocalConnection, Probe};
+use trace::{EventId, Name};
+use wire::kafka::MAXIMUM_FRAME;
+
+use super::{NodeEvents, ObservedState, Observer};
+use crate::adapt::conditions_of;
+use crate::kafka::connection::{EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, Requests};
+use crate::kafka::properties::{BROKER_PORT, CONTROLLER_PORT, Role, ZOOKEEPER_PORT};
+
+/// The time after a line of the log at which roles are polled. The process has applied the change by then.
+const DELAY: Duration = Duration::from_millis(20);
+/// The interval at which roles are polled while the log has no new line.
+const IDLE_INTERVAL: Duration = Duration::from_secs(2);
+/// The interval at which offsets are polled.
+const OFFSETS_INTERVAL: Duration = Duration::from_millis(500);
+/// The same, if a fault waits for an offset.
+const SHORT_OFFSETS_INTERVAL: Duration = Duration::from_millis(100);
+
+impl Requests for LocalConnection {
+    async fn exchange(&mut self, frame: &[u8]) -> Option<Vec<u8>> {
+        self.write(frame);
+        let prefix = self.read_exact(4).await?;
+        let length = u32::from_be_bytes(*prefix.first_chunk()?) as usize;
+        Some([prefix, self.read_exact((length <= MAXIMUM_FRAME).then_some(length)?).await?].concat())
+    }
+}
+
+/// Observes one process for as long as it runs.
+pub async fn observe(observer: Rc<Observer>, probe: Probe, role: Role) {
+    let (host, cluster) = (probe.host.clone(), &probe.run.plan.cluster);
+    let is_controller = role.id() <= cluster.controllers && cluster.combined || matches!(role, Role::Controller(_));
+    let process = Rc::new(Process { observer, probe });
+    if is_controller {
+        let process = process.clone();
+        host.spawn(
+            "controller observer",
+            async move { process.repeat(async || process.poll_controller().await).await },
+        );
+    }
+    match role {
+        Role::ZooKeeper(_) => process.poll_zookeeper().await,
+        Role::Controller(_) => {}
+        Role::Broker(id) => {
+            let (id, of_offsets) = (id as i32, process.clone());
+            process.observer.observed.borrow_mut().on_disconnect(id);
+            host.spawn("offsets observer", async move {
+                of_offsets.repeat(async || of_offsets.poll_offsets(id).await).await
+            });
+            process.repeat(async || process.poll_roles(id).await).await;
+        }
+    }
+}
+
+struct Process {
+    observer: Rc<Observer>,
+    probe: Probe,
+}
+
+impl Process {
+    fn name(&self) -> Name {
+        self.probe.host.name()
+    }
+
+    fn record(&self, events: &dyn Fn(&mut ObservedState) -> NodeEvents) {
+        let events = events(&mut self.observer.observed.borrow_mut());
+        events.into_iter().for_each(|(node, kind)| _ = self.probe.emit(node, kind));
+    }
+
+    /// Repeats a loop of polls whenever its connection has failed.
+    async fn repeat(&self, polls: impl AsyncFn() -> Option<()>) {
+        loop {
+            polls().await;
+            self.probe.host.sleep(OFFSETS_INTERVAL).await;
+        }
+    }
+
+    /// Waits until a role may have changed since the line `seen`, and updates that.
+    async fn wait_for_change(&self, seen: &mut EventId) {
+        self.probe.wait_for_line(*seen, IDLE_INTERVAL).await;
+        self.probe.host.sleep(DELAY).await;
+        *seen = self.probe.last_line();
+    }
+
+    async fn connect_to_broker(&self) -> LocalConnection {
+        self.probe.connect(self.probe.run.state.address_at(self.name(), BROKER_PORT).port).await
+    }
+
+    async fn poll_roles(&self, id: i32) -> Option<()> {
+        let (mut connection, mut seen) = (self.connect_to_broker().await, EventId::ROOT);
+        loop {
+            self.wait_for_change(&mut seen).await;
+            let metadata = connection.metadata().await?;
+            let world = &self.probe.run.world;
+            let stopped =
+                (1..=self.probe.run.plan.cluster.brokers as i32).filter(|id| !world.is_up(trace::broker_name(*id)));
+            stopped.for_each(|id| self.observer.observed.borrow_mut().on_disconnect(id));
+            self.record(&|observed| observed.on_metadata(id, metadata.clone()));
+            self.observer.poll_offsets(&mut connection, id, EARLIEST_TIMESTAMP, &|it| self.record(it)).await?;
+            self.observer.poll_groups(&mut connection, id, &|it| self.record(it)).await?;
+        }
+    }
+
+    async fn poll_offsets(&self, id: i32) -> Option<()> {
+        let conditions = self.probe.run.plan.faults.iter().flat_map(conditions_of);
+        let is_awaited = conditions.flat_map(|it| it.comparisons()).any(|it| ["hw", "lag"].contains(&it.function.name));
+        let interval = if is_awaited { SHORT_OFFSETS_INTERVAL } else { OFFSETS_INTERVAL };
+        let mut connection = self.connect_to_broker().await;
+        loop {
+            self.probe.host.sleep(interval).await;
+            self.observer.poll_offsets(&mut connection, id, LATEST_TIMESTAMP, &|it| self.record(it)).await?;
+            self.observer.poll_commits(&mut connection, id, &|it| self.record(it)).await?;
+        }
+    }
+
+    async fn poll_controller(&self) -> Option<()> {
+        let (mut connection, mut seen) = (self.probe.connect(CONTROLLER_PORT).await, EventId::ROOT);
+        loop {
+            self.wait_for_change(&mut seen).await;
+            self.observer.poll_quorum(&mut connection, self.name(), &|it| self.record(it)).await?;
+        }
+    }
+
+    /// ZooKeeper logs each `srvr` command, so the line that counts is the last one after the response.
+    async fn poll_zookeeper(&self) {
+        let mut seen = EventId::ROOT;
+        loop {
+            self.wait_for_change(&mut seen).await;
+            let connection = self.probe.connect(ZOOKEEPER_PORT).await;
+            connection.write(b"srvr");
+            let status = String::from_utf8_lossy(&connection.read_to_end().await).into_owned();
+            seen = self.probe.last_line();
+            // Each process has a start event of its own.
+            let process = self.probe.host.started().0 as u32;
+            self.record(&|observed| observed.on_zookeeper_status(self.name(), process, &status));
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Prepares releases of Kafka for a plan, and runs them in simulated time.
+
+use std::path::Path;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use harness::program::original::{Launch, Original, Probe};
+use harness::run_state::RunContext;
+use host::{Framing, LocalBoxFuture};
+use scenario::{Options, Plan, Scenario};
+use trace::Name;
+
+use super::fit;
+use super::format::Formatted;
+use super::launch::{Runnable, launch};
+use super::observer::{Observer, simulated::observe};
+use super::properties::{BROKER_PORT, CONTROLLER_PORT, Role, ZOOKEEPER_PORT};
+use super::release::Kafka;
+use crate::java::{self, archive::ClassArchive};
+use crate::product::Folders;
+use crate::{NewOriginal, Train};
+
+/// The releases of a run, each under its name in the plan. The cluster is set up with the first.
+struct Releases {
+    all: Vec<(String, Runnable)>,
+    formatted: Formatted,
+}
+
+impl Releases {
+    fn into_new(self) -> NewOriginal {
+        let releases = Arc::new(self);
+        Arc::new(move |plan| Rc::new(Cluster { releases: releases.clone(), observer: Rc::new(Observer::new(plan)) }))
+    }
+}
+
+/// See [`crate::product::Product::prepare`].
+pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
+    let find = |folder: &Path| {
+        let kafka = Kafka::find(folder).map_err(|error| error.to_string())?;
+        fit::check(plan, &kafka).map(|()| kafka)
+    };
+    let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;
+    let (plugins, titles) = (java::plugin_jars(plan)?, found.iter().map(Kafka::title).collect());
+    let mut all = Vec::new();
+    for ((name, _), kafka) in folders.iter().zip(found) {
+        let title = kafka.title();
+        let mut release =
+            with_archive(plan, kafka, train).map_err(|error| format!("cannot prepare {title}: {error}"))?;
+        release.jars.extend(plugins.clone());
+        all.push((name.clone(), release));
+    }
+    let formatted =
+        Formatted::get(plan, &all[0].1).map_err(|error| format!("cannot format the directories: {error}"))?;
+    Ok((Releases { all, formatted }.into_new(), titles))
+}
+
+/// The release with the class archive for the plan's kind of metadata nodes.
+fn with_archive(plan: &Plan, kafka: Kafka, train: Train<'_>) -> Result<Runnable, String> {
+    let mode = if plan.cluster.controllers > 0 { "cluster.controllers=1" } else { "cluster.zookeepers=3" };
+    let options = Options { set: vec![mode.into(), "original.release=\"training\"".into()], ..Options::default() };
+    let training = Scenario::parse_with("training.toml", include_str!("training.toml"), &options);
+    let training = training.and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"));
+    let release = Runnable { jars: java::jars(&kafka.jars)?, kafka, archive: ClassArchive::default() };
+    let formatted = Formatted::get(&training, &release)?;
+    let new = Releases { all: vec![("training".into(), release.clone())], formatted }.into_new();
+    Ok(Runnable { archive: ClassArchive::get(&release.jars, &training, new, train)?, ..release })
+}
+
+/// The original Kafka of one run.
+struct Cluster {
+    releases: Arc<Releases>,
+    observer: Rc<Observer>,
+}
+
+fn role_of(plan: &Plan, node: Name) -> Role {
+    Role::all(plan).into_iter().find(|role| role.name() == node.as_str()).expect("each node of the cluster has a role")
+}
+
+impl Original for Cluster {
+    fn launch(&self, run: &RunContext, node: Name, release: &str) -> Option<Launch> {
+        let Releases { all, formatted } = &*self.releases;
+        let (_, current) = all.iter().find(|(name, _)| name == release).expect("each release of the plan is prepared");
+        let port = run.state.address_at(node, BROKER_PORT).port;
+        Some(launch(&run.plan, (&all[0].1.kafka, current), formatted, role_of(&run.plan, node), port))
+    }
+
+    fn framing(&self, port: u16) -> Option<Framing> {
+        match port {
+            CONTROLLER_PORT => Some(broker::kafka_framing()),
+            ZOOKEEPER_PORT => Some(zookeeper::client_framing()),
+            _ => None,
+        }
+    }
+
+    fn observe(self: Rc<Self>, probe: Probe) -> LocalBoxFuture<()> {
+        let role = role_of(&probe.run.plan, probe.host.name());
+        Box::pin(observe(self.observer.clone(), probe, role))
+    }
+
+    /// After a power loss, Kafka rebuilds the indexes of all segments above the recovery point.
+    fn is_harmless(&self, problem: &str, subject: &str) -> bool {
+        problem == "mapped-file" && [".index", ".timeindex"].iter().any(|suffix| subject.ends_with(suffix))
+    }
+}

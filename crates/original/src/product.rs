@@ -1,0 +1,38 @@
+//! The interface between a run and the original of one kind of broker.
+
+use std::path::PathBuf;
+
+use scenario::{Condition, Fault, Plan, System};
+
+use crate::{NewOriginal, Train, activemq, kafka, rabbitmq};
+
+/// The releases of a plan, each as the plan names it and with its folder. The run begins with the first.
+pub type Folders = Vec<(String, PathBuf)>;
+
+/// The original of one kind of broker, in simulated time.
+pub trait Product: Sync {
+    fn system(&self) -> System;
+
+    /// Checks that the releases can run the plan, and fills the cache. Also returns the title of each release.
+    ///
+    /// # Errors
+    /// The reason, and a line with `help:`.
+    fn prepare(&self, plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String>;
+
+    /// Whether an oracle can judge a run of this plan.
+    fn can_judge(&self, plan: &Plan, oracle: &str) -> bool;
+
+    /// The reason why a condition cannot be evaluated, if any.
+    fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String>;
+
+    /// The reason why a fault cannot be injected, if any.
+    fn unsupported_reason(&self, _: &Plan, _: &Fault) -> Option<String> {
+        None
+    }
+}
+
+/// The original of a kind of broker.
+pub fn of(system: System) -> &'static dyn Product {
+    const ALL: [&dyn Product; 3] = [&kafka::KafkaProduct, &rabbitmq::RabbitMqProduct, &activemq::ActiveMqProduct];
+    ALL.into_iter().find(|product| product.system() == system).expect("each system has an original")
+}

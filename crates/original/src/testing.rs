@@ -1,0 +1,44 @@
+//! Builds plans for the tests.
+
+use scenario::{Plan, Scenario};
+
+use crate::kafka::release::Kafka;
+
+/// A release without jars.
+pub fn kafka(version: &str) -> Kafka {
+    Kafka { version: version.to_owned(), jars: "libs".into() }
+}
+
+/// A plan with three brokers, the topic `orders` and the group `mail`. `cluster` adds keys to `[cluster]`, and `rest`
+/// adds tables.
+pub fn plan(cluster: &str, rest: &str) -> Plan {
+    let text = format!(
+        r#"
+        schema = 1
+        name = "compared"
+        intent = "A producer and a group."
+        [cluster]
+        brokers = 3
+        {cluster}
+        [[topic]]
+        name = "orders"
+        replication = 3
+        [[producer]]
+        name = "shop"
+        topic = "orders"
+        rate = "5/s"
+        value = "10B"
+        [[consumer]]
+        name = "mailer"
+        group = "mail"
+        topics = ["orders"]
+        config = {{ auto.offset.reset = "earliest" }}
+        [phases]
+        warmup = "5s"
+        chaos = "5s"
+        settle = "20s"
+        {rest}
+    "#
+    );
+    resolve(&text)
+}

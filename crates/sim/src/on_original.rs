@@ -1,0 +1,32 @@
+//! Prepares the original broker of a plan, which may take a simulation of its own.
+
+use harness::options::{Extras, RunOptions};
+use harness::outcome::Verdict;
+use harness::user_services::UserServices;
+use original::{NewOriginal, Prepared};
+use scenario::Plan;
+use trace::Mode;
+
+use crate::run::{RunError, conclude, simulate};
+
+/// Checks that the plan's original broker can run it, and fills the cache for that release. Every run does this too, so
+/// a caller needs it only to get the errors early, or before it starts several runs at once.
+///
+/// # Errors
+/// [`RunError::Program`] if the release or its runtime is missing, or does not fit the plan.
+pub fn prepare_original(plan: &Plan) -> Result<(), RunError> {
+    prepare(plan).map(drop)
+}
+
+/// `None` for a plan on the built-in brokers.
+pub(crate) fn prepare(plan: &Plan) -> Result<Option<Prepared>, RunError> {
+    original::prepare(plan, &train).map_err(RunError::Program)
+}
+
+/// Runs a plan that only exercises a release.
+fn train(plan: &Plan, new: NewOriginal) -> Result<(), String> {
+    let options = RunOptions { trace: Mode::None, ..RunOptions::default() };
+    let run_data = simulate(plan, Some(&new), &options, &UserServices::default(), Extras::default(), None);
+    let record = conclude(plan, &options, run_data.map_err(|error| error.to_string())?).record;
+    if record.verdict == Verdict::Error { Err(record.reason.replacen("ERROR: ", "", 1)) } else { Ok(()) }
+}
