@@ -42,3 +42,8 @@ pub fn plan(cluster: &str, rest: &str) -> Plan {
     );
     resolve(&text)
 }
+
+fn resolve(text: &str) -> Plan {
+    let scenario = Scenario::parse("compared.toml", text).unwrap_or_else(|error| panic!("{error}"));
+    scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
+}
