@@ -63,7 +63,7 @@ fn a_failed_run_prints_the_confirm_command() {
     let output = odradek(&folder.0, &["run", &mail(), "--set", r#"expect.never=["isr(email/0) < 3"]"#]);
     assert_eq!(output.status.code(), Some(1), "{}", text(&output));
     let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert_eq!(printed_arguments(&output_text, "real:"), ["confirm", "runs/mail/1", "--kafka", "KAFKA_DIR"]);
+    assert_eq!(printed_arguments(&output_text, "real:"), ["confirm", "runs/mail/1", "--simulated"]);
     assert_refused(&["confirm", "mail", "--kafka", "."], &["no jar", "an unpacked release"]);
 }
 

@@ -50,6 +50,8 @@ pub struct Profile {
     pub installation_option: fn(&Confirm) -> Option<PathBuf>,
     /// Finds the real broker for a plan.
     pub find_installation: fn(&Confirm, &Plan) -> FoundInstallation,
+    /// The version of the original that the plan's built-in brokers follow.
+    pub modelled_release: fn(&Plan) -> &'static str,
 
     /// The file or folder with the chaos scenarios, below the folder of all scenarios.
     pub chaos_scenarios: &'static str,

@@ -47,7 +47,7 @@ impl Comparison {
                 .extend(unequal_effect(fault, &ours, &theirs, product).map(|reason| Obstacle::new(&label, reason)));
             if let (Ok(ours), Ok(theirs)) = (&ours, &theirs) {
                 random_differences.extend(
-                    unequal_random_choice(fault, ours, theirs, product).map(|reason| Obstacle::new(&label, reason)),
+                    unequal_random_choice(plan, fault, ours, theirs).map(|reason| Obstacle::new(&label, reason)),
                 );
             }
         }
@@ -125,13 +125,17 @@ fn unequal_effect(
 }
 
 /// Describes a random choice of a fault that came out differently in the real run, if any.
-fn unequal_random_choice(fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect, product: &str) -> Option<String> {
+fn unequal_random_choice(plan: &Plan, fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect) -> Option<String> {
+    let product = plan.system.title();
     // Controllers and ZooKeeper servers are interchangeable, but brokers lead different partitions or queues.
     if ours.target != theirs.target && ours.target.as_str().contains("broker-") {
         return Some(format!("it hit {} in the simulation and {} on real {product}", ours.target, theirs.target));
     }
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::Random, .. }).then(|| {
-        format!("the simulation kept unsynced data at random, real {product} none; keep = \"none\" makes both alike")
+        let theirs = if plan.original.is_selected() { "other data" } else { "none" };
+        format!(
+            "the simulation kept unsynced data at random, real {product} {theirs}; keep = \"none\" makes both alike"
+        )
     })
 }
 

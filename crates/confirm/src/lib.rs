@@ -1,7 +1,7 @@
 //! Runs a plan against real processes of Apache Kafka, RabbitMQ or ActiveMQ, and compares the services' results with the simulation's.
 //!
-//! The services, their checks and the faults are those of crate `sim`, on real sockets. Each node of the cluster is a
-//! process in its own network namespace.
+//! The services, their checks and the faults are those of crate `sim`. In real time they use real sockets, and each node
+//! of the cluster is a process in its own network namespace. [`RealPlan::for_original`] is the way in simulated time.
 
 // This crate starts processes and reads the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
@@ -23,6 +23,7 @@ mod plan;
 mod queue;
 mod rabbitmq;
 mod run;
+mod simulated_time;
 mod simulation;
 mod startup;
 mod system;

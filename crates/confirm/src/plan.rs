@@ -100,6 +100,11 @@ impl RealPlan {
     }
 }
 
+/// A remedy for a real broker that was too slow. In real time, the machine's load may be the cause too.
+pub(crate) fn remedy_for_slowness(plan: &Plan, remedy: &str) -> String {
+    if plan.original.is_selected() { remedy.to_owned() } else { format!("{remedy}, or use an idle machine") }
+}
+
 fn drops_unsynced_data(fault: &Fault) -> bool {
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::None | Keep::Random, .. })
 }
@@ -137,8 +142,8 @@ pub(crate) fn may_select(plan: &Plan, selector: &Selector, group: &str) -> bool 
     found
 }
 
-/// The parts of a plan, other than faults, that exist only in the simulator.
-fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
+/// The flaws and buggify marks of a plan, which exist only in the built-in brokers.
+pub(crate) fn built_in_only(plan: &Plan) -> Vec<Obstacle> {
     let product = plan.system.title();
     let flaw = |flaw: &String| {
         Obstacle::new(format!("flaw {flaw}"), format!("real {product} cannot be given it: add --without-flaws"))
@@ -148,6 +153,12 @@ fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
         let what = format!("buggify {}", plan.buggify.join(", "));
         obstacles.push(Obstacle::new(what, format!("real {product} cannot be made to take rare paths")));
     }
+    obstacles
+}
+
+/// The parts of a plan, other than faults, that exist only in the simulator.
+fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
+    let mut obstacles = built_in_only(plan);
     let is_slower = |given: Latency, local: Latency| given.p50 > local.p50 || given.p99 > local.p99;
     let network = "the real run has the machine's own network";
     for (is_given, what, reason) in [

@@ -8,13 +8,14 @@ use trace::{Event, EventKind, Mode, Name, Phase, StopReason};
 use crate::error::ConfirmError;
 use crate::system::system_of;
 
-/// Runs the plan in the simulator with a full trace. Writes the replica assignments that the simulated controller chose
+/// Runs the plan on the built-in brokers with a full trace. Writes the replica assignments that the simulated controller chose
 /// into `plan`.
 ///
 /// # Errors
 /// If the run fails with an error.
 pub fn simulate(plan: &mut Plan) -> Result<Outcome, ConfirmError> {
-    let outcome = sim::run_plan(plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() })?;
+    let built_in = Plan { original: Default::default(), ..plan.clone() };
+    let outcome = sim::run_plan(&built_in, &RunOptions { trace: Mode::Full, ..RunOptions::default() })?;
     system_of(plan).pin_choices(plan, &outcome.events);
     Ok(outcome)
 }

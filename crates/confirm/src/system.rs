@@ -42,6 +42,9 @@ pub trait System {
     /// Writes the choices of the simulated cluster that the real one must repeat into the plan.
     fn pin_choices(&self, _: &mut Plan, _simulated: &[Event]) {}
 
+    /// Writes the further choices that a real-time start repeats by itself into the plan of a run in simulated time.
+    fn declare_choices(&self, _: &mut Plan, _simulated: &[Event]) {}
+
     /// The error for a start that was still `waiting` for a step after the timeout.
     fn not_ready(&self, plan: &Plan, seconds: u64, waiting: String) -> ConfirmError {
         ConfirmError::ClusterNotReady { system: plan.system, seconds, waiting }
@@ -94,6 +97,9 @@ pub fn implementation(system: scenario::System) -> &'static dyn System {
 
 /// Whether the real run of `plan` makes the check that found this violation.
 pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
+    if plan.original.is_selected() {
+        return crate::simulated_time::is_checked(plan, violation);
+    }
     let matches_signature = |condition: &Condition| violation.signature == format!("{}/{condition}", violation.oracle);
     match violation.oracle.as_str() {
         "never" => plan.expect.never.iter().any(matches_signature),

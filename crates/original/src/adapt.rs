@@ -17,7 +17,7 @@ pub struct Adapted {
 ///
 /// # Errors
 /// The first such part, and a line with `help:`.
-pub fn refuse_unsupported(plan: &Plan, product: &dyn Product) -> Result<(), String> {
+pub fn refuse_unsupported(plan: &Plan) -> Result<(), String> {
     let original = format!("the original {}", plan.system.title());
     if let Some(flaw) = plan.cluster.flaws.first() {
         let help = "add --without-flaws; a release that has the bug shows it by itself";
@@ -27,8 +27,7 @@ pub fn refuse_unsupported(plan: &Plan, product: &dyn Product) -> Result<(), Stri
         return Err(format!("the buggify mark `{mark}` does not exist in {original}\nhelp: add --set 'buggify=[]'"));
     }
     for fault in &plan.faults {
-        let unobservable = || conditions_of(fault).find_map(|condition| product.unobservable_reason(plan, condition));
-        if let Some(reason) = product.unsupported_reason(plan, fault).or_else(unobservable) {
+        if let Some(reason) = crate::support::unsupported_reason(plan, fault) {
             let (id, help) = (&fault.id, "change the fault, or leave out --original");
             return Err(format!("the fault `{id}` cannot be injected into {original}: {reason}\nhelp: {help}"));
         }

@@ -14,6 +14,7 @@ pub mod location;
 mod product;
 pub mod queue;
 pub mod rabbitmq;
+pub mod support;
 #[cfg(test)]
 mod testing;
 
@@ -68,7 +69,7 @@ pub fn prepare(plan: &Plan, train: Train<'_>) -> Result<Option<Prepared>, String
             .into());
     }
     let product = product::of(plan.system);
-    adapt::refuse_unsupported(plan, product)?;
+    adapt::refuse_unsupported(plan)?;
     let mut folders = product::Folders::new();
     for release in plan.original.releases() {
         if folders.iter().all(|(known, _)| known != release) {

@@ -39,6 +39,7 @@ pub static PROFILE: Profile = Profile {
     configure_served: serve::configure,
     installation_option: |arguments| arguments.activemq.clone(),
     find_installation,
+    modelled_release: |_| "6.3.3",
     chaos_scenarios: "activemq/chaos.toml",
     prepare_for_flaw: |plan, _| Some(plan),
 };
@@ -51,5 +52,5 @@ fn missing_confirms_note(report: &Report) -> Option<&'static str> {
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
     let name = &plan.name;
     let help = || format!("{name} is for ActiveMQ: name a folder with its jars with --activemq DIR or {FOLDER_ENV}");
-    Ok(Installation::ActiveMq(ActiveMq::find(&given_folder(arguments, plan, FOLDER_ENV)?.ok_or_else(help)?)?))
+    Ok(Installation::ActiveMq(ActiveMq::find(&given_folder(arguments, plan, Some(FOLDER_ENV))?.ok_or_else(help)?)?))
 }

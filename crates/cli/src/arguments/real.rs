@@ -141,6 +141,10 @@ pub struct Confirm {
     /// A run directory, a plan, or a scenario (a file, or a name such as `mail`).
     #[arg(value_name = "RUN|PLAN|SCENARIO")]
     pub what: PathBuf,
+    /// Run the real broker in simulated time: the answer repeats, all faults and your own programs take part, and no
+    /// privileges are needed. Without a folder, the release is the one that the built-in brokers follow.
+    #[arg(long)]
+    pub simulated: bool,
     /// An unpacked release of Apache Kafka, or a folder with its jars; Java comes from the PATH.
     #[arg(long, value_name = "DIR")]
     pub kafka: Option<PathBuf>,
@@ -160,7 +164,8 @@ pub struct Confirm {
     pub variant: Option<String>,
     #[command(flatten)]
     pub changes: Changes,
-    /// Keep the files and logs of all processes in this folder; default: in memory, freed at the end.
+    /// Keep the files and logs of all processes in this folder; default: in memory, freed at the end. With
+    /// --simulated, keep both runs there.
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
     /// Print one JSON object.

@@ -164,16 +164,15 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
     }
-    if plan.has_processes() || !plan.stubs.is_empty() {
-        if done.status() == Status::Failed && !programs::fails_at_start(&done.report.record) {
-            commands.push(("small", format!("shrink {directory}")));
-        }
+    if done.status() != Status::Failed || programs::fails_at_start(&done.report.record) {
         return commands;
     }
+    if plan.has_processes() || !plan.stubs.is_empty() {
+        commands.push(("small", format!("shrink {directory}")));
+    }
     // A real broker has none of the flaws, so `confirm` cannot reproduce their effects.
-    if done.status() == Status::Failed && plan.cluster.flaws.is_empty() {
-        let system = plan.system.name();
-        commands.push(("real", format!("confirm {directory} --{system} {}_DIR", system.to_uppercase())));
+    if plan.has_cluster() && plan.cluster.flaws.is_empty() && !plan.original.is_selected() {
+        commands.push(("real", format!("confirm {directory} --simulated")));
     }
     commands
 }

@@ -90,7 +90,7 @@ pub(super) fn load_one_variant(
     if variant.or(scenario.default_variant()).is_none() && !scenario.variants.is_empty() {
         let names: Vec<&str> = scenario.variants.iter().map(|variant| variant.name.as_str()).collect();
         return Err(CliError::input(format!(
-            "error: {} has several variants, and each takes minutes on real sockets: choose one with --variant ({})",
+            "error: {} has several variants, and each takes minutes: choose one with --variant ({})",
             path.display(),
             names.join(", ")
         )));
@@ -98,15 +98,27 @@ pub(super) fn load_one_variant(
     Ok(scenario)
 }
 
-/// Calls `run` on another thread and shows its progress.
+/// Calls `run`, which runs the plan in real time, and shows its progress.
 pub(super) fn run_in_real_time<E: Display + Send>(
     plan: &Plan,
     options: &RunOptions,
     run: impl FnOnce() -> Result<Outcome, E> + Send,
 ) -> Result<Outcome, CliError> {
     let started = Instant::now();
-    let mut progress = RunProgress::real_time(format!("{} seed {}", plan.name, plan.seed), plan);
-    let outcome = std::thread::scope(|scope| {
+    let progress = RunProgress::real_time(format!("{} seed {}", plan.name, plan.seed), plan);
+    let outcome = run_with_progress(progress, options, run)?;
+    let mut outcome = outcome.map_err(|error| CliError::broken(format!("error: {error}")))?;
+    outcome.record.wall_seconds = started.elapsed().as_secs_f64();
+    Ok(outcome)
+}
+
+/// Calls `run` on another thread, and shows the time that it reports to `options`.
+pub(super) fn run_with_progress<T: Send>(
+    mut progress: RunProgress,
+    options: &RunOptions,
+    run: impl FnOnce() -> T + Send,
+) -> Result<T, CliError> {
+    let result = std::thread::scope(|scope| {
         let (running, ended) = channel::<()>();
         let run = scope.spawn(move || {
             let _running = running;
@@ -118,10 +130,7 @@ pub(super) fn run_in_real_time<E: Display + Send>(
         run.join()
     });
     progress.finish();
-    let outcome = outcome.map_err(|_| CliError::broken("error: the run panicked"))?;
-    let mut outcome = outcome.map_err(|error| CliError::broken(format!("error: {error}")))?;
-    outcome.record.wall_seconds = started.elapsed().as_secs_f64();
-    Ok(outcome)
+    result.map_err(|_| CliError::broken("error: the run panicked"))
 }
 
 /// The folder for the nodes' files. A temporary one is removed on drop.

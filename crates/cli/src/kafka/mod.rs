@@ -41,6 +41,11 @@ pub static PROFILE: Profile = Profile {
     configure_served: serve::configure,
     installation_option: |arguments| arguments.kafka.clone(),
     find_installation,
+    modelled_release: |plan| match plan.cluster.controllers {
+        0 if plan.cluster.is_at_least(3, 7) => "3.9.1",
+        0 => "3.6.1",
+        _ => "4.3.2",
+    },
     chaos_scenarios: "chaos",
     prepare_for_flaw,
 };

@@ -41,6 +41,7 @@ pub static PROFILE: Profile = Profile {
     configure_served: serve::configure,
     installation_option: |arguments| arguments.rabbitmq.clone(),
     find_installation,
+    modelled_release: |plan| if plan.queueing.is_rabbitmq_3() { "3.10.8" } else { "4.2.5" },
     chaos_scenarios: "rabbitmq/chaos.toml",
     prepare_for_flaw: |plan, _| Some(plan),
 };
@@ -52,5 +53,5 @@ fn missing_confirms_note(report: &Report) -> Option<&'static str> {
 }
 
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
-    Ok(Installation::RabbitMq(RabbitMq::find(given_folder(arguments, plan, FOLDER_ENV)?.as_deref())?))
+    Ok(Installation::RabbitMq(RabbitMq::find(given_folder(arguments, plan, Some(FOLDER_ENV))?.as_deref())?))
 }

@@ -30,7 +30,7 @@ use crate::installation::Installation;
 use crate::machines::Machines;
 use crate::network::Network;
 use crate::outage::late_broker;
-use crate::plan::{Obstacle, RealPlan};
+use crate::plan::{Obstacle, RealPlan, remedy_for_slowness};
 use crate::simulation::warmup;
 use crate::system::{Release, System};
 
@@ -75,6 +75,10 @@ impl System for KafkaSystem {
         topics::pin_assignments(plan, simulated);
     }
 
+    fn declare_choices(&self, plan: &mut Plan, simulated: &[Event]) {
+        topics::declare_internal_topics(plan, simulated);
+    }
+
     fn not_ready(&self, _: &Plan, seconds: u64, waiting: String) -> ConfirmError {
         ConfirmError::NotReady { seconds, waiting }
     }
@@ -106,18 +110,20 @@ impl System for KafkaSystem {
         rows::rows(plan, simulated, real)
     }
 
-    fn random_differences(&self, _: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
+    fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
         let mut differences = Vec::new();
         let acked_during_warmup =
             |run: &Outcome| warmup(&run.events).iter().any(|event| matches!(event.kind, EventKind::RecordAcked { .. }));
         if acked_during_warmup(simulated) && !acked_during_warmup(real) {
             let reason =
-                "real Kafka acknowledged no record before the faults began: make it longer, or use an idle machine";
+                remedy_for_slowness(plan, "real Kafka acknowledged no record before the faults began: make it longer");
             differences.push(Obstacle::new("phases.warmup", reason));
         }
         if let [None, Some(broker)] = [simulated, real].map(|run| late_broker(&run.events, outage::is_serving)) {
-            let reason =
-                "its JVM was still starting at the next fault or at the end: leave more time, or use an idle machine";
+            let reason = remedy_for_slowness(
+                plan,
+                "its JVM was still starting at the next fault or at the end: leave more time",
+            );
             differences.push(Obstacle::new(format!("restart of {broker}"), reason));
         }
         differences

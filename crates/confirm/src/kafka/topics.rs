@@ -1,6 +1,6 @@
 //! Reads from the simulated run what the real run needs to know about topics: replica assignments, internal topics and compaction.
 
-use scenario::{OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
+use scenario::{Config, OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, Scope, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 
@@ -68,6 +68,23 @@ pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
         }
     }
     topics
+}
+
+/// Declares the [`internal_topics`], so that the run's setup creates them before a client needs a coordinator.
+pub fn declare_internal_topics(plan: &mut Plan, events: &[Event]) {
+    for InternalTopic { name, assignment, configs } in internal_topics(plan, events) {
+        let (partitions, replication) = (assignment.len() as u32, assignment[0].len() as u32);
+        let config = Config::new(Scope::Topic);
+        plan.topics.push(Topic {
+            name: name.to_owned(),
+            partitions,
+            replication,
+            assignment: Some(assignment),
+            config,
+        });
+        let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value));
+        plan.original.topic_configs.insert(name.to_owned(), configs.collect());
+    }
 }
 
 /// The user topics in which the simulated log cleaner compacted a log.

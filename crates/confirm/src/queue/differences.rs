@@ -8,7 +8,7 @@ use super::Labels;
 use super::measure::{is_confirm, is_serving, leaders};
 use super::rows::pauses;
 use crate::outage::late_broker;
-use crate::plan::Obstacle;
+use crate::plan::{Obstacle, remedy_for_slowness};
 use crate::simulation::warmup;
 
 /// The differences that may explain a row that differs, on a broker whose queues elect their leaders.
@@ -32,13 +32,13 @@ pub fn slow_machine(
     let mut differences = Vec::new();
     if [simulated, real].map(|run| warmup(&run.events).iter().any(is_confirm)) == [true, false] {
         let (product, confirmed) = (plan.system.title(), labels.confirmed);
-        let reason = format!(
-            "real {product} {confirmed} no message before the faults began: make it longer, or use an idle machine"
-        );
+        let reason = format!("real {product} {confirmed} no message before the faults began: make it longer");
+        let reason = remedy_for_slowness(plan, &reason);
         differences.push(Obstacle::new("phases.warmup", reason));
     }
     if let Some(broker) = late_broker {
-        let reason = "it was still starting at the next fault or at the end: leave more time, or use an idle machine";
+        let reason =
+            remedy_for_slowness(plan, "it was still starting at the next fault or at the end: leave more time");
         differences.push(Obstacle::new(format!("restart of {broker}"), reason));
     }
     differences.extend(slow_start(plan, simulated, real, labels));

@@ -1,0 +1,87 @@
+//! `odradek confirm`: repeats a run on a real broker and prints both results side by side.
+
+mod report;
+mod simulated;
+
+use std::path::{Path, PathBuf};
+
+use confirm::{Cluster, Comparison, ConfirmError, RealPlan};
+use scenario::{Plan, System};
+use sim::RunOptions;
+use trace::Mode;
+
+use super::serve::INTERRUPTED;
+use super::serve_scenario::{DataFolder, load_one_variant, run_in_real_time};
+use crate::Status;
+use crate::arguments::Confirm;
+use crate::directory::PLAN;
+use crate::error::CliError;
+use crate::profile::{FoundInstallation, Profile};
+use crate::{input, programs};
+
+/// Runs the plan in the simulator and on the real broker, and reports whether the results agree.
+pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
+    let broken = |error: ConfirmError| CliError::broken(format!("error: {error}"));
+    if confirm::is_in_namespaces() {
+        std::thread::spawn(|| {
+            confirm::wait_for_parent_exit();
+            errln!("interrupted: there is no result");
+            std::process::exit(INTERRUPTED);
+        });
+    }
+    let mut plan = plan(arguments)?;
+    if plan.has_cluster() && (arguments.simulated || plan.original.is_selected()) {
+        return simulated::confirm(arguments, plan);
+    }
+    let help = "add --simulated, which runs the original broker beside your programs";
+    programs::refuse_in_real_time(&plan, "confirm", help)?;
+    let installation = installation(arguments, &plan).map_err(|error| CliError::input(format!("error: {error}")))?;
+    if !confirm::is_in_namespaces() {
+        let code = confirm::reexec_in_namespaces().map_err(broken)?.code();
+        let statuses = [Status::Good, Status::Failed, Status::BadInput, Status::NotComparable];
+        return Ok(statuses.into_iter().find(|status| code == Some(*status as i32)).unwrap_or(Status::Broken));
+    }
+    let in_memory = Path::new(confirm::MEMORY_FOLDER).join("data");
+    let data = DataFolder::new(Some(arguments.data.as_deref().unwrap_or(&in_memory)))?;
+    errln!("{} seed {}: simulating", plan.name, plan.seed);
+    let ours = confirm::simulate(&mut plan).map_err(broken)?;
+    let real = RealPlan::for_installation(&plan, &ours.events, &installation);
+    for obstacle in &real.left_out {
+        errln!("left out: {obstacle}");
+    }
+    if !real.left_out.is_empty() {
+        errln!("the answer will be \"not comparable\"; running the rest of the plan");
+    }
+    let cluster =
+        Cluster::start_installation(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
+    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
+    let theirs = run_in_real_time(&real.plan, &options, || cluster.run(&options))?;
+    let comparison = Comparison::new(&real, &ours, &theirs);
+    report::print(arguments, &plan, installation.version(), &comparison, [&ours, &theirs])
+}
+
+/// Loads the plan from a run directory, a plan file or a scenario.
+fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
+    let file = if arguments.what.is_dir() { arguments.what.join(PLAN) } else { arguments.what.clone() };
+    input::resolve(&load_one_variant(&file, &arguments.changes, arguments.variant.as_deref())?, arguments.seed, None)
+}
+
+/// Finds the real broker for the plan, and checks that it can run the plan's cluster.
+fn installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
+    let installation = (Profile::of(plan.system).find_installation)(arguments, plan)?;
+    installation.check(plan)?;
+    Ok(installation)
+}
+
+/// The folder that the option for the plan's broker names, or else the environment `variable`.
+///
+/// # Errors
+/// If the option of another broker is given.
+pub fn given_folder(arguments: &Confirm, plan: &Plan, variable: Option<&str>) -> Result<Option<PathBuf>, String> {
+    let (name, system) = (&plan.name, plan.system);
+    match System::ALL.iter().find_map(|it| Some((*it, (Profile::of(*it).installation_option)(arguments)?))) {
+        Some((given, folder)) if given == system => Ok(Some(folder)),
+        Some((other, _)) => Err(format!("{name} is for {}: replace --{other} with --{system} DIR", system.title())),
+        None => Ok(variable.and_then(std::env::var_os).filter(|folder| !folder.is_empty()).map(PathBuf::from)),
+    }
+}

@@ -1,0 +1,84 @@
+//! `odradek confirm --simulated`: runs the original broker in simulated time, so that the answer repeats.
+
+use std::path::Path;
+
+use confirm::{Comparison, ConfirmError, RealPlan};
+use scenario::Plan;
+use sim::{Outcome, RunError, RunOptions};
+use trace::Mode;
+
+use super::{given_folder, report};
+use crate::Status;
+use crate::arguments::Confirm;
+use crate::commands::serve_scenario::run_with_progress;
+use crate::directory::{self, DIGEST, Draft, PLAN, VERDICT};
+use crate::error::CliError;
+use crate::profile::Profile;
+use crate::progress::RunProgress;
+use crate::trace_spool::SpoolWriter;
+
+/// The run directories below `--data`.
+const FOLDERS: [&str; 2] = ["built-in", "original"];
+
+/// Runs the plan on the built-in brokers and on the original, and reports whether the results agree.
+pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> {
+    plan.original.release = Some(release(arguments, &plan)?);
+    let drafts = arguments.data.iter().flat_map(|data| FOLDERS.map(|folder| Draft::begin(&data.join(folder))));
+    let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
+    sim::prepare_original(&RealPlan::for_original(&plan, &[]).plan).map_err(run_error)?;
+    let built_in = Plan { original: Default::default(), ..plan.clone() };
+    let ours = confirm::simulate(&mut plan).map_err(|error| match error {
+        ConfirmError::Run(error) => run_error(error),
+        other => CliError::broken(format!("error: {other}")),
+    })?;
+    let real = RealPlan::for_original(&plan, &ours.events);
+    for obstacle in &real.left_out {
+        errln!("not in both runs: {obstacle}");
+    }
+    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
+    let progress = RunProgress::new(format!("{} seed {}, on the original", plan.name, plan.seed), &plan);
+    let run = || sim::run_plan_with_warnings(&real.plan, &options, &Default::default());
+    let (theirs, warnings) = run_with_progress(progress, &options, run)?.map_err(run_error)?;
+    let mut comparison = Comparison::new(&real, &ours, &theirs);
+    let limits = warnings.iter().filter(|warning| warning.signature.starts_with("unchecked/"));
+    comparison.notes.extend(limits.map(|warning| warning.message.clone()));
+    for (draft, (plan, outcome)) in drafts.into_iter().zip([(&built_in, &ours), (&real.plan, &theirs)]) {
+        save(draft, plan, outcome)?;
+    }
+    let title = theirs.record.original.as_ref().and_then(|it| it.releases.first()).expect("the run had an original");
+    report::print(arguments, &plan, title.rsplit(' ').next().unwrap_or(title), &comparison, [&ours, &theirs])
+}
+
+/// The folder of the broker's own option, or else the plan's release, or else the version that the built-in brokers follow.
+fn release(arguments: &Confirm, plan: &Plan) -> Result<String, CliError> {
+    let profile = Profile::of(plan.system);
+    let given = given_folder(arguments, plan, None).map_err(|error| CliError::input(format!("error: {error}")))?;
+    let absolute = |folder: &Path| std::path::absolute(folder).map_err(|error| CliError::file(folder, "read", &error));
+    Ok(match given {
+        Some(folder) => absolute(&folder)?.display().to_string(),
+        None => plan.original.release.clone().unwrap_or_else(|| (profile.modelled_release)(plan).to_owned()),
+    })
+}
+
+fn run_error(error: RunError) -> CliError {
+    match error {
+        RunError::Program(message) => CliError::input(format!("error: {message}")),
+        other => CliError::broken(format!("error: {other}")),
+    }
+}
+
+/// Writes a run directory.
+fn save(draft: Draft, plan: &Plan, outcome: &Outcome) -> Result<(), CliError> {
+    let trace = draft.trace();
+    let write_trace = || {
+        let writer = SpoolWriter::start(crate::output::folder_of(&trace), plan)?;
+        // A writer that has failed reports its error below.
+        let _ = writer.sink().send(outcome.events.clone());
+        writer.finish()?.copy_to(&trace, plan, outcome)
+    };
+    write_trace().map_err(|error| CliError::file(&trace, "write", &error))?;
+    draft.write(PLAN, &plan.to_toml())?;
+    draft.write(DIGEST, &outcome.digest.render(false))?;
+    draft.write(VERDICT, &directory::record_line(&outcome.record, None, &[])?)?;
+    draft.commit()
+}

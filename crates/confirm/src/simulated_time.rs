@@ -1,0 +1,116 @@
+//! Adapts a plan for a comparison with the original broker in simulated time.
+
+use original::support;
+use scenario::{Condition, Plan};
+use sim::ViolationRecord;
+use trace::Event;
+
+use crate::plan::{Obstacle, RealPlan, built_in_only};
+use crate::simulation;
+use crate::system::system_of;
+
+impl RealPlan {
+    /// Adapts a plan that names an original release, so that [`sim::run_plan`] can run it. `simulated` are the events
+    /// of its run on the built-in brokers.
+    ///
+    /// # Panics
+    /// If the plan names no release.
+    pub fn for_original(full_plan: &Plan, simulated: &[Event]) -> RealPlan {
+        assert!(full_plan.original.is_selected(), "the plan names no original release");
+        let (mut plan, skipped) = sim::without_faults(full_plan, |fault| support::unsupported_reason(full_plan, fault));
+        plan.reseeds.clone_from(&full_plan.reseeds);
+        plan.cluster.flaws.clear();
+        plan.original.upgrades.retain(|id, _| skipped.iter().all(|it| it.fault != *id));
+        system_of(full_plan).declare_choices(&mut plan, simulated);
+        let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
+        RealPlan {
+            left_out: faults.chain(built_in_only(full_plan)).chain(original_only(full_plan)).collect(),
+            plan,
+            skipped,
+            version_note: None,
+            fsync_shim: None,
+            internal_topics: Vec::new(),
+            clean_exits: simulation::clean_exits(simulated),
+            first_starts: simulation::first_starts(simulated),
+        }
+    }
+}
+
+/// The parts of a plan that the built-in brokers do not apply.
+fn original_only(Plan { original, .. }: &Plan) -> impl Iterator<Item = Obstacle> {
+    let settings = original.config.keys().chain(original.topic_configs.values().flat_map(|it| it.keys()));
+    let parts = (settings.map(|name| format!("setting {name}")))
+        .chain(original.plugins.iter().map(|plugin| format!("plugin {plugin}")))
+        .chain(original.upgrades.keys().map(|fault| format!("upgrade_to of fault {fault}")));
+    parts.map(|part| Obstacle::new(part, "only the original broker has it"))
+}
+
+/// Whether a run on the plan's original makes the check that found this violation.
+pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
+    let is_observed = |condition: &Condition| {
+        violation.signature == format!("{}/{condition}", violation.oracle) && support::is_observable(plan, condition)
+    };
+    match violation.oracle.as_str() {
+        "never" => plan.expect.never.iter().any(is_observed),
+        "eventually" => plan.expect.eventually.iter().any(|eventually| is_observed(&eventually.that)),
+        "panic" => false,
+        // Flows, queries and programs are judged without the brokers' events.
+        oracle => {
+            plan.system.catalogue().oracles.iter().all(|it| it.slug != oracle) || support::can_judge(plan, oracle)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use scenario::OFFSETS_TOPIC;
+
+    use super::*;
+    use crate::testing::{plan, simulated};
+    use crate::{Answer, Comparison};
+
+    fn on_original(mut plan: Plan) -> Plan {
+        plan.original.release = Some("4.3.2".into());
+        plan
+    }
+
+    fn left_out(cluster: &str, rest: &str) -> Vec<String> {
+        let real = RealPlan::for_original(&on_original(plan(&format!("controllers = 3\n{cluster}"), rest)), &[]);
+        assert!(real.plan.cluster.flaws.is_empty() && real.plan.buggify.is_empty());
+        real.left_out.into_iter().map(|obstacle| obstacle.what).collect()
+    }
+
+    #[test]
+    fn the_faults_and_networks_that_real_time_lacks_are_compared() {
+        let faults = ["'clock'\njump = '5s'", "'stall-disk'", "'power-loss'\nkeep = 'random'"];
+        let faults = faults.map(|kind| format!("[[fault]]\nat = '1s'\nnode = 'broker-1'\nkind = {kind}\n")).concat();
+        assert_eq!(left_out("", &format!("{faults}[network]\nloss = '5%'")), [""; 0]);
+    }
+
+    #[test]
+    fn a_part_that_only_one_kind_of_broker_has_is_left_out_by_name() {
+        assert_eq!(left_out("flaws = ['canary']", ""), ["flaw canary"]);
+        let own = "[original]\nrelease = '4.3.2'\nconfig = { num.network.threads = 1 }";
+        assert_eq!(left_out("", own), ["setting num.network.threads"]);
+    }
+
+    #[test]
+    fn the_original_gets_the_internal_topics_of_the_built_in_run() {
+        let (plan, outcome) = simulated();
+        let real = RealPlan::for_original(&on_original(plan), &outcome.events);
+        let offsets = real.plan.topics.iter().find(|topic| topic.name == OFFSETS_TOPIC).unwrap();
+        assert_eq!(offsets.assignment.as_ref().map(Vec::len), Some(2));
+        assert_eq!(Plan::parse("plan.toml", &real.plan.to_toml()).unwrap(), real.plan);
+    }
+
+    #[test]
+    fn a_flow_that_fails_only_on_the_built_in_brokers_is_a_difference() {
+        let (plan, original) = simulated();
+        let real = RealPlan::for_original(&on_original(plan), &original.events);
+        let mut built_in = original.clone();
+        let (oracle, signature, at, summary) = ("flow".into(), "flow/missing/a/b".into(), String::new(), String::new());
+        built_in.record.violations.push(ViolationRecord { oracle, expected: false, signature, event: 1, at, summary });
+        assert_eq!(Comparison::new(&real, &original, &original).answer(), Answer::Agrees);
+        assert_eq!(Comparison::new(&real, &built_in, &original).answer(), Answer::Differs);
+    }
+}

@@ -1,0 +1,23 @@
+//! Says which parts of a plan an original supports in simulated time, for callers that leave the others out.
+
+use scenario::{Condition, Fault, Plan};
+
+use crate::adapt::conditions_of;
+use crate::product;
+
+/// Whether an oracle of the system's catalogue can judge the plan on its original.
+pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
+    product::of(plan.system).can_judge(plan, oracle)
+}
+
+/// Whether a condition can be evaluated on the plan's original.
+pub fn is_observable(plan: &Plan, condition: &Condition) -> bool {
+    product::of(plan.system).unobservable_reason(plan, condition).is_none()
+}
+
+/// The reason why a fault cannot be injected into the plan's original, if any.
+pub fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
+    let product = product::of(plan.system);
+    let unobservable = || conditions_of(fault).find_map(|condition| product.unobservable_reason(plan, condition));
+    product.unsupported_reason(plan, fault).or_else(unobservable)
+}
