@@ -154,6 +154,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
         Command::View(view) => commands::view::view(&view),
         Command::Serve(serve) => commands::serve::serve(&serve),
         Command::Confirm(confirm) => commands::confirm::confirm(&confirm),
+        Command::Install(install) => commands::install::install(&install),
         Command::Fault(fault) => commands::control::fault(&fault),
         Command::State(control) => commands::control::state(&control),
         Command::Verdict(control) => commands::control::verdict(&control),

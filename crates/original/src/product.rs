@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use scenario::{Condition, Fault, Plan, System};
 
+use crate::install::Distribution;
 use crate::{NewOriginal, Train, activemq, kafka, rabbitmq};
 
 /// The releases of a plan, each as the plan names it and with its folder. The run begins with the first.
@@ -12,6 +13,9 @@ pub type Folders = Vec<(String, PathBuf)>;
 /// The original of one kind of broker, in simulated time.
 pub trait Product: Sync {
     fn system(&self) -> System;
+
+    /// The source of the releases, and the files by which one is recognised.
+    fn distribution(&self) -> &'static Distribution;
 
     /// Checks that the releases can run the plan, and fills the cache. Also returns the title of each release.
     ///

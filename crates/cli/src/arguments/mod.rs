@@ -2,6 +2,7 @@
 
 mod assess;
 mod help;
+mod original;
 mod real;
 mod search_kind;
 mod test;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 
 pub use self::assess::{Assess, FailOn};
+pub use self::original::{Install, Release};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
 pub use search_kind::SearchKind;
@@ -73,6 +75,8 @@ pub enum Command {
     /// Repeat a run on real Kafka, RabbitMQ or ActiveMQ and compare the results.
     #[command(after_help = "Exit status: 0 if they agree, 1 if they differ, 4 if they are not comparable.")]
     Confirm(Confirm),
+    /// Install a release of Kafka, RabbitMQ or ActiveMQ for --original.
+    Install(Install),
     /// Crash, pause or isolate nodes of a served cluster.
     Fault(Fault),
     /// Print the nodes, leaders and faults of a served cluster.
@@ -108,6 +112,9 @@ pub struct Changes {
     /// Switch the scenario's flaws off and apply its [control] settings.
     #[arg(long)]
     pub without_flaws: bool,
+    /// Run the original broker in place of the built-in one: the folder of a release, or a version from `odradek install`.
+    #[arg(long, value_name = "DIR|VERSION", value_parser = Release::parse)]
+    pub original: Option<Release>,
 }
 
 /// The choice among a scenario's variants.

@@ -11,6 +11,7 @@ pub mod diff;
 pub mod explain;
 pub mod export;
 pub mod flaws;
+pub mod install;
 pub mod likelihood;
 pub mod new;
 mod new_from;
@@ -98,6 +99,9 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
     }
     if changes.without_flaws {
         args.push("--without-flaws".into());
+    }
+    if let Some(release) = &changes.original {
+        args.extend(["--original".into(), shell_quote(&release.argument)]);
     }
     args
 }

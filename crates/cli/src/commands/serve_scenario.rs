@@ -32,7 +32,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 /// Runs a scenario in real time and prints its result.
 pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError> {
     let (set, properties) = (arguments.set.clone(), arguments.properties.clone());
-    let changes = Changes { set, properties, without_flaws: arguments.without_flaws };
+    let changes = Changes { set, properties, without_flaws: arguments.without_flaws, original: None };
     let scenario = load_one_variant(path, &changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
     let help = "use `odradek run`; or start a cluster with `odradek serve`, start the program yourself, and use `odradek fault`";

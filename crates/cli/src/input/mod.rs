@@ -10,7 +10,7 @@ use trace::{Event, Header, TraceError, TraceReader};
 
 pub use folders::{is_folder, scenario_files, scenarios_below};
 
-use crate::arguments::{Changes, Variants};
+use crate::arguments::{Changes, Release, Variants};
 use crate::directory::{self, TRACE};
 use crate::encoding;
 use crate::error::CliError;
@@ -31,7 +31,8 @@ pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result
 }
 
 fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
-    let set = changes.properties.iter().flat_map(SettingsFile::changes).chain(changes.set.iter().cloned()).collect();
+    let set = changes.properties.iter().flat_map(SettingsFile::changes).chain(changes.set.iter().cloned());
+    let set = set.chain(changes.original.as_ref().map(Release::change)).collect();
     let options = Options { set, without_flaws: changes.without_flaws, variant: variant.map(str::to_owned) };
     source.parse(&options).map_err(|mut error| {
         changes.properties.iter().for_each(|file| file.cite(&mut error));

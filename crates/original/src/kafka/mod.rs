@@ -1,6 +1,7 @@
 //! The original Apache Kafka: its releases, its configuration, and polling it over its protocol.
 
 pub mod connection;
+mod distribution;
 mod fit;
 mod format;
 pub mod groups;
@@ -22,6 +23,10 @@ pub(crate) struct KafkaProduct;
 impl Product for KafkaProduct {
     fn system(&self) -> System {
         System::Kafka
+    }
+
+    fn distribution(&self) -> &'static crate::install::Distribution {
+        &distribution::DISTRIBUTION
     }
 
     fn prepare(&self, plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {

@@ -1,5 +1,7 @@
 //! The original RabbitMQ.
 
+mod distribution;
+
 use scenario::{Condition, Plan, System};
 
 use crate::product::{Folders, Product};
@@ -10,6 +12,10 @@ pub(crate) struct RabbitMqProduct;
 impl Product for RabbitMqProduct {
     fn system(&self) -> System {
         System::RabbitMq
+    }
+
+    fn distribution(&self) -> &'static crate::install::Distribution {
+        &distribution::DISTRIBUTION
     }
 
     fn prepare(&self, _: &Plan, _: &Folders, _: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
