@@ -3,7 +3,6 @@
 use std::process::Command;
 
 use original::java::OPTIONS;
-pub use original::java::installed_version;
 
 /// The command that starts a JVM in a machine's network namespace. `memory` is the limit of its heap, such as `128m`.
 pub fn command(machine: &str, memory: &str) -> Command {

@@ -74,7 +74,7 @@ pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
 
 /// A release of ActiveMQ without jars.
 pub fn activemq(version: &str) -> ActiveMq {
-    ActiveMq { version: version.to_owned(), jars: vec!["lib".into()] }
+    original::activemq::release::unchecked(version, "lib".into())
 }
 
 /// Like [`queue_plan`], with two ActiveMQ brokers.

@@ -9,6 +9,7 @@
 
 mod device;
 mod error;
+mod file_server;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod linux;
 mod types;
@@ -17,6 +18,7 @@ mod unsupported;
 
 pub use device::{Device, Keep, Losses};
 pub use error::Error;
+pub use file_server::{FileRequest, FileResponse, FileServer};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use linux::{Overlay, Program};
 pub use types::{

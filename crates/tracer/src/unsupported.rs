@@ -44,6 +44,10 @@ impl Overlay {
         match self.0 {}
     }
 
+    pub fn mount(&self, _: &str, _: &Overlay, _: std::rc::Rc<dyn crate::FileServer>) -> io::Result<()> {
+        match self.0 {}
+    }
+
     pub fn mapped_files(&self) -> Vec<PathBuf> {
         match self.0 {}
     }

@@ -57,6 +57,13 @@ impl StoreClient {
         }
     }
 
+    /// Waits for a response of the store, without its lock.
+    pub async fn ping_without_lock(host: &Host, address: Address, is_write: bool, cause: EventId) {
+        let mut client =
+            StoreClient { host: host.clone(), address, connection: None, epoch: 0, needs_lock: false, cause };
+        client.connect(&Request::File { operation: Operation::Ping { is_write }, needs_lock: false }).await;
+    }
+
     /// A number from 1 that is greater for each new holder.
     pub fn epoch(&self) -> u64 {
         self.epoch
@@ -133,6 +140,12 @@ impl StoreClient {
     /// Deletes a file if it exists.
     pub async fn delete(&mut self, file: &str) -> Result<(), StoreError> {
         self.call(Operation::Delete { file: file.into() }).await.map(drop)
+    }
+
+    /// Makes a request that changes nothing, for a broker whose files are not on the store's simulated disk. Traces show
+    /// it as a write or a read.
+    pub async fn ping(&mut self, is_write: bool) -> Result<(), StoreError> {
+        self.call(Operation::Ping { is_write }).await.map(drop)
     }
 
     fn call(&mut self, operation: Operation) -> BoxFuture<'_, Result<Bytes, StoreError>> {

@@ -13,6 +13,7 @@ pub const DIRECTORY: &str = "kahadb";
 /// Calls `on_change` with the number of bytes written as soon as a file has changed, which is before the sync.
 pub async fn execute(disk: &Disk, operation: Operation, on_change: &mut dyn FnMut(u64)) -> io::Result<Bytes> {
     match operation {
+        Operation::Ping { .. } => {}
         Operation::List => return list(disk).await,
         Operation::Read { file, position } => {
             return open(disk, &file, position, Open::Existing)?.read_at(position, CHUNK);

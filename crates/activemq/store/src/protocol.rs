@@ -16,9 +16,9 @@ pub const CHUNK: usize = 512 << 10;
 pub const RENEW_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The names of the frames in traces, by tag.
-const LABELS: [&str; 14] = [
+const LABELS: [&str; 16] = [
     "Renew", "Acquire", "Reclaim", "List", "Read", "Write", "Truncate", "Rename", "Delete", "Granted", "Denied",
-    "Done", "Failed", "Write",
+    "Done", "Failed", "Write", "Read", "Write",
 ];
 
 #[derive(Clone, PartialEq, Debug)]
@@ -42,11 +42,31 @@ pub enum Request {
 #[derive(Clone, PartialEq, Debug)]
 pub enum Operation {
     List,
-    Read { file: String, position: u64 },
-    Write { file: String, position: u64, data: Bytes, syncs: bool },
-    Truncate { file: String, length: u64 },
-    Rename { from: String, to: String },
-    Delete { file: String },
+    Read {
+        file: String,
+        position: u64,
+    },
+    Write {
+        file: String,
+        position: u64,
+        data: Bytes,
+        syncs: bool,
+    },
+    Truncate {
+        file: String,
+        length: u64,
+    },
+    Rename {
+        from: String,
+        to: String,
+    },
+    Delete {
+        file: String,
+    },
+    /// Stands for a read or a write of files that are not on the store's simulated disk.
+    Ping {
+        is_write: bool,
+    },
 }
 
 #[derive(Clone, PartialEq, Debug)]
@@ -117,6 +137,7 @@ impl Operation {
             Operation::Truncate { file, length } => out.u8(6).bytes(file).u64(*length),
             Operation::Rename { from, to } => out.u8(7).bytes(from).bytes(to),
             Operation::Delete { file } => out.u8(8).bytes(file),
+            Operation::Ping { is_write } => out.u8(14 + u8::from(*is_write)),
         }
     }
 
@@ -130,6 +151,7 @@ impl Operation {
             6 => Operation::Truncate { file: input.text()?, length: input.u64()? },
             7 => Operation::Rename { from: input.text()?, to: input.text()? },
             8 => Operation::Delete { file: input.text()? },
+            14 | 15 => Operation::Ping { is_write: tag == 15 },
             _ => return None,
         })
     }

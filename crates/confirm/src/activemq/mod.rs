@@ -1,11 +1,8 @@
 //! The parts of a real run that only ActiveMQ needs: its installation and processes, and reading their state.
 
 mod launcher;
-mod observable;
 mod observer;
-pub mod release;
 mod startup;
-mod status;
 mod support;
 mod takeovers;
 #[cfg(test)]
@@ -15,6 +12,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
+use original::activemq::observable;
+pub use original::activemq::release;
 use scenario::{Condition, Fault, Plan};
 use sim::Outcome;
 use trace::Event;
@@ -90,7 +89,7 @@ impl System for ActiveMqSystem {
     }
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
-        observable::unsupported_reason(plan, condition)
+        observable::unsupported_reason(plan, condition, &[])
     }
 
     fn can_judge(&self, _: &Plan, oracle: &str) -> bool {

@@ -7,8 +7,8 @@ use host::real::RealWorld;
 use trace::Name;
 
 use super::launcher::{Launcher, START_FILE};
+use super::observer::read_status;
 use super::release::ActiveMq;
-use super::status::Status;
 use crate::error::ConfirmError;
 use crate::machines::{Machines, write_new};
 use crate::network::Network;
@@ -39,7 +39,7 @@ pub fn start(
     write_new(&machines.folder(first).join(START_FILE), "")?;
     brokers.iter().try_for_each(|name| machines.start(name))?;
     startup.wait_for_running("starting", &brokers, |name| {
-        Status::read(&machines, name).is_some_and(|status| status.is_primary() || name != first)
+        read_status(&machines, name).is_some_and(|status| status.is_primary() || name != first)
     })?;
     startup.finish(&brokers)?;
     Ok((machines, network))

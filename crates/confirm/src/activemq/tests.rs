@@ -2,14 +2,15 @@
 
 use std::sync::LazyLock;
 
+use original::activemq::launcher::SOURCES;
+use original::activemq::observer::Observer;
+use original::activemq::status::Status;
 use scenario::{ClientKind, Plan, STORE_NODE, System};
 use sim::Outcome;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, StopReason, broker_name};
 
-use super::launcher::{Launcher, SOURCE};
-use super::observer::Observer;
-use super::status::Status;
+use super::launcher::Launcher;
 use crate::machines::Launch;
 use crate::testing::{activemq, activemq_plan};
 use crate::{Answer, Comparison, Installation, RealPlan};
@@ -73,7 +74,7 @@ fn each_broker_gets_its_own_settings_and_the_launcher_knows_every_one() {
     assert_eq!(settings("broker-1"), ["lockAcquireSleepInterval=2000"]);
     assert_eq!(settings("broker-2"), ["lockAcquireSleepInterval=2000", "storeUsage.limit=1073741824"]);
     for setting in System::ActiveMq.catalogue().settings.iter().copied().flatten() {
-        assert!(SOURCE.contains(&format!("case \"{}\" ->", setting.name)), "{}", setting.name);
+        assert!(SOURCES[0].1.contains(&format!("case \"{}\" ->", setting.name)), "{}", setting.name);
     }
 }
 

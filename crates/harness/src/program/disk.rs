@@ -91,8 +91,12 @@ impl Disks {
     }
 }
 
-/// Begins a fault on a node's disk: that of its program if it has one, or else the simulated one.
+/// Begins a fault on a node's disk: that of its program if it has one, or else the simulated one. A shared
+/// folder gets the fault too.
 pub fn add_fault(run: &RunContext, begun: EventId, node: Name, fault: DiskFault) {
+    if run.state.programs.originals.exported_by(node).is_some() {
+        run.state.programs.disks.device(run, node).faults.borrow_mut().push((begun, fault.clone()));
+    }
     match run.state.programs.node(node) {
         Some(_) => run.state.programs.disks.device(run, node).faults.borrow_mut().push((begun, fault)),
         None => run.world.disk_fault(begun, node, fault),
@@ -101,14 +105,18 @@ pub fn add_fault(run: &RunContext, begun: EventId, node: Name, fault: DiskFault)
 
 /// Cuts a node's power. A program loses the changes to its files that are not durable.
 pub fn lose_power(run: &RunContext, name: Name, cause: EventId, keep: Keep) {
+    let seeded_keep = || match keep {
+        Keep::None => tracer::Keep::None,
+        Keep::All => tracer::Keep::All,
+        Keep::Random => tracer::Keep::Random(
+            run.world.entropy(&format!("power-loss/{name}/{}", run.world.now_ns())).below(u64::MAX),
+        ),
+    };
+    if let Some(shared) = run.state.programs.originals.exported_by(name) {
+        shared.on_power_loss(seeded_keep());
+    }
     let files = run.state.programs.node(name).and_then(|node| {
-        let keep = match keep {
-            Keep::None => tracer::Keep::None,
-            Keep::All => tracer::Keep::All,
-            Keep::Random => tracer::Keep::Random(
-                run.world.entropy(&format!("power-loss/{name}/{}", run.world.now_ns())).below(u64::MAX),
-            ),
-        };
+        let keep = seeded_keep();
         let folder = node.created_folder()?;
         if keep != tracer::Keep::All {
             for path in folder.overlay.mapped_files().into_iter().filter(|path| !is_jvm_counters(path)) {

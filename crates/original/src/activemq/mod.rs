@@ -1,6 +1,13 @@
-//! The original ActiveMQ.
+//! The original ActiveMQ Classic: its releases, the program that runs a broker, and the reports of that program.
 
 mod distribution;
+pub mod launcher;
+pub mod observable;
+pub mod observer;
+pub mod release;
+mod simulated;
+pub mod status;
+mod store;
 
 use scenario::{Condition, Plan, System};
 
@@ -18,8 +25,8 @@ impl Product for ActiveMqProduct {
         &distribution::DISTRIBUTION
     }
 
-    fn prepare(&self, _: &Plan, _: &Folders, _: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
-        Err("the original ActiveMQ does not run in simulated time\nhelp: use `odradek confirm`".into())
+    fn prepare(&self, plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
+        simulated::prepare(plan, folders, train)
     }
 
     fn can_judge(&self, _: &Plan, oracle: &str) -> bool {
@@ -27,6 +34,6 @@ impl Product for ActiveMqProduct {
     }
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
-        queue::unsupported_reason(plan, condition, &[])
+        observable::unsupported_reason(plan, condition, &observable::STORE_MARKS)
     }
 }

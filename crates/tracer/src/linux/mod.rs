@@ -77,6 +77,7 @@ pub struct Program {
     has_ordinary_user: bool,
     network: Network,
     overlay: Overlay,
+    mount: Option<overlay::Mount>,
     /// The tracer's end of the socket for copies of descriptors.
     control: OwnedFd,
     /// The inodes of the pipes that stand for the output streams.
@@ -157,6 +158,10 @@ impl Program {
         if self.clock.set(clock) {
             // Deadlines on the wall clock have moved.
             self.threads.values_mut().for_each(Thread::retry);
+        }
+        if self.mount.is_some() {
+            // The file server may have responded.
+            self.retry_locks();
         }
         for input in std::mem::take(&mut self.inputs) {
             match input {

@@ -125,6 +125,7 @@ impl Program {
             has_ordinary_user,
             network: Network::new(&options.host_name, &options.hosts),
             overlay: overlay.clone(),
+            mount: overlay.tree().mount.clone(),
             control,
             streams: [(Stream::Stdout, fstat(&stdout.0)?.st_ino), (Stream::Stderr, fstat(&stderr.0)?.st_ino)],
             _stream_readers: [stdout.0, stderr.0],

@@ -83,7 +83,7 @@ pub struct Wait {
     /// The tracer's copies of descriptors, with the events of interest.
     pub descriptors: Vec<(Rc<OwnedFd>, PollFlags)>,
     pub futex: Option<FutexWait>,
-    /// Whether the call waits for a file lock.
+    /// Whether the call waits for a file lock or a file server.
     pub is_for_lock: bool,
     /// The signal mask that the call sets while it waits.
     pub signal_mask: Option<u64>,

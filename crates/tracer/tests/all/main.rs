@@ -7,6 +7,7 @@ mod bad_input;
 mod calls;
 mod disk;
 mod harness;
+mod mount;
 mod overlay;
 mod processes;
 mod sockets;

@@ -50,7 +50,7 @@ impl LocalSockets {
         LocalConnection { sockets: self.clone(), socket }
     }
 
-    fn wake(&self) {
+    pub(super) fn wake(&self) {
         self.has_inputs.set(true);
         self.process.take().into_iter().for_each(Waker::wake);
     }

@@ -9,6 +9,7 @@
 mod local;
 mod node;
 mod probe;
+mod shared;
 
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
@@ -22,6 +23,7 @@ pub use self::local::LocalConnection;
 pub(super) use self::local::LocalSockets;
 pub(super) use self::node::OriginalNode;
 pub use self::probe::Probe;
+pub use self::shared::SharedFolder;
 use super::listeners::tcp_framing;
 use super::server::cache::{Cache, Image};
 use super::server::inputs::Inputs;
@@ -70,18 +72,30 @@ pub struct Launch {
     pub initial_files: Vec<(String, Vec<u8>)>,
 }
 
-/// The nodes of a run's original, by name.
+/// The nodes of a run's original by name, and the folder that they share.
 #[derive(Default)]
-pub(crate) struct Originals(RefCell<Map<Name, Rc<OriginalNode>>>);
+pub(crate) struct Originals {
+    nodes: RefCell<Map<Name, Rc<OriginalNode>>>,
+    shared: RefCell<Option<Rc<SharedFolder>>>,
+}
 
 impl Originals {
     pub(super) fn get(&self, name: Name) -> Option<Rc<OriginalNode>> {
-        self.0.borrow().get(&name).cloned()
+        self.nodes.borrow().get(&name).cloned()
     }
 
     /// The node with this host name.
     pub(super) fn find(&self, host: &str) -> Option<Name> {
-        self.0.borrow().keys().copied().find(|node| node.as_str() == host)
+        self.nodes.borrow().keys().copied().find(|node| node.as_str() == host)
+    }
+
+    pub(super) fn shared_folder(&self) -> Option<Rc<SharedFolder>> {
+        self.shared.borrow().clone()
+    }
+
+    /// The shared folder, if this node serves it.
+    pub(super) fn exported_by(&self, node: Name) -> Option<Rc<SharedFolder>> {
+        self.shared_folder().filter(|folder| folder.node() == node)
     }
 
     pub fn contains(&self, name: Name) -> bool {
@@ -90,14 +104,14 @@ impl Originals {
 
     /// Quotes the log of the first node that has printed an error, as a suffix for a sentence.
     pub fn quote_errors(&self) -> String {
-        self.0.borrow().values().find_map(|node| node.quote_errors()).unwrap_or_default()
+        self.nodes.borrow().values().find_map(|node| node.quote_errors()).unwrap_or_default()
     }
 }
 
 /// Registers a node of the cluster without starting it.
 pub(crate) fn add_node(run: &RunContext, original: &Rc<dyn Original>, name: Name) {
     let node = OriginalNode::add(run, original.clone(), name);
-    run.state.programs.originals.0.borrow_mut().insert(name, node);
+    run.state.programs.originals.nodes.borrow_mut().insert(name, node);
 }
 
 /// Gives the next processes of these nodes the release that the fault names, if it names one.

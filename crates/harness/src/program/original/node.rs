@@ -122,6 +122,9 @@ impl OriginalNode {
         let folder = node.folder(&run.state.programs)?;
         let written = folder.overlay.working_directory().and_then(|folder| write_files(&folder, &launch));
         written.map_err(|error| Failure::of_folder(&node.program, &error))?;
+        if let Some((shared, server)) = self.observed.borrow().mount.take() {
+            shared.mount_in(&folder.overlay, server).map_err(|error| Failure::of_folder(&node.program, &error))?;
+        }
         host.emit(host.started(), EventKind::ReleaseStarted { release: Name::new(&launch.title) });
         self.program.borrow_mut().command = launch.command;
         self.program.borrow_mut().env = launch.env.into_iter().collect();

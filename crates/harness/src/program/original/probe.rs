@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use host::{Host, Notify};
 use trace::{EventId, EventKind, Name};
+use tracer::FileServer;
 
+use super::SharedFolder;
 use super::local::{LocalConnection, LocalSockets};
 use crate::run_state::RunContext;
 
@@ -20,6 +22,8 @@ pub(super) struct Observed {
     pub last_line: Cell<EventId>,
     /// Notified for each line of the log, and when a port is opened or closed.
     pub changed: Notify,
+    /// The folder that the process mounts when it starts.
+    pub mount: Cell<Option<(Rc<SharedFolder>, Rc<dyn FileServer>)>>,
 }
 
 /// An observer's access to one process. Clones share it.

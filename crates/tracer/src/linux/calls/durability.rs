@@ -10,6 +10,7 @@ use syscalls::Sysno::*;
 use super::transfer::Buffers;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
+use crate::linux::clock::UPTIME_NS;
 use crate::linux::disk::{Disk, Mapping, Number};
 use crate::linux::inject::checked;
 use crate::linux::overlay::errno;
@@ -27,6 +28,8 @@ pub struct OpenFile {
     pub number: Number,
     /// Whether the file is in `/dev/shm`.
     pub is_in_memory: bool,
+    /// Whether the file is in the mounted folder, so that `number` is one of the server's disk.
+    pub is_mounted: bool,
     /// The flags of `open`, which are read at the first write.
     flags: Option<i32>,
 }
@@ -47,10 +50,15 @@ fn offset_and_flags(call: Call, fd: i32) -> io::Result<(u64, i32)> {
 }
 
 impl Program {
-    /// The disk's model, at the program's time.
+    /// The disk's model, at the time of its machine.
     pub(super) fn disk(&self) -> RefMut<'_, Disk> {
         let mut disk = RefMut::map(self.overlay.tree(), |tree| &mut tree.disk);
-        disk.set_time(self.clock.now(), self.clock.read(libc::CLOCK_REALTIME));
+        match self.entered_mount().map(|it| it.server.clock()) {
+            Some(server) => {
+                disk.set_time(server.now_ns as i64 + UPTIME_NS, server.now_ns as i64 + server.wall_offset_ns)
+            }
+            None => disk.set_time(self.clock.now(), self.clock.read(libc::CLOCK_REALTIME)),
+        }
         disk
     }
 
@@ -64,7 +72,8 @@ impl Program {
         let mut file = None;
         if let Some(path) = path {
             let number = self.disk().number(&descriptor_path(call, fd).metadata()?);
-            file = Some(OpenFile { number, is_in_memory: self.overlay.tree().is_in_memory(&path), flags: None });
+            let (is_in_memory, is_mounted) = (self.overlay.tree().is_in_memory(&path), self.entered_mount().is_some());
+            file = Some(OpenFile { number, is_in_memory, is_mounted, flags: None });
         }
         self.process_of(call.thread).open_files.insert(fd, file);
         Ok(file)
@@ -74,7 +83,7 @@ impl Program {
     pub(in crate::linux) fn close_files(&mut self, process: Id, is_closed: impl Fn(i32) -> bool) {
         let Some(process) = self.processes.get_mut(&process) else { return };
         process.open_files.retain(|fd, file| {
-            if let Some(OpenFile { number, flags: Some(_), .. }) = file.filter(|_| is_closed(*fd)) {
+            if let Some(OpenFile { number, flags: Some(_), is_mounted: false, .. }) = file.filter(|_| is_closed(*fd)) {
                 self.overlay.tree().disk.on_closed(number);
             }
             !is_closed(*fd)

@@ -9,7 +9,7 @@ use crate::linux::Program;
 use crate::linux::thread::{State, Wait};
 
 /// The second argument with which a call that may wait for a lock fails instead.
-fn without_waiting(call: Call) -> Option<i32> {
+pub fn without_waiting(call: Call) -> Option<i32> {
     match (call.name?, call.int(1)) {
         (Sysno::flock, operation @ (libc::LOCK_SH | libc::LOCK_EX)) => Some(operation | libc::LOCK_NB),
         (Sysno::fcntl, libc::F_SETLKW) => Some(libc::F_SETLK),

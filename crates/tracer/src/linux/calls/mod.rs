@@ -11,6 +11,7 @@ mod limits;
 mod listing;
 mod locks;
 mod mappings;
+mod mount;
 mod netlink;
 mod operands;
 mod paths;
@@ -116,12 +117,16 @@ impl Program {
 
     pub(super) fn respond(&mut self, call: Call) -> io::Result<Response> {
         self.reopen_outdated(call)?;
-        match if self.has_ordinary_user { self.dispatch_as_user(call) } else { self.dispatch(call) } {
+        match self.use_mount(call).transpose().unwrap_or_else(|| self.dispatch_for_user(call)) {
             // The program has passed an invalid pointer.
             Err(error) if error.raw_os_error() == Some(libc::EFAULT) => Ok(failure(libc::EFAULT)),
             Ok(Response::Execute) if locks::is_locking(call) => or_failure(self.lock(call)),
             other => other,
         }
+    }
+
+    fn dispatch_for_user(&mut self, call: Call) -> io::Result<Response> {
+        if self.has_ordinary_user { self.dispatch_as_user(call) } else { self.dispatch(call) }
     }
 
     /// Like [`Program::dispatch`], but the kernel runs the call at once, with the arguments in `call`.

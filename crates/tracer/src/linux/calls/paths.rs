@@ -71,7 +71,7 @@ impl Program {
         };
         let mut passed = Passed { operand, path, base: "/".into() };
         if passed.path.is_relative() && !passed.is_empty() {
-            passed.base = self.overlay.tree().canonical(&call.tracee.path_of(operand.directory)?);
+            passed.base = self.canonical(&call.tracee.path_of(operand.directory)?);
         }
         if passed.base.is_absolute() { Ok(passed) } else { errno(libc::ENOTDIR) }
     }
@@ -152,7 +152,8 @@ impl Program {
 
     pub(super) fn current_directory(&mut self, call: Call) -> io::Result<Response> {
         checked(self.inject(call.thread, getcwd, &[SCRATCH, PAGE_SIZE])?)?;
-        let mut path = self.overlay.tree().shown(&call.tracee.read_path(SCRATCH)?).into_os_string().into_vec();
+        let canonical = self.canonical(&call.tracee.read_path(SCRATCH)?);
+        let mut path = self.overlay.tree().shown(&canonical).into_os_string().into_vec();
         path.push(0);
         if path.len() as u64 > call.arguments[1] {
             return errno(libc::ERANGE);

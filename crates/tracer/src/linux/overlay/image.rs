@@ -36,7 +36,7 @@ impl Overlay {
 }
 
 impl Tree {
-    fn in_working_directory(&self, name: &str) -> io::Result<PathBuf> {
+    pub(super) fn in_working_directory(&self, name: &str) -> io::Result<PathBuf> {
         match Path::new(name).components().collect::<Vec<_>>()[..] {
             [Component::Normal(name)] => Ok(self.dir.join(name)),
             _ => Err(io::Error::new(io::ErrorKind::InvalidInput, format!("`{name}` is not the name of a folder"))),

@@ -6,6 +6,7 @@
 
 mod copy;
 mod image;
+mod mount;
 mod power;
 mod resolve;
 mod tree;
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 pub use self::copy::Content;
+pub use self::mount::Mount;
 pub use self::resolve::{LastLink, reversed_names};
 pub use self::tree::{Entry, Kind, Listed, Tree};
 

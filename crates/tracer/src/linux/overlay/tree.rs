@@ -11,7 +11,7 @@ use std::os::unix::fs::{DirEntryExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use super::copy::{Content, copy, preserving_parent};
-use super::rebase;
+use super::{Mount, rebase};
 use crate::WORKING_DIRECTORY;
 use crate::linux::clock::SECOND;
 use crate::linux::disk::Disk;
@@ -85,6 +85,8 @@ pub struct Tree {
     pub(super) images: Vec<(PathBuf, PathBuf)>,
     /// The number of files that have been moved or linked out of the programs' sight.
     pub(super) hidden_files: u64,
+    /// The folder of another machine that the next program gets.
+    pub mount: Option<Mount>,
 }
 
 /// Whether the path names a device or the kernel's state, which cannot be copied.
@@ -94,9 +96,22 @@ fn is_virtual(path: &Path) -> bool {
 
 impl Tree {
     pub(super) fn new(dir: PathBuf, storage: Option<PathBuf>, is_left_out: Filter) -> Tree {
-        let (roots, unlisted, copied, directories, disk, images) = Default::default();
+        let (roots, unlisted, copied, directories, disk, images, hidden_files, mount) = Default::default();
         let mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
-        Tree { dir, storage, is_left_out, roots, mirrors, unlisted, copied, directories, disk, images, hidden_files: 0 }
+        Tree {
+            dir,
+            storage,
+            is_left_out,
+            roots,
+            mirrors,
+            unlisted,
+            copied,
+            directories,
+            disk,
+            images,
+            hidden_files,
+            mount,
+        }
     }
 
     pub fn is_private(&self, path: &Path) -> bool {

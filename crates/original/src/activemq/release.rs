@@ -67,10 +67,19 @@ impl ActiveMq {
         }
     }
 
-    /// The Java classpath that covers all the jars.
-    pub(super) fn classpath(&self) -> String {
-        self.jars.iter().map(|folder| format!("{}/*", folder.display())).collect::<Vec<_>>().join(":")
+    pub(crate) fn title(&self) -> String {
+        format!("ActiveMQ {}", self.version)
     }
+}
+
+/// A release that need not exist, for tests.
+pub fn unchecked(version: &str, jars: PathBuf) -> ActiveMq {
+    ActiveMq { version: version.to_owned(), jars: vec![jars] }
+}
+
+/// The Java classpath that covers all the jars of a release.
+pub fn classpath(release: &ActiveMq) -> String {
+    release.jars.iter().map(|folder| format!("{}/*", folder.display())).collect::<Vec<_>>().join(":")
 }
 
 /// The version in the name of the broker's jar, such as `activemq-broker-6.3.3.jar`.
@@ -95,7 +104,7 @@ mod tests {
             let folder = folder_with(&files.iter().map(String::as_str).collect::<Vec<_>>());
             let (release, root) = (ActiveMq::find_jars(folder.path()).unwrap(), folder.path().canonicalize().unwrap());
             assert_eq!(release.version, "6.3.3");
-            assert_eq!(release.classpath(), classpath.replace("ROOT", root.to_str().unwrap()));
+            assert_eq!(super::classpath(&release), classpath.replace("ROOT", root.to_str().unwrap()));
         }
     }
 

@@ -1,4 +1,5 @@
-//! Reads the file in which a running broker reports its role. `Broker.java` writes it.
+//! Reads the lines with which a running broker reports its role. In real time `Broker.java` writes all of them to a file.
+//! In simulated time it prints those that have changed.
 //!
 //! ```text
 //! process 17       the broker's process id
@@ -8,7 +9,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::machines::Machines;
+/// The start of a printed line.
+pub const PREFIX: &str = "odradek-status ";
 
 /// The steps of a broker's start, in their order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -25,41 +27,42 @@ pub enum Role {
 /// One broker's report.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Status {
+    /// A number that differs between the processes of one broker.
     pub process: u32,
+    /// The step that the broker has reached.
     pub role: Role,
     /// The number of messages in each queue that exists.
     pub depths: BTreeMap<String, usize>,
 }
 
 impl Status {
-    /// The latest status of a machine's running process; `None` until that process waits for the lock.
-    pub fn read(machines: &Machines, name: &str) -> Option<Status> {
-        let text = std::fs::read_to_string(machines.folder(name).join("status")).ok()?;
-        let status = Status::parse(&text).unwrap_or_else(|| panic!("{name} wrote an invalid status: {text}"));
-        (machines.process_id(name) == Some(status.process)).then_some(status)
-    }
-
+    /// Whether the broker has the store's lock, as far as it knows.
     pub fn has_lock(&self) -> bool {
         self.role != Role::Standby
     }
 
+    /// Whether the broker serves clients.
     pub fn is_primary(&self) -> bool {
         self.role == Role::Primary
     }
 
+    /// Parses all lines of a status. Returns `None` if one is unknown.
     pub fn parse(text: &str) -> Option<Status> {
         let mut status = Status::default();
-        for line in text.lines() {
-            match line.splitn(3, ' ').collect::<Vec<_>>()[..] {
-                ["process", id] => status.process = id.parse().ok()?,
-                ["standby"] => status.role = Role::Standby,
-                ["recovering"] => status.role = Role::Recovering,
-                ["primary"] => status.role = Role::Primary,
-                ["queue", depth, name] => _ = status.depths.insert(name.to_owned(), depth.parse().ok()?),
-                _ => return None,
-            }
+        text.lines().try_for_each(|line| status.apply(line)).map(|()| status)
+    }
+
+    /// Applies one line. Returns `None` for an unknown one.
+    pub fn apply(&mut self, line: &str) -> Option<()> {
+        match line.splitn(3, ' ').collect::<Vec<_>>()[..] {
+            ["process", id] => self.process = id.parse().ok()?,
+            ["standby"] => (self.role, self.depths) = (Role::Standby, BTreeMap::new()),
+            ["recovering"] => self.role = Role::Recovering,
+            ["primary"] => self.role = Role::Primary,
+            ["queue", depth, name] => _ = self.depths.insert(name.to_owned(), depth.parse().ok()?),
+            _ => return None,
         }
-        Some(status)
+        Some(())
     }
 }
 

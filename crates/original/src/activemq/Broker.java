@@ -5,9 +5,13 @@ import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import org.apache.activemq.broker.BrokerPlugin;
 import org.apache.activemq.broker.BrokerService;
 import org.apache.activemq.broker.TransportConnector;
 import org.apache.activemq.broker.region.RegionBroker;
@@ -17,18 +21,23 @@ import org.apache.activemq.broker.region.policy.PolicyMap;
 import org.apache.activemq.store.SharedFileLocker;
 import org.apache.activemq.store.kahadb.KahaDBPersistenceAdapter;
 import org.apache.activemq.usage.Usage;
+import org.apache.activemq.util.ServiceStopper;
 import org.apache.qpid.proton.Proton;
 import org.apache.qpid.proton.amqp.messaging.Source;
 import org.apache.qpid.proton.amqp.messaging.Target;
 import org.apache.qpid.proton.engine.EndpointState;
 
 /**
- * Runs one ActiveMQ broker in its machine's folder, and reports its role in the file that status.rs reads.
+ * Runs one ActiveMQ broker in its machine's folder, and reports its role in the lines that status.rs reads.
  *
  * Arguments: the shared KahaDB folder, a file that must exist before the first try for the lock, and settings as KEY=VALUE.
+ * Those after `--` are from `original.config`.
  */
 public class Broker extends SharedFileLocker {
+    private static final boolean IS_SIMULATED = Boolean.getBoolean("odradek.simulated");
+    private static final String STATUS_PREFIX = "odradek-status ";
     private static final int AMQP_PORT = 5672;
+    private static final int OPENWIRE_PORT = 61616;
     private static final long STATUS_INTERVAL_MS = 100;
     private static final long START_POLL_INTERVAL_MS = 10;
 
@@ -38,18 +47,26 @@ public class Broker extends SharedFileLocker {
     private final PolicyEntry topics = new PolicyEntry();
     private final ConstantPendingMessageLimitStrategy pendingLimit = new ConstantPendingMessageLimitStrategy();
     private final Map<Usage<?>, Long> limits = new LinkedHashMap<>();
+    private final TransportConnector amqp = new TransportConnector();
+    private final TransportConnector openWire = new TransportConnector();
+    private final Map<String, BrokerPlugin> plugins = new TreeMap<>();
     private final Path startFile;
-    private String uri = "amqp://0.0.0.0:" + AMQP_PORT;
+    private String amqpUri = "amqp://0.0.0.0:" + AMQP_PORT;
+    private String openWireUri = "tcp://0.0.0.0:" + OPENWIRE_PORT;
     private boolean isFirstPrimary;
+    /** The role and the depths of the latest report. */
+    private String role = "";
+    private Map<String, Long> depths = Map.of();
 
     public static void main(String[] arguments) {
         try {
-            Broker broker = new Broker(new File(arguments[0]), Path.of(arguments[1]));
-            for (String setting : List.of(arguments).subList(2, arguments.length)) {
-                String[] parts = setting.split("=", 2);
-                broker.set(parts[0], parts[1]);
-            }
-            broker.serve();
+            Broker broker;
+            // A broker that has lost its lock or its store requests a restart, which the distribution makes in the same JVM.
+            do {
+                broker = new Broker(new File(arguments[0]), Path.of(arguments[1]));
+                broker.configure(List.of(arguments).subList(2, arguments.length));
+                broker.serve();
+            } while (broker.service.isRestartRequested());
         } catch (Throwable error) {
             error.printStackTrace();
         }
@@ -71,6 +88,61 @@ public class Broker extends SharedFileLocker {
         topics.setPendingMessageLimitStrategy(pendingLimit);
     }
 
+    private void configure(List<String> arguments) throws Exception {
+        int end = arguments.contains("--") ? arguments.indexOf("--") : arguments.size();
+        arguments.subList(0, end).stream().map(it -> it.split("=", 2)).forEach(parts -> set(parts[0], parts[1]));
+        limits.forEach(Usage::setLimit);
+        // addConnector(String) would open the port of a standby.
+        amqp.setName("amqp");
+        amqp.setUri(new URI(amqpUri));
+        openWire.setName("openwire");
+        openWire.setUri(new URI(openWireUri));
+
+        List<String[]> passed = new ArrayList<>();
+        arguments.stream().skip(end + 1).forEach(it -> passed.add(it.split("=", 2)));
+        // A bean is created before its properties are set.
+        passed.sort(Comparator.comparing(parts -> parts[0].replaceFirst("\\." + Beans.CLASS + "$", "")));
+        for (String[] parts : passed) {
+            try {
+                passThrough(List.of(parts[0].split("\\.", -1)), parts[1]);
+            } catch (IllegalArgumentException | ReflectiveOperationException error) {
+                String reason = error.getClass() == IllegalArgumentException.class ? error.getMessage() : error.toString();
+                System.err.println("error: cannot set `" + parts[0] + "` of original.config: " + reason);
+                System.exit(1);
+            }
+        }
+        limits.replaceAll((usage, limit) -> usage.getLimit());
+        service.setPlugins(plugins.values().toArray(new BrokerPlugin[0]));
+    }
+
+    /** Applies a setting of `original.config`, whose first name selects a bean. */
+    private void passThrough(List<String> path, String value) throws ReflectiveOperationException {
+        if (path.get(0).equals("plugins") && path.size() > 2) {
+            String name = path.get(1);
+            if (path.subList(2, path.size()).equals(List.of(Beans.CLASS))) {
+                plugins.put(name, Beans.create(value, BrokerPlugin.class));
+            } else if (plugins.containsKey(name)) {
+                Beans.set(plugins.get(name), path.subList(2, path.size()), value);
+            } else {
+                throw new IllegalArgumentException("set `plugins." + name + ".class` too");
+            }
+            return;
+        }
+        List<Object> beans = switch (path.get(0)) {
+            case "broker" -> List.of(service);
+            case "kahaDB" -> List.of(store);
+            case "policyEntry" -> List.of(queues, topics);
+            case "queuePolicy" -> List.of(queues);
+            case "topicPolicy" -> List.of(topics);
+            case "transportConnector" -> List.of(amqp, openWire);
+            default -> throw new IllegalArgumentException("a name begins with broker, kahaDB, policyEntry, queuePolicy, "
+                    + "topicPolicy, transportConnector or plugins.NAME");
+        };
+        for (Object bean : beans) {
+            Beans.set(bean, path.subList(1, path.size()), value);
+        }
+    }
+
     /** Applies a setting of the scenario. Times are in milliseconds, and sizes in bytes. */
     private void set(String key, String value) {
         List<PolicyEntry> policies = List.of(queues, topics);
@@ -88,34 +160,31 @@ public class Broker extends SharedFileLocker {
             case "maxPageSize" -> policies.forEach(it -> it.setMaxPageSize(Integer.parseInt(value)));
             case "constantPendingMessageLimitStrategy.limit" -> pendingLimit.setLimit(Integer.parseInt(value));
             // Without the prefix `transport.`, the connector ignores the option.
-            case "wireFormat.idleTimeout" -> uri += "?transport.wireFormat.idleTimeout=" + Integer.parseInt(value);
-            // This applies only to OpenWire, which no client of a real run speaks.
-            case "wireFormat.maxInactivityDuration" -> {}
+            case "wireFormat.idleTimeout" -> amqpUri += "?transport.wireFormat.idleTimeout=" + Integer.parseInt(value);
+            case "wireFormat.maxInactivityDuration" -> openWireUri += "?" + key + "=" + Long.parseLong(value);
             default -> throw new IllegalArgumentException("unknown setting " + key);
         }
     }
 
     private void serve() throws Exception {
-        limits.forEach(Usage::setLimit);
         PolicyMap policies = new PolicyMap();
         policies.setPolicyEntries(List.of(queues, topics));
         service.setDestinationPolicy(policies);
-        // addConnector(String) would open the port of a standby.
-        TransportConnector connector = new TransportConnector();
-        connector.setName("amqp");
-        connector.setUri(new URI(uri));
-        service.addConnector(connector);
+        service.addConnector(amqp);
+        if (IS_SIMULATED) {
+            service.addConnector(openWire);
+        }
         service.start();
         limits.forEach((usage, limit) -> {
             if (usage.getLimit() != limit) {
                 throw new IllegalStateException("this machine has no room for the limit of " + limit + " bytes: " + usage);
             }
         });
-        if (isFirstPrimary) {
+        if (isFirstPrimary && !IS_SIMULATED) {
             warmUp();
         }
         while (!service.isStopped()) {
-            writeStatus("primary\n" + queueDepths());
+            reportAsPrimary();
             Thread.sleep(STATUS_INTERVAL_MS);
         }
     }
@@ -156,26 +225,58 @@ public class Broker extends SharedFileLocker {
     /** Waits for the store's lock. */
     @Override
     public void doStart() throws Exception {
-        writeStatus("standby\n");
+        report("standby", Map.of());
         while (!Files.exists(startFile)) {
             Thread.sleep(START_POLL_INTERVAL_MS);
         }
         super.doStart();
         isFirstPrimary = !new File(store.getDirectory(), "db.data").exists();
-        writeStatus("recovering\n");
+        report("recovering", Map.of());
     }
 
-    private String queueDepths() {
-        StringBuilder lines = new StringBuilder();
-        for (var queue : ((RegionBroker) service.getRegionBroker()).getQueueRegion().getDestinationMap().values()) {
-            long depth = Math.max(0, queue.getDestinationStatistics().getMessages().getCount());
-            lines.append("queue " + depth + " " + queue.getName() + "\n");
+    /** Releases the store's lock. */
+    @Override
+    public void doStop(ServiceStopper stopper) throws Exception {
+        if (IS_SIMULATED) {
+            report("standby", Map.of());
         }
-        return lines.toString();
+        super.doStop(stopper);
     }
 
-    private static void writeStatus(String lines) throws Exception {
-        Path next = Files.writeString(Path.of("status.next"), "process " + ProcessHandle.current().pid() + "\n" + lines);
-        Files.move(next, Path.of("status"), StandardCopyOption.ATOMIC_MOVE);
+    private void reportAsPrimary() throws Exception {
+        Map<String, Long> current = new TreeMap<>();
+        for (var queue : ((RegionBroker) service.getRegionBroker()).getQueueRegion().getDestinationMap().values()) {
+            // A user's program can create a queue whose name does not fit on a line.
+            if (queue.getName().chars().noneMatch(Character::isISOControl)) {
+                current.put(queue.getName(), Math.max(0, queue.getDestinationStatistics().getMessages().getCount()));
+            }
+        }
+        report("primary", current);
+    }
+
+    private synchronized void report(String newRole, Map<String, Long> newDepths) throws Exception {
+        boolean isPrimary = newRole.equals("primary");
+        // Another thread may have begun to stop the broker.
+        if (isPrimary && service.isStopping()) {
+            return;
+        }
+        Map<String, Long> reported = new TreeMap<>(newDepths);
+        if (IS_SIMULATED && isPrimary) {
+            depths.keySet().forEach(queue -> reported.putIfAbsent(queue, 0L));
+            reported.entrySet().removeAll(depths.entrySet());
+        }
+        List<String> lines = new ArrayList<>();
+        reported.forEach((queue, depth) -> lines.add("queue " + depth + " " + queue));
+        if (!IS_SIMULATED || !newRole.equals(role)) {
+            lines.add(newRole);
+        }
+        role = newRole;
+        depths = newDepths;
+        if (IS_SIMULATED) {
+            lines.forEach(line -> System.out.print(STATUS_PREFIX + line + "\n"));
+        } else {
+            lines.add(0, "process " + ProcessHandle.current().pid());
+            Files.move(Files.write(Path.of("status.next"), lines), Path.of("status"), StandardCopyOption.ATOMIC_MOVE);
+        }
     }
 }
