@@ -17,6 +17,13 @@ pub const OPTIONS: [&str; 6] = [
     "-XX:-UsePerfData",
 ];
 
+/// Further options for a JVM in simulated time. The class archive does not depend on them.
+pub const SIMULATED_OPTIONS: [&str; 2] = [
+    // Otherwise the JVM asks the tracer for the free memory twice for each compiled method.
+    "-XX:-UseDynamicNumberOfCompilerThreads",
+    "-XX:CICompilerCount=1",
+];
+
 /// The major version of `java` on the PATH.
 pub fn installed_version() -> Option<u32> {
     let output = Command::new("java").arg("-version").output().ok()?;

@@ -74,8 +74,13 @@ pub(super) fn launch(
         "-Dlog4j2.disable.jmx=true",
         "-Dzookeeper.admin.enableServer=false",
     ];
-    let mut command: Vec<String> =
-        ["java"].into_iter().chain(java::OPTIONS).chain(options).map(str::to_owned).collect();
+    let mut command: Vec<String> = ["java"]
+        .into_iter()
+        .chain(java::OPTIONS)
+        .chain(java::SIMULATED_OPTIONS)
+        .chain(options)
+        .map(str::to_owned)
+        .collect();
     command.extend(current.archive.option());
     command.extend(["-cp".to_owned(), java::class_path(&current.jars), class.to_owned(), "properties".to_owned()]);
     let files = [("properties", &*render(&properties)), ("log4j.properties", LOG4J), ("log4j2.xml", LOG4J2)];

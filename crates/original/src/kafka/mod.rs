@@ -2,6 +2,7 @@
 
 pub mod connection;
 mod distribution;
+mod election;
 mod fit;
 mod format;
 pub mod groups;

@@ -10,6 +10,7 @@ use host::{Framing, LocalBoxFuture};
 use scenario::{Options, Plan, Scenario};
 use trace::Name;
 
+use super::election::first_vote;
 use super::fit;
 use super::format::Formatted;
 use super::launch::{Runnable, launch};
@@ -81,7 +82,10 @@ impl Original for Cluster {
         let Releases { all, formatted } = &*self.releases;
         let (_, current) = all.iter().find(|(name, _)| name == release).expect("each release of the plan is prepared");
         let port = run.state.address_at(node, BROKER_PORT).port;
-        Some(launch(&run.plan, (&all[0].1.kafka, current), formatted, role_of(&run.plan, node), port))
+        let role = role_of(&run.plan, node);
+        let mut launch = launch(&run.plan, (&all[0].1.kafka, current), formatted, role, port);
+        launch.initial_files.extend(first_vote(run, role));
+        Some(launch)
     }
 
     fn framing(&self, port: u16) -> Option<Framing> {

@@ -56,7 +56,8 @@ pub struct Program {
     group: Group,
     core: Rc<Core>,
     clock: SimulatedClock,
-    threads: BTreeMap<Id, Thread>,
+    /// One vector, because each turn looks at all threads, and a JVM has over a hundred.
+    threads: sorted::Map<Id, Thread>,
     processes: BTreeMap<Id, Process>,
     next_id: Id,
     /// The thread that had the latest turn.

@@ -110,7 +110,7 @@ impl Program {
             group,
             core,
             clock: SimulatedClock(page),
-            threads: BTreeMap::new(),
+            threads: sorted::Map::new(),
             processes: BTreeMap::new(),
             next_id: FIRST_ID + 1,
             last_thread: FIRST_ID,

@@ -173,11 +173,13 @@ impl Program {
 
     /// Waits for the end of a process's threads, except `spared`.
     fn reap_threads(&mut self, process: Id, spared: Option<Id>) -> io::Result<()> {
-        let is_ending = |id: &Id, thread: &mut Thread| thread.process == process && Some(*id) != spared;
-        for (_, thread) in self.threads.extract_if(.., is_ending).collect::<Vec<_>>() {
-            self.group.wait(thread.tracee, false)?;
-        }
-        Ok(())
+        let mut ending = Vec::new();
+        self.threads.retain(|id, thread| {
+            let is_ending = thread.process == process && Some(*id) != spared;
+            ending.extend(is_ending.then_some(thread.tracee));
+            !is_ending
+        });
+        ending.into_iter().try_for_each(|tracee| self.group.wait(tracee, false).map(drop))
     }
 
     pub(super) fn wait_for_child(&mut self, call: Call) -> io::Result<Response> {
