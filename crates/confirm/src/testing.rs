@@ -60,11 +60,7 @@ pub fn simulated() -> (Plan, Outcome) {
 
 /// An installation of RabbitMQ without files.
 pub fn rabbitmq(version: &str) -> Installation {
-    Installation::RabbitMq(RabbitMq {
-        version: version.to_owned(),
-        script: "rabbitmq-server".into(),
-        erlang: "bin".into(),
-    })
+    Installation::RabbitMq(RabbitMq::without_files(version))
 }
 
 /// A plan with three RabbitMQ nodes and the quorum queue `mail`. `cluster` adds keys to `[cluster]`, and `rest` adds tables.

@@ -57,3 +57,34 @@ pub fn folder_with(files: &[&str]) -> tempfile::TempDir {
     }
     folder
 }
+
+/// A plan with three RabbitMQ nodes and the quorum queue `mail`. `cluster` adds keys to `[cluster]`, and `rest` adds tables.
+pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
+    mail_plan(&format!("system = 'rabbitmq'\nbrokers = 3\n{cluster}"), rest)
+}
+
+fn mail_plan(cluster: &str, rest: &str) -> Plan {
+    resolve(&format!(
+        r#"
+        schema = 1
+        name = "compared"
+        intent = "A producer and a consumer."
+        [cluster]
+        {cluster}
+        [[queue]]
+        name = "mail"
+        [[producer]]
+        name = "shop"
+        queue = "mail"
+        rate = "5/s"
+        [[consumer]]
+        name = "mailer"
+        queues = ["mail"]
+        [phases]
+        warmup = "5s"
+        chaos = "30s"
+        settle = "20s"
+        {rest}
+    "#
+    ))
+}

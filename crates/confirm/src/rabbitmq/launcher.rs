@@ -6,10 +6,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use original::rabbitmq::config::{COOKIE, advanced_config, rabbitmq_conf};
 use scenario::Plan;
 
-use super::config::{advanced_config, rabbitmq_conf};
 use super::release::RabbitMq;
+use super::version::is_applied;
 use crate::disk::Disk;
 use crate::error::ConfirmError;
 use crate::machines::{Launch, write_new};
@@ -18,8 +19,6 @@ use crate::network::Network;
 const AMQP_PORT: u16 = 5672;
 /// One scheduler and no busy waiting, so that several nodes fit a small machine. `+B i` ignores Ctrl-C, which would open a menu.
 const ERLANG_FLAGS: &str = "+S 1:1 +SDio 2 +sbwt none +sbwtdcpu none +sbwtdio none +B i -noinput";
-/// The secret that the nodes share. Nothing outside the namespaces can reach them.
-const COOKIE: &str = "odradek-confirm";
 /// The variables that name a file in the machine's folder. With these a node reads nothing of the installation's own configuration.
 const FILES: [(&str, &str); 7] = [
     ("RABBITMQ_CONFIG_FILE", "rabbitmq.conf"),
@@ -28,7 +27,7 @@ const FILES: [(&str, &str); 7] = [
     ("RABBITMQ_ENABLED_PLUGINS_FILE", "enabled_plugins"),
     ("RABBITMQ_MNESIA_BASE", "data"),
     ("ERL_INETRC", "inetrc"),
-    ("ODRADEK_STATUS", super::status::FILE),
+    ("ODRADEK_STATUS", super::observer::STATUS_FILE),
 ];
 
 /// Builds the commands that run RabbitMQ on each machine.
@@ -52,11 +51,11 @@ impl Launcher {
             fs::create_dir(&folder)?;
             Disk::new(folder.clone()).create()?;
             for (file, content) in [
-                ("rabbitmq.conf", &*rabbitmq_conf(plan, id)),
+                ("rabbitmq.conf", &*rabbitmq_conf(plan, id, is_applied)),
                 ("advanced.config", &advanced_config(plan, id)),
                 ("enabled_plugins", "[].\n"),
                 ("inetrc", &inetrc(network)),
-                ("status.erl", include_str!("status.erl")),
+                ("status.erl", original::rabbitmq::status::SCRIPT),
                 (".erlang.cookie", COOKIE),
             ] {
                 write_new(&folder.join(file), content)?;

@@ -1,18 +1,16 @@
 //! The parts of a real run that only RabbitMQ needs: its installation, configuration and processes, and reading their state.
 
-mod config;
 mod launcher;
 mod observer;
-pub mod release;
 mod rows;
 mod startup;
-mod status;
 mod version;
 
 use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
+pub use original::rabbitmq::release;
 use scenario::{Condition, Plan};
 use sim::Outcome;
 use trace::Event;

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::launcher::Launcher;
+use super::observer::read_status;
 use super::release::RabbitMq;
-use super::status::Status;
 use crate::error::ConfirmError;
 use crate::machines::Machines;
 use crate::network::Network;
@@ -28,9 +28,9 @@ pub fn start(
     let machines = Machines::new(Arc::new(launcher), data, real.fsync_shim.clone(), &network);
     let startup = Startup::new(&machines, real, &release.version, progress);
     brokers.iter().try_for_each(|name| machines.start(name))?;
-    startup.wait_for_running("starting", &brokers, |name| Status::read(&machines, name).is_some())?;
+    startup.wait_for_running("starting", &brokers, |name| read_status(&machines, name).is_some())?;
     startup.wait_for_running("clustering", &brokers, |name| {
-        Status::read(&machines, name).is_some_and(|it| it.nodes == brokers.len())
+        read_status(&machines, name).is_some_and(|it| it.nodes == brokers.len())
     })?;
     startup.finish(&brokers)?;
     Ok((machines, network))

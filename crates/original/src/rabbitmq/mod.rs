@@ -1,11 +1,23 @@
-//! The original RabbitMQ.
+//! The original RabbitMQ: its releases, its configuration, and the status that its nodes report.
 
+pub mod config;
 mod distribution;
+mod fit;
+mod home;
+mod launch;
+pub mod observer;
+pub mod release;
+mod simulated;
+pub mod status;
+mod training;
 
-use scenario::{Condition, Plan, System};
+use scenario::{Condition, Fault, FaultKind, Plan, System};
 
 use crate::product::{Folders, Product};
 use crate::{NewOriginal, Train, queue};
+
+/// The marks that the observer's and the services' events show.
+const MARKS: [&str; 6] = ["leader-changed", "redelivered", "publish-nacked", "publish-returned", "retried", "alarm"];
 
 pub(crate) struct RabbitMqProduct;
 
@@ -18,8 +30,8 @@ impl Product for RabbitMqProduct {
         &distribution::DISTRIBUTION
     }
 
-    fn prepare(&self, _: &Plan, _: &Folders, _: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
-        Err("the original RabbitMQ does not run in simulated time\nhelp: use `odradek confirm`".into())
+    fn prepare(&self, plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
+        simulated::prepare(plan, folders, train)
     }
 
     fn can_judge(&self, _: &Plan, oracle: &str) -> bool {
@@ -27,6 +39,17 @@ impl Product for RabbitMqProduct {
     }
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
-        queue::unsupported_reason(plan, condition, &[])
+        queue::unsupported_reason(plan, condition, &MARKS)
+    }
+
+    /// The name of an AMQP method has its class and a dot. Erlang sends an atom that it has sent before as an index, so
+    /// a frame between brokers does not show its kind.
+    fn unsupported_reason(&self, _: &Plan, fault: &Fault) -> Option<String> {
+        match &fault.kind {
+            FaultKind::Hold { api, .. } if !api.contains('.') => {
+                Some(format!("{api} is a message between brokers, and only the methods of AMQP can be held"))
+            }
+            _ => None,
+        }
     }
 }

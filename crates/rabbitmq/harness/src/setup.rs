@@ -23,6 +23,9 @@ const PERMANENT_ERRORS: [u16; 2] = [403, 406];
 /// Declares everything but the queues that have an owner, and retries while the cluster starts up.
 pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
     let mut setup = Setup { host: &host, config: login(plan), channels: Map::new(), cause: host.started() };
+    if plan.original.is_selected() {
+        wait_for_brokers(&host, plan, state).await;
+    }
     for (subject, broker, method) in declarations(plan) {
         let report =
             |problem: &str| state.setup_error.replace(Some(format!("{subject} on broker-{broker}: {problem}")));
@@ -40,6 +43,24 @@ pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
     state.topics_ready.set(Some(setup.cause));
     for channel in setup.channels.values() {
         channel.connection().close(setup.cause).await;
+    }
+}
+
+/// Waits until each broker accepts clients. An original one has then joined the cluster, and can be a member of a queue.
+async fn wait_for_brokers(host: &Host, plan: &Plan, state: &RunState) {
+    for broker in 1..=plan.cluster.brokers {
+        let report = |problem: &str| state.setup_error.replace(Some(format!("login on broker-{broker}: {problem}")));
+        report("no response");
+        loop {
+            match Connection::open(host, address(broker), login(plan), CONNECT_TIMEOUT, host.started()).await {
+                Ok(connection) => {
+                    connection.close(connection.opened()).await;
+                    break;
+                }
+                Err(error) => _ = report(&error.to_string()),
+            }
+            host.sleep(RETRY_BACKOFF).await;
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use scenario::Plan;
 
-use super::version::is_applied;
+/// The secret that the nodes share. Nothing outside the run can reach them.
+pub const COOKIE: &str = "odradek-confirm";
 
 /// The settings that `rabbitmq.conf` lacks in at least one supported release, each with its Erlang application and its key there.
 const ADVANCED: [(&str, &str, &str); 5] = [
@@ -13,8 +14,9 @@ const ADVANCED: [(&str, &str, &str); 5] = [
     ("raft.adaptive_failure_detector.poll_interval", "aten", "poll_interval"),
 ];
 
-/// The `rabbitmq.conf` of broker `id`. A node refuses to start with a key that it does not know.
-pub fn rabbitmq_conf(plan: &Plan, id: u32) -> String {
+/// The `rabbitmq.conf` of broker `id`, with those of the plan's settings that `is_applied` accepts. A node refuses to
+/// start with a key that it does not know.
+pub fn rabbitmq_conf(plan: &Plan, id: u32, is_applied: fn(&str) -> bool) -> String {
     // The clients log in as `guest` from another address.
     let mut lines = vec!["loopback_users = none".to_owned(), "log.console.use_colors = off".to_owned()];
     let peers = (1..=plan.cluster.brokers).filter(|_| plan.cluster.brokers > 1);
@@ -48,6 +50,7 @@ mod tests {
         let cluster = "config = { net_ticktime = '20s', channel_tick_interval = '5s', disk_free_limit.absolute = '1MiB' }\n\
             broker = [{ id = 2, config = { net_ticktime = '1m', quorum_queue.initial_cluster_size = 2 } }]";
         let plan = queue_plan(cluster, "");
+        let rabbitmq_conf = |plan, id| rabbitmq_conf(plan, id, |name| !name.starts_with("disk"));
         assert!(
             rabbitmq_conf(&plan, 1).ends_with("nodes.3 = rabbit@broker-3\nnet_ticktime = 20\n"),
             "{}",

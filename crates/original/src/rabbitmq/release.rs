@@ -70,6 +70,17 @@ impl RabbitMq {
         }
     }
 
+    /// An installation without files, for tests.
+    #[doc(hidden)]
+    pub fn without_files(version: &str) -> RabbitMq {
+        RabbitMq { version: version.to_owned(), script: "rabbitmq-server".into(), erlang: "bin".into() }
+    }
+
+    /// The product and its version, such as `RabbitMQ 4.2.5`.
+    pub fn title(&self) -> String {
+        format!("RabbitMQ {}", self.version)
+    }
+
     /// The major and the minor version, such as `4.2`.
     pub fn series(&self) -> &str {
         self.version.match_indices('.').nth(1).map_or(&self.version, |(end, _)| &self.version[..end])

@@ -1,0 +1,200 @@
+//! Fills the cache with the results of two short simulations, which make each later start several times cheaper.
+//!
+//! One lists the modules that a node loads. The other forms the cluster, so that a run begins with nodes that have
+//! joined each other and whose files are durable, like those of a cluster that was set up long ago.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+
+use harness::program::original::{CachedFolder, Launch, Original, Probe, folder_of};
+use harness::run_state::RunContext;
+use host::{Host, LocalBoxFuture};
+use scenario::{Options, Plan, QueueType, Scenario};
+use sorted::Map;
+use trace::{Name, broker_name};
+
+use super::fit::parse_version;
+use super::launch::{DATA, MODULES, Runnable, launch};
+use super::simulated::{Cluster, Releases};
+use crate::Train;
+
+/// The paths in a working folder, each with its content.
+pub type Files = Vec<(String, Vec<u8>)>;
+
+/// The name of the release in the plans of these simulations.
+const RELEASE: &str = "training";
+/// The settings that a node applies only when it first starts.
+const SEEDED_SETTINGS: [&str; 3] = ["default_user", "default_pass", "default_vhost"];
+
+/// Returns the folder with the file [`MODULES`].
+///
+/// # Errors
+/// If the node does not run.
+pub fn modules(release: &Runnable, train: Train<'_>) -> Result<CachedFolder, String> {
+    let training = Training {
+        plan: plan_of(include_str!("modules.toml"), release, 1),
+        script: include_str!("modules.erl").into(),
+    };
+    CachedFolder::get_or_build(&training.key(release), |folder| {
+        let disks = training.run(release, MODULES, train)?;
+        let (_, content) = disks.values().flatten().next().ok_or("the node did not list its modules")?;
+        fs::write(folder.join(MODULES), content)
+            .map_err(|error| format!("cannot write to {}: {error}", folder.display()))
+    })
+}
+
+/// Returns the files of each broker after all have joined.
+///
+/// # Errors
+/// If a node does not run with the plan's settings, or does not join.
+pub fn formed_cluster(plan: &Plan, release: &Runnable, train: Train<'_>) -> Result<Map<Name, Files>, String> {
+    let mut forming = plan_of(include_str!("cluster.toml"), release, plan.cluster.brokers);
+    for (name, value) in plan.cluster.config.given().filter(|(name, _)| SEEDED_SETTINGS.contains(name)) {
+        forming.cluster.config.set(name, value.clone());
+    }
+    forming.original.config = plan.original.config.clone();
+    let training = Training { plan: forming, script: mirror_policy(plan) };
+    let folder = CachedFolder::get_or_build(&training.key(release), |folder| {
+        let write = |node: &Name, (path, content): &(String, Vec<u8>)| {
+            let path = folder.join(node.as_str()).join(path);
+            fs::create_dir_all(path.parent().expect("the path is in the folder"))
+                .and_then(|()| fs::write(&path, content))
+        };
+        let disks = training.run(release, DATA, train)?;
+        let written = disks.iter().try_for_each(|(node, files)| files.iter().try_for_each(|file| write(node, file)));
+        written.map_err(|error| format!("cannot write to {}: {error}", folder.display()))
+    })?;
+    let read = |node: Name| Ok((node, read_files(&folder.path().join(node.as_str()), DATA)?));
+    let disks: io::Result<_> = (1..=plan.cluster.brokers as i32).map(broker_name).map(read).collect();
+    disks.map_err(|error| format!("cannot read {}: {error}\nhelp: remove that folder", folder.path().display()))
+}
+
+/// The Erlang expression with which the first broker mirrors the plan's mirrored queues on all nodes.
+fn mirror_policy(plan: &Plan) -> String {
+    let mirrored = plan.queueing.queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
+    let escape = |name: &String| name.bytes().map(|byte| format!("\\\\x{byte:02x}")).collect::<String>();
+    let names: Vec<String> = mirrored.map(|queue| escape(&queue.name)).collect();
+    if names.is_empty() {
+        return "ok.\n".into();
+    }
+    format!(
+        r#"{{ok, Host}} = application:get_env(rabbit, default_vhost).
+        Definition = [{{<<"ha-mode">>, <<"all">>}}, {{<<"ha-sync-mode">>, <<"automatic">>}}].
+        [ok = rabbit_policy:set(Host, <<"mirrors">>, <<"^({})$">>, Definition, 0, <<"queues">>, <<"odradek">>)
+         || node() =:= 'rabbit@broker-1'].
+        "#,
+        names.join("|")
+    )
+}
+
+fn plan_of(scenario: &str, release: &Runnable, brokers: u32) -> Plan {
+    let version = if parse_version(&release.release.version).0 == 3 { "3.10" } else { "4.2" };
+    let set = vec![
+        format!("cluster.brokers={brokers}"),
+        format!("cluster.version=\"{version}\""),
+        format!("original.release=\"{RELEASE}\""),
+    ];
+    let parsed = Scenario::parse_with("training.toml", scenario, &Options { set, ..Options::default() });
+    parsed.and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// The files at or below a path in a folder, sorted.
+fn read_files(folder: &Path, path: &str) -> io::Result<Files> {
+    if !folder.join(path).is_dir() {
+        return Ok(vec![(path.to_owned(), fs::read(folder.join(path))?)]);
+    }
+    let mut files = Files::new();
+    for entry in folder.join(path).read_dir()? {
+        files.extend(read_files(folder, &format!("{path}/{}", entry?.file_name().display()))?);
+    }
+    sorted::sort(&mut files);
+    Ok(files)
+}
+
+/// A simulation that leaves files.
+struct Training {
+    plan: Plan,
+    /// The Erlang expressions that each node evaluates once it has started.
+    script: String,
+}
+
+impl Training {
+    fn key(&self, release: &Runnable) -> String {
+        let Launch { command, env, files, .. } = launch(&self.plan, release, 1);
+        format!("rabbitmq training {command:?} {env:?} {files:?} {} {}", self.script, self.plan.to_toml())
+    }
+
+    /// Returns each broker's files at or below `path`.
+    fn run(&self, release: &Runnable, path: &'static str, train: Train<'_>) -> Result<Map<Name, Files>, String> {
+        let releases = Arc::new(Releases { all: vec![(RELEASE.into(), release.clone())], disks: Map::new() });
+        let result = Arc::new(Mutex::new(Err("the run did not end".to_owned())));
+        let (script, shared) = (self.script.clone(), result.clone());
+        let new = move |plan: &Plan| -> Rc<dyn Original> {
+            let cluster = Rc::new(Cluster::new(plan, releases.clone()));
+            Rc::new(Collector { cluster, script: script.clone(), path, result: shared.clone() })
+        };
+        train(&self.plan, Arc::new(new))?;
+        result.lock().expect("the training has ended").clone()
+    }
+}
+
+/// The cluster of a training.
+struct Collector {
+    cluster: Rc<Cluster>,
+    script: String,
+    path: &'static str,
+    result: Arc<Mutex<Result<Map<Name, Files>, String>>>,
+}
+
+impl Original for Collector {
+    fn launch(&self, run: &RunContext, node: Name, release: &str) -> Option<Launch> {
+        let mut launch = self.cluster.launch(run, node, release)?;
+        launch.command.extend(["-eval", "{ok, _} = file:script(\"training.erl\")"].map(str::to_owned));
+        launch.files.push(("training.erl".into(), self.script.clone().into_bytes()));
+        Some(launch)
+    }
+
+    fn observe(self: Rc<Self>, probe: Probe) -> LocalBoxFuture<()> {
+        self.cluster.clone().observe(probe)
+    }
+
+    fn read_status(&self, host: &Host, line: &str) -> bool {
+        self.cluster.read_status(host, line)
+    }
+
+    fn on_end(&self, run: &RunContext) {
+        let read = |node: Name| {
+            let folder = folder_of(run, node).ok_or(format!("{node} did not start"))?;
+            let files =
+                read_files(&folder, self.path).map_err(|error| format!("{node} has no {}: {error}", self.path))?;
+            Ok((node, files))
+        };
+        *self.result.lock().expect("only this thread has the lock") = match self.cluster.is_whole() {
+            true => (1..=run.plan.cluster.brokers as i32).map(broker_name).map(read).collect(),
+            false => Err("the nodes did not join each other\nhelp: check the keys of `original.config`".into()),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::queue_plan;
+
+    #[test]
+    fn the_policy_matches_exactly_the_names_of_the_mirrored_queues() {
+        assert_eq!(mirror_policy(&queue_plan("", "")), "ok.\n");
+        let plan = queue_plan("version = '3.10'", "[[queue]]\nname = 'a.b'\ntype = 'mirrored'");
+        assert!(mirror_policy(&plan).contains(r#"<<"^(\\x61\\x2e\\x62)$">>"#));
+    }
+
+    #[test]
+    fn the_scenarios_of_the_trainings_are_valid() {
+        for text in [include_str!("modules.toml"), include_str!("cluster.toml")] {
+            Scenario::parse("training.toml", text).and_then(|it| it.resolve(1, None)).unwrap();
+        }
+    }
+}
