@@ -172,7 +172,7 @@ mod tests {
     #[test]
     fn the_sample_in_the_docs_matches_the_simulation() {
         let page = include_str!("../../../../../docs/guides/confirm.md");
-        let sample = page.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
+        let sample = page.rsplit("```text\n").next().and_then(|rest| rest.split("```").next()).unwrap();
         let plan = input::plan(Path::new("acks-one-loses"), &Default::default(), None, None).unwrap();
         let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
         let mut rows = confirm::compare(&plan, &outcome, &outcome);

@@ -75,9 +75,20 @@ impl Model {
         &self.programs
     }
 
-    /// Whether the run has a program.
+    /// Whether the run has a program, a server or an original broker, whose output it keeps.
     pub fn has_programs(&self) -> bool {
-        self.plan().is_some_and(|plan| !plan.programs.is_empty())
+        self.plan().is_some_and(Plan::has_processes)
+    }
+
+    /// The release with which an original broker began the run, such as `Kafka 4.3.2`.
+    pub(crate) fn original(&self) -> Option<Name> {
+        /// The first process starts within this many events.
+        const FIRST_EVENTS: usize = 100_000;
+        self.plan().filter(|plan| plan.original.is_selected())?;
+        self.events().iter().take(FIRST_EVENTS).find_map(|event| match event.kind {
+            EventKind::ReleaseStarted { release } => Some(release),
+            _ => None,
+        })
     }
 
     /// The journeys of the messages that violate flows.

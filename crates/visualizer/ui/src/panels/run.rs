@@ -200,12 +200,19 @@ fn show_kinds(scene: &Scene, ui: &mut Ui, fault: &mut ForkDialog) {
 
 /// Names the commands that a fork starts, because the trace may be someone else's.
 fn show_programs(ui: &mut Ui, plan: &Plan) {
-    if !plan.programs.is_empty() {
+    if plan.has_processes() {
         ui.label("The new run starts these programs on this machine, with your rights:");
     }
-    for program in &plan.programs {
+    for program in plan.all_programs() {
         let command = scenario::hide_secrets(&program.command.join(" ")).to_string();
+        let command = if command.is_empty() { format!("the server {}", program.service) } else { command };
         ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
+    }
+    for release in plan.original.releases() {
+        ui.label(RichText::new(format!("the original {} {release}", plan.system.title())).monospace());
+    }
+    for plugin in plan.original.plugins.iter().filter(|_| plan.original.is_selected()) {
+        ui.label(RichText::new(format!("its plugin {plugin}")).monospace());
     }
 }
 

@@ -63,7 +63,8 @@ pub(crate) fn run_name(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) 
     if !header.plan.is_empty() {
         let variant = scene.model.record().and_then(|record| record.variant.as_ref());
         let variant = variant.map_or(String::new(), |variant| format!("{variant}, "));
-        ui.label(RichText::new(format!("{variant}seed {}", header.seed)).color(scene.tokens.muted));
+        let original = scene.model.original().map(|release| format!(", original {release}")).unwrap_or_default();
+        ui.label(RichText::new(format!("{variant}seed {}{original}", header.seed)).color(scene.tokens.muted));
     }
     super::start::variant_menu(ui, commands);
     ui.add_space(6.0);

@@ -78,7 +78,7 @@ impl App {
         let is_second = second.is_some();
         let Some(session) = second.or(self.session.as_ref()) else { return };
         let (model, now) = (&session.model, session.view.focus.event);
-        let has_programs = model.plan().is_some_and(|plan| !plan.programs.is_empty());
+        let has_programs = model.plan().is_some_and(scenario::Plan::has_processes);
         let (job, text) = match fault.to_toml(model, now).and_then(|text| Ok((fork(model, now, &text)?, text))) {
             Ok(forked) => forked,
             Err(problem) => return self.fail(problem),
