@@ -46,12 +46,12 @@ pub struct Prepared {
 }
 
 impl Prepared {
-    /// A warning for each check that the scenario asks for and the run cannot make.
+    /// A warning for each check that the scenario asks for and the run cannot make, and the product's own.
     pub fn warnings(&self) -> impl Iterator<Item = Warning> {
         let warning = |(check, reason): &(String, String)| {
             Warning::new("unchecked", check, format!("{check} was not checked: {reason}"))
         };
-        self.unchecked.iter().map(warning)
+        self.unchecked.iter().map(warning).chain(product::of(self.plan.system).warnings(&self.plan))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use harness::warnings::Warning;
 use scenario::{Condition, Fault, Plan, System};
 
 use crate::install::Distribution;
@@ -32,6 +33,11 @@ pub trait Product: Sync {
     /// The reason why a fault cannot be injected, if any.
     fn unsupported_reason(&self, _: &Plan, _: &Fault) -> Option<String> {
         None
+    }
+
+    /// A warning for each part of the plan that has only some of its effects on the original.
+    fn warnings(&self, _: &Plan) -> Vec<Warning> {
+        Vec::new()
     }
 }
 

@@ -145,6 +145,15 @@ impl Failure {
             format!("the run proved nothing: {service} never sent a request to a broker{obstacles}. {help}{lines}");
         Failure::Run { problem: "never-connected", verdict: Verdict::Fail, message }
     }
+
+    /// The failure for a producer or consumer that has used only an unobserved port of an original.
+    pub(super) fn never_observed(service: &str, port: u16, address: &str) -> Failure {
+        let message = format!(
+            "the run proved nothing: {service} used only port {port} of the brokers, whose frames are not observed. \
+             Give it the address {address}, or make it a [[service]] and check its facts with a flow"
+        );
+        Failure::Run { problem: "never-connected", verdict: Verdict::Fail, message }
+    }
 }
 
 /// Describes the first warning of each kind that may explain why a program does not work, as a suffix for a sentence.

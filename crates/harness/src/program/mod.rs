@@ -111,6 +111,9 @@ impl Programs {
 
     /// Notes that a node's program connects along this route.
     fn note_route(&self, run: &RunContext, node: &Node, route: &Route) {
+        if route.listener.is_none() && node.owner.is_none() && self.originals.contains(route.first_node()) {
+            self.originals.unobserved_ports.borrow_mut().insert(node.program.service.clone(), route.port());
+        }
         let target = crate::service_rows::service_of(route.first_node());
         if target != node.program.service && run.plan.program(target).is_some() && !run.plan.flows.is_empty() {
             self.log.borrow_mut().indirect.insert(node.program.service.clone());
@@ -243,12 +246,11 @@ fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
     };
     let is_idle = |service: &str| !works(service) && !is_exempt(service);
     if let Some(node) = nodes.iter().find(|node| node.has_run() && is_idle(&node.program.service)) {
-        let failure = Failure::never_connected(
-            &node.program.service,
-            node.name.as_str(),
-            address,
-            &run.state.programs.log.borrow(),
-        );
+        let (programs, service) = (&run.state.programs, &node.program.service);
+        let failure = match programs.originals.unobserved_ports.borrow().get(service) {
+            Some(port) => Failure::never_observed(service, *port, address.0),
+            None => Failure::never_connected(service, node.name.as_str(), address, &programs.log.borrow()),
+        };
         node.fail(run, cause, failure);
     }
 }

@@ -167,6 +167,11 @@ impl Route {
         self.addresses[0].host
     }
 
+    /// The port of that node.
+    pub fn port(&self) -> u16 {
+        self.addresses[0].port
+    }
+
     /// Connects to the first node that accepts. A standby of ActiveMQ and a broker that is still starting refuse.
     pub async fn connect(self, host: Host, cause: EventId) -> Result<Connection, ConnectFailure> {
         let (last, others) = self.addresses.split_last().expect("a route has an address");

@@ -10,6 +10,7 @@ mod retry_order;
 mod shared_readers;
 mod steps;
 mod stubs;
+mod unobserved;
 
 pub(crate) use self::chaos::is_drawn;
 pub use self::chaos::of_empty_chaos;
@@ -53,6 +54,8 @@ const CHECKS: &[Check] = &[
     steps::check,
     // A flow counts requests that a stub refused.
     stubs::check,
+    // A program used a port of an original that is not observed.
+    unobserved::check,
 ];
 
 /// Returns all warnings. A run that ended early has none, since they would only repeat its error.

@@ -13,7 +13,7 @@ pub struct ActiveMqSettings {
     pub pending_limit: u64,
     /// `maxPageSize`.
     pub page_size: u64,
-    /// `maxFailoverProducersToTrack`.
+    /// `maxFailoverProducersToTrack`, or 0 for the original, whose audit does not know the ids of built-in services.
     pub audited_producers: u64,
 }
 
@@ -27,7 +27,7 @@ impl ActiveMqSettings {
         ActiveMqSettings {
             pending_limit: smallest("constantPendingMessageLimitStrategy.limit"),
             page_size: smallest("maxPageSize"),
-            audited_producers: smallest("maxFailoverProducersToTrack"),
+            audited_producers: if plan.original.is_selected() { 0 } else { smallest("maxFailoverProducersToTrack") },
         }
     }
 }

@@ -8,8 +8,10 @@ pub mod release;
 mod simulated;
 pub mod status;
 mod store;
+mod support;
 
-use scenario::{Condition, Plan, System};
+use harness::warnings::Warning;
+use scenario::{Condition, Fault, Plan, System};
 
 use crate::product::{Folders, Product};
 use crate::{NewOriginal, Train, queue};
@@ -35,5 +37,13 @@ impl Product for ActiveMqProduct {
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
         observable::unsupported_reason(plan, condition, &observable::STORE_MARKS)
+    }
+
+    fn unsupported_reason(&self, plan: &Plan, fault: &Fault) -> Option<String> {
+        support::unsupported_reason(plan, fault)
+    }
+
+    fn warnings(&self, plan: &Plan) -> Vec<Warning> {
+        support::warnings(plan)
     }
 }

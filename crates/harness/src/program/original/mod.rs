@@ -77,6 +77,8 @@ pub struct Launch {
 pub(crate) struct Originals {
     nodes: RefCell<Map<Name, Rc<OriginalNode>>>,
     shared: RefCell<Option<Rc<SharedFolder>>>,
+    /// The services that have connected to a port whose frames are not observed, each with the latest such port.
+    pub unobserved_ports: RefCell<Map<String, u16>>,
 }
 
 impl Originals {

@@ -1,0 +1,66 @@
+//! Lists the parts of a plan that the original ActiveMQ follows only in part, or not at all.
+
+use harness::warnings::Warning;
+use scenario::{ClientKind, Fault, Plan, STORE_NODE, Selector};
+
+/// The reason why a fault cannot be injected, if any.
+pub fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
+    let is_store = match fault.kind.selectors().0 {
+        Selector::Node(name) => name == STORE_NODE,
+        Selector::Group(name) => name == "store",
+        _ => false,
+    };
+    (is_store && plan.original.upgrades.contains_key(&fault.id))
+        .then(|| format!("{STORE_NODE} is a file server, and has no release for `upgrade_to`"))
+}
+
+/// A warning for each service that stands for the Java client. Such a service speaks AMQP, and only the built-in broker
+/// treats it as a client of OpenWire.
+pub fn warnings(plan: &Plan) -> Vec<Warning> {
+    let services = plan.queueing.client_kinds.iter().filter(|(_, kind)| **kind == ClientKind::Jms);
+    let warning = |(service, _): (&String, _)| {
+        let difference = match plan.queueing.publisher(service) {
+            Some(_) => "stores a message twice if it is sent again after a failover",
+            None => "counts the deliveries to it by the rules of AMQP",
+        };
+        let message = format!(
+            "client = \"jms\" of {service} applies only on the client's side: {service} speaks AMQP, so the original \
+             {difference}, and applies wireFormat.idleTimeout"
+        );
+        Warning::new("jms-over-amqp", service, message)
+    };
+    services.map(warning).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use scenario::Scenario;
+
+    use super::*;
+
+    fn plan(rest: &str) -> Plan {
+        let text = format!(
+            "schema = 1\nname = 'mail'\nintent = 'A queue.'\n[original]\nrelease = '6.3.3'\n\
+             [cluster]\nsystem = 'activemq'\nbrokers = 2\n[[queue]]\nname = 'mail'\n\
+             [phases]\nwarmup = '5s'\nchaos = '9s'\nsettle = '20s'\n\
+             [[consumer]]\nname = 'mailer'\nqueues = ['mail']\n\
+             [[producer]]\nname = 'shop'\nqueue = 'mail'\nrate = '1/s'\n{rest}"
+        );
+        let plan = Scenario::parse("mail.toml", &text).and_then(|scenario| scenario.resolve(1, None));
+        plan.unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    #[test]
+    fn only_a_service_with_the_jms_client_gets_a_warning() {
+        let signatures = |rest| warnings(&plan(rest)).into_iter().map(|it| it.signature).collect::<Vec<_>>();
+        assert_eq!([signatures(""), signatures("client = 'jms'")], [vec![], vec!["jms-over-amqp/shop"]]);
+    }
+
+    #[test]
+    fn an_upgrade_of_the_store_is_refused_and_that_of_a_broker_is_not() {
+        for (node, is_refused) in [("store", true), ("store-1", true), ("primary", false)] {
+            let plan = plan(&format!("[[fault]]\nat = '1s'\nkind = 'crash'\nnode = '{node}'\nupgrade_to = '6.4.0'"));
+            assert_eq!(unsupported_reason(&plan, &plan.faults[0]).is_some(), is_refused, "{node}");
+        }
+    }
+}
