@@ -23,7 +23,7 @@ pub use self::compat::{ClientFacts, Excuse, TopicFacts};
 pub use self::judge::Judge;
 pub use self::kafka::{SLUGS, SplitKeys, UnknownOracle, select};
 pub use self::queue::{
-    HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, NOT_PERSISTENT, SELECTOR,
-    StepKind, message_of,
+    EXPIRATION, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, NOT_PERSISTENT,
+    SELECTOR, StepKind, message_of,
 };
 pub use self::tally::Tally;

@@ -7,11 +7,14 @@ use scenario::{Comparison, Condition, Plan, QueueOracleId, Target};
 
 const FUNCTIONS: [&str; 9] =
     ["depth", "blocked", "leaderless", "in-sync", "acked", "failed", "delivered", "redelivered", "done"];
+/// The kinds of `events(KIND)` that clients record.
+const CLIENT_EVENTS: [&str; 2] = ["ack", "settle"];
 
 /// The reason why a condition cannot be evaluated on a real broker that shows these `marks`, if any.
 pub fn unsupported_reason(plan: &Plan, condition: &Condition, marks: &[&str]) -> Option<String> {
     let is_known = |comparison: &Comparison| match (comparison.function.name, &comparison.target) {
         ("reached", Target::Name(mark)) => marks.contains(&mark.as_str()),
+        ("events", Target::Events(kind, _)) => CLIENT_EVENTS.contains(&kind.as_str()),
         (name, _) => FUNCTIONS.contains(&name),
     };
     let unknown = condition.comparisons().into_iter().find(|comparison| !is_known(comparison))?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use sorted::{Map, Set};
-use trace::{Abandonment, Event, EventKind, Name, Partition, Phase, RemovalReason, StopReason};
+use trace::{Abandonment, Event, EventKind, Name, Partition, Phase, RemovalReason, Settlement, StopReason};
 
 use super::calls::Calls;
 use super::item::Stamp;
@@ -33,6 +33,8 @@ pub struct History {
     pub(super) servers: Set<Name>,
     /// The time of the last acknowledgement or new commit before the final read, in nanoseconds.
     pub(super) last_consumed: Option<u64>,
+    /// Whether a process of an original broker has started.
+    has_original: bool,
     /// The highest commits, by group.
     commits: Map<(Name, Partition), i64>,
 }
@@ -87,6 +89,13 @@ impl History {
             EventKind::MessageRemoved { reason: RemovalReason::Acked, .. } if self.verify.is_none() => {
                 self.last_consumed = Some(event.at);
             }
+            // An original broker reports no removals.
+            EventKind::MessageSettled { outcome: Settlement::Ack, .. }
+                if self.has_original && self.verify.is_none() =>
+            {
+                self.last_consumed = Some(event.at);
+            }
+            EventKind::ReleaseStarted { .. } => self.has_original = true,
             EventKind::PhaseBegan { phase: Phase::Verify } => self.verify = Some(stamp),
             EventKind::NodeStopped { reason } if self.verify.is_none() => {
                 self.stops.push(Stop { node: event.node, reason, stamp });

@@ -3,8 +3,8 @@
 pub(crate) use queue_oracle::QueueJudge;
 use queue_oracle::QueueTally;
 pub use queue_oracle::{
-    HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, NOT_PERSISTENT, SELECTOR,
-    StepKind, message_of,
+    EXPIRATION, HistoryStep, MessageFate, MessageHistory, MessageLife, MessageOutcome, MessageStep, NOT_PERSISTENT,
+    SELECTOR, StepKind, message_of,
 };
 
 use crate::Tally;

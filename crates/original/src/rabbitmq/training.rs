@@ -21,7 +21,7 @@ use super::launch::{DATA, MODULES, Runnable, launch};
 use super::simulated::{Cluster, Releases};
 use crate::Train;
 
-/// The paths in a working folder, each with its content.
+/// The paths in a working folder, each with its content. That of a folder ends with `/`, and precedes those in it.
 pub type Files = Vec<(String, Vec<u8>)>;
 
 /// The name of the release in the plans of these simulations.
@@ -59,9 +59,8 @@ pub fn formed_cluster(plan: &Plan, release: &Runnable, train: Train<'_>) -> Resu
     let training = Training { plan: forming, script: mirror_policy(plan) };
     let folder = CachedFolder::get_or_build(&training.key(release), |folder| {
         let write = |node: &Name, (path, content): &(String, Vec<u8>)| {
-            let path = folder.join(node.as_str()).join(path);
-            fs::create_dir_all(path.parent().expect("the path is in the folder"))
-                .and_then(|()| fs::write(&path, content))
+            let (is_folder, path) = (path.ends_with('/'), folder.join(node.as_str()).join(path));
+            if is_folder { fs::create_dir_all(path) } else { fs::write(path, content) }
         };
         let disks = training.run(release, DATA, train)?;
         let written = disks.iter().try_for_each(|(node, files)| files.iter().try_for_each(|file| write(node, file)));
@@ -106,7 +105,7 @@ fn read_files(folder: &Path, path: &str) -> io::Result<Files> {
     if !folder.join(path).is_dir() {
         return Ok(vec![(path.to_owned(), fs::read(folder.join(path))?)]);
     }
-    let mut files = Files::new();
+    let mut files = vec![(format!("{path}/"), Vec::new())];
     for entry in folder.join(path).read_dir()? {
         files.extend(read_files(folder, &format!("{path}/{}", entry?.file_name().display()))?);
     }
@@ -124,7 +123,7 @@ struct Training {
 impl Training {
     fn key(&self, release: &Runnable) -> String {
         let Launch { command, env, files, .. } = launch(&self.plan, release, 1);
-        format!("rabbitmq training {command:?} {env:?} {files:?} {} {}", self.script, self.plan.to_toml())
+        format!("rabbitmq training 2 {command:?} {env:?} {files:?} {} {}", self.script, self.plan.to_toml())
     }
 
     /// Returns each broker's files at or below `path`.

@@ -31,6 +31,10 @@ pub(crate) struct Ledger {
     pub async_sends: AsyncSends,
     /// In a run with programs, the queues that may deliver without waiting for an acknowledgement.
     pub auto_acked: Set<Name>,
+    /// The nodes of programs that have published a message with a time to live. Kept only without the brokers' events.
+    pub expiring_publishers: Set<Name>,
+    /// The latest delivery to a program, and its cause.
+    pub last_program_receipt: Option<(EventId, EventId)>,
     /// The queues whose dead-letter worker has stalled at its prefetch.
     pub stalled_dead_letters: Set<Name>,
     /// Each node of a program with a queue from which it has got a message.
@@ -97,6 +101,8 @@ impl Ledger {
             overlapping_write: None,
             async_sends: AsyncSends::default(),
             auto_acked: Set::new(),
+            expiring_publishers: Set::new(),
+            last_program_receipt: None,
             stalled_dead_letters: Set::new(),
             program_receipts: Set::new(),
             abandonments: Abandonments::default(),
@@ -160,7 +166,7 @@ impl Ledger {
                 .retain(|queue| !has_programs || !owner(queue).is_some_and(|node| self.context.is_program(node)));
         }
         if has_programs {
-            programs::extend_route(life, &step);
+            programs::extend_route(life, &step, self.context.sees_brokers());
         }
         life.steps.push(step);
         if self.context.properties.has_async_sends && step.is_handling() {

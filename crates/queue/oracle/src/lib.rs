@@ -32,5 +32,5 @@ pub use self::fates::MessageFate;
 pub use self::history::{HistoryStep, MessageHistory, MessageOutcome, message_of};
 pub use self::judge::QueueJudge;
 pub use self::life::{MessageLife, MessageStep, StepKind};
-pub use self::programs::{NOT_PERSISTENT, SELECTOR};
+pub use self::programs::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
 pub use self::tally::QueueTally;

@@ -5,7 +5,7 @@
 
 use judge::ProgramRow;
 use sorted::Set;
-use trace::{DeadLetter, Event, EventKind, Name, RemovalReason};
+use trace::{DeadLetter, Event, EventId, EventKind, Name, RemovalReason};
 
 use super::accounting::{Account, Disposition, is_acknowledgement, is_left};
 use super::ledger::Ledger;
@@ -15,6 +15,9 @@ use super::{BrokerContext, MessageLife, MessageStep, StepKind};
 pub const NOT_PERSISTENT: &str = "not-persistent";
 /// The `problem` of the `ProgramWarned` event that reports a program's first subscription with a selector.
 pub const SELECTOR: &str = "selector";
+
+/// The `problem` of the `ProgramWarned` event that reports a program's first message with a time to live to an original.
+pub const EXPIRATION: &str = "expiration";
 
 /// Ids in events have 53 bits. The bits above them number the further messages with the same id.
 const ID_BITS: u32 = 53;
@@ -44,6 +47,7 @@ impl Ledger {
     pub(crate) fn observe_program(&mut self, event: &Event) {
         match event.kind {
             EventKind::ProgramWarned { problem, .. } => {
+                self.expiring_publishers.extend((problem.as_str() == EXPIRATION).then_some(event.node));
                 if let Some(options) = self.context.programs.get_mut(&event.node) {
                     options.is_transient |= problem.as_str() == NOT_PERSISTENT;
                     options.has_selector |= problem.as_str() == SELECTOR;
@@ -54,6 +58,14 @@ impl Ledger {
             | EventKind::MessageAssigned { queue, consumer: 0, .. } => drop(self.auto_acked.insert(queue)),
             EventKind::MessageReceived { queue, .. } if self.context.is_program(event.node) => {
                 self.program_receipts.insert((event.node, queue));
+                self.last_program_receipt = Some((event.id, event.cause));
+            }
+            // Only with automatic acknowledgement does one frame both deliver and settle a message.
+            EventKind::MessageSettled { queue, .. }
+                if !self.context.sees_brokers()
+                    && self.last_program_receipt == Some((EventId(event.id.0 - 1), event.cause)) =>
+            {
+                self.auto_acked.insert(queue);
             }
             _ => {}
         }
@@ -124,9 +136,12 @@ fn awaits_outcome(life: &MessageLife, node: Name) -> bool {
     2 * own().filter(|step| step.kind == StepKind::Published).count() > own().count()
 }
 
-/// Adds a queue to the message's route when a broker puts it there, unless it can be a dead letter.
-pub(crate) fn extend_route(life: &mut MessageLife, step: &MessageStep) {
-    if let Some(queue) = step.queue.filter(|queue| step.kind == StepKind::Enqueued && !life.queues.contains(queue))
+/// Adds a queue to the message's route when a broker puts it there, unless it can be a dead letter. Without the
+/// brokers' events, the first read of a message without a route shows its queue.
+pub(crate) fn extend_route(life: &mut MessageLife, step: &MessageStep, sees_brokers: bool) {
+    let is_read = step.is_receipt() || step.kind == StepKind::Drained;
+    let has_arrived = step.kind == StepKind::Enqueued || (!sees_brokers && is_read && life.queues.is_empty());
+    if let Some(queue) = step.queue.filter(|queue| has_arrived && !life.queues.contains(queue))
         && !life
             .steps
             .iter()
@@ -179,7 +194,8 @@ pub(crate) fn follow_undeclared(ledger: &Ledger, life: &MessageLife, queue: Name
         (Some(StepKind::Removed(RemovalReason::Acked | RemovalReason::Purged, _)), _) => Disposition::Unchecked,
         (Some(StepKind::Removed(reason, DeadLetter::No)), _) => Disposition::Dropped(reason),
         (Some(StepKind::Removed(reason, _)), _) => Disposition::DeadLettered(reason),
-        _ if !was_read => Disposition::Unchecked,
+        // The queue may have a rule that removes messages, which only its broker would report.
+        _ if !was_read || !ledger.context.sees_brokers() => Disposition::Unchecked,
         (_, Some(deletion)) if deletion.name.as_str() != "node-down" => Disposition::Deleted(deletion.name),
         _ => return None,
     })

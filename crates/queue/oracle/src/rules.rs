@@ -41,6 +41,14 @@ impl Rules<'_> {
         own.into_iter().chain(self.limit("x-message-ttl").map(|ms| ms.saturating_mul(1_000_000))).min()
     }
 
+    /// Whether a program may have given the message a time to live. Without the brokers' events, expiry would otherwise
+    /// explain every loss of a program's message.
+    fn may_have_own_ttl(&self) -> bool {
+        let Ledger { context, expiring_publishers, .. } = self.ledger;
+        let has_ttl = |step: &MessageStep| step.kind == StepKind::Published && expiring_publishers.contains(&step.node);
+        context.is_from_program(self.life) && (context.sees_brokers() || self.life.steps.iter().any(has_ttl))
+    }
+
     /// The delivery limit that the queue has although the scenario sets none.
     pub fn default_delivery_limit(&self) -> Option<u64> {
         let context = &self.ledger.context;
@@ -63,7 +71,7 @@ impl Rules<'_> {
         match reason {
             RemovalReason::Rejected => self.life.count(self.queue, StepKind::Settled(Settlement::Reject)) > 0,
             // The time to live of a program's message is in no event.
-            RemovalReason::Expired if self.ledger.context.is_from_program(self.life) => true,
+            RemovalReason::Expired if self.may_have_own_ttl() => true,
             RemovalReason::Expired => {
                 self.ttl_ns().is_some_and(|ttl| at + TTL_TOLERANCE_NS >= self.entered_at.saturating_add(ttl))
             }

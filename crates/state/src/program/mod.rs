@@ -75,6 +75,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
         "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
         "not-persistent" => format!("sends messages that are not persistent to {subject}"),
+        "expiration" => format!("sends messages with a time to live to {subject}"),
         "selector" => format!("subscribes to {subject} with a selector"),
         "unchecked-compatibility" => {
             format!("accepted a new version of a schema without checking its compatibility: {subject}")
@@ -106,6 +107,9 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         }
         "not-persistent" => {
             "A classic queue or ActiveMQ loses them when its broker stops. Set `delivery_mode` to 2, or `durable` in AMQP 1.0."
+        }
+        "expiration" => {
+            "An original broker does not report expiry, so the program's missing messages count as expired."
         }
         "selector" => {
             "The selector is not evaluated, so a message that stays in the queue is not held against the program."

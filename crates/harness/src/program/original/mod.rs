@@ -68,7 +68,7 @@ pub struct Launch {
     pub env: Vec<(String, String)>,
     /// The files that are written before each start, by their paths in the working folder.
     pub files: Vec<(String, Vec<u8>)>,
-    /// The files that an operator puts on a new disk.
+    /// The files that an operator puts on a new disk. A path that ends with `/` is a folder.
     pub initial_files: Vec<(String, Vec<u8>)>,
 }
 

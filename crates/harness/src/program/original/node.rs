@@ -162,7 +162,11 @@ fn write_files(folder: &Path, launch: &Launch) -> io::Result<()> {
     let marker = (DISK_MARKER.to_owned(), Vec::new());
     let is_new = !folder.join(DISK_MARKER).exists();
     for (path, content) in launch.initial_files.iter().chain([&marker]).filter(|_| is_new).chain(&launch.files) {
-        let path = folder.join(path);
+        let (is_folder, path) = (path.ends_with('/'), folder.join(path));
+        if is_folder {
+            fs::create_dir_all(path)?;
+            continue;
+        }
         fs::create_dir_all(path.parent().expect("the path is in the folder"))?;
         let mut options = fs::File::options();
         #[cfg(unix)]

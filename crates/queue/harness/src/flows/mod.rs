@@ -1,5 +1,6 @@
 //! Folds the copies of messages in the queues that flows name, and turns them into items.
 
+mod from_clients;
 #[cfg(test)]
 mod tests;
 
@@ -11,12 +12,16 @@ use sorted::{Map, Set};
 use state::{ClusterState, Router};
 use trace::{DeadLetter, DrainOutcome, Event, EventKind, Name, Phase, RemovalReason};
 
+use self::from_clients::FromClients;
+
 /// The history of the queues that flows name.
 #[derive(Default)]
 pub(crate) struct QueueHistory {
     ends: Set<Name>,
     /// By queue and message id.
     messages: BTreeMap<(Name, u64), MessageHistory>,
+    /// Takes the place of `messages` on an original broker.
+    from_clients: Option<FromClients>,
     /// The publisher and the id of each confirmed message.
     confirmed: BTreeSet<(Name, u64)>,
     /// The result of each queue's final read.
@@ -51,7 +56,8 @@ struct Entry {
 
 impl QueueHistory {
     pub fn new(plan: &Plan) -> QueueHistory {
-        QueueHistory { ends: flows::ends(plan), ..QueueHistory::default() }
+        let from_clients = plan.original.is_selected().then(|| FromClients::new(plan));
+        QueueHistory { ends: flows::ends(plan), from_clients, ..QueueHistory::default() }
     }
 
     /// Applies an event of a queue broker or its clients. `before` is the cluster state before that event.
@@ -67,7 +73,10 @@ impl QueueHistory {
             EventKind::MessageConfirmed { message } => drop(self.confirmed.insert((event.node, message))),
             EventKind::QueueDrained { queue, outcome } => drop(self.drains.insert(queue, outcome)),
             _ if before.queueing.is_repeated(&event.kind) => {}
-            _ => self.observe_queue(&event.kind, Stamp::of(event)),
+            _ => match &mut self.from_clients {
+                Some(from_clients) => from_clients.observe(event, before, &self.ends),
+                None => self.observe_queue(&event.kind, Stamp::of(event)),
+            },
         }
     }
 
@@ -138,7 +147,9 @@ impl QueueHistory {
         let is_direct = !workers(sources.plan, flow).is_empty();
         let index = flow.ends().position(|end| *end == FlowEnd::Messages(queue.to_string()));
         let reader = IdReader::new(flow.part(index.unwrap_or_default()));
-        for (&(_, id), message) in self.messages.range((queue, 0)..=(queue, u64::MAX)) {
+        let inferred = self.from_clients.as_ref().map(|it| it.messages(queue)).unwrap_or_default();
+        let reported = self.messages.range((queue, 0)..=(queue, u64::MAX)).map(|(&(_, id), message)| (id, message));
+        for (id, message) in reported.chain(inferred.iter().map(|(id, message)| (*id, message))) {
             let publishes = routed_to(sources.router, queue, publishes.get(&id).map_or(&[], Vec::as_slice));
             let is_confirmed = publishes.iter().any(|it| self.confirmed.contains(&(it.node, id)));
             let Some(messages) = assign_entries(&publishes, &message.entries, &reader) else {
@@ -224,6 +235,8 @@ fn progress_of(entries: &[Entry], is_drained: bool, is_confirmed: bool) -> Progr
     match (removals.clone().find(|it| it.0 == RemovalReason::Acked), removals.next_back()) {
         (Some((.., ack)), _) => Progress::Done(ack),
         _ if is_drained => Progress::Pending,
+        // Only an inferred removal leaves a copy unseen, and such a copy may never have arrived.
+        _ if !is_confirmed && entries.iter().all(|entry| !entry.was_seen) => Progress::Optional,
         (_, Some((reason, dead_letter, stamp))) => Progress::Removed(reason, dead_letter, stamp),
         _ if is_confirmed => Progress::Lost,
         _ => Progress::Optional,

@@ -159,3 +159,67 @@ fn different_messages_with_one_id_are_told_apart_only_if_all_arrived() {
     second().enqueue("orders", 2).ack("orders", 2).assert_signatures(&["flow/missing/orders/invoices"]);
     assert!(second().finish().vacuity.unwrap().contains("shares its message-id"));
 }
+
+/// The events of clients, which are all that a run on an original broker has.
+impl Run {
+    fn on_original() -> Run {
+        let mut run = Run::new();
+        run.plan.original.release = Some("4.2.5".into());
+        run.folds = [Box::new(QueueFold::new(&run.plan, QueueMarks::default()))];
+        for queue in ["orders", "invoices"].map(Name::new) {
+            run.state.queueing.queues.entry(queue).or_default().queue_type = Some(trace::QueueType::Quorum);
+        }
+        run
+    }
+
+    fn send(&mut self, node: &str, queue: &str) -> &mut Run {
+        let (exchange, routing_key, text) = (Name::new(""), Name::new(queue), trace::Text(None));
+        let kind =
+            EventKind::MessagePublished { message: MESSAGE, sequence: 0, exchange, routing_key, attempt: 0, text };
+        self.publish(node, queue, 1).emit(node, kind)
+    }
+
+    fn consume(&mut self, queue: &str, redelivered: bool) -> &mut Run {
+        let (queue, message, delivery_tag) = (Name::new(queue), MESSAGE, self.events);
+        let received =
+            EventKind::MessageReceived { queue, message, delivery_tag, redelivered, delivery_count: 0, deaths: 0 };
+        let settled = EventKind::MessageSettled { queue, message, delivery_tag, outcome: trace::Settlement::Ack };
+        self.emit("billing-0", received).emit("billing-0", settled)
+    }
+
+    fn drain(&mut self, queue: &str) -> &mut Run {
+        self.emit("auditor", EventKind::MessageDrained { queue: Name::new(queue), message: MESSAGE })
+    }
+}
+
+#[test]
+fn on_an_original_an_input_is_lost_unfinished_or_without_output_by_what_clients_read() {
+    let ordered = || {
+        let mut run = Run::on_original();
+        run.send("shop-0", "orders").confirm("shop-0");
+        run
+    };
+    ordered().assert_signatures(&["flow/lost/orders/invoices"]);
+    ordered().consume("orders", false).drain("orders").assert_signatures(&["flow/unfinished/orders/invoices"]);
+    ordered()
+        .consume("orders", false)
+        .send("billing-0", "invoices")
+        .assert_signatures(&["flow/missing/orders/invoices"]);
+    ordered().consume("orders", false).send("billing-0", "invoices").drain("invoices").assert_signatures(&[]);
+}
+
+#[test]
+fn on_an_original_an_output_is_a_duplicate_only_if_two_copies_were_sent_and_read() {
+    let sent = |times: usize| {
+        let mut run = Run::on_original();
+        run.send("shop-0", "orders").confirm("shop-0").consume("orders", false);
+        (0..times).for_each(|_| _ = run.send("billing-0", "invoices"));
+        run
+    };
+    let duplicate = ["flow/duplicate/orders/invoices"];
+    sent(2).drain("invoices").assert_signatures(&[]);
+    sent(2).drain("invoices").drain("invoices").assert_signatures(&duplicate);
+    sent(2).consume("invoices", false).consume("invoices", true).assert_signatures(&[]);
+    sent(2).consume("invoices", false).consume("invoices", false).assert_signatures(&duplicate);
+    sent(1).consume("invoices", false).consume("invoices", false).assert_signatures(&[]);
+}

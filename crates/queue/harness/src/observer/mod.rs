@@ -9,7 +9,7 @@ use harness::component::Observer;
 use harness::flows::Publish;
 use harness::run_state::RunContext;
 use host::Host;
-use oracle::{NOT_PERSISTENT, SELECTOR};
+use oracle::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Text};
 
@@ -35,6 +35,8 @@ pub enum Observation {
         content: Publish,
         /// Whether the message asks to be stored on disk.
         is_persistent: bool,
+        /// Whether the message has a time to live.
+        expires: bool,
     },
     /// A subscription of the program has started.
     Subscribed {
@@ -136,28 +138,34 @@ impl QueueObserver {
         })
     }
 
-    fn events_of(&mut self, observation: Observation, broker: Name, last: EventId) -> [Option<EventKind>; 2] {
+    fn events_of(&mut self, observation: Observation, broker: Name, last: EventId) -> [Option<EventKind>; 3] {
         match observation {
-            Observation::Event(kind) => [None, Some(kind)],
+            Observation::Event(kind) => [None, None, Some(kind)],
             Observation::Conflict { kind, name, reply } => {
                 harness::program::on_conflict(&self.run, self.host.name(), (&kind, &name), &reply, last);
-                [None, None]
+                [None, None, None]
             }
-            Observation::Published { message, content, is_persistent } => {
+            Observation::Published { message, content, is_persistent, expires } => {
                 let target = if content.exchange.as_str().is_empty() { content.routing_key } else { content.exchange };
-                [self.warning(!is_persistent, NOT_PERSISTENT, target), Some(self.published(message, content))]
+                // A built-in broker reports each message that expires.
+                let expiration = self.warning(expires && self.run.plan.original.is_selected(), EXPIRATION, target);
+                [
+                    expiration,
+                    self.warning(!is_persistent, NOT_PERSISTENT, target),
+                    Some(self.published(message, content)),
+                ]
             }
             Observation::Subscribed { queue, has_selector } => {
                 let count = self.subscriptions.entry(queue).or_default();
                 *count += 1;
                 let started = (*count == 1).then_some(EventKind::SubscriptionStarted { queue, broker });
-                [self.warning(has_selector, SELECTOR, queue), started]
+                [None, self.warning(has_selector, SELECTOR, queue), started]
             }
             Observation::Unsubscribed(queue, reason) => {
                 let count =
                     self.subscriptions.get_mut(&queue).expect("a decoder ends only a subscription that it has started");
                 *count -= 1;
-                [None, (*count == 0).then(|| EventKind::SubscriptionEnded { queue, reason: Name::new(reason) })]
+                [None, None, (*count == 0).then(|| EventKind::SubscriptionEnded { queue, reason: Name::new(reason) })]
             }
         }
     }

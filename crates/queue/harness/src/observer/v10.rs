@@ -193,7 +193,9 @@ impl Connection {
             headers: sections.application_properties().iter().filter_map(header).collect(),
             body: sections.body_bytes(),
         };
-        Observation::Published { message, content, is_persistent: sections.header().durable }
+        let header = sections.header();
+        let expires = header.ttl.is_some() || properties.absolute_expiry_time.is_some();
+        Observation::Published { message, content, is_persistent: header.durable, expires }
     }
 
     fn on_disposition(&mut self, side: Side, session: u16, disposition: &Disposition, out: &mut Vec<Observation>) {

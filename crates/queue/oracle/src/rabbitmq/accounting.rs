@@ -1,6 +1,6 @@
 //! Follows each confirmed message through its queues and their dead-letter exchanges, and decides whether it is safe or lost.
 
-use plan::QueueType;
+use plan::{ExchangeType, QueueType};
 use trace::{DeadLetter, DrainOutcome, EventId, Name, RemovalReason};
 
 use super::{local_random, loss};
@@ -62,7 +62,12 @@ fn expected_queues(ledger: &Ledger, life: &MessageLife) -> Vec<Name> {
     };
     let mut queues: Vec<Name> = life.queues.iter().copied().filter(is_expected).collect();
     local_random::keep_chosen(ledger, life, &mut queues);
-    if !ledger.context.programs.is_empty() {
+    // Without the brokers' events, a queue that has lost the message looks like one that never got it. So the plan's
+    // route holds, unless it depends on the headers of a program's message.
+    let has_headers =
+        || ledger.context.router.topology.exchanges.iter().any(|it| it.exchange_type == ExchangeType::Headers);
+    let is_guess = ledger.context.sees_brokers() || (ledger.context.is_from_program(life) && has_headers());
+    if !ledger.context.programs.is_empty() && is_guess {
         programs::keep_observed(life, &mut queues);
     }
     if queues.is_empty() {

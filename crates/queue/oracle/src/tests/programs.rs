@@ -3,7 +3,7 @@
 use judge::Fate;
 
 use super::*;
-use crate::NOT_PERSISTENT;
+use crate::{EXPIRATION, NOT_PERSISTENT};
 
 const PROGRAM: &str = "mailer-0";
 
@@ -77,4 +77,19 @@ fn a_program_without_a_subscription_is_reported_only_if_a_message_waits() {
     };
     cancelled().drain(&[]).assert_passes("liveness");
     cancelled().store(2).drain(&[("mail", 2)]).assert_fires("liveness/unsubscribed");
+}
+
+#[test]
+fn without_the_brokers_events_a_missing_message_of_a_program_is_lost_unless_it_may_have_expired() {
+    let mut run = TestRun::with_program();
+    run.forward(2, "", "dead").drain(&[]).hide_brokers().assert_fires("lost-write/confirmed/unexplained");
+    let mut run = TestRun::with_program();
+    run.emit(PROGRAM, K::ProgramWarned { problem: Name::new(EXPIRATION), subject: run.queue });
+    run.forward(2, "", "dead").drain(&[]).hide_brokers().assert_passes("lost-write");
+}
+
+#[test]
+fn without_the_brokers_events_a_route_that_the_program_declares_is_taken_from_the_first_read() {
+    let mut run = TestRun::with_program();
+    run.forward(2, "own-exchange", "dead").drain(&[("dead", 2)]).hide_brokers().assert_fates(&[("dead", Fate::Unread)]);
 }

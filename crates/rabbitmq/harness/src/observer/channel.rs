@@ -128,7 +128,8 @@ impl Channel {
         let (message_id, correlation_id) = (bytes(properties.message_id), bytes(properties.correlation_id));
         let headers = properties.headers.as_ref().map(message::texts).unwrap_or_default();
         let content = Publish { node, exchange, routing_key, message_id, correlation_id, headers, body: content.body };
-        out.push(Observation::Published { message, content, is_persistent: properties.delivery_mode == Some(2) });
+        let (is_persistent, expires) = (properties.delivery_mode == Some(2), properties.expiration.is_some());
+        out.push(Observation::Published { message, content, is_persistent, expires });
         if self.mode == Mode::Silent {
             return out.push(Observation::Event(EventKind::MessageSentUnconfirmed { message }));
         }
