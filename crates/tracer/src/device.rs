@@ -1,5 +1,7 @@
 //! Defines the caller's part in the disk that holds an [`Overlay`](crate::Overlay)'s copies.
 
+use std::path::PathBuf;
+
 /// The device below the page cache. Each method is called only when its result affects a call of the program.
 pub trait Device {
     /// The time in nanoseconds that a sync of this many bytes takes.
@@ -10,6 +12,10 @@ pub trait Device {
     fn is_full(&self) -> bool;
     /// Whether changes and syncs fail with `EIO`.
     fn has_failed(&self) -> bool;
+    /// The same for one file or folder. `path` looks up its path relative to the working directory, if it has one.
+    fn has_failed_at(&self, _path: &dyn Fn() -> Option<PathBuf>) -> bool {
+        false
+    }
 }
 
 /// The changes that survive a power loss although they were not durable.

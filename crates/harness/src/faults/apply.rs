@@ -176,7 +176,7 @@ impl Injector {
     fn apply_to_log_dirs(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> HealAction {
         for prefix in self.cluster().log_dir_prefixes(&self.0.run.plan, log_dir) {
             for node in nodes {
-                self.0.run.world.disk_fault(begun, *node, DiskFault::Error { prefix: prefix.clone() });
+                disk::add_fault(&self.0.run, begun, *node, DiskFault::Error { prefix: prefix.clone() });
             }
         }
         HealAction::Directories(nodes.to_vec())

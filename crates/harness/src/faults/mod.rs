@@ -20,6 +20,7 @@ use trace::{EventId, EventKind, Name};
 
 use crate::component::Cluster;
 use crate::judge::Judge;
+use crate::program::disk;
 use crate::program::steps::Reached;
 use crate::run_state::{AdminTask, RunContext};
 
@@ -283,12 +284,11 @@ impl Injector {
             }
             HealAction::Links(_) => world.heal(active.begun),
             HealAction::Disks(nodes) => {
-                world.heal(active.begun);
-                self.0.run.state.programs.disks.heal(active.begun);
+                disk::heal(&self.0.run, active.begun);
                 nodes.into_iter().for_each(|node| self.resume_after_disk_fault(&fault.kind, node, ended));
             }
             HealAction::Directories(nodes) => {
-                world.heal(active.begun);
+                disk::heal(&self.0.run, active.begun);
                 for node in nodes {
                     let injector = self.clone();
                     world.spawn(async move { injector.restart(node, ended).await });
@@ -325,7 +325,11 @@ impl Injector {
             }
             HealAction::Links(_) => links(hit(&[active.begun])),
             HealAction::Steps(cuts) => links(hit(&cuts.all())),
-            HealAction::Disks(_) if self.0.run.state.programs.disks.was_hit_by(active.begun) => Effect::Hit,
+            HealAction::Disks(_) | HealAction::Directories(_)
+                if self.0.run.state.programs.disks.was_hit_by(active.begun) =>
+            {
+                Effect::Hit
+            }
             HealAction::Disks(nodes) | HealAction::Directories(nodes)
                 if nodes.iter().all(|node| world.disk_hit(active.begun, *node) == 0) =>
             {

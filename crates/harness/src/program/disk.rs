@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use host::Entropy;
@@ -12,6 +12,7 @@ use trace::{EventId, EventKind, Name};
 
 use super::failure::Failure;
 use super::node::Node;
+use super::original::{BitRot, folder_of};
 use crate::faults::latency;
 use crate::run_state::RunContext;
 
@@ -25,6 +26,7 @@ pub struct Device {
     faults: RefCell<Vec<(EventId, DiskFault)>>,
     /// The number of calls that each fault has affected.
     hits: RefCell<Map<EventId, u64>>,
+    bit_rot: RefCell<Map<EventId, BitRot>>,
 }
 
 impl Device {
@@ -62,7 +64,15 @@ impl tracer::Device for Device {
     }
 
     fn has_failed(&self) -> bool {
-        self.hit(|fault| matches!(fault, DiskFault::Error { .. }).then_some(())).is_some()
+        self.hit(|fault| matches!(fault, DiskFault::Error { prefix } if prefix.is_empty()).then_some(())).is_some()
+    }
+
+    fn has_failed_at(&self, path: &dyn Fn() -> Option<PathBuf>) -> bool {
+        let select = |fault: &DiskFault| match fault {
+            DiskFault::Error { prefix } => path()?.starts_with(prefix).then_some(()),
+            _ => None,
+        };
+        self.hit(select).is_some()
     }
 }
 
@@ -77,12 +87,9 @@ impl Disks {
             entropy: run.world.entropy(&format!("disk/{node}")).into(),
             faults: RefCell::default(),
             hits: RefCell::default(),
+            bit_rot: RefCell::default(),
         };
         self.0.borrow_mut().entry(node).or_insert_with(|| Rc::new(create())).clone()
-    }
-
-    pub fn heal(&self, fault: EventId) {
-        self.0.borrow().values().for_each(|device| device.faults.borrow_mut().retain(|(id, _)| *id != fault));
     }
 
     /// Whether a fault has affected a call of any program.
@@ -97,9 +104,29 @@ pub fn add_fault(run: &RunContext, begun: EventId, node: Name, fault: DiskFault)
     if run.state.programs.originals.exported_by(node).is_some() {
         run.state.programs.disks.device(run, node).faults.borrow_mut().push((begun, fault.clone()));
     }
-    match run.state.programs.node(node) {
-        Some(_) => run.state.programs.disks.device(run, node).faults.borrow_mut().push((begun, fault)),
-        None => run.world.disk_fault(begun, node, fault),
+    let Some(program) = run.state.programs.node(node) else { return run.world.disk_fault(begun, node, fault) };
+    let device = run.state.programs.disks.device(run, node);
+    let DiskFault::BitRot { path, position, length, flips } = fault else {
+        return device.faults.borrow_mut().push((begun, fault));
+    };
+    let path = folder_of(run, node).expect("the file is in the node's folder").join(path);
+    let entropy = &mut run.world.entropy(&format!("bit-rot/{node}/{}", begun.0));
+    if let Some(rot) = or_fail(run, &program, begun, BitRot::apply(&path, position..position + length, flips, entropy))
+    {
+        device.bit_rot.borrow_mut().insert(begun, rot);
+        // The tracer does not see every read, so a flip counts whether or not it is read.
+        device.hits.borrow_mut().insert(begun, flips.into());
+    }
+}
+
+/// Ends a fault on the disks of all nodes.
+pub fn heal(run: &RunContext, begun: EventId) {
+    run.world.heal(begun);
+    for (name, device) in run.state.programs.disks.0.borrow().iter() {
+        device.faults.borrow_mut().retain(|(id, _)| *id != begun);
+        if let Some((rot, node)) = device.bit_rot.borrow_mut().remove(&begun).zip(run.state.programs.node(*name)) {
+            or_fail(run, &node, begun, rot.heal());
+        }
     }
 }
 

@@ -118,7 +118,10 @@ impl Cluster for Kafka {
     }
 
     fn data_file(&self, run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
-        files::longest_segment(&run.world, &run.plan, node, topic, partition)
+        match run.has_external_brokers() {
+            true => files::longest_real_segment(run, node, topic, partition),
+            false => files::longest_segment(&run.world, &run.plan, node, topic, partition),
+        }
     }
 
     fn stops_services_for_final_read(&self) -> bool {

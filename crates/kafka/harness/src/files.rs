@@ -1,5 +1,7 @@
 //! Finds the files of a broker that disk faults act on.
 
+use harness::program::original::files_in;
+use harness::run_state::RunContext;
 use host::World;
 use plan::Plan;
 use trace::Name;
@@ -33,4 +35,12 @@ pub(super) fn longest_segment(
         Some((path, length))
     });
     segments.filter(|(_, length)| *length > 0).max_by_key(|(_, length)| *length)
+}
+
+/// The same on a node of the original.
+pub(super) fn longest_real_segment(run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
+    let mut paths = log_dirs(&run.plan.cluster).into_iter().map(|directory| format!("{directory}/{topic}-{partition}"));
+    let (files, directory) = paths.find_map(|path| Some((files_in(run, node, &path)?, path)))?;
+    let segments = files.into_iter().filter(|(name, length)| name.ends_with(".log") && *length > 0);
+    segments.max_by_key(|(_, length)| *length).map(|(name, length)| (format!("{directory}/{name}"), length))
 }

@@ -164,6 +164,7 @@ fn after_random_calls_a_power_loss_leaves_the_names_of_an_earlier_moment() {
 struct FaultyDevice {
     is_full: bool,
     has_failed: bool,
+    failed_folder: Option<&'static str>,
     /// The number of times that the device still reports a stall.
     stalls: Cell<u32>,
 }
@@ -183,6 +184,10 @@ impl Device for FaultyDevice {
 
     fn has_failed(&self) -> bool {
         self.has_failed
+    }
+
+    fn has_failed_at(&self, path: &dyn Fn() -> Option<std::path::PathBuf>) -> bool {
+        self.failed_folder.zip(path()).is_some_and(|(folder, path)| path.starts_with(folder))
     }
 }
 
@@ -208,9 +213,20 @@ fn a_full_disk_refuses_growth_and_a_failed_disk_refuses_every_change() {
     ] {
         let mut machine = Machine::new();
         machine.run("echo 123456789 | head -c 9 > f; : > g; sync");
-        machine.overlay.set_device(Rc::new(FaultyDevice { is_full, has_failed: !is_full, stalls: 0.into() }));
+        machine.overlay.set_device(Rc::new(FaultyDevice { is_full, has_failed: !is_full, ..Default::default() }));
         assert_eq!(machine.run_for(9000, script).lines().collect::<Vec<_>>(), expected);
     }
+}
+
+#[test]
+fn a_failed_folder_refuses_changes_and_its_neighbour_does_not() {
+    let mut machine = Machine::new();
+    machine.run("mkdir data data-2; : > data/f; : > data-2/f; sync");
+    machine.overlay.set_device(Rc::new(FaultyDevice { failed_folder: Some("data/"), ..FaultyDevice::default() }));
+    let script =
+        "for d in data data-2; do for c in \"dd if=original conv=notrunc of=$d/f\" \"sync $d/f\" \"mkdir $d/g\"
+        do $c 2>/dev/null && echo -n 'done ' || echo -n 'failed '; done; done";
+    assert_eq!(machine.run_for(90, script), "failed failed failed done done done ");
 }
 
 #[test]

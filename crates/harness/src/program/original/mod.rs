@@ -6,6 +6,7 @@
 // The files of an original are real ones.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+mod bit_rot;
 mod local;
 mod node;
 mod probe;
@@ -19,6 +20,7 @@ use host::{Framing, Host, LocalBoxFuture};
 use sorted::Map;
 use trace::Name;
 
+pub(super) use self::bit_rot::BitRot;
 pub use self::local::LocalConnection;
 pub(super) use self::local::LocalSockets;
 pub(super) use self::node::OriginalNode;
@@ -133,6 +135,17 @@ pub(super) fn framing(run: &RunContext, node: Name, port: u16) -> Framing {
 /// The real path of a node's working folder, once the node has started.
 pub fn folder_of(run: &RunContext, node: Name) -> Option<PathBuf> {
     run.state.programs.node(node)?.created_folder()?.overlay.working_directory().ok()
+}
+
+/// The names and lengths of the entries of a directory in a node's working folder, sorted by name. `None` if the node
+/// has no such real directory.
+pub fn files_in(run: &RunContext, node: Name, directory: &str) -> Option<Vec<(String, u64)>> {
+    let entries = folder_of(run, node)?.join(directory).read_dir().ok()?.flatten();
+    let describe =
+        |entry: std::fs::DirEntry| Some((entry.file_name().into_string().ok()?, entry.metadata().ok()?.len()));
+    let mut files: Vec<(String, u64)> = entries.filter_map(describe).collect();
+    sorted::sort(&mut files);
+    Some(files)
 }
 
 /// A folder in the user's cache. If the cache cannot be written, the folder is removed with the last clone.

@@ -90,13 +90,20 @@ impl Program {
         });
     }
 
-    /// Returns the error with which the device refuses a change.
-    pub(super) fn check_device(&self, needs_space: bool) -> io::Result<()> {
+    /// Returns the error with which the device refuses a change. `path` looks up the file's canonical path.
+    pub(super) fn check_device(&self, needs_space: bool, path: impl Fn() -> Option<PathBuf>) -> io::Result<()> {
         let device = self.disk().device.clone();
-        if device.has_failed() {
+        let relative = || Some(path()?.strip_prefix(&self.overlay.tree().dir).ok()?.to_owned());
+        if device.has_failed() || device.has_failed_at(&relative) {
             return errno(libc::EIO);
         }
         if needs_space && device.is_full() { errno(libc::ENOSPC) } else { Ok(()) }
+    }
+
+    /// The canonical path of the file in a call's first argument. `sync` and `msync` have none.
+    fn changed_path(&self, call: Call) -> Option<PathBuf> {
+        let real = call.tracee.path_of(call.int(0)).ok().filter(|_| !call.is(sync) && !call.is(msync))?;
+        self.overlay.tree().strip_storage(&real)
     }
 
     /// Returns the wait for a sync of this many bytes, or `None` once the sync has succeeded.
@@ -108,7 +115,7 @@ impl Program {
             false => *self.thread(call.thread).attempt.deadline.get_or_insert_with(end),
         };
         if deadline <= now {
-            return self.check_device(false).map(|()| None);
+            return self.check_device(false, || self.changed_path(call)).map(|()| None);
         }
         Ok(Some(Response::Wait(Wait { is_uninterruptible: true, ..Wait::until(Some(deadline)) })))
     }
@@ -135,7 +142,7 @@ impl Program {
             self.disk().on_modified(file.number);
             return Ok(Response::Execute);
         }
-        self.check_device(end > status.len())?;
+        self.check_device(end > status.len(), || self.changed_path(call))?;
         // O_SYNC includes this bit.
         let is_synchronous = flags & libc::O_DSYNC != 0;
         if is_synchronous && let Some(wait) = self.wait_for_sync(call, count)? {
@@ -160,7 +167,7 @@ impl Program {
         }
         if !file.is_in_memory {
             let grows = call.arguments[2].saturating_add(call.arguments[3]) > before;
-            self.check_device(mode.is_some_and(|mode| mode != PUNCH_HOLE && grows))?;
+            self.check_device(mode.is_some_and(|mode| mode != PUNCH_HOLE && grows), || self.changed_path(call))?;
         }
         checked(self.inject(call.thread, call.name.expect("the call is known"), &call.arguments)?)?;
         let (after, mut disk) = (path.metadata()?.len(), self.disk());

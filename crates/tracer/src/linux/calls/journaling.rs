@@ -43,13 +43,14 @@ impl Program {
     pub(super) fn check_device_for(&self, call: Call, entries: &[(&Passed, Entry)]) -> io::Result<()> {
         let Some((passed, entry)) = entries.last().filter(|(_, entry)| self.is_on_disk(entry)) else { return Ok(()) };
         let may_create = call.is(creat) || is_open(call) && call.int(passed.operand.index + 1) & libc::O_CREAT != 0;
+        let check = |needs_space| self.check_device(needs_space, || Some(entry.path.clone()));
         match (passed.operand.effect, entry.kind) {
             (Effect::Watch, _) => Ok(()),
-            _ if entries.len() == 2 => self.check_device(false),
-            (effect, Kind::Missing) if may_create || effect == Effect::Create => self.check_device(true),
+            _ if entries.len() == 2 => check(false),
+            (effect, Kind::Missing) if may_create || effect == Effect::Create => check(true),
             (_, Kind::Missing) => Ok(()),
             (Effect::Change, _) if is_open(call) => Ok(()),
-            _ => self.check_device(false),
+            _ => check(false),
         }
     }
 
